@@ -52,8 +52,18 @@ describe.skipIf(!isChromiumHere)('the window, at length (needs Chromium at /usr/
     await page.waitForSelector('h1:has-text("Nobody may use this computer")')
   })
 
+  it('DSH-1 says that its agent is gone after kill -9, and goes on when it is back', async () => {
+    const other = await mesh.start('other')
+    const page = await windowOf(other, browser)
+    await other.kill()
+    await page.waitForSelector('h1:has-text("has not answered")')
+    await mesh.host('other')
+    await page.waitForSelector('h1:has-text("Nobody may use this computer")')
+  })
+
   it('SIM-1 starts real agents, shows answers as they arrive, and finds the liar', async () => {
-    const page = await windowOf(agent, browser, 'simulation')
+    // As `askee agent`: it is the command that gives an agent its simulator.
+    const page = await windowOf(await mesh.start('simulating'), browser, 'simulation')
     await page.click('button:text-is("Start")')
     await page.waitForSelector('.votes tbody tr', { timeout: 300_000 })
     await page.waitForSelector('h1:has-text("1 computer lied and was found.")', { timeout: 300_000 })

@@ -53,7 +53,7 @@ describe('askee agent', () => {
   })
 
   it.skipIf(process.platform === 'win32').each([
-    // As `npm run` does, it tells what it starts that it is npm.
+    ['SIGTERM', 'npm', 'npm', ['run', '--silent', 'askee', '--']],
     ['SIGTERM', 'npx', 'npx', ['askee']],
     ['SIGKILL', 'a Node that is too old', process.execPath, ['--import', OLD_NODE, BIN]],
   ] as const)(

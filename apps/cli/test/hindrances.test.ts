@@ -19,6 +19,11 @@ const AGENT = ['--network', 'local', '--no-mdns', '--executor', 'portable', '--l
 describe('a command that something hinders', () => {
   it.each([
     [
+      'a file where the data directory is to be',
+      ['agent', '--data', file],
+      /a file where a folder is needed/,
+    ],
+    [
       'an address as browsers write it',
       ['agent', '--data', missing, '--listen', '127.0.0.1:80'],
       /like \/ip4\//,

@@ -112,8 +112,14 @@ describe('the tray', () => {
   })
 
   it('DSK-1 keeps what a requester calls itself on one line, and short', () => {
-    // Where most code points are characters: all others are cut out. (The unit `binary` takes the library a second to make.)
-    const unit = fc.nat(0x2fff).map((point) => String.fromCodePoint(point))
+    // Mostly low code points: few of the others are characters, and the rest is cut out. (The unit `binary` takes the library a second to make.)
+    const unit = fc
+      .oneof(
+        { arbitrary: fc.nat(0x2fff), weight: 8 },
+        fc.nat(0x10ffff),
+        fc.constantFrom(0xfeff, 0x1f600, 0xe0041),
+      )
+      .map((point) => String.fromCodePoint(point))
     fc.assert(
       fc.property(fc.string({ unit, maxLength: 100, size: 'max' }), (name) => {
         const sight = answers({ state: 'working', running: [{ ...running, name }] }, [{ ...consent, name }])

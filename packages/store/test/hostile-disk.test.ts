@@ -65,7 +65,7 @@ describe('a disk that lies', { timeout: 300_000 }, () => {
     'STO-1 names files cut off in a store that was %s',
     async (state) => {
       for (const [file, size] of sizesOf(standings[state])) {
-        for (const length of new Set([0, size >> 1, size - 1])) {
+        for (const length of new Set([0, 1, size >> 1, size - 4096, size - 1].filter((one) => one >= 0))) {
           const judgement = await judge(standings[state], work, cut(file, length))
           expectNamed(state, file, `${file} to ${length} of ${size}`, judgement)
         }

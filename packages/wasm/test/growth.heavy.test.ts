@@ -34,6 +34,9 @@ it('WSM-2 lets a module grow to its limit and no further, and says the same when
   const grown = (await instrumentInThread(growing(8))).bytes.byteLength
   expect(grown).toBeLessThanOrEqual(LIMITS.instrumentedBytes)
   expect(grown).toBeGreaterThan(LIMITS.instrumentedBytes * 0.9)
-  await expect(instrumentInThread(growing(9))).rejects.toMatchObject({ code: 'wasm/too-large' })
+  await expect(instrumentInThread(growing(9))).rejects.toMatchObject({
+    code: 'wasm/too-large',
+    message: expect.stringContaining('grows to more than'),
+  })
   expect(() => check(growing(9))).toThrow(expect.objectContaining({ code: 'wasm/too-large' }))
 })

@@ -14,7 +14,7 @@ function histogram(text: string): Map<string, number> {
 }
 
 describe('word-histogram', () => {
-  it.each(['small', 'default'] as const)('SIM-1 expects what one process counts, size %s', (size) => {
+  it.each(['small', 'default', 'full'] as const)('SIM-1 expects what one process counts, size %s', (size) => {
     expect(WORKLOADS.get('word-histogram')?.expected(size)).toBe(summary(histogram(textOf(size))))
   })
 
