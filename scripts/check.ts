@@ -33,6 +33,7 @@ const TEST_PROGRAMS: Step = [
 const SYSTEM_PACKAGES: Step = ['system packages', 'node', 'scripts/system-packages.ts']
 const HEAVY: Step = ['heavy tests', ...vitest('--config', 'vitest.heavy.config.ts')]
 const isHeavy = process.argv.includes('--heavy') || process.env.CI === 'true'
+if (isHeavy) process.env.ASKEE_CASES ??= 'thorough'
 // What CI has time for. `npm run test:heavy` and `--heavy` compare 10,000 modules, kill 500 times, repeat each attempt to escape up to
 // 2,000 times, and have both model checkers.
 if (process.env.CI === 'true') {

@@ -1,3 +1,4 @@
+import { cases } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { expectedTime } from '../src/simulate/day/expected.ts'
@@ -22,7 +23,7 @@ describe("a person's day", () => {
         const { computedHours, expectedHours, passed } = simulateDay(seed, { ...RULES, ...own })
         expect([passed, computedHours]).toEqual([true, expect.closeTo(expectedHours, 1)])
       }),
-      { numRuns: 3 },
+      { numRuns: cases(3, 10) },
     )
   })
 

@@ -1,16 +1,17 @@
+import { cases } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { formatImpostors } from '../src/simulate/impostor/report.ts'
 import { simulateImpostors } from '../src/simulate/impostor/scenario.ts'
 
 describe('impostors', () => {
   it('BEH-4 BEH-5 are noticed, each kind of them, and right partners are left alone', async () => {
-    const report = await simulateImpostors({ seed: 3, trials: 8, messages: 5000 })
+    const report = await simulateImpostors({ seed: 3, trials: cases(8, 20), messages: cases(5000, 30_000) })
     expect(report).toMatchObject({ passed: true, falseAlarms: 0 })
     const median = Object.fromEntries(report.attackers.map((one) => [one.kind, one.medianMessages]))
     expect(median).toMatchObject({ replay: 1, naive: 6, mimic: 6, 'stolen-key': 6 })
     expect(median['changed-workload']).toBeLessThan(1000)
     expect(report.attackers.every(({ trials, detected }) => detected > 0.95 * trials)).toBe(true)
-    expect(formatImpostors(report)).toMatch(/^has the identity key +8 of 8 +6$/m)
+    expect(formatImpostors(report)).toMatch(/^has the identity key +(8|20) of \1 +6$/m)
   })
 
   it('BEH-5 are the same ones for the same seed', async () => {

@@ -1,4 +1,5 @@
 import { systemRandom } from '@askee/core'
+import { cases } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -268,7 +269,7 @@ describe('exports', () => {
           expect.objectContaining({ code: 'audit/export-truncated' }),
         )
       }),
-      { numRuns: 50 },
+      { numRuns: cases(50, 100) },
     )
     expect(() => verifyExport(Uint8Array.of(...whole, 0))).toThrow(
       expect.objectContaining({ code: 'audit/export-format' }),
@@ -285,7 +286,7 @@ describe('exports', () => {
           expect.objectContaining({ code: expect.stringMatching(/^audit\/(export-|content-missing)/) }),
         )
       }),
-      { numRuns: 100 },
+      { numRuns: cases(100, 300) },
     )
   })
 

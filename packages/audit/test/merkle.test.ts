@@ -1,4 +1,5 @@
 import { fromHex, toHex } from '@askee/core'
+import { cases } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Frontier } from '../src/frontier.ts'
@@ -96,10 +97,11 @@ describe('the Merkle tree', () => {
     }
   })
 
-  it('AUD-1 proves inclusion and consistency for all sizes to 70', () => {
-    const tree = treeOf(70)
-    const roots = Array.from({ length: 71 }, (_, size) => definition(tree.leaves.slice(0, size)))
-    for (let size = 0; size <= 70; size++) {
+  it('AUD-1 proves inclusion and consistency for all small sizes', () => {
+    const most = cases(70, 200)
+    const tree = treeOf(most)
+    const roots = Array.from({ length: most + 1 }, (_, size) => definition(tree.leaves.slice(0, size)))
+    for (let size = 0; size <= most; size++) {
       const root = rootOf(size, tree)
       expect(root).toEqual(roots[size])
       for (let index = 0; index < size; index++) {
@@ -139,7 +141,7 @@ describe('the Merkle tree', () => {
         expect(grew(growth, flipped([old], 0, a)[0])).toBe(false)
         expect(grew(growth, old, flipped([root], 0, a)[0])).toBe(false)
       }),
-      { numRuns: 100 },
+      { numRuns: cases(100, 300) },
     )
   })
 

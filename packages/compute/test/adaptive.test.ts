@@ -1,4 +1,5 @@
 import type { NodeId } from '@askee/core'
+import { cases } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isProvisional } from '../src/coordinator/provisional.ts'
@@ -45,7 +46,7 @@ describe('adaptive replication', () => {
         const { wrong, undecided, honestAccused } = simulateCrowd(init)
         expect({ wrong, undecided, honestAccused }).toEqual({ wrong: 0, undecided: 0, honestAccused: 0 })
       }),
-      { numRuns: 12 },
+      { numRuns: cases(12, 30) },
     )
   })
 
@@ -55,7 +56,7 @@ describe('adaptive replication', () => {
         const { wrong, provisional } = simulateCrowd(init)
         expect({ wrong, provisional }).toEqual({ wrong: 0, provisional: 0 })
       }),
-      { numRuns: 12 },
+      { numRuns: cases(12, 30) },
     )
   })
 
@@ -64,7 +65,7 @@ describe('adaptive replication', () => {
       fc.property(crowds(['turncoat', 'sneak'], [1, 7]), (init) => {
         expect(simulateCrowd(init).provisional).toBeLessThanOrEqual(init.provisional as number)
       }),
-      { numRuns: 12 },
+      { numRuns: cases(12, 30) },
     )
   })
 

@@ -1,3 +1,4 @@
+import { cases } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { missingReplicas } from '../src/coordinator/votes.ts'
@@ -57,7 +58,7 @@ describe('the coordinator under chaos', () => {
         })
         for (const node of chaos.accused) expect(isHonest(init, node)).toBe(false)
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60, 100) },
     )
   })
 
@@ -71,7 +72,7 @@ describe('the coordinator under chaos', () => {
           else expect(agreed).toEqual({ v8: expect.any(Number), wasmtime: expect.any(Number) })
         }
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60, 100) },
     )
   })
 
@@ -85,7 +86,7 @@ describe('the coordinator under chaos', () => {
         expect(chaos.accepted).toEqual(new Map())
         expect(chaos.accused).toEqual(new Set())
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60, 100) },
     )
   })
 
@@ -103,7 +104,7 @@ describe('the coordinator under chaos', () => {
           expect(chaos.accepted.has(index)).toBe(accepted)
         }
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60, 100) },
     )
   })
 
@@ -120,7 +121,7 @@ describe('the coordinator under chaos', () => {
           missingReplicas(chaos.state, chaos.state.tasks[index]!) > 0
         expect(kept).toEqual(retry.filter(wanting).sort((a, b) => a - b))
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60, 100) },
     )
   })
 

@@ -66,7 +66,7 @@ describe('links of invitations', () => {
           /^(nothing|invitation\/(not-askee|damaged|version))$/,
         )
       }),
-      { seed: 4, numRuns: 100 },
+      { seed: 4, numRuns: 1000 },
     )
   })
 

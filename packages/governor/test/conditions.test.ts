@@ -1,3 +1,4 @@
+import { cases } from '@askee/core/testing'
 import { type Signals, unattendedSignals, unknownSignals } from '@askee/profile'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -164,7 +165,7 @@ describe('the rules', () => {
           if (verdict.state === 'working') expect(verdict.admitted).toBe('all')
         },
       ),
-      { seed: 11, numRuns: 1000 },
+      { seed: 11, numRuns: cases(1000, 5000) },
     )
   })
 })

@@ -1,3 +1,4 @@
+import { cases } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
@@ -235,7 +236,7 @@ describe('a chain of keys', () => {
         }
         for (const [, from, to] of chain.changes) expect(reachable(from), `${from} to ${to}`).toContain(to)
       }),
-      { numRuns: 75 },
+      { numRuns: cases(75, 150) },
     )
   })
 })

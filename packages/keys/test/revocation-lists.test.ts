@@ -1,4 +1,5 @@
 import { errorCode, systemRandom as random } from '@askee/core'
+import { cases } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import {
   type Certificate,
@@ -105,12 +106,14 @@ describe('lists of revoked certificates', () => {
     expect(await code(list, at.root)).toBe('certificate/list-signature')
     expect(await code(list.subarray(1), at.intermediate)).toBe('certificate/malformed')
     for (let byte = 0; byte < list.byteLength; byte++) {
-      const bad = Uint8Array.from(list)
-      bad[byte] = (bad[byte] as number) ^ (byte % 2 === 0 ? 0x01 : 0x80)
-      expect(await code(bad, at.intermediate), `byte ${byte}`).toMatch(
-        /^certificate\/(malformed|list-signature)$/,
-      )
-      expect(await code(list.subarray(0, byte), at.intermediate)).toBe('certificate/malformed')
+      for (const bit of cases([byte % 2 === 0 ? 0x01 : 0x80], [0x01, 0x80])) {
+        const bad = Uint8Array.from(list)
+        bad[byte] = (bad[byte] as number) ^ bit
+        expect(await code(bad, at.intermediate), `byte ${byte}`).toMatch(
+          /^certificate\/(malformed|list-signature)$/,
+        )
+        expect(await code(list.subarray(0, byte), at.intermediate)).toBe('certificate/malformed')
+      }
     }
     // Others read it as it is meant, and what they wrote is read here.
     const seen = new x509.X509Crl(Uint8Array.from(list))

@@ -1,3 +1,4 @@
+import { cases } from '@askee/core/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { isMajority, judge, prolonged, type Sight, type Sights, type Terms } from '../src/lease.ts'
@@ -219,10 +220,10 @@ it('REC-1 never lets two machines believe at one time that they are the node, wh
         }
       })
     }),
-    { numRuns: 250 },
+    { numRuns: cases(250, 1000) },
   )
   // The node did move, and often.
-  expect(changes).toBeGreaterThan(250)
+  expect(changes).toBeGreaterThan(cases(250, 1000))
 })
 
 const CALM = { lost: 0, late: 0, naps: 0, cuts: 0, hasty: 0 }

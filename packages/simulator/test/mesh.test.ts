@@ -1,4 +1,5 @@
 import type { CampaignId, Digest, NodeId } from '@askee/core'
+import { cases } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { type MeshInit, type MeshReport, simulateMesh } from '../src/index.ts'
 import { Watch } from '../src/watch.ts'
@@ -24,7 +25,7 @@ describe('a virtual mesh', () => {
   }
 
   it('SIM-2 accepts nothing wrong, and decides all when things go right again, whatever the seed', () => {
-    for (let seed = 1; seed <= 5; seed++) {
+    for (let seed = 1; seed <= cases(5, 12); seed++) {
       const { tasks, accepted, wrongAccepted, honestAccused, liars, liarsFound } = of(seed)
       expect({ seed, accepted, wrongAccepted, honestAccused }).toEqual({
         seed,
