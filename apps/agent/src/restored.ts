@@ -105,7 +105,7 @@ async function acceptWith(
     for (const path of databases.slice(1)) {
       try {
         // Before it is accepted: whatever ends this in between, no agent starts on consents that are open.
-        if (path === paths.consents) suspended = await putBack(secrets, paths, found, audit.log)
+        if (path === paths.consents) suspended = await suspendAfterRestore(secrets, paths, found, audit.log)
         take(secrets, path, paths, found)
       } catch (error) {
         await write('failed', { database: basename(path), code: errorCode(error) ?? 'internal' })
@@ -196,7 +196,7 @@ async function openAudit(
  * Among those that are live again may be one that was revoked after the copy was made, and the mesh may know of a later epoch.
  * The database is opened as it stands, with its own signs alone: it is not accepted yet.
  */
-async function putBack(
+async function suspendAfterRestore(
   { sealing, owner, node }: Secrets,
   paths: AgentPaths,
   found: readonly FoundDatabase[],
@@ -220,7 +220,7 @@ async function putBack(
       },
       { subject: node.id },
     )
-    const suspended = registry.putBack('its record was restored from a copy')
+    const suspended = registry.suspendAfterRestore('its record was restored from a copy')
     await registry.history.settled()
     return suspended.map(({ id }) => id)
   } finally {

@@ -6,7 +6,7 @@ import { consentView } from './control/views.ts'
 import { Erasure, type ErasureComponents } from './erasure.ts'
 
 export interface ConsentUpkeepComponents extends ErasureComponents {
-  readonly worker: Pick<Worker, 'status' | 'quiet'>
+  readonly worker: Pick<Worker, 'status' | 'untilStopped'>
   readonly clock: Clock
   readonly timers: Timers
 }
@@ -68,7 +68,7 @@ export function createConsentUpkeep(components: ConsentUpkeepComponents): Consen
           // What was revoked by command is erased by who waits for it.
           if (code !== 'consent/expired') return
           void worker
-            .quiet(tokens)
+            .untilStopped(tokens)
             .then(() => erasure.erase(tokens))
             .catch(report)
         }),
@@ -83,7 +83,7 @@ export function createConsentUpkeep(components: ConsentUpkeepComponents): Consen
       const begun = clock.monotonic()
       const { ended, unwritten } = endNow(consents, which, reason)
       const tokens = ended.flatMap((entry) => entry.tokens)
-      await worker.quiet(tokens)
+      await worker.untilStopped(tokens)
       const killed = clock.monotonic()
       const { erased, shared } = await erasure.erase(tokens).catch((error: unknown) => {
         isLeft = true

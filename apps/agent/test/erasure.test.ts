@@ -51,7 +51,7 @@ async function crashed() {
         credit: new Map(),
         worked: new Map(),
       }),
-      quiet: async () => {},
+      untilStopped: async () => {},
     },
     clock: time,
     timers: time,

@@ -41,7 +41,7 @@ async function setUp() {
         credit: new Map(),
         worked: new Map(),
       }),
-      quiet: async () => void order.push(`quiet, ${blocks.size()} bytes held`),
+      untilStopped: async () => void order.push(`quiet, ${blocks.size()} bytes held`),
     },
     clock: time,
     timers: time,
@@ -116,7 +116,7 @@ describe('a revocation on this machine', () => {
     const lost = await Promise.all([11, 12].map(put))
     await time.advance(3 * SECOND)
     expect(blocks.size()).toBe(600)
-    registry.putBack('a copy was put back')
+    registry.suspendAfterRestore('a copy was put back')
     await time.advance(2 * SECOND)
     await expect.poll(() => blocks.size()).toBe(400)
     expect(await Promise.all(lost.map((digest) => blocks.has(digest)))).toEqual([false, false])

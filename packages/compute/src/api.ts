@@ -257,6 +257,8 @@ export interface Worker extends Startable {
   /** So many tasks run at once from now on, at least 1. Those that run already go on. */
   setSlots(slots: number): void
   /** Resolves when nothing that was begun under these consents runs any more: every process of it is gone. */
+  untilStopped(consents: readonly string[]): Promise<void>
+  /** @deprecated Use `untilStopped`. */
   quiet(consents: readonly string[]): Promise<void>
 }
 

@@ -181,7 +181,7 @@ describe('cancelling over the mesh', () => {
     await requester.cancel(id, WHY)
     expect(await waiting).toMatchObject({ state: 'cancelled', cancelled: WHY, accused: [] })
     await expect.poll(held).toEqual([0, 0, 0])
-    await Promise.all(workers.map(({ worker, consent }) => worker.quiet([consent])))
+    await Promise.all(workers.map(({ worker, consent }) => worker.untilStopped([consent])))
     expect(requester.list()).toMatchObject([{ id, state: 'cancelled', cancelled: WHY, undecided: 6 }])
     await requester.cancel(id, 'again')
     expect(requester.report(id).cancelled).toBe(WHY)

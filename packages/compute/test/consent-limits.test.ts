@@ -129,7 +129,7 @@ describe('the limits of a consent', () => {
       .poll(() => waiting().some(({ since }) => Date.now() - since > 500), { timeout: 10_000 })
       .toBe(true)
     const { tokens } = volunteer.registry.revoke(volunteer.consent, 'a test')
-    await volunteer.worker.quiet(tokens)
+    await volunteer.worker.untilStopped(tokens)
     expect(volunteer.worker.status().leases).toEqual([])
   }, 30_000)
 

@@ -9,7 +9,7 @@ import { createIdentity } from '@askee/keys'
 import { createBlockStore } from '@askee/store'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
-import { ConsentStorage, type Hold } from '../src/worker/consent-storage.ts'
+import { ConsentStorage, type Reservation } from '../src/worker/consent-storage.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-storage-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -41,7 +41,7 @@ function setUp(blocks: BlockStore = createMemoryBlockStore(), most = 0) {
   }
   const storage = new ConsentStorage(parts)
   /** Room first, then the bytes, as gated work does it. */
-  const keep = async (token: string, bytes: Uint8Array, lease?: LeaseId): Promise<Hold> => {
+  const keep = async (token: string, bytes: Uint8Array, lease?: LeaseId): Promise<Reservation> => {
     const hold = await storage.block(token, digestOf(bytes), bytes.byteLength, lease)
     await blocks.put(bytes)
     return hold
@@ -77,8 +77,8 @@ describe('the disk of a consent', () => {
     const { grant, keep, blocks, holdings, used } = setUp()
     const [token] = grant(3 * KB).tokens as [string]
     const running = await keep(token, block(1))
-    for (const fill of [2, 3]) await (await keep(token, block(fill))).settle()
-    await (await keep(token, block(2))).settle()
+    for (const fill of [2, 3]) await (await keep(token, block(fill))).release()
+    await (await keep(token, block(2))).release()
     await keep(token, block(4))
     const has = await Promise.all([1, 2, 3, 4].map((fill) => blocks.has(digestOf(block(fill)))))
     expect(has).toEqual([true, true, false, true])
@@ -86,7 +86,7 @@ describe('the disk of a consent', () => {
     await expect(keep(token, block(5, 2000))).rejects.toMatchObject({ code: 'consent/storage' })
     // A refusal is no reason to throw anything away.
     expect(await blocks.has(digestOf(block(2)))).toBe(true)
-    await running.settle()
+    await running.release()
     await keep(token, block(5, 2000))
     expect(await used(token)).toBe(3000)
     expect(blocks.size()).toBe(3000)
@@ -96,8 +96,8 @@ describe('the disk of a consent', () => {
     const { grant, keep, blocks, used } = setUp()
     const [a] = grant(2 * KB).tokens as [string]
     const [b] = grant(2 * KB).tokens as [string]
-    await (await keep(a, block(1))).settle()
-    await (await keep(b, block(1))).settle()
+    await (await keep(a, block(1))).release()
+    await (await keep(b, block(1))).release()
     expect([await used(a), await used(b), blocks.size()]).toEqual([1000, 1000, 1000])
     await keep(a, block(2, 2000))
     expect(await blocks.has(digestOf(block(1)))).toBe(true)
@@ -111,7 +111,7 @@ describe('the disk of a consent', () => {
     const { grant, keep, storage } = setUp()
     const [token] = grant(3 * KB).tokens as [string]
     const lease = 'l' as LeaseId
-    await (await keep(token, block(1))).settle()
+    await (await keep(token, block(1))).release()
     storage.promise(lease, token, 2500)
     storage.promise(lease, token, 2500)
     expect(storage.room(token)).toBe(500)
@@ -169,13 +169,13 @@ describe('the disk of a consent', () => {
     expect(await storage.compiled(token, one)).toBeUndefined()
     expect(await used(token)).toBe(2000)
     executor.kept.set(one, 800)
-    await first?.settle()
+    await first?.release()
     expect(await used(token)).toBe(800)
     const again = await storage.compiled(token, one)
     expect(await used(token)).toBe(800)
     expect(await storage.compiled(token, two)).toBeDefined()
     await expect(keep(token, block(1, 300))).rejects.toMatchObject({ code: 'consent/storage' })
-    await again?.settle()
+    await again?.release()
     await keep(token, block(1, 300))
     expect(executor.kept.size).toBe(0)
   })
@@ -205,7 +205,7 @@ describe('the disk of a consent', () => {
         })
         const { grant, storage, keep, executor, holdings, parts } = setUp(watched, 900)
         const consents = [2, 3].map((limit) => grant(limit * KB).tokens as [string])
-        const open: Hold[] = []
+        const open: Reservation[] = []
         isWithin = () => {
           for (const [i, tokens] of consents.entries()) {
             const all = holdings.of(tokens)
@@ -218,7 +218,7 @@ describe('the disk of a consent', () => {
           acts.map(async ({ consent, kind, which }, i) => {
             const [token] = consents[consent] as [string]
             if (kind === 'promise') storage.promise(`${i}` as LeaseId, token, which * 100)
-            else if (kind === 'settle') await open[which]?.settle()
+            else if (kind === 'settle') await open[which]?.release()
             else if (kind === 'block') {
               const hold = await keep(token, block(which, which * 150)).catch(() => undefined)
               if (hold !== undefined) open.push(hold)
@@ -232,7 +232,7 @@ describe('the disk of a consent', () => {
             }
           }),
         )
-        await Promise.all(open.map((hold) => hold.settle()))
+        await Promise.all(open.map((hold) => hold.release()))
         isWithin()
         const counted = new ConsentStorage(parts)
         await counted.start()

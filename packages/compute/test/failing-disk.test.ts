@@ -60,7 +60,7 @@ it('CON-2 counts right when a note cannot be taken back for want of disk, and ta
   const hold = await storage.block(token, DIGEST, BYTES.byteLength)
   failing.drops = true
   // Nothing was written of it.
-  await hold.settle()
+  await hold.release()
   expect(await storage.use(token)).toMatchObject({ used: 0 })
   expect(storage.room(token)).toBe(2500)
   expect(notes.of([token])).toEqual([DIGEST])
@@ -75,7 +75,7 @@ it('CON-2 keeps counting what it could not look at, and gives its room to others
   const hold = await storage.block(token, DIGEST, BYTES.byteLength)
   await store.put(BYTES)
   failing.sizes = true
-  await expect(hold.settle()).rejects.toThrow('the disk is full')
+  await expect(hold.release()).rejects.toThrow('the disk is full')
   failing.sizes = false
   expect(await storage.use(token)).toMatchObject({ used: 1000 })
   expect(storage.room(token)).toBe(2500)

@@ -129,6 +129,7 @@ describe('a requester whose blocks come slowly', () => {
     await expect.poll(fetching).toBe(1)
     await assign(volunteer, other, { module: QUICK, tasks: 1, input: SLOW })
     const { tokens } = volunteer.registry.revoke(other.consent, 'a test')
+    // The released name of `untilStopped`.
     await volunteer.worker.quiet(tokens)
     expect(states(volunteer, other.consent)).toEqual([])
     expect(states(volunteer, slow.consent)).toEqual(['fetching'])

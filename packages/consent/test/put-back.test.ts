@@ -57,7 +57,7 @@ function setUp() {
     putBack: () => {
       const old = opened()
       const again = hearing(testRegistry(node.id, { clock, volunteer, database: old }).registry)
-      again.putBack('a test')
+      again.suspendAfterRestore('a test')
       return { again, old }
     },
     verdict: (token: string) => codeOf(() => peer.check(inspectToken(token))),
@@ -138,14 +138,15 @@ describe('a database of consents that was put back', () => {
       const phases = (of: ConsentRegistry) => new Set(ids.map((id) => of.show(id).phase))
       // As often as it takes to be sure that a failed attempt undoes nothing of the next.
       for (let i = 0; i < 2; i++) {
-        expect(codeOf(() => registry.putBack(reason))).toBe('consent/not-written')
+        expect(codeOf(() => registry.suspendAfterRestore(reason))).toBe('consent/not-written')
         expect(phases(registry)).toEqual(new Set(['suspended']))
       }
       if (where === 'a page') database.pragma('max_page_count = 100000')
       else database.exec('DROP TRIGGER full')
+      // By its released name.
       const suspended = registry.putBack(reason).map(({ id }) => id)
       expect(suspended.sort()).toEqual([...ids].sort())
-      expect(registry.putBack(reason)).toEqual([])
+      expect(registry.suspendAfterRestore(reason)).toEqual([])
       await registry.history.settled()
       database.close()
 
@@ -237,7 +238,7 @@ describe('what an owner revoked and its machine does not know', () => {
 
     const old = opened()
     const again = testRegistry(identity.id, { clock, volunteer, database: old }).registry
-    again.putBack('a test')
+    again.suspendAfterRestore('a test')
     const second = await start(identity.id, again)
     await clock.advance(20_000)
     expect([one, two].map((entry) => again.show(entry!.id).phase)).toEqual(['revoked', 'suspended'])

@@ -12,10 +12,10 @@ export interface ConsentStorageComponents {
   readonly executor: Pick<Executor, 'forget' | 'keptBytes' | 'mostKeptBytes'>
 }
 
-/** Room on disk that was given. */
-export interface Hold {
+/** Disk space that is reserved for one write. */
+export interface Reservation {
   /** Nothing is written any more: what is there is counted, and may make room for others from now on. Idempotent. Rejects when the disk fails. */
-  settle(): Promise<void>
+  release(): Promise<void>
 }
 
 /**
@@ -97,7 +97,7 @@ export class ConsentStorage {
    * @param promised the lease of whose promised room it is
    * @throws AskeeError `consent/storage`, `consent/unknown`
    */
-  async block(token: string, digest: Digest, bytes: number, promised?: LeaseId): Promise<Hold> {
+  async block(token: string, digest: Digest, bytes: number, promised?: LeaseId): Promise<Reservation> {
     const limits = this.#limitsOf(token)
     const share = this.#shareOf(limits)
     const needed = this.#components.blocks.diskBytes(bytes)
@@ -112,7 +112,7 @@ export class ConsentStorage {
    * @param outputBytes the most that a result of the campaign has: there must be room for both at once
    * @throws AskeeError `consent/storage`, `consent/storage-never` when no waiting would help, `consent/unknown`
    */
-  async fetched(token: string, digest: Digest, bytes: number, outputBytes: number): Promise<Hold> {
+  async fetched(token: string, digest: Digest, bytes: number, outputBytes: number): Promise<Reservation> {
     const { consent, storageBytes } = this.#limitsOf(token)
     const needed = this.#components.blocks.diskBytes(bytes) + this.resultBytes(outputBytes)
     if (needed <= storageBytes) return this.block(token, digest, bytes)
@@ -127,7 +127,7 @@ export class ConsentStorage {
    * Room for what is compiled of a module; undefined when there is none, so that nothing of it may be kept.
    * @param module the instrumented one
    */
-  async compiled(token: string, module: Digest): Promise<Hold | undefined> {
+  async compiled(token: string, module: Digest): Promise<Reservation | undefined> {
     const { executor } = this.#components
     const most = executor.mostKeptBytes?.() ?? 0
     if (most === 0) return undefined

@@ -24,7 +24,7 @@ import { type Execution, type ExecutionRequest, type Executor, MIN_PROCESS_BYTES
 import { putPinned } from '../pinned-block.ts'
 import { enginesOf, type Manifest } from '../protocol/manifest.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import type { ConsentStorage, Hold } from './consent-storage.ts'
+import type { ConsentStorage, Reservation } from './consent-storage.ts'
 import { processorShare } from './processor-share.ts'
 
 const MIB = 1024 * 1024
@@ -107,14 +107,14 @@ export class GatedWork {
     const { mesh, storage, bandwidth } = this.#components
     const { consent, manifest } = permit
     const { maxBytes, signal } = options
-    let hold: Hold | undefined
+    let reservation: Reservation | undefined
     try {
       return await mesh.getBlock(digest, {
         providers: [manifest.requester],
         maxBytes,
         signal,
         admit: async (bytes) => {
-          hold ??= await storage.fetched(consent, digest, bytes, manifest.resources.outputBytes)
+          reservation ??= await storage.fetched(consent, digest, bytes, manifest.resources.outputBytes)
         },
         pace: async (bytes) => {
           await bandwidth.take(consent, bytes, 'block', { signal })
@@ -124,7 +124,7 @@ export class GatedWork {
         },
       })
     } finally {
-      await this.#letGo(hold)
+      await this.#letGo(reservation)
       await this.#settle(permit)
     }
   }
@@ -137,11 +137,16 @@ export class GatedWork {
   async keep(permit: Permit, lease: LeaseId | null, bytes: Uint8Array): Promise<() => void> {
     const { blocks, storage, consents } = this.#components
     this.check(permit)
-    const hold = await storage.block(permit.consent, digestOf(bytes), bytes.byteLength, lease ?? undefined)
+    const reservation = await storage.block(
+      permit.consent,
+      digestOf(bytes),
+      bytes.byteLength,
+      lease ?? undefined,
+    )
     let unpin = (): void => {}
     const release = (): void => {
       unpin()
-      void this.#letGo(hold)
+      void this.#letGo(reservation)
     }
     try {
       // In the store alone: announced, its digest would tell others the answer before the reveal.
@@ -165,11 +170,11 @@ export class GatedWork {
   async show(permit: Permit, bytes: Uint8Array): Promise<void> {
     const { mesh, storage } = this.#components
     this.check(permit)
-    const hold = await storage.block(permit.consent, digestOf(bytes), bytes.byteLength)
+    const reservation = await storage.block(permit.consent, digestOf(bytes), bytes.byteLength)
     try {
       await mesh.putBlock(bytes)
     } finally {
-      await this.#letGo(hold)
+      await this.#letGo(reservation)
       await this.#settle(permit)
     }
   }
@@ -181,7 +186,7 @@ export class GatedWork {
   async run(permit: Permit, module: Digest | null, request: ExecutionRequest): Promise<Execution> {
     const { executor, storage, uses, slots, processors } = this.#components
     const { resources } = this.check(permit)
-    const hold = module === null ? undefined : await storage.compiled(permit.consent, module)
+    const reservation = module === null ? undefined : await storage.compiled(permit.consent, module)
     // Meanwhile files may have been removed to make room.
     this.check(permit)
     uses.used(permit.consent, { campaign: permit.campaign, purpose: permit.manifest.purpose })
@@ -189,7 +194,7 @@ export class GatedWork {
     // A consent speaks of each task: its engine and compiler are within that, not beside it.
     const processBytes = Math.max(MIN_PROCESS_BYTES, resources.ramMbMax * MIB)
     const limits = { ...request.limits, cpuPercent, processBytes }
-    const compiled = hold === undefined ? 'not-kept' : 'kept'
+    const compiled = reservation === undefined ? 'not-kept' : 'kept'
     // Its vote counts for the engine that this node offered.
     const engine = enginesOf(permit.manifest) === 'diverse' ? { engine: 'described' as const } : {}
     try {
@@ -200,11 +205,11 @@ export class GatedWork {
       runs.publish({ consent, act: 'begun', request })
       const execution = await executor.execute({ ...request, ...engine, limits, compiled, ...series })
       void execution.outcome.then(({ kind }) => runs.publish({ consent, act: kind, request }))
-      const over = () => this.#letGo(hold)
+      const over = () => this.#letGo(reservation)
       void execution.outcome.then(over, over)
       return execution
     } catch (error) {
-      await this.#letGo(hold)
+      await this.#letGo(reservation)
       throw error
     }
   }
@@ -236,9 +241,9 @@ export class GatedWork {
   }
 
   /** Never rejects: a disk that fails at the counting is no reason to lose what was done, or to end the agent. */
-  async #letGo(hold: Hold | undefined): Promise<void> {
+  async #letGo(reservation: Reservation | undefined): Promise<void> {
     try {
-      await hold?.settle()
+      await reservation?.release()
     } catch (error) {
       this.#components.logger.warn({ error: errorText(error) }, 'what is on disk could not be counted')
     }

@@ -1,6 +1,6 @@
 import type { ConsentErrorCode, ConsentLimits } from '@askee/consent'
 import { AskeeError, type Digest } from '@askee/core'
-import type { ConsentStorageComponents, Hold } from './consent-storage.ts'
+import type { ConsentStorageComponents, Reservation } from './consent-storage.ts'
 
 /** A file of a consent: a block, or code compiled of a module. */
 interface Wanted {
@@ -80,7 +80,7 @@ export class StorageShare {
    * @param begin called in the same turn before anything is counted
    * @throws AskeeError `consent/storage`
    */
-  reserve(limits: ConsentLimits, wanted: Wanted, begin: () => void): Promise<Hold> {
+  reserve(limits: ConsentLimits, wanted: Wanted, begin: () => void): Promise<Reservation> {
     return this.#inTurn(async () => {
       begin()
       const { kind, digest, token } = wanted
@@ -104,10 +104,10 @@ export class StorageShare {
     })
   }
 
-  #holdOn(limits: ConsentLimits, piece: Piece): Hold {
+  #holdOn(limits: ConsentLimits, piece: Piece): Reservation {
     let settled: Promise<void> | undefined
     return {
-      settle: () => {
+      release: () => {
         settled ??= this.#inTurn(() => this.#release(limits, piece))
         return settled
       },

@@ -36,7 +36,7 @@ import { SavedTasks } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
 import { statusOf } from './status.ts'
 
-/** Longer a peer that wants a block does not wait for one answer: it asks again, within its own patience. */
+/** Longest delay of one block response; the peer retries. */
 const SERVING_WAIT_MS = 15_000
 
 /** The volunteer's side of replicated computation. See Worker. */
@@ -253,6 +253,10 @@ class VolunteerWorker implements Worker {
   }
 
   quiet(consents: readonly string[]): Promise<void> {
+    return this.untilStopped(consents)
+  }
+
+  untilStopped(consents: readonly string[]): Promise<void> {
     return this.#running.settled(consents)
   }
 

@@ -3,10 +3,10 @@ import type { Identity } from '@askee/keys'
 import { refuse } from '../errors.ts'
 import { issuerOf, verifyCertificate } from '../revocation/certificate.ts'
 import { MAX_LIFETIME_MS } from '../terms.ts'
+import { type Consent, type Consents, entryOf, tokensOf } from './consents.ts'
 import type { Enactment } from './enactment.ts'
 import type { ConsentHistory } from './history.ts'
 import type { Listeners } from './listeners.ts'
-import { entryOf, type Life, type Lives, tokensOf } from './lives.ts'
 import { isGiven, step } from './machine.ts'
 import type { OwnEpoch } from './own-epoch.ts'
 import type { ConsentRecords } from './records.ts'
@@ -18,7 +18,7 @@ export interface EndingParts {
   readonly volunteer: Pick<Identity, 'id'>
   readonly records: ConsentRecords
   readonly history: ConsentHistory
-  readonly lives: Lives
+  readonly consents: Consents
   readonly epoch: OwnEpoch
   readonly uses: Uses
   readonly tellings: Listeners<OwnRevocation>
@@ -29,39 +29,41 @@ export interface EndingParts {
 export class Ending {
   readonly #parts: EndingParts
   /** Suspended for a database that was put back, by a call that has not come to its end. */
-  readonly #putBack = new Set<Life>()
+  readonly #restored = new Set<Consent>()
 
   constructor(parts: EndingParts) {
     this.#parts = parts
   }
 
   suspend(id: string, reason: string): ConsentEntry {
-    const { lives, clock, enactment } = this.#parts
-    return enactment.act(lives.find(id), { type: 'Suspend', now: clock.now() }, { content: { reason } })
+    const { consents, clock, enactment } = this.#parts
+    return enactment.act(consents.find(id), { type: 'Suspend', now: clock.now() }, { content: { reason } })
   }
 
   resume(id: string): ConsentEntry {
-    const { lives, clock, enactment } = this.#parts
-    const life = lives.find(id)
-    enactment.settle(life)
-    return enactment.act(life, { type: 'Resume', now: clock.now() })
+    const { consents, clock, enactment } = this.#parts
+    const consent = consents.find(id)
+    enactment.settle(consent)
+    return enactment.act(consent, { type: 'Resume', now: clock.now() })
   }
 
   revoke(id: string, reason: string): ConsentEntry {
-    const { lives, clock, enactment } = this.#parts
-    const life = lives.find(id)
+    const { consents, clock, enactment } = this.#parts
+    const consent = consents.find(id)
     // Revoked before, on disk only now. What else the disk did not take may not hold up a revocation, which takes its place.
-    if (life.state.phase === 'revoked' && enactment.settle(life)) return entryOf(life, clock.now())
-    return enactment.act(life, { type: 'Revoke', now: clock.now() }, { content: { reason } })
+    if (consent.state.phase === 'revoked' && enactment.settle(consent)) return entryOf(consent, clock.now())
+    return enactment.act(consent, { type: 'Revoke', now: clock.now() }, { content: { reason } })
   }
 
   revokeAll(reason: string): readonly ConsentEntry[] {
-    const { lives, clock, enactment, epoch, history, tellings } = this.#parts
+    const { consents, clock, enactment, epoch, history, tellings } = this.#parts
     const now = clock.now()
-    const given = lives.all().filter(({ state }) => isGiven(state))
+    const given = consents.all().filter(({ state }) => isGiven(state))
     // All of them end, and everybody is told, also when the disk takes and gives none of it. What runs ends first.
     attemptAll([
-      ...given.map((life) => () => enactment.act(life, { type: 'Revoke', now }, { content: { reason } })),
+      ...given.map(
+        (consent) => () => enactment.act(consent, { type: 'Revoke', now }, { content: { reason } }),
+      ),
       // Looked up only now: what a revocation has taken the place of must not be written over it.
       () => attemptAll(enactment.unwritten()),
       () => {
@@ -70,20 +72,20 @@ export class Ending {
       },
       () => this.#settleEpoch(),
     ])
-    return given.map((life) => entryOf(life, clock.now()))
+    return given.map((consent) => entryOf(consent, clock.now()))
   }
 
   /** @returns the consents that it suspended, also in a call before that failed */
-  putBack(reason: string): readonly ConsentEntry[] {
-    const { lives, clock, enactment, epoch, records } = this.#parts
+  suspendAfterRestore(reason: string): readonly ConsentEntry[] {
+    const { consents, clock, enactment, epoch, records } = this.#parts
     // First what time has ended: by a clock that is put right later it could be open again. And what the disk did not take.
     this.sweep()
-    const open = lives.all().filter(({ state }) => state.phase === 'granted' || state.phase === 'renewed')
-    for (const life of open) this.#putBack.add(life)
+    const open = consents.all().filter(({ state }) => state.phase === 'granted' || state.phase === 'renewed')
+    for (const consent of open) this.#restored.add(consent)
     // Each by itself: memory takes a suspension at once, so a transaction around them all could undo it on disk alone.
     attemptAll(
-      open.map((life) => () => {
-        enactment.act(life, { type: 'Suspend', now: clock.now() }, { content: { reason } })
+      open.map((consent) => () => {
+        enactment.act(consent, { type: 'Suspend', now: clock.now() }, { content: { reason } })
       }),
     )
     try {
@@ -92,28 +94,28 @@ export class Ending {
       const text = `every consent is suspended, but the disk did not take that its record was put back (${errorText(cause)}): free some space and do this again`
       throw refuse('consent/not-written', text, {}, cause)
     }
-    const suspended = [...this.#putBack].filter(({ state }) => state.phase === 'suspended')
-    this.#putBack.clear()
-    return suspended.map((life) => entryOf(life, clock.now()))
+    const suspended = [...this.#restored].filter(({ state }) => state.phase === 'suspended')
+    this.#restored.clear()
+    return suspended.map((consent) => entryOf(consent, clock.now()))
   }
 
   /** Revokes what a certificate of the owner ends and this machine knows nothing of: its database was put back. */
   learn(text: string): void {
-    const { lives, clock, enactment, epoch, history, volunteer } = this.#parts
+    const { consents, clock, enactment, epoch, history, volunteer } = this.#parts
     if (issuerOf(text) !== volunteer.id) return
-    const { minEpoch, consents, until } = verifyCertificate(text)
+    const { minEpoch, consents: revoked, until } = verifyCertificate(text)
     const now = clock.now()
     if (now >= until) return
-    const isMeant = (life: Life): boolean =>
+    const isMeant = (consent: Consent): boolean =>
       minEpoch === null
-        ? tokensOf(life.state).some((token) => consents?.includes(token))
-        : life.held !== null && life.held.claims.epoch < minEpoch
+        ? tokensOf(consent.state).some((token) => revoked?.includes(token))
+        : consent.held !== null && consent.held.claims.epoch < minEpoch
     const content = { reason: 'the mesh knows that it was revoked' }
     attemptAll([
-      ...lives
+      ...consents
         .all()
-        .filter((life) => isGiven(life.state) && isMeant(life))
-        .map((life) => () => enactment.act(life, { type: 'Revoke', now }, { content })),
+        .filter((consent) => isGiven(consent.state) && isMeant(consent))
+        .map((consent) => () => enactment.act(consent, { type: 'Revoke', now }, { content })),
       () => {
         if (minEpoch === null) return
         epoch.learn(minEpoch, text, (raised) =>
@@ -133,17 +135,19 @@ export class Ending {
   }
 
   settle(id: string): void {
-    const { lives, enactment } = this.#parts
-    enactment.settle(lives.find(id))
+    const { consents, enactment } = this.#parts
+    enactment.settle(consents.find(id))
   }
 
   sweep(): void {
-    const { lives, clock, enactment, uses, history } = this.#parts
+    const { consents, clock, enactment, uses, history } = this.#parts
     const now = clock.now()
-    const ending = lives.all().filter(({ state }) => step(state, { type: 'Expire', now }).effects.length > 0)
+    const ending = consents
+      .all()
+      .filter(({ state }) => step(state, { type: 'Expire', now }).effects.length > 0)
     attemptAll([
       ...enactment.unwritten(),
-      ...ending.map((life) => () => enactment.act(life, { type: 'Expire', now })),
+      ...ending.map((consent) => () => enactment.act(consent, { type: 'Expire', now })),
       () => this.#settleEpoch(),
       () => uses.flush(),
       // What the audit log did not take when it was done.

@@ -4,8 +4,8 @@ import { refuse } from '../errors.ts'
 import { type ConsentChoices, chosenTerms, differences, meet } from '../meet.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
+import { type Consent, type Consents, entryOf, tokensOf } from './consents.ts'
 import type { Enactment } from './enactment.ts'
-import { entryOf, type Life, type Lives, tokensOf } from './lives.ts'
 import { isOpen, UNKNOWN } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
 import type { OwnEpoch } from './own-epoch.ts'
@@ -25,7 +25,7 @@ export interface GrantingParts {
   /** This node. */
   readonly subject: NodeId
   readonly statusUri: string
-  readonly lives: Lives
+  readonly consents: Consents
   readonly status: StatusKeeper
   readonly epoch: OwnEpoch
   readonly enactment: Enactment
@@ -50,7 +50,7 @@ export class Granting {
     this.#assertNotRefused(digest)
     this.#makeRoom()
     const { until, terms } = manifest
-    const life: Life = {
+    const consent: Consent = {
       id: this.#id(),
       text,
       manifest,
@@ -60,7 +60,7 @@ export class Granting {
       changed: clock.now(),
       held: null,
     }
-    return enactment.act(life, {
+    return enactment.act(consent, {
       type: 'Invite',
       now: clock.now(),
       asked: { manifest: digest, terms, until },
@@ -68,8 +68,8 @@ export class Granting {
   }
 
   propose(requester: NodeId, terms: ConsentTerms): ConsentEntry {
-    const { lives, volunteer, clock } = this.#parts
-    const own = lives
+    const { consents, volunteer, clock } = this.#parts
+    const own = consents
       .all()
       .find(
         ({ state, manifest }) =>
@@ -91,19 +91,20 @@ export class Granting {
     processor: ProcessorHold,
     domain: DomainStanding,
   ): ConsentReview {
-    const { lives, clock, enactment } = this.#parts
-    const life = lives.find(id)
-    const terms = meet(life.manifest.terms, choices)
-    const text = consentText(life.manifest, terms, containment, processor, domain)
+    const { consents, clock, enactment } = this.#parts
+    const consent = consents.find(id)
+    const terms = meet(consent.manifest.terms, choices)
+    const text = consentText(consent.manifest, terms, containment, processor, domain)
     const shown = { terms, textDigest: textDigest(text), untold: untoldDigest(text) }
-    enactment.act(life, { type: 'Review', now: clock.now(), shown })
-    const live = lives
+    enactment.act(consent, { type: 'Review', now: clock.now(), shown })
+    const live = consents
       .all()
       .find(
-        ({ state, manifest }) => manifest.requester === life.manifest.requester && isOpen(state, clock.now()),
+        ({ state, manifest }) =>
+          manifest.requester === consent.manifest.requester && isOpen(state, clock.now()),
       )
     return {
-      id: life.id,
+      id: consent.id,
       text,
       textDigest: shown.textDigest,
       terms,
@@ -112,70 +113,71 @@ export class Granting {
   }
 
   grant(id: string, shown: string): ConsentEntry {
-    const { lives, clock, volunteer, subject, status, statusUri, epoch, enactment } = this.#parts
-    const life = lives.find(id)
+    const { consents, clock, volunteer, subject, status, statusUri, epoch, enactment } = this.#parts
+    const consent = consents.find(id)
     const now = clock.now()
-    const { state } = life
-    const terms = state.phase === 'reviewed' ? state.shown.terms : life.manifest.terms
+    const { state } = consent
+    const terms = state.phase === 'reviewed' ? state.shown.terms : consent.manifest.terms
     const action = {
       type: 'Grant',
       now,
       textDigest: shown,
-      token: life.id,
+      token: consent.id,
       expires: now + terms.lifetime,
     } as const
-    enactment.assertPossible(life, action)
-    const index = status.freeIndex(lives.all())
+    enactment.assertPossible(consent, action)
+    const index = status.freeIndex(consents.all())
     const signed = grantConsent(volunteer, {
-      id: life.id,
+      id: consent.id,
       now,
       subject,
-      audience: life.manifest.requester,
+      audience: consent.manifest.requester,
       terms,
       textDigest: shown,
-      manifest: life.digest,
+      manifest: consent.digest,
       epoch: epoch.current,
       status: { list: statusUri, index },
     })
-    life.statusIndex = index
+    consent.statusIndex = index
     epoch.keepCertificate()
-    return enactment.act(life, { ...action, expires: signed.claims.expires }, { signed })
+    return enactment.act(consent, { ...action, expires: signed.claims.expires }, { signed })
   }
 
   refuse(id: string, reason: string): ConsentEntry {
-    const { lives, clock, enactment } = this.#parts
-    return enactment.act(lives.find(id), { type: 'Refuse', now: clock.now() }, { content: { reason } })
+    const { consents, clock, enactment } = this.#parts
+    return enactment.act(consents.find(id), { type: 'Refuse', now: clock.now() }, { content: { reason } })
   }
 
   renew(id: string, choices: ConsentChoices): ConsentEntry {
-    const { lives, clock, volunteer, enactment } = this.#parts
-    const life = lives.find(id)
+    const { consents, clock, volunteer, enactment } = this.#parts
+    const consent = consents.find(id)
     const now = clock.now()
-    const { state, held } = life
+    const { state, held } = consent
     const before = 'given' in state ? state.given : null
-    const asked = before === null ? life.manifest.terms : before.terms
+    const asked = before === null ? consent.manifest.terms : before.terms
     // As it was wished: more than was granted is refused, and not cut to what was, which would spend a renewal.
     const terms = chosenTerms({ ...asked, maxRenewals: asked.maxRenewals - 1 }, choices)
     const token = this.#id()
     const action = { type: 'Renew', now, terms, token, expires: now + terms.lifetime } as const
-    enactment.assertPossible(life, action)
+    enactment.assertPossible(consent, action)
     if (held === null) throw refuse('consent/unknown', 'the token of this consent is damaged: grant it anew')
     const signed = renewConsent(volunteer, held.claims, tokensOf(state), { id: token, now, terms })
-    return enactment.act(life, { ...action, expires: signed.claims.expires }, { signed })
+    return enactment.act(consent, { ...action, expires: signed.claims.expires }, { signed })
   }
 
-  #openInvitation(digest: string): Life | undefined {
-    return this.#parts.lives
+  #openInvitation(digest: string): Consent | undefined {
+    return this.#parts.consents
       .all()
       .find(
-        (life) =>
-          life.digest === digest && (life.state.phase === 'invited' || life.state.phase === 'reviewed'),
+        (consent) =>
+          consent.digest === digest &&
+          (consent.state.phase === 'invited' || consent.state.phase === 'reviewed'),
       )
   }
 
   /** A no stands: the same document cannot be brought again until somebody says yes. */
   #assertNotRefused(digest: string): void {
-    for (const { id, state, digest: own } of this.#parts.lives.all()) {
+    for (const { id, state, digest: own } of this.#parts.consents.all()) {
       if (own !== digest || state.phase !== 'refused' || state.crowded === true) continue
       throw refuse(
         'consent/refused',
@@ -186,14 +188,14 @@ export class Granting {
   }
 
   #makeRoom(): void {
-    const { lives, clock, enactment } = this.#parts
-    const open = lives
+    const { consents, clock, enactment } = this.#parts
+    const open = consents
       .all()
       .filter(({ state }) => state.phase === 'invited' || state.phase === 'reviewed')
       .sort((a, b) => a.changed - b.changed)
-    for (const life of open.slice(0, Math.max(0, open.length - MAX_OPEN + 1))) {
+    for (const consent of open.slice(0, Math.max(0, open.length - MAX_OPEN + 1))) {
       const content = { reason: 'too many open invitations' }
-      enactment.act(life, { type: 'Refuse', now: clock.now(), crowded: true }, { content })
+      enactment.act(consent, { type: 'Refuse', now: clock.now(), crowded: true }, { content })
     }
   }
 

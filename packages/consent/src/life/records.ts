@@ -4,7 +4,7 @@ import type { SignedConsent } from '../token/grant.ts'
 import type { ConsentState } from './state.ts'
 
 /** One consent as it stands on disk. */
-export interface LifeRow {
+export interface ConsentRow {
   readonly id: string
   readonly state: ConsentState
   /** The manifest as it was signed. */
@@ -30,9 +30,9 @@ export interface EpochRow {
 
 /** The tables of the registry, and nothing else: no rule of consent is here. */
 export interface ConsentRecords {
-  lives(): LifeRow[]
+  consents(): ConsentRow[]
   tokens(): TokenRow[]
-  saveLife(row: LifeRow): void
+  saveConsent(row: ConsentRow): void
   saveToken(life: string, signed: SignedConsent): void
   epoch(): EpochRow
   saveEpoch(row: EpochRow): void
@@ -54,18 +54,18 @@ export function createConsentRecords(database: Database): ConsentRecords {
      ON CONFLICT (one) DO UPDATE SET epoch = excluded.epoch, certificate = excluded.certificate, told = excluded.told`,
   )
   return {
-    lives: () =>
+    consents: () =>
       database
         .prepare(
           'SELECT id, state, manifest, status_index AS statusIndex, changed FROM lives ORDER BY changed, id',
         )
         .all()
         .map((row) => {
-          const life = row as Omit<LifeRow, 'state'> & { state: string }
+          const life = row as Omit<ConsentRow, 'state'> & { state: string }
           return { ...life, state: JSON.parse(life.state) as ConsentState }
         }),
     tokens: () => database.prepare('SELECT id, life, token, certificate FROM tokens').all() as TokenRow[],
-    saveLife: ({ id, state, manifest, statusIndex, changed }) => {
+    saveConsent: ({ id, state, manifest, statusIndex, changed }) => {
       upsert.run(id, JSON.stringify(state), manifest, statusIndex, changed)
     },
     saveToken: (life, { claims, token, certificate }) => {

@@ -109,11 +109,13 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndings, ConsentUse
   /** Revokes all there is, and every token of the owner that is not known here, by raising the epoch. */
   revokeAll(reason: string): readonly ConsentEntry[]
   /**
-   * The owner put this database back in its place: whatever is live in it may have been revoked since, and is suspended;
+   * The owner restored this database from a copy: whatever is live in it may have been revoked since, and is suspended;
    * grants from now on have an epoch above every one that was told since. All of it is on disk when it returns.
    * @returns what it suspended
    * @throws AskeeError `consent/not-written` when the disk did not take it: all is suspended, and calling again does the rest
    */
+  suspendAfterRestore(reason: string): readonly ConsentEntry[]
+  /** @deprecated Use `suspendAfterRestore`. */
   putBack(reason: string): readonly ConsentEntry[]
   /**
    * Takes a certificate that somebody told. One of this owner revokes here what a database that was put back shows as given;

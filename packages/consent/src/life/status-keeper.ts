@@ -4,7 +4,7 @@ import { refuse } from '../errors.ts'
 import { signStatusKey } from '../revocation/status-key.ts'
 import { signStatusList } from '../revocation/status-list.ts'
 import { STATUS_ENTRIES } from '../token/claims.ts'
-import type { Life } from './lives.ts'
+import type { Consent } from './consents.ts'
 
 /** How long a signed list is good for. */
 const LIST_LIFETIME_MS = 24 * 3_600_000
@@ -39,8 +39,8 @@ export class StatusKeeper {
    * A place in the list that no consent has, drawn by lot: places in order would tell how many there are.
    * @throws AskeeError `consent/full`
    */
-  freeIndex(lives: readonly Life[]): number {
-    const taken = new Set(lives.map(({ statusIndex }) => statusIndex))
+  freeIndex(consents: readonly Consent[]): number {
+    const taken = new Set(consents.map(({ statusIndex }) => statusIndex))
     const free = Array.from({ length: STATUS_ENTRIES }, (_, i) => i).filter((index) => !taken.has(index))
     const index = free[this.#components.random.below(Math.max(1, free.length))]
     if (index === undefined) {
@@ -54,8 +54,8 @@ export class StatusKeeper {
   }
 
   /** @param key the node's status key, which signs in the owner's name; without it the owner signs */
-  signed(lives: readonly Life[], key?: Identity): string {
-    const list = this.#list(lives, key ?? this.#components.volunteer)
+  signed(consents: readonly Consent[], key?: Identity): string {
+    const list = this.#list(consents, key ?? this.#components.volunteer)
     return key === undefined ? list : `${this.#granted(key.id)}~${list}`
   }
 
@@ -70,13 +70,13 @@ export class StatusKeeper {
     return this.#grant.text
   }
 
-  #list(lives: readonly Life[], signer: Identity): string {
+  #list(consents: readonly Consent[], signer: Identity): string {
     const { clock } = this.#components
     const at = clock.monotonic()
     const held = this.#lists.get(signer.id)
     if (held !== undefined && at - held.at < RESIGN_MS) return held.text
     const statuses = new Map<number, 'invalid' | 'suspended'>()
-    for (const { statusIndex, state } of lives) {
+    for (const { statusIndex, state } of consents) {
       if (statusIndex === null) continue
       if (state.phase === 'revoked') statuses.set(statusIndex, 'invalid')
       if (state.phase === 'suspended') statuses.set(statusIndex, 'suspended')

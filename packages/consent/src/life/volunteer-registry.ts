@@ -3,13 +3,13 @@ import type { Identity } from '@askee/keys'
 import type { ConsentLimits, ConsentQuestion, CoveringConsent, EndedConsents } from '../gate.ts'
 import type { ConsentChoices } from '../meet.ts'
 import type { ConsentPermissions, ConsentTerms } from '../terms.ts'
+import { Consents, entryOf } from './consents.ts'
+import { ConsentsGate } from './consents-gate.ts'
 import { Enactment, revocationOf } from './enactment.ts'
 import { Ending } from './ending.ts'
 import { Granting } from './granting.ts'
 import { type ConsentHistory, openHistory } from './history.ts'
 import { Listeners } from './listeners.ts'
-import { entryOf, Lives } from './lives.ts'
-import { LivesGate } from './lives-gate.ts'
 import { OwnEpoch } from './own-epoch.ts'
 import { createConsentRecords } from './records.ts'
 import type {
@@ -24,15 +24,15 @@ import { StatusKeeper } from './status-keeper.ts'
 import type { DomainStanding, ProcessorHold } from './text.ts'
 import { Uses } from './uses.ts'
 
-/** The shell around the machine: puts granting, ending and looking up together over one set of lives. */
+/** The shell around the machine: puts granting, ending and looking up together over one set of consents. */
 export class VolunteerRegistry implements ConsentRegistry {
   readonly history: ConsentHistory
   readonly statusUri: string
   readonly #clock: Clock
-  readonly #lives: Lives
+  readonly #consents: Consents
   readonly #status: StatusKeeper
   readonly #uses: Uses
-  readonly #gate: LivesGate
+  readonly #gate: ConsentsGate
   readonly #ends: Listeners<EndedConsents>
   readonly #tellings: Listeners<OwnRevocation>
   readonly #granting: Granting
@@ -44,8 +44,8 @@ export class VolunteerRegistry implements ConsentRegistry {
     this.statusUri = `askee://${subject}/consent-status`
     this.history = openHistory(components)
     const records = createConsentRecords(database)
-    this.#lives = Lives.load(records, this.history, { issuer: volunteer.id, subject }, logger)
-    this.#gate = new LivesGate(this.#lives, clock)
+    this.#consents = Consents.load(records, this.history, { issuer: volunteer.id, subject }, logger)
+    this.#gate = new ConsentsGate(this.#consents, clock)
     this.#ends = new Listeners(logger)
     this.#tellings = new Listeners(logger)
     this.#status = new StatusKeeper(components, this.statusUri)
@@ -58,7 +58,7 @@ export class VolunteerRegistry implements ConsentRegistry {
       statusUri: this.statusUri,
       records,
       history: this.history,
-      lives: this.#lives,
+      consents: this.#consents,
       status: this.#status,
       uses: this.#uses,
       ends: this.#ends,
@@ -117,7 +117,11 @@ export class VolunteerRegistry implements ConsentRegistry {
   }
 
   putBack(reason: string): readonly ConsentEntry[] {
-    return this.#ending.putBack(reason)
+    return this.suspendAfterRestore(reason)
+  }
+
+  suspendAfterRestore(reason: string): readonly ConsentEntry[] {
+    return this.#ending.suspendAfterRestore(reason)
   }
 
   learn(certificate: string): void {
@@ -133,11 +137,11 @@ export class VolunteerRegistry implements ConsentRegistry {
   }
 
   list(): readonly ConsentEntry[] {
-    return this.#lives.all().map((life) => entryOf(life, this.#clock.now()))
+    return this.#consents.all().map((consent) => entryOf(consent, this.#clock.now()))
   }
 
   show(id: string): ConsentEntry {
-    return entryOf(this.#lives.find(id), this.#clock.now())
+    return entryOf(this.#consents.find(id), this.#clock.now())
   }
 
   covering(question: ConsentQuestion): CoveringConsent | undefined {
@@ -157,8 +161,8 @@ export class VolunteerRegistry implements ConsentRegistry {
   }
 
   used(consentId: string, use: { readonly campaign: string; readonly purpose: string }): void {
-    const life = this.#lives.ofToken(consentId)
-    if (life !== undefined) this.#uses.add(life.id, use)
+    const consent = this.#consents.ofToken(consentId)
+    if (consent !== undefined) this.#uses.add(consent.id, use)
   }
 
   onEnded(listener: (ended: EndedConsents) => void): () => void {
@@ -170,10 +174,10 @@ export class VolunteerRegistry implements ConsentRegistry {
   }
 
   revocations(): readonly OwnRevocation[] {
-    const own = this.#lives.all().flatMap((life) => {
-      const { state } = life
+    const own = this.#consents.all().flatMap((consent) => {
+      const { state } = consent
       if (state.phase !== 'revoked' || this.#clock.now() >= state.given.expires) return []
-      const revocation = revocationOf(life)
+      const revocation = revocationOf(consent)
       return revocation === null ? [] : [revocation]
     })
     const all = this.#ending.revokedAll()
@@ -181,6 +185,6 @@ export class VolunteerRegistry implements ConsentRegistry {
   }
 
   statusList(key?: Identity): string {
-    return this.#status.signed(this.#lives.all(), key)
+    return this.#status.signed(this.#consents.all(), key)
   }
 }

@@ -17,7 +17,7 @@ export interface HeldToken {
 }
 
 /** One consent in memory. */
-export interface Life {
+export interface Consent {
   readonly id: string
   /** The manifest as it was signed. */
   readonly text: string
@@ -34,9 +34,9 @@ export interface Life {
 const LEAST_PREFIX = 4
 
 /** Consents by their ids, and by the ids of all their tokens. */
-export class Lives {
-  readonly #byId = new Map<string, Life>()
-  readonly #byToken = new Map<string, Life>()
+export class Consents {
+  readonly #byId = new Map<string, Consent>()
+  readonly #byToken = new Map<string, Consent>()
 
   /** Reads and verifies what is on disk. What was revoked stays so, whatever its row says. */
   static load(
@@ -44,8 +44,8 @@ export class Lives {
     history: ConsentHistory,
     parties: { readonly issuer: NodeId; readonly subject: NodeId },
     logger: Logger,
-  ): Lives {
-    const lives = new Lives()
+  ): Consents {
+    const consents = new Consents()
     const revoked = new Set(
       history
         .entries()
@@ -53,15 +53,15 @@ export class Lives {
         .map(({ consent }) => consent),
     )
     const tokens = new Map(records.tokens().map((row) => [row.id, row]))
-    for (const { id, state, manifest: text, statusIndex, changed } of records.lives()) {
+    for (const { id, state, manifest: text, statusIndex, changed } of records.consents()) {
       try {
         const { manifest, digest } = verifyConsentManifest(text)
-        const life: Life = { id, text, manifest, digest, state, statusIndex, changed, held: null }
-        lives.add(life)
+        const consent: Consent = { id, text, manifest, digest, state, statusIndex, changed, held: null }
+        consents.add(consent)
         const newest = tokens.get(tokensOf(state)[0] ?? '')
-        if (newest !== undefined) life.held = heldToken(newest, parties)
+        if (newest !== undefined) consent.held = heldToken(newest, parties)
         if (revoked.has(id) && state.phase !== 'revoked' && 'given' in state && state.given !== null) {
-          life.state = { phase: 'revoked', given: state.given, at: changed }
+          consent.state = { phase: 'revoked', given: state.given, at: changed }
         }
       } catch (error) {
         logger.error(
@@ -70,29 +70,29 @@ export class Lives {
         )
       }
     }
-    return lives
+    return consents
   }
 
-  add(life: Life): void {
-    this.#byId.set(life.id, life)
-    this.index(life)
+  add(consent: Consent): void {
+    this.#byId.set(consent.id, consent)
+    this.index(consent)
   }
 
-  /** Makes a life known by all its tokens. */
-  index(life: Life): void {
-    for (const token of tokensOf(life.state)) this.#byToken.set(token, life)
+  /** Makes a consent known by all its tokens. */
+  index(consent: Consent): void {
+    for (const token of tokensOf(consent.state)) this.#byToken.set(token, consent)
   }
 
-  delete(life: Life): void {
-    this.#byId.delete(life.id)
+  delete(consent: Consent): void {
+    this.#byId.delete(consent.id)
   }
 
-  all(): Life[] {
+  all(): Consent[] {
     return [...this.#byId.values()]
   }
 
   /** By the id of any of its tokens. */
-  ofToken(token: string): Life | undefined {
+  ofToken(token: string): Consent | undefined {
     return this.#byToken.get(token)
   }
 
@@ -100,10 +100,10 @@ export class Lives {
    * By its id, or the beginning of it.
    * @throws AskeeError `consent/unknown`, `consent/ambiguous` naming those that it could be
    */
-  find(id: string): Life {
+  find(id: string): Consent {
     const exact = this.#byId.get(id)
     if (exact !== undefined) return exact
-    const matches = id.length < LEAST_PREFIX ? [] : this.all().filter((life) => life.id.startsWith(id))
+    const matches = id.length < LEAST_PREFIX ? [] : this.all().filter((consent) => consent.id.startsWith(id))
     const [only] = matches
     if (only === undefined) {
       const hint =
@@ -116,7 +116,7 @@ export class Lives {
       )
     }
     if (matches.length > 1) {
-      const named = matches.slice(0, 5).map((life) => life.id.slice(0, id.length + 8))
+      const named = matches.slice(0, 5).map((consent) => consent.id.slice(0, id.length + 8))
       const rest = matches.length > named.length ? ` and ${matches.length - named.length} more` : ''
       throw refuse(
         'consent/ambiguous',
@@ -132,9 +132,9 @@ export function tokensOf(state: ConsentState): readonly string[] {
   return 'given' in state && state.given !== null ? state.given.tokens : []
 }
 
-/** A life as others see it. */
-export function entryOf(life: Life, now: Timestamp): ConsentEntry {
-  const { state, held, manifest, text, id, changed } = life
+/** A consent as others see it. */
+export function entryOf(consent: Consent, now: Timestamp): ConsentEntry {
+  const { state, held, manifest, text, id, changed } = consent
   const given = 'given' in state ? state.given : null
   const shown = state.phase === 'reviewed' ? state.shown : null
   return {
