@@ -62,7 +62,7 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
   }
   printData(
     ended.failure === undefined
-      ? `${count(ended.consents, 'consent')} ended, ${ended.told} of them confirmed by who asked. The agent has stopped`
+      ? `${count(ended.consents, 'consent')} ended, ${ended.told} of them confirmed by their requesters. The agent has stopped`
       : `The agent does not start, so nobody was told that your consents end. Its data is deleted: nothing can run under them.\n${ended.failure}`,
   )
   if (options.erase !== true)

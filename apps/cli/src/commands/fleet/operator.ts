@@ -66,7 +66,7 @@ export function serveCommand(): Command {
 /** `askee fleet code`: lets machines in. */
 export function codeCommand(): Command {
   return new Command('code')
-    .description('print a code with which machines join; who has it can join')
+    .description('print a code with which machines join; anyone who has it can join')
     .argument('<directory>', 'of the fleet')
     .option('--machines <count>', 'how many may join with it', integer(1, 10_000), 1)
     .option('--hours <count>', 'how long it is good', integer(1, 720), 24)

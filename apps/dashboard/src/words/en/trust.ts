@@ -41,7 +41,7 @@ export const trust = {
     'broken-commitment': 'It signed two things that contradict each other.',
     'unlike-itself': 'Somebody else spoke with its keys, or it had lost its files.',
     accepted: 'You said that it is itself. It gets work again.',
-    pardoned: 'Who had contradicted it was found to give wrong results. It gets work again.',
+    pardoned: 'The computer that contradicted this one gave wrong results. This one gets work again.',
   } as Record<string, string>,
   against: (others: number) => `${several(others, 'other', 'others')} agreed on another result.`,
   input: (index: number, purpose: string) => `Input ${count(index)} of ${purpose}.`,
