@@ -17,8 +17,8 @@ import {
   toleratedOption,
 } from './options.ts'
 
-/** Default of a simulated task. */
-const WALL_SECONDS = 60
+/** Default time of a task among faulty nodes: some of them keep a task for as long as they may. */
+const FAULTY_WALL_SECONDS = 60
 const AGENTS = 7
 /** With `--virtual`: workers at most, and without a word about it; a week is the longest run. */
 const MAX_NODES = 1_000_000
@@ -114,8 +114,8 @@ export function simulateCommand(): Command {
     .action(run)
   for (const option of limitOptions()) {
     option.description = `with --module: ${option.description}`
-    // Some of the faulty nodes keep a task for as long as they may.
-    if (option.long === '--wall-seconds') option.default(WALL_SECONDS)
+    if (option.long === '--wall-seconds')
+      option.default(option.defaultValue, `${option.defaultValue}, with --faulty ${FAULTY_WALL_SECONDS}`)
     simulating.addOption(option)
   }
   return simulating
@@ -138,10 +138,11 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
     throw usageError(`${limit.long} needs --module: the workloads have limits of their own`)
   }
   const { WORKLOADS } = await import('@askee/workloads')
+  const isShortened = given.faulty !== 0 && command.getOptionValueSource('wallSeconds') === 'default'
   const options = simulationOptions(
     { ...given, nodes: given.nodes ?? AGENTS },
     [...WORKLOADS.keys()],
-    limitsOf(given),
+    limitsOf(isShortened ? { ...given, wallSeconds: FAULTY_WALL_SECONDS } : given),
   )
   const [{ simulate }, { formatReport }, { isSound }] = await Promise.all([
     import('../simulate/simulate.ts'),
