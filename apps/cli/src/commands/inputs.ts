@@ -10,8 +10,8 @@ const MIB = 1024 * 1024
 /** The largest input that a task can have. Bytes. */
 export const MAX_INPUT_BYTES = 256 * MIB
 /** Inputs up to this size come along with the request, as long as they are no more than `ALONG_BYTES` together. */
-const SMALL_BYTES = 16 * 1024
-const ALONG_BYTES = 3 * MIB
+export const SMALL_BYTES = 16 * 1024
+export const ALONG_BYTES = 3 * MIB
 /** Sent at once: one waits for the disk while another is read. */
 const AT_ONCE = 4
 

@@ -1,9 +1,10 @@
-import type { CampaignView, ControlClient } from '@askee/client'
+import type { CampaignView, ControlClient, SubmitRequest } from '@askee/client'
 import type { Assurance, EnginePolicy } from '@askee/compute'
 import type { TaskKind } from '@askee/consent'
 import type { Fuel } from '@askee/core'
 import type { ExecutionLimits, TaskResult } from '@askee/sandbox'
 import { isTrapCode } from '@askee/wasm'
+import { ALONG_BYTES, SMALL_BYTES } from '../commands/inputs.ts'
 import type { Reference } from './reference.ts'
 import type { EndedTask, JudgedTask } from './verdict.ts'
 
@@ -51,9 +52,12 @@ export async function runRound(
   const module = await client.putBlock(plan.module)
   const isChecked = plan.checker !== null && plan.assurance === 'strict' && plan.engines === 'any'
   const check = isChecked ? await client.putBlock(plan.checker) : undefined
-  const digests: string[] = []
-  for (const input of inputs) digests.push(await client.putBlock(input))
-  const all = Array.from({ length: plan.rounds }, () => digests).flat()
+  const sent: SubmitRequest['inputs'][number][] = []
+  for (const input of inputs) {
+    const comesAlong = input.byteLength <= Math.min(SMALL_BYTES, ALONG_BYTES / (inputs.length * plan.rounds))
+    sent.push(comesAlong ? { base64: Buffer.from(input).toString('base64') } : await client.putBlock(input))
+  }
+  const all = Array.from({ length: plan.rounds }, () => sent).flat()
   const wallTimes = plan.rounds * (plan.faulty > plan.f ? ROUNDS_BEYOND_BOUND : ROUNDS_OF_WALL_TIME)
   const { id } = await client.submit({
     purpose: SIMULATION_PURPOSE,
