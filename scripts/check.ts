@@ -2,7 +2,8 @@
  * Everything that must hold: build, form, types, unused code, tests; with `--heavy`, and in CI (`CI=true`), also the proofs that take
  * minutes (`vitest.heavy.config.ts`). The last lines name what failed, and count the tests of both.
  */
-import { spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,14 +14,15 @@ const reports: string[] = []
 type Step = readonly [name: string, command: string, ...args: string[]]
 
 const BUILD: Step = ['build', 'node', 'scripts/build.ts', '--all', '--quiet']
-const STEPS: readonly Step[] = [
+/** They read only sources. */
+const CHECKS: readonly Step[] = [
   ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
   ['types', 'tsc', '--noEmit', '-p', 'tsconfig.json'],
   ['types of the window', 'tsc', '--noEmit', '-p', 'apps/dashboard/tsconfig.json'],
-  ['unused code', 'knip', '--no-progress'],
+  ['unused code', 'knip', '--no-progress', '--no-config-hints'],
   ['requirements page', 'node', 'scripts/requirements.ts'],
-  ['tests', ...vitest()],
 ]
+const TESTS: Step = ['tests', ...vitest()]
 /** They stand in for a runner that was taken over; where they cannot be built, what needs them is skipped. */
 const TEST_PROGRAMS: Step = [
   'test programs',
@@ -42,25 +44,12 @@ if (process.env.CI === 'true') {
   process.env.ASKEE_ESCAPE ??= 'default'
   process.env.ASKEE_SECOND_CHECKER ??= 'skip'
 }
-const steps: Step[] = isHeavy ? [BUILD, TEST_PROGRAMS, ...STEPS, HEAVY] : [BUILD, ...STEPS]
-if (process.env.CI === 'true') steps.unshift(SYSTEM_PACKAGES)
 
 let failed = ''
-for (const [name, command, ...args] of steps) {
-  const begun = performance.now()
-  process.stdout.write(`── ${name}\n`)
-  const { status } = spawnSync(command, args, {
-    stdio: ['ignore', 'inherit', 'inherit'],
-    shell: process.platform === 'win32',
-  })
-  process.stdout.write(
-    `   ${status === 0 ? 'ok' : 'FAILED'} in ${((performance.now() - begun) / 1000).toFixed(1)} s\n`,
-  )
-  if (status !== 0) {
-    failed = name
-    break
-  }
-}
+if (process.env.CI === 'true') await run([SYSTEM_PACKAGES])
+// Side by side: the first build leaves a processor unused at times, and a mistake of form shows before it ends.
+await Promise.all([run(isHeavy ? [BUILD, TEST_PROGRAMS] : [BUILD]), run(CHECKS)])
+await run(isHeavy ? [TESTS, HEAVY] : [TESTS])
 
 const results = reports.flatMap(resultsIn)
 const count = (...kinds: readonly string[]) => results.filter(({ status }) => kinds.includes(status)).length
@@ -78,6 +67,23 @@ for (const { fullName, failureMessages } of results.filter(({ status }) => statu
 }
 process.stdout.write(`\nTests: ${tests.passed} passed, ${tests.failed} failed, ${tests.skipped} skipped\n`)
 process.exit(failed === '' && tests.passed > 0 ? 0 : 1)
+
+/** One after the other. None begins after any step has failed. */
+async function run(steps: readonly Step[]): Promise<void> {
+  for (const [name, command, ...args] of steps) {
+    if (failed !== '') return
+    const begun = performance.now()
+    process.stdout.write(`── ${name}\n`)
+    const child = spawn(command, args, {
+      stdio: ['ignore', 'inherit', 'inherit'],
+      shell: process.platform === 'win32',
+    })
+    const [status] = await once(child, 'close')
+    const seconds = ((performance.now() - begun) / 1000).toFixed(1)
+    process.stdout.write(`   ${name}: ${status === 0 ? 'ok' : 'FAILED'} in ${seconds} s\n`)
+    if (status !== 0) failed ||= name
+  }
+}
 
 function vitest(...args: readonly string[]): [command: string, ...args: string[]] {
   const report = join(directory, `tests-${reports.length}.json`)
