@@ -5,7 +5,10 @@ const env = { ASKEE_UNATTENDED: '1' }
 /** Files at once: many wait for timers and processes, so that two leave one of two processors unused half of the time. */
 const maxWorkers = 3
 /** They measure tasks, which have the lowest priority: at most one other file may compute beside them. */
-const TASKS = ['packages/{compute,sandbox,wasi}/test/**/*.test.ts']
+const TASKS = [
+  'packages/{sandbox,wasi}/test/**/*.test.ts',
+  'packages/compute/test/{disputes,processor-share,retracing,saved-tasks}.test.ts',
+]
 /** They put something else in a module's place (`vi.mock`), so they need modules of their own. */
 const REPLACING = ['apps/agent/test/restored.test.ts', 'packages/simulator/test/mistakes.test.ts']
 /** What it sets outlasts a file, also where files share modules. */

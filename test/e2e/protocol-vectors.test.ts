@@ -1,14 +1,8 @@
-import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
 import { PROTOCOLS } from '@askee/compute'
 import { describe, expect, it } from 'vitest'
 import * as messages from '../../packages/compute/src/protocol/messages.ts'
 import { FILE, vectors, write } from '../vectors/protocol/make.ts'
-
-const READER = fileURLToPath(new URL('../vectors/protocol/reader.go', import.meta.url))
-/** `crypto/hpke` came with Go 1.26. */
-const hasGo = Number(/go1\.(\d+)/.exec(String(spawnSync('go', ['version']).stdout))?.[1] ?? 0) >= 26
 
 describe('the vectors of the protocol', () => {
   it('NET-6 are what this version says', async () => {
@@ -41,13 +35,4 @@ describe('the vectors of the protocol', () => {
       expect([protocol, told.filter((field) => !row.includes(`\`${field}\``))]).toEqual([protocol, []])
     }
   })
-
-  it.skipIf(!hasGo)(
-    'NET-6 are understood by a reader that shares no code with Askee (needs Go 1.26)',
-    () => {
-      const told = execFileSync('go', ['run', READER, FILE], { encoding: 'utf8' })
-      expect(told).toMatch(/^\d{2,} checks$/m)
-    },
-    600_000,
-  )
 })

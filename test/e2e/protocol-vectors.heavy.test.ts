@@ -1,0 +1,15 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { describe, expect, it } from 'vitest'
+import { FILE } from '../vectors/protocol/make.ts'
+
+const READER = fileURLToPath(new URL('../vectors/protocol/reader.go', import.meta.url))
+/** `crypto/hpke` came with Go 1.26. */
+const hasGo = Number(/go1\.(\d+)/.exec(String(spawnSync('go', ['version']).stdout))?.[1] ?? 0) >= 26
+
+describe('the vectors of the protocol', () => {
+  it.skipIf(!hasGo)('NET-6 are understood by a reader that shares no code with Askee (needs Go 1.26)', () => {
+    const told = execFileSync('go', ['run', READER, FILE], { encoding: 'utf8' })
+    expect(told).toMatch(/^\d{2,} checks$/m)
+  })
+})
