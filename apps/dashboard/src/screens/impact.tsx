@@ -29,13 +29,15 @@ export function ImpactScreen(): JSX.Element {
     (a, b) => (worked[b] ?? 0) - (worked[a] ?? 0),
   )
   const all = Object.values(worked).reduce((sum, time) => sum + time, 0)
+  // Without the warden time is counted in steps of 10 ms, so short tasks may have none.
+  const hasWorked = all > 0 || completed > 0 || requesters.length > 0
   const range = energy(all, WATTS)
   const text = words.impact
   return (
     <>
       <Voice
-        say={all === 0 ? text.nothing : text.say(duration(all))}
-        because={all === 0 ? text.nothingWhy : text.because(completed)}
+        say={hasWorked ? text.say(duration(all)) : text.nothing}
+        because={hasWorked ? text.because(completed) : text.nothingWhy}
       />
       <Part title={text.forWhom} note={text.unit}>
         {requesters.length === 0 && <p class="quiet">{text.none}</p>}
@@ -51,7 +53,7 @@ export function ImpactScreen(): JSX.Element {
           ))}
         </ul>
       </Part>
-      {all > 0 && (
+      {hasWorked && (
         <Part title={text.energy}>
           <p>
             {range === undefined ? text.little : text.range(...range)}{' '}
