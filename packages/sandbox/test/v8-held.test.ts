@@ -79,8 +79,8 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     const before = await execution.usage()
     await new Promise((resolve) => setTimeout(resolve, 300))
     const after = await execution.usage()
-    // A thread may be some microseconds from its stop when the first number is read.
-    expect(after.cpuTime - before.cpuTime).toBeLessThan(1)
+    // Linux may still charge it with what it ran since the last tick: 10 ms with the slowest clock.
+    expect(after.cpuTime - before.cpuTime).toBeLessThanOrEqual(10)
     await execution.thaw()
     await execution.kill('test over')
   })

@@ -12,6 +12,8 @@ import { OUTER, type Warden } from '../warden.ts'
 
 /** Milliseconds: a stopped process is seen as stopped some microseconds before it has left the processor. */
 const LAST_STEPS = 0.1
+/** Milliseconds: now and then Linux charges a stopped process late, with what it ran since the last tick. */
+const TICK = 10
 const FOREVER = '(loop $again (br $again))'
 const ENDLESS = { fuel: (2n ** 62n) as never }
 /** Two tasks, one of them frozen, and a spare in portable runners. */
@@ -121,7 +123,7 @@ async function userReturns({ thorough, portable }: Context): Promise<readonly Pa
     {
       name: 'freeze',
       contained: seen(
-        moved <= values.length * LAST_STEPS,
+        moved <= values.length * LAST_STEPS + TICK,
         `${spans(values)}; ran ${moved.toFixed(2)} ms meanwhile`,
       ),
       withoutSeccomp: onV8,
