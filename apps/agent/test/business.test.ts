@@ -1,26 +1,19 @@
 import type { CampaignEvent } from '@askee/compute'
-import type { NodeId } from '@askee/core'
+import { grantForTest, TEST_TERMS, testRegistry } from '@askee/consent/testing'
+import { type NodeId, systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
+import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
 import { createBusiness } from '../src/business.ts'
 
+const newId = (): NodeId => createIdentity(systemRandom).id
+
 function setting() {
   const time = new VirtualTime()
-  const consents: { live: boolean; manifest: { requester: NodeId } }[] = []
-  const leases: { requester: NodeId }[] = []
-  let looks = 0
+  const { registry: consents } = testRegistry(newId(), { clock: time })
   let tell: (event: CampaignEvent) => void = () => {}
-  const { isKnown, isAdmitted } = createBusiness({
-    clock: time,
-    consents: {
-      list: () => {
-        looks += 1
-        return consents
-      },
-    },
-    worker: {
-      status: () => ({ leases }),
-    },
+  const business = createBusiness({
+    consents,
     requester: {
       onEvent: (listener) => {
         tell = listener
@@ -28,39 +21,41 @@ function setting() {
       },
     },
   })
-  const happens = (type: 'offer' | 'assigned', node: string): void =>
+  const happens = (type: 'offer' | 'assigned', node: NodeId): void =>
     tell({ type, campaign: 'c', task: 't', node } as unknown as CampaignEvent)
-  return { time, consents, leases, isKnown, isAdmitted, happens, looks: () => looks }
+  return { time, consents, happens, ...business }
 }
 
-const id = (name: string): NodeId => name as NodeId
-
-describe('with whom a node has business', () => {
-  it('MSG-1 is who holds a live consent, whose work it does, and to whom it gave work', async () => {
-    const { time, consents, leases, isKnown, isAdmitted, happens } = setting()
-    expect(isKnown(id('alice'))).toBe(false)
-    consents.push({ live: true, manifest: { requester: id('alice') } })
-    consents.push({ live: false, manifest: { requester: id('former') } })
-    leases.push({ requester: id('bob') })
-    happens('offer', 'stranger')
-    happens('assigned', 'worker')
-    await time.advance(5000)
-    const names = ['alice', 'bob', 'worker', 'former', 'stranger', 'anybody']
-    expect(names.filter((name) => isKnown(id(name)))).toEqual(['alice', 'bob', 'worker'])
-    // Anybody can take an offer: that displaces nothing of those whom the owner let in.
-    expect(names.filter((name) => isAdmitted(id(name)))).toEqual(['alice', 'bob'])
-    consents.splice(0)
-    leases.splice(0)
-    await time.advance(5000)
-    expect(names.filter((name) => isKnown(id(name)))).toEqual(['worker'])
+describe('the peers that a node has business with', () => {
+  it('MSG-1 are those with a live consent, and those that it gave work to', () => {
+    const { consents, isKnown, isAdmitted, happens } = setting()
+    const [granted, invited, worker, stranger] = [newId(), newId(), newId(), newId()]
+    grantForTest(consents, granted)
+    consents.propose(invited, TEST_TERMS)
+    happens('offer', stranger)
+    happens('assigned', worker)
+    const peers = [granted, invited, worker, stranger]
+    expect(peers.filter(isKnown)).toEqual([granted, worker])
+    // Anybody can take an offer: that displaces nobody whom the owner let in.
+    expect(peers.filter(isAdmitted)).toEqual([granted])
   })
 
-  it('MSG-1 is not looked up for every question', async () => {
-    const { time, isKnown, looks } = setting()
-    for (let i = 0; i < 10_000; i++) isKnown(id(`stranger ${i}`))
-    expect(looks()).toBe(1)
-    await time.advance(5000)
-    isKnown(id('stranger'))
-    expect(looks()).toBe(2)
+  it('MSG-1 change at once when a consent is granted, suspended, resumed, revoked or expires', async () => {
+    const { time, consents, isAdmitted } = setting()
+    const peer = newId()
+    const seen = [isAdmitted(peer)]
+    const { id } = grantForTest(consents, peer)
+    seen.push(isAdmitted(peer))
+    consents.suspend(id, 'a test')
+    seen.push(isAdmitted(peer))
+    consents.resume(id)
+    seen.push(isAdmitted(peer))
+    consents.revoke(id, 'a test')
+    seen.push(isAdmitted(peer))
+    grantForTest(consents, peer)
+    seen.push(isAdmitted(peer))
+    await time.advance(TEST_TERMS.lifetime)
+    seen.push(isAdmitted(peer))
+    expect(seen).toEqual([false, true, false, true, false, true, false])
   })
 })

@@ -164,7 +164,7 @@ export function createWork(
       slots: init.slots === 'by-rules' ? 1 : init.slots,
       version: VERSION,
       journal: paths.ledger,
-      // Below what any consent wants: nothing is done for who was proven to contradict himself.
+      // Below what any consent wants: no work for a requester that was proven to contradict itself.
       requesterReputation: (node) => (trust.standing(node).zone === 'isolated' ? -1 : 0),
     },
   )
@@ -174,7 +174,7 @@ export function createWork(
     requester,
     routes,
     worker,
-    business: createBusiness({ consents, worker, requester, clock }),
+    business: createBusiness({ consents, requester }),
     exchange,
     lookup,
     upkeep: createConsentUpkeep({ consents, holdings, worker, blocks, executor, clock, timers, logger }),

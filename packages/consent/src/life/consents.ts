@@ -33,10 +33,11 @@ export interface Consent {
 /** Fewer characters of an id are more likely a slip than a choice. */
 const LEAST_PREFIX = 4
 
-/** Consents by their ids, and by the ids of all their tokens. */
+/** Consents by their ids, by the ids of all their tokens, and by their requesters. */
 export class Consents {
   readonly #byId = new Map<string, Consent>()
   readonly #byToken = new Map<string, Consent>()
+  readonly #byRequester = new Map<NodeId, Set<Consent>>()
 
   /** Reads and verifies what is on disk. What was revoked stays so, whatever its row says. */
   static load(
@@ -75,20 +76,18 @@ export class Consents {
 
   add(consent: Consent): void {
     this.#byId.set(consent.id, consent)
-    this.index(consent)
-  }
-
-  /** Makes a consent known by all its tokens. */
-  index(consent: Consent): void {
     for (const token of tokensOf(consent.state)) this.#byToken.set(token, consent)
-  }
-
-  delete(consent: Consent): void {
-    this.#byId.delete(consent.id)
+    const { requester } = consent.manifest
+    this.#byRequester.set(requester, (this.#byRequester.get(requester) ?? new Set<Consent>()).add(consent))
   }
 
   all(): Consent[] {
     return [...this.#byId.values()]
+  }
+
+  /** In any phase. */
+  ofRequester(requester: NodeId): Consent[] {
+    return [...(this.#byRequester.get(requester) ?? [])]
   }
 
   /** By the id of any of its tokens. */
@@ -132,6 +131,11 @@ export function tokensOf(state: ConsentState): readonly string[] {
   return 'given' in state && state.given !== null ? state.given.tokens : []
 }
 
+/** Whether work may be done under it. */
+export function isLive({ held, state }: Consent, now: Timestamp): boolean {
+  return held !== null && isOpen(state, now)
+}
+
 /** A consent as others see it. */
 export function entryOf(consent: Consent, now: Timestamp): ConsentEntry {
   const { state, held, manifest, text, id, changed } = consent
@@ -140,7 +144,7 @@ export function entryOf(consent: Consent, now: Timestamp): ConsentEntry {
   return {
     id,
     phase: state.phase,
-    live: held !== null && isOpen(state, now),
+    live: isLive(consent, now),
     manifest,
     signed: text,
     terms: given?.terms ?? shown?.terms ?? manifest.terms,

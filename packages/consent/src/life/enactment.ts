@@ -22,7 +22,7 @@ export interface EnactmentParts {
   /** Hear at once that a door closed, before anything is written. */
   readonly ends: Listeners<EndedConsents>
   /** Hear of revocations, to tell the mesh. */
-  readonly tellings: Listeners<OwnRevocation>
+  readonly revocationListeners: Listeners<OwnRevocation>
 }
 
 /** Carries the machine's steps out: closing and killing first, then the disk, then opening, then telling. */
@@ -51,7 +51,7 @@ export class Enactment {
     action: ConsentAction,
     more: { signed?: SignedConsent; content?: AuditEvent['content'] } = {},
   ): ConsentEntry {
-    const { clock, records, history, consents, status, uses, ends, tellings } = this.#parts
+    const { clock, records, history, consents, status, uses, ends, revocationListeners } = this.#parts
     const { state, effects } = step(consent.state, action)
     const { signed, content = {} } = more
     for (const effect of effects) {
@@ -88,7 +88,7 @@ export class Enactment {
     const tell = (): void => {
       const revocation = untold ? revocationOf(consent) : null
       untold = false
-      if (revocation !== null) tellings.tell(revocation)
+      if (revocation !== null) revocationListeners.tell(revocation)
     }
     const attempt = (): void => {
       try {

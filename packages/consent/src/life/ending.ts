@@ -21,7 +21,7 @@ export interface EndingParts {
   readonly consents: Consents
   readonly epoch: OwnEpoch
   readonly uses: Uses
-  readonly tellings: Listeners<OwnRevocation>
+  readonly revocationListeners: Listeners<OwnRevocation>
   readonly enactment: Enactment
 }
 
@@ -56,7 +56,7 @@ export class Ending {
   }
 
   revokeAll(reason: string): readonly ConsentEntry[] {
-    const { consents, clock, enactment, epoch, history, tellings } = this.#parts
+    const { consents, clock, enactment, epoch, history, revocationListeners } = this.#parts
     const now = clock.now()
     const given = consents.all().filter(({ state }) => isGiven(state))
     // All of them end, and everybody is told, also when the disk takes and gives none of it. What runs ends first.
@@ -68,7 +68,7 @@ export class Ending {
       () => attemptAll(enactment.unwritten()),
       () => {
         const to = epoch.raise((raised) => history.write('revoked', 'all', 'done', { reason, epoch: raised }))
-        tellings.tell(everything(to.certificate, now + MAX_LIFETIME_MS))
+        revocationListeners.tell(everything(to.certificate, now + MAX_LIFETIME_MS))
       },
       () => this.#settleEpoch(),
     ])
@@ -89,7 +89,7 @@ export class Ending {
       }),
     )
     try {
-      epoch.jump(() => records.savePutBack())
+      epoch.jump(() => records.saveRestored())
     } catch (cause) {
       const text = `every consent is suspended, but the disk did not take that its record was put back (${errorText(cause)}): free some space and do this again`
       throw refuse('consent/not-written', text, {}, cause)

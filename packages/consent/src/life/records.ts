@@ -15,7 +15,6 @@ export interface ConsentRow {
 
 export interface TokenRow {
   readonly id: string
-  readonly life: string
   readonly token: string
   readonly certificate: string
 }
@@ -33,11 +32,11 @@ export interface ConsentRecords {
   consents(): ConsentRow[]
   tokens(): TokenRow[]
   saveConsent(row: ConsentRow): void
-  saveToken(life: string, signed: SignedConsent): void
+  saveToken(consent: string, signed: SignedConsent): void
   epoch(): EpochRow
   saveEpoch(row: EpochRow): void
-  /** Notes that this database was put back; `ConsentHoldings.areComplete` says what that means. */
-  savePutBack(): void
+  /** Notes that this database was restored from a copy; `ConsentHoldings.areComplete` says what that means. */
+  saveRestored(): void
   /** Runs `body` in one transaction: all of it is on disk when this returns, or nothing. */
   atomically(body: () => void): void
 }
@@ -61,15 +60,15 @@ export function createConsentRecords(database: Database): ConsentRecords {
         )
         .all()
         .map((row) => {
-          const life = row as Omit<ConsentRow, 'state'> & { state: string }
-          return { ...life, state: JSON.parse(life.state) as ConsentState }
+          const stored = row as Omit<ConsentRow, 'state'> & { state: string }
+          return { ...stored, state: JSON.parse(stored.state) as ConsentState }
         }),
-    tokens: () => database.prepare('SELECT id, life, token, certificate FROM tokens').all() as TokenRow[],
+    tokens: () => database.prepare('SELECT id, token, certificate FROM tokens').all() as TokenRow[],
     saveConsent: ({ id, state, manifest, statusIndex, changed }) => {
       upsert.run(id, JSON.stringify(state), manifest, statusIndex, changed)
     },
-    saveToken: (life, { claims, token, certificate }) => {
-      insert.run(claims.id, life, token, certificate)
+    saveToken: (consent, { claims, token, certificate }) => {
+      insert.run(claims.id, consent, token, certificate)
     },
     epoch: () =>
       (database.prepare('SELECT epoch, certificate, told FROM own_epoch').get() as EpochRow | undefined) ?? {
@@ -80,7 +79,7 @@ export function createConsentRecords(database: Database): ConsentRecords {
     saveEpoch: ({ epoch, certificate, told }) => {
       upsertEpoch.run(epoch, certificate, told)
     },
-    savePutBack: () => {
+    saveRestored: () => {
       database.prepare('INSERT OR IGNORE INTO put_back (one) VALUES (1)').run()
     },
     atomically: (body) => database.transaction(body)(),

@@ -131,6 +131,8 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndings, ConsentUse
   /** Looks at what time alone changes, and writes down counted uses. */
   sweep(): void
   list(): readonly ConsentEntry[]
+  /** Whether this requester holds a live consent. Cheap enough to ask for every peer and message. */
+  hasLiveConsent(requester: NodeId): boolean
   /** @param id or the beginning of one that is no other's */
   show(id: string): ConsentEntry
   readonly history: ConsentHistory

@@ -3,7 +3,7 @@ import type { Identity } from '@askee/keys'
 import type { ConsentLimits, ConsentQuestion, CoveringConsent, EndedConsents } from '../gate.ts'
 import type { ConsentChoices } from '../meet.ts'
 import type { ConsentPermissions, ConsentTerms } from '../terms.ts'
-import { Consents, entryOf } from './consents.ts'
+import { Consents, entryOf, isLive } from './consents.ts'
 import { ConsentsGate } from './consents-gate.ts'
 import { Enactment, revocationOf } from './enactment.ts'
 import { Ending } from './ending.ts'
@@ -34,7 +34,7 @@ export class VolunteerRegistry implements ConsentRegistry {
   readonly #uses: Uses
   readonly #gate: ConsentsGate
   readonly #ends: Listeners<EndedConsents>
-  readonly #tellings: Listeners<OwnRevocation>
+  readonly #revocationListeners: Listeners<OwnRevocation>
   readonly #granting: Granting
   readonly #ending: Ending
 
@@ -47,7 +47,7 @@ export class VolunteerRegistry implements ConsentRegistry {
     this.#consents = Consents.load(records, this.history, { issuer: volunteer.id, subject }, logger)
     this.#gate = new ConsentsGate(this.#consents, clock)
     this.#ends = new Listeners(logger)
-    this.#tellings = new Listeners(logger)
+    this.#revocationListeners = new Listeners(logger)
     this.#status = new StatusKeeper(components, this.statusUri)
     this.#uses = new Uses(({ consent, campaign, purpose, tasks }) =>
       this.history.write('used', consent, 'done', { campaign, purpose, tasks }),
@@ -62,7 +62,7 @@ export class VolunteerRegistry implements ConsentRegistry {
       status: this.#status,
       uses: this.#uses,
       ends: this.#ends,
-      tellings: this.#tellings,
+      revocationListeners: this.#revocationListeners,
       epoch: new OwnEpoch(components, records),
     }
     const enactment = new Enactment(shared)
@@ -140,6 +140,10 @@ export class VolunteerRegistry implements ConsentRegistry {
     return this.#consents.all().map((consent) => entryOf(consent, this.#clock.now()))
   }
 
+  hasLiveConsent(requester: NodeId): boolean {
+    return this.#consents.ofRequester(requester).some((consent) => isLive(consent, this.#clock.now()))
+  }
+
   show(id: string): ConsentEntry {
     return entryOf(this.#consents.find(id), this.#clock.now())
   }
@@ -170,7 +174,7 @@ export class VolunteerRegistry implements ConsentRegistry {
   }
 
   onRevoked(listener: (revocation: OwnRevocation) => void): () => void {
-    return this.#tellings.add(listener)
+    return this.#revocationListeners.add(listener)
   }
 
   revocations(): readonly OwnRevocation[] {
