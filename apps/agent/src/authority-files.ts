@@ -109,7 +109,7 @@ export async function publishedFile(
 
 function noAuthority(directory: string, path: string, cause?: unknown): AskeeError {
   const advice = existsSync(join(directory, 'keys'))
-    ? `Its keys are there: put root.pem, the intermediates' certificates and the newest lists that were published back into ${directory}, and go on from them: askee authority recover ${shellWord(directory)}. Where nothing was published yet, because its init was broken off: askee authority init --take-keys`
+    ? `The authority's keys exist. Put root.pem, the intermediates' certificates and the newest published revocation lists back into ${directory}, then run: askee authority recover ${shellWord(directory)}. If init was interrupted before anything was published: askee authority init --take-keys`
     : 'Make an authority there with askee authority init.'
   return new AskeeError('agent/no-authority', `${path} cannot be read. ${advice}`, { path }, { cause })
 }

@@ -108,7 +108,7 @@ export function assertKeyOf(certificate: Certificate, { publicKey }: Certificate
   if (bytesEqual(publicKeyOf(certificate), publicKey)) return
   throw new AskeeError(
     'agent/authority-key',
-    `the key that opens is not the one of ${path}. Choose the device key or token with which this authority was made.`,
+    `the opened key does not match ${path}. Choose the device key or token with which this authority was made.`,
     { path },
   )
 }

@@ -167,7 +167,7 @@ export async function publishList(place: ListPlace, state: AuthorityState, list:
 function stateMissing({ directory, which }: ListPlace): AskeeError {
   return new AskeeError(
     'agent/authority-state-missing',
-    `the keys of ${directory} do not say which list of its ${which} was published last, and an old one would make revoked certificates valid again. Put the newest lists that were published into ${directory}, and go on from them: askee authority recover ${shellWord(directory)}`,
+    `the keys of ${directory} do not record which revocation list of its ${which} was published last. An old list would make revoked certificates valid again. Put the newest published lists into ${directory}, then run: askee authority recover ${shellWord(directory)}`,
     { directory, which },
   )
 }
@@ -175,7 +175,7 @@ function stateMissing({ directory, which }: ListPlace): AskeeError {
 function listOlder({ directory, which }: ListPlace, why: string): AskeeError {
   return new AskeeError(
     'agent/authority-list-older',
-    `${listPath(directory, which)} is not the list that was published last (${why}), and going on from it would make revoked certificates valid again. Put the newest one back. Where none is left: askee authority recover ${shellWord(directory)} --accept-loss`,
+    `${listPath(directory, which)} is not the list that was published last (${why}). Using it would make revoked certificates valid again. Put the newest list back. If it is lost: askee authority recover ${shellWord(directory)} --accept-loss`,
     { directory, which },
   )
 }

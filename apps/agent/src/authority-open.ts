@@ -143,7 +143,7 @@ export function authorityOf(
 function rootListOver(directory: string): AskeeError {
   return new AskeeError(
     'agent/authority-root-list',
-    `the root's list in ${directory} is not of today, so nobody would take the certificate. Write it anew, with the root's key: askee authority lists ${shellWord(directory)}`,
+    `the root's revocation list in ${directory} is not current, so nobody would accept the certificate. Write a new list with the root's key: askee authority lists ${shellWord(directory)}`,
     { directory },
   )
 }
@@ -151,7 +151,7 @@ function rootListOver(directory: string): AskeeError {
 function intermediateOver(directory: string, why: string): AskeeError {
   return new AskeeError(
     'agent/authority-intermediate',
-    `the intermediate of ${directory} ${why}, so nobody would take the certificate. Make a new one, with the root's key: askee authority renew-intermediate ${shellWord(directory)}`,
+    `the intermediate of ${directory} ${why}, so nobody would accept the certificate. Make a new intermediate with the root's key: askee authority renew-intermediate ${shellWord(directory)}`,
     { directory },
   )
 }

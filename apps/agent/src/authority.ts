@@ -107,7 +107,7 @@ function assertIssuedBy(root: Certificate, certificate: Certificate, directory: 
   if (below.issuer === above.subject && below.verify(above.publicKey)) return
   throw new AskeeError(
     'agent/authority-key',
-    `an intermediate in ${directory} is of another root or name than the one to be made. Give the name and keys of before, or choose an empty directory.`,
+    `an intermediate in ${directory} belongs to a different root or name than the one being created. Use the original name and keys, or choose an empty directory.`,
     { directory },
   )
 }
@@ -115,7 +115,7 @@ function assertIssuedBy(root: Certificate, certificate: Certificate, directory: 
 function authorityExists(directory: string): AskeeError {
   return new AskeeError(
     'agent/authority-exists',
-    `${directory} holds an authority already, and it is not replaced. Choose an empty directory.`,
+    `${directory} already holds an authority, which is not replaced. Choose an empty directory.`,
     { directory },
   )
 }
@@ -123,7 +123,7 @@ function authorityExists(directory: string): AskeeError {
 function intermediatesLost(directory: string): AskeeError {
   return new AskeeError(
     'agent/authority-list-older',
-    `the root's list in ${directory} has revoked intermediates, and none of their certificates is there: a new one could be for a key that was revoked. Put root.pem and the intermediates' certificates that were published back, and go on from them: askee authority recover ${shellWord(directory)}`,
+    `the root's revocation list in ${directory} names revoked intermediates, but all their certificates are missing. A new intermediate could reuse a revoked key. Put back root.pem and the intermediates' published certificates, then run: askee authority recover ${shellWord(directory)}`,
     { directory },
   )
 }
@@ -132,7 +132,7 @@ function refuseHeld(error: unknown, directory: string): never {
   if (errorCode(error) !== 'keys/key-held') throw error
   throw new AskeeError(
     'agent/authority-keys-held',
-    `${errorText(error)}. They belong to an authority whose folder is elsewhere: go on there. Where that folder is lost, put root.pem, the intermediates' certificates and the newest lists that were published into ${directory}, and go on from them: askee authority recover ${shellWord(directory)}. After an init that was broken off: askee authority init --take-keys`,
+    `${errorText(error)}. They belong to an authority whose folder is elsewhere: use that folder. If it is lost, put root.pem, the intermediates' certificates and the newest published revocation lists into ${directory}, then run: askee authority recover ${shellWord(directory)}. After an interrupted init: askee authority init --take-keys`,
     { directory },
     { cause: error },
   )

@@ -91,7 +91,7 @@ async function assertEmpty(folder: string): Promise<void> {
   if (entries.length === 0) return
   throw new AskeeError(
     'agent/restore-occupied',
-    `${folder} holds keys already, and nothing is overwritten. Restore into an empty data directory, or move that folder away first.`,
+    `${folder} already holds keys, which are not overwritten. Restore into an empty data directory, or move that folder away first.`,
     { folder },
   )
 }

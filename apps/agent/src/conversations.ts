@@ -71,7 +71,7 @@ export function createNodeConversations(components: NodeConversationsComponents)
   let door: Conversations | undefined
   const conversations = (): Conversations => {
     // Requests wait for the mesh, and the mesh is there before the door.
-    if (door === undefined) throw new AskeeError('keys/not-started', 'the keys are not there yet')
+    if (door === undefined) throw new AskeeError('keys/not-started', 'the keys are not ready yet')
     return door
   }
   const sealer = createSealer({ ...components, recipientKey: (node, use) => exchange.current(node, use) })

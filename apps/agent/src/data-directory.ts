@@ -26,7 +26,7 @@ export function assertOwn(path: string, uid: number): void {
   if (uid === user || user === 0) return
   throw new AskeeError(
     'agent/foreign-directory',
-    `${path} belongs to another user, who could change what stands in it. Use a data directory of your own.`,
+    `${path} belongs to another user, who could change its contents. Use a data directory of your own.`,
     { path },
   )
 }

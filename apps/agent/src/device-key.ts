@@ -109,13 +109,13 @@ async function assertNotLost(path: string, paths: DeviceKeyPaths): Promise<void>
   if (existsSync(paths.passphraseKey)) {
     throw new AskeeError(
       'agent/keys-missing',
-      `A passphrase opens the keys in ${paths.directory}. Repeat the command with --device-key passphrase, and name the file that holds it.`,
+      `The keys in ${paths.directory} need a passphrase. Repeat the command with --device-key passphrase, and name the file that holds it.`,
       { path },
     )
   }
   throw new AskeeError(
     'agent/keys-missing',
-    `${path} is not there, and ${paths.secrets} holds secrets that a device key wrapped. Put the file back, choose the kind of device key that was used, or restore a backup.`,
+    `${path} is missing, but ${paths.secrets} holds secrets that are wrapped with a device key. Put the file back, choose the kind of device key that was used, or restore a backup.`,
     { path },
   )
 }
@@ -129,13 +129,13 @@ export async function readSecretFile(path: string): Promise<string> {
     new AskeeError('agent/secret-file', `${path} ${why}`, { path }, { cause })
   try {
     const found = await stat(path)
-    if (!found.isFile()) throw refuse('is no file')
+    if (!found.isFile()) throw refuse('is not a file')
     const { size, mode } = found
     if (size > MAX_SECRET_FILE_BYTES) throw refuse(`is larger than ${MAX_SECRET_FILE_BYTES} bytes`)
     // A credential of systemd is for one service alone: what lets that one read it looks like a right of its group.
     const others = dirname(path) === process.env.CREDENTIALS_DIRECTORY ? 0o007 : 0o077
     if (process.platform !== 'win32' && (mode & others) !== 0) {
-      throw refuse(`can be read by others. Close it to them: chmod 600 ${shellWord(path)}`)
+      throw refuse(`can be read by others. Make it private: chmod 600 ${shellWord(path)}`)
     }
     return (await readFile(path, 'utf8')).split(/\r?\n/)[0] as string
   } catch (cause) {

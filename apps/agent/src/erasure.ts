@@ -72,7 +72,7 @@ export class Erasure {
   async #eraseUnnoted(): Promise<void> {
     const { holdings, blocks, consents } = this.#components
     const erased = await blocks.removeAllBut(() => holdings.digests())
-    const reason = 'the consents were put back, and know nothing of these blocks'
+    const reason = 'the restored consents have no record of these blocks'
     if (erased > 0) consents.history.write('erased', 'all', 'done', { blocks: erased, shared: 0, reason })
     holdings.complete()
   }
@@ -117,7 +117,10 @@ export class Erasure {
     this.#unwritten.set(id, { ...all, tokens: new Set([...(before?.tokens ?? []), ...tokens]) })
     if (before === undefined) {
       const { logger } = this.#components
-      logger.error({ consent: id, error: errorText(error) }, 'an erasure is done and not written down')
+      logger.error(
+        { consent: id, error: errorText(error) },
+        'data was erased, but the erasure could not be recorded',
+      )
     }
     return all
   }

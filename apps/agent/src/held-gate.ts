@@ -14,7 +14,8 @@ export function heldGate(
     check(consentId, question) {
       const permissions = gate.check(consentId, question)
       const why = reason(question)
-      if (why !== undefined) throw new AskeeError('consent/suspended', `nothing is done here now: ${why}`)
+      if (why !== undefined)
+        throw new AskeeError('consent/suspended', `work is suspended on this node: ${why}`)
       return permissions
     },
     hasEnded: (consentId) => gate.hasEnded(consentId),

@@ -79,7 +79,7 @@ async function readAll(folder: string): Promise<Map<string, Uint8Array>> {
 function ofAnotherTime(folder: string, file: string): AskeeError {
   return new AskeeError(
     'store/rolled-back',
-    `${join(folder, file)} is of other keys than this data directory last had. Put the newest copy of the folder back; if you put this one there yourself: askee data accept-restored`,
+    `${join(folder, file)} does not match the keys that this data directory last used. Put the newest copy of the folder back. If you restored this copy yourself: askee data accept-restored`,
     { path: folder },
   )
 }

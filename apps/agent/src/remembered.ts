@@ -39,7 +39,7 @@ export function rememberedFile<S extends z.ZodType>(
       } catch (cause) {
         throw new AskeeError(
           'agent/not-written',
-          `It is done, but ${path} could not be written, so that a restart of the agent would undo it: ${hindranceText(cause)}.`,
+          `The change is in effect, but ${path} could not be written, so a restart of the agent would undo it: ${hindranceText(cause)}.`,
           { path },
           { cause },
         )

@@ -42,7 +42,7 @@ export interface AcceptedState {
 }
 
 /** What peers hear; the owner's own reason stays on this machine. */
-const BEGINS_ANEW = 'its owner put back databases of before'
+const BEGINS_ANEW = 'its owner restored older databases'
 
 /**
  * Takes the databases of a directory as they stand, because their owner put them there: after a restore, an upgrade from a
@@ -59,7 +59,7 @@ export async function acceptRestored(init: RestoredInit): Promise<AcceptedState 
   if (!existsSync(paths.secrets)) {
     throw new AskeeError(
       'agent/no-keys',
-      `${paths.keys} holds no keys: bring them back first, with askee keys restore or by hand`,
+      `${paths.keys} holds no keys: restore them first, with askee keys restore or by hand`,
       { path: paths.keys },
     )
   }

@@ -34,7 +34,7 @@ export function createConsentUpkeep(components: ConsentUpkeepComponents): Consen
   let isLeft = true
   const report = (error: unknown): void => {
     isLeft = true
-    logger.error({ error: errorText(error) }, 'what an ended consent left could not be erased')
+    logger.error({ error: errorText(error) }, 'the data of an ended consent could not be erased')
   }
   const resume = async (): Promise<void> => {
     if (isErasing || !(isLeft || erasure.tokens().length > 0 || !holdings.areComplete())) return
@@ -52,7 +52,7 @@ export function createConsentUpkeep(components: ConsentUpkeepComponents): Consen
       consents.sweep()
     } catch (error) {
       // A full disk, for instance: what a timer throws would end the agent. The next period tries again.
-      logger.error({ error: errorText(error) }, 'an act of a consent could not be written')
+      logger.error({ error: errorText(error) }, 'a change to a consent could not be recorded')
     }
     void resume().catch(report)
   }
@@ -126,6 +126,6 @@ function endNow(
 }
 
 function notWritten(error: AskeeError, stoppedTasks: number, erasedBlocks: number): AskeeError {
-  const text = `${error.message}. ${stoppedTasks} tasks were stopped and ${erasedBlocks} blocks of data erased; that is written down with it`
+  const text = `${error.message}. ${stoppedTasks} tasks were stopped and ${erasedBlocks} blocks of data erased; this will be recorded with the revocation`
   return new AskeeError(error.code, text, { ...error.details, stoppedTasks, erasedBlocks }, { cause: error })
 }

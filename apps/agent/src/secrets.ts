@@ -122,7 +122,7 @@ async function openWith(
 function keysMissing(paths: AgentPaths, missing: readonly string[]): AskeeError {
   return new AskeeError(
     'agent/keys-missing',
-    `${paths.keys} lacks the keys ${missing.join(', ')} of the data in ${paths.directory}. Put them back, or restore them from a backup with askee keys restore; to begin as a new node, take another data directory.`,
+    `${paths.keys} lacks the keys ${missing.join(', ')} for the data in ${paths.directory}. Put them back, or restore them from a backup with askee keys restore. To start as a new node, use another data directory.`,
     { missing },
   )
 }
@@ -130,7 +130,7 @@ function keysMissing(paths: AgentPaths, missing: readonly string[]): AskeeError 
 function generationsMissing({ generations, directory }: AgentPaths): AskeeError {
   return new AskeeError(
     'agent/generations-missing',
-    `${generations} is not there, which says how new the databases of ${directory} must be: somebody emptied the directory, or put an old copy of it back. Put the file back; if it was you, and what stands there is to be taken as it is: askee data accept-restored`,
+    `${generations} is missing. This file detects a rollback of the databases in ${directory}. Somebody emptied the directory or restored an old copy of it. Put the file back. If you did this yourself and want to accept the data as it is: askee data accept-restored`,
     { path: generations },
   )
 }

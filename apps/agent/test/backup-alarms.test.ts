@@ -24,7 +24,7 @@ it('REC-2 raises an alarm for a place without a backup for three days, and for o
   const drill = { at: NOW, problem: null }
   expect(alarms({ last: last(NOW), drill })).toEqual([])
   expect(alarms({ last: last(NOW), drill: { ...drill, problem: 'a piece is gone' } })).toEqual([
-    'nothing could be brought back from /disk: a piece is gone',
+    'nothing could be restored from /disk: a piece is gone',
   ])
 })
 
@@ -36,6 +36,6 @@ it('REC-1 says what to type for a standby that was never seen, and how long anot
   const seen = { name: 'spare', at: NOW - 0.9 * 3_600_000 }
   expect(standbyAlarms({ ...standby, seen }, NOW)).toEqual([])
   expect(standbyAlarms({ ...standby, seen }, NOW + 3_600_000)).toEqual([
-    'the standby spare was not seen for 1 h: start it again',
+    'the standby spare has not been seen for 1 h: start it again',
   ])
 })

@@ -126,7 +126,7 @@ describe("a fleet's service", () => {
     const other = { ...init, directory: join(directory, 'other') }
     const at = 'fleet.example.org:7443'
     await expect(initFleet({ ...other, name: 'x'.repeat(41), at })).rejects.toThrow('41 characters')
-    await expect(initFleet({ ...other, name: 'x', at: 'host:99999' })).rejects.toThrow('no host and port')
+    await expect(initFleet({ ...other, name: 'x', at: 'host:99999' })).rejects.toThrow('not a host and port')
   })
 
   it('OPS-1 signs no policy that nobody could read: it would be the last', async () => {

@@ -52,9 +52,9 @@ describe('the key store of a data directory', () => {
     writeFileSync(mode, oldFile('mode'))
     const refusal = await open(paths).catch((error) => error)
     expect(errorCode(refusal)).toBe('store/rolled-back')
-    expect(refusal.message).toContain('mode.secret is not what was written there last')
+    expect(refusal.message).toContain('mode.secret differs from what was last written')
     rmSync(mode)
-    expect((await open(paths).catch((error) => error)).message).toContain('mode.secret was there and is gone')
+    expect((await open(paths).catch((error) => error)).message).toContain('mode.secret has disappeared')
     writeFileSync(mode, newest)
     expect(await refused(paths)).toBe('opened')
 

@@ -130,7 +130,7 @@ describe('the secrets of a data directory', () => {
       unwrap: async (secret: Uint8Array) => secret,
       close: async () => void closed.push('closed'),
     }
-    await expect(openSecretsWith(deviceKey, paths, systemRandom, {})).rejects.toThrow('is not there')
+    await expect(openSecretsWith(deviceKey, paths, systemRandom, {})).rejects.toThrow('is missing')
     expect(closed).toEqual(['closed'])
   })
 

@@ -18,7 +18,7 @@ const electron = findElectron()
 
 if (electron === undefined) {
   process.stderr.write(
-    'There is no Electron here (ASKEE_ELECTRON can name its folder), so Askee opens in your browser.\n',
+    'Electron was not found (ASKEE_ELECTRON can name its folder), so Askee opens in your browser.\n',
   )
   process.exit(await openInBrowser())
 }
@@ -57,7 +57,7 @@ async function openInBrowser(): Promise<number> {
       await systemTimers.sleep(200)
     }
     process.stderr.write(
-      'Askee runs now, also when this window is closed. To stop it: Settings, Stop the agent.\n',
+      'Askee is running, and keeps running when this window is closed. To stop it: Settings, Stop the agent.\n',
     )
   }
   const link = linkAmong(args)

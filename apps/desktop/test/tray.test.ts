@@ -62,29 +62,29 @@ describe('the tray', () => {
     [
       answers({ state: 'paused', until: tonight }),
       'paused',
-      'You paused Askee until 21:09.\nNothing runs. It goes on then by itself.',
+      'You paused Askee until 21:09.\nNothing runs until then. Work resumes automatically.',
     ],
     [
       answers({ state: 'paused', until: tonight, next: tonight + 3_600_000 }),
       'paused',
-      'You paused Askee until 21:09.\nNothing runs. By its hours it goes on at 22:09.',
+      'You paused Askee until 21:09.\nNothing runs. Your hours allow work again at 22:09.',
     ],
     [answers({ state: 'paused' }), 'paused', 'You stopped all work.\nNothing runs until you resume it.'],
-    [answers({}), 'waiting', 'Your computer waits for work.\nNobody whom you allowed has any for it now.'],
+    [answers({}), 'waiting', 'Your computer waits for work.\nNo project that you allowed has work now.'],
     [
       answers({ reasons: [inUse] }),
       'waiting',
-      'Your computer waits.\nYou are using it. It goes on when you have been away for 10 minutes.',
+      'Your computer waits.\nYou are using it. Work resumes when you have been away for 10 minutes.',
     ],
     [
       answers({ next: tonight, reasons: [{ ...inUse, code: 'rules/hours', threshold: null }] }),
       'waiting',
-      'Your computer waits.\nThese are not its hours. It goes on at 21:09.',
+      'Your computer waits.\nIt is outside the hours you allow. Work resumes at 21:09.',
     ],
     [
       answers({ state: 'unused' }),
       'unasked',
-      'Nobody may use this computer.\nYou have agreed to no request, so nothing runs.',
+      'Nobody may use this computer.\nYou have not agreed to any request, so nothing runs.',
     ],
     [
       { agent: 'gone', since: tonight, why: 'disk full' },

@@ -84,7 +84,7 @@ export function auditRoutes(server: FastifyInstance, parts: AuditRouteParts): vo
     const { reason } = parse(body, auditAcceptSchema)
     standing.assertHeld()
     // First: once the state is accepted the gate is open, and one that was revoked since may be live in it.
-    const suspended = parts.consents.suspendAfterRestore('it stands in a state of before')
+    const suspended = parts.consents.suspendAfterRestore('its record comes from an older state of this node')
     await standing.accept(reason)
     checkpointing.sign()
     await checkpointing.cosign()

@@ -23,7 +23,7 @@ export function simulationRoutes(
     if (program === undefined) throw new AskeeError('control/no-simulator', 'this agent has no simulation')
     while (current !== undefined) {
       if (!current.isStopped)
-        throw new AskeeError('control/simulation-runs', 'a simulation runs already: stop it first')
+        throw new AskeeError('control/simulation-runs', 'a simulation is already running: stop it first')
       // Its agents take a moment.
       await current.ended
     }

@@ -86,7 +86,7 @@ export function createBrowserDoor(parts: BrowserDoorParts, init: BrowserDoorInit
     new Promise((resolve, reject) => {
       const server = createServer((request, response) => {
         answer(request, response).catch((error: unknown) => {
-          parts.logger.warn({ error: errorText(error) }, 'a request of a browser failed')
+          parts.logger.warn({ error: errorText(error) }, 'a browser request failed')
           if (response.headersSent) response.destroy()
           else send(response, 500, 'application/json', '{}')
         })

@@ -62,6 +62,6 @@ function profileNamed(id: string): ComplianceProfile {
   if (profile !== undefined) return profile
   throw new AskeeError(
     'audit/unknown-profile',
-    `there is no profile ${id}; there are: ${[...PROFILES.keys()].join(', ')}`,
+    `there is no profile ${id}; the profiles are: ${[...PROFILES.keys()].join(', ')}`,
   )
 }

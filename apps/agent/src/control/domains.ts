@@ -40,7 +40,7 @@ export function domainRoutes(server: FastifyInstance, parts: DomainRouteParts): 
     if (strange !== undefined) {
       throw new AskeeError(
         'control/bad-request',
-        `${strange} is no address of a peer. One ends with its id: /ip4/…/tcp/…/p2p/12D3KooW…`,
+        `${strange} is not a peer address. An address ends with the peer's id: /ip4/…/tcp/…/p2p/12D3KooW…`,
       )
     }
     const invitation = invitations
@@ -114,7 +114,7 @@ function invitationView(
   if (requester !== node) {
     throw refuseInvitation(
       'invitation/forged',
-      `The invitation beside the computer ${node} is of another one.`,
+      `The invitation listed for the computer ${node} belongs to a different computer.`,
     )
   }
   if (until <= now) {

@@ -70,11 +70,11 @@ function invitationView({ manifest, until, ...invitation }: OwnInvitation): OwnI
 const IN_SHORT: Readonly<Record<string, readonly [InvitationErrorCode, string]>> = {
   'consent/signature': [
     'invitation/forged',
-    'This invitation is not from whom it names: its signature is wrong. It was changed, or somebody made it up. Ask for it again, in another way.',
+    'This invitation is not from the sender it names: its signature is wrong. It was changed or forged. Ask for it again through another channel.',
   ],
   'consent/issuer': [
     'invitation/forged',
-    'This invitation was signed by somebody else than who asks. Do not use it.',
+    'This invitation was signed by somebody other than the requester. Do not use it.',
   ],
   'consent/expired': ['invitation/expired', 'This invitation has expired. Ask for a new one.'],
   'consent/version': [
@@ -99,6 +99,6 @@ export function inWords(error: unknown): AskeeError {
   if (said !== undefined) return refuseInvitation(...said, error)
   if (!DAMAGED.includes(error.code)) return error
   const text =
-    'This invitation is damaged: a part of it is missing or was changed. Copy or scan it again, whole.'
+    'This invitation is damaged: a part of it is missing or was changed. Copy or scan all of it again.'
   return refuseInvitation('invitation/damaged', text, error)
 }

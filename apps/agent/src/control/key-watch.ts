@@ -8,9 +8,9 @@ const USES: Readonly<Record<string, string>> = {
   '/v1/consents/:id/renew': 'a consent was renewed',
   '/v1/consents/:id/resume': 'a consent was resumed',
   '/v1/keys/backup': 'all keys were copied into a backup',
-  '/v1/keys/root/adoption': 'an owner was allowed to end the identity of this computer',
-  '/v1/recovery/key': 'the key of the backups was shown',
-  '/v1/fleet/join': 'this computer was given to a fleet',
+  '/v1/keys/root/adoption': 'an owner root was allowed to void the identity of this computer',
+  '/v1/recovery/key': 'the recovery key was shown',
+  '/v1/fleet/join': 'this computer joined a fleet',
 }
 
 /** Tells of each use that succeeded. */

@@ -57,7 +57,7 @@ function metricsOf(parts: MetricsRouteParts): readonly Metric[] {
     one(
       'askee_tasks_running',
       'gauge',
-      'Tasks that run now.',
+      'Tasks running now.',
       leases.filter((one) => one.state === 'running').length,
     ),
     one('askee_slots', 'gauge', 'Tasks that may run at once.', slots),
@@ -71,16 +71,21 @@ function metricsOf(parts: MetricsRouteParts): readonly Metric[] {
     one(
       'askee_campaigns_running',
       'gauge',
-      'Own campaigns under way.',
+      'Running campaigns of this node.',
       requester.list().filter((own) => own.state === 'running').length,
     ),
     ...behaviorMetrics(parts.markers),
-    one('askee_nodes_trusted', 'gauge', 'Nodes whose results were right for long.', parts.trust.trusted.size),
+    one(
+      'askee_nodes_trusted',
+      'gauge',
+      'Nodes whose results have been right for a long time.',
+      parts.trust.trusted.size,
+    ),
     one('askee_peers', 'gauge', 'Connected peers.', mesh.peers().length),
     {
       name: 'askee_partners',
       type: 'gauge',
-      help: 'Agents with whom there was work, by how far this one trusts them: below 0.5, at 0.5, above.',
+      help: 'Agents that this one has worked with, by its trust in them: below 0.5, at 0.5, above.',
       samples: [-1, 0, 1].map((side) => [
         { trust: ['low', 'open', 'high'][side + 1] as string },
         parts.personality.partners().filter(({ trust }) => Math.sign(trust - 0.5) === side).length,
@@ -94,8 +99,8 @@ function metricsOf(parts: MetricsRouteParts): readonly Metric[] {
       "Unusual uses of the person's keys in the last week.",
       parts.keyWatch.alarms().length,
     ),
-    one('askee_storage_bytes', 'gauge', 'Bytes of blocks kept.', blocks.size()),
-    one('askee_storage_limit_bytes', 'gauge', 'Bytes of blocks kept at most.', storageBytes),
+    one('askee_storage_bytes', 'gauge', 'Bytes of stored blocks.', blocks.size()),
+    one('askee_storage_limit_bytes', 'gauge', 'Storage limit for blocks, in bytes.', storageBytes),
   ]
 }
 
@@ -119,7 +124,7 @@ function personalityMetrics(personality: AgentPersonality): readonly Metric[] {
     {
       name: 'askee_partners_changes_total',
       type: 'counter',
-      help: 'Interactions that changed how this agent stands to a partner.',
+      help: 'Interactions that changed the relationship with a partner.',
       samples: [[{}, changes]],
     },
     {
@@ -131,13 +136,13 @@ function personalityMetrics(personality: AgentPersonality): readonly Metric[] {
     {
       name: 'askee_fragments_wanted',
       type: 'gauge',
-      help: 'Nodes that should keep it.',
+      help: 'Nodes that should keep a fragment of this personality.',
       samples: own.map(({ kind, wanted }) => [{ kind }, wanted]),
     },
     {
       name: 'askee_fragments_others_bytes',
       type: 'gauge',
-      help: 'Memory that fragments of others take here.',
+      help: 'Memory used by the fragments of other nodes.',
       samples: [[{}, others.bytes]],
     },
   ]
@@ -170,16 +175,24 @@ function behaviorMetrics(markers: Markers | null): readonly Metric[] {
     samples: [[{}, value]],
   })
   return [
-    counter('messages_marked_total', 'Messages written as only the partner can expect them.', marked),
+    counter(
+      'messages_marked_total',
+      'Messages sent with behavioral markers that only the partner can predict.',
+      marked,
+    ),
     counter(
       'messages_verified_total',
       'Messages whose behavior was compared with that of the partner.',
       verified,
     ),
-    counter('messages_unusual_total', 'Messages that were not written as the partner writes.', unusual),
-    counter('verification_seconds_total', 'Time that this took.', Number(seconds.toFixed(6))),
+    counter('messages_unusual_total', 'Messages that did not match the behavior of the partner.', unusual),
+    counter(
+      'verification_seconds_total',
+      'Time spent verifying the behavior of messages.',
+      Number(seconds.toFixed(6)),
+    ),
     counter('alarms_total', 'Impostors and copies of partners that were noticed.', alarms),
-    counter('false_alarms_total', 'Alarms of which a person said that they were none.', falseAlarms),
+    counter('false_alarms_total', 'Alarms that a person marked as false.', falseAlarms),
     {
       name: 'askee_behavior_partners',
       type: 'gauge',
@@ -189,7 +202,7 @@ function behaviorMetrics(markers: Markers | null): readonly Metric[] {
     {
       name: 'askee_behavior_partners_odd',
       type: 'gauge',
-      help: 'Partners that send other messages than usual, or more or fewer of them.',
+      help: 'Partners that send unusual kinds or numbers of messages.',
       samples: [[{}, partners.filter(({ odd }) => odd !== null).length]],
     },
   ]

@@ -135,7 +135,7 @@ async function clearPlace(path: string): Promise<void> {
   if (!found.isSocket()) {
     throw new AskeeError(
       'agent/socket-taken',
-      `${path} is there and is no socket. It was left as it is: choose another path with --control.`,
+      `${path} exists and is not a socket. It was left unchanged. Choose another path with --control.`,
       { path },
     )
   }

@@ -34,7 +34,10 @@ export function trustRoutes(server: FastifyInstance, { trust, requester, routes 
     const { node } = trust.find(params.node)
     const proof = await newestProof(requester, node)
     if (proof === undefined) {
-      throw new AskeeError('trust/no-proof', `nothing here proves to others that ${node} gave a wrong result`)
+      throw new AskeeError(
+        'trust/no-proof',
+        `this node has no proof for others that ${node} gave a wrong result`,
+      )
     }
     return reply.type('application/octet-stream').send(Buffer.from(proof))
   })

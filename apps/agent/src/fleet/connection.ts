@@ -104,7 +104,7 @@ async function open(
   socket.destroy()
   throw new AskeeError(
     'fleet/impostor',
-    `The server at ${at} is not the fleet that this machine joined: it shows another key. Nothing was sent.`,
+    `The server at ${at} is not the fleet that this machine joined: it presents a different key. Nothing was sent.`,
   )
 }
 

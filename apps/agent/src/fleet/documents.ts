@@ -53,7 +53,7 @@ export function readCode(text: string): FleetCode {
   } catch (cause) {
     throw new AskeeError(
       'fleet/code',
-      'This is no code of a fleet, or a part of it is missing. Copy it again, whole: it begins with askee-fleet-.',
+      'This is not a fleet code, or part of it is missing. Copy the whole code again: it begins with askee-fleet-.',
       {},
       { cause },
     )

@@ -129,7 +129,7 @@ function assertNotForAnother(directory: string): void {
   if (uid === 0 || process.geteuid?.() !== 0) return
   throw new AskeeError(
     'fleet/owner',
-    `${directory} belongs to the user ${uid}, as whom its service runs. Use it as that user: sudo -u '#${uid}' askee fleet …`,
+    `${directory} belongs to user ${uid}, who runs the fleet service. Run the command as that user: sudo -u '#${uid}' askee fleet …`,
     { directory },
   )
 }
@@ -200,7 +200,7 @@ export function moveFleet(directory: string, at: string): void {
 
 function assertAddress(at: string): void {
   if (isAddress(at)) return
-  throw new AskeeError('fleet/address', `${at} is no host and port, for example fleet.example.org:7443.`)
+  throw new AskeeError('fleet/address', `${at} is not a host and port, such as fleet.example.org:7443.`)
 }
 
 /** A code that lets so many machines in. */
@@ -229,7 +229,7 @@ export async function publishPolicy(
     } catch (cause) {
       throw new AskeeError(
         'fleet/too-large',
-        `No machine would take this policy: ${errorText(cause)}. Name fewer invitations or peers, or shorten the rules.`,
+        `No machine would accept this policy: ${errorText(cause)}. Name fewer invitations or peers, or shorten the rules.`,
         {},
         { cause },
       )
@@ -247,7 +247,7 @@ export function removeMachine(directory: string, node: string): FleetMachine {
   if (machine === undefined || found.length > 1) {
     throw new AskeeError(
       'fleet/unknown-machine',
-      `${found.length === 0 ? 'No machine' : 'More than one machine'} of this fleet has the id ${node}. Its machines: askee fleet machines ${shellWord(directory)}`,
+      `${found.length === 0 ? 'No machine' : 'More than one machine'} of this fleet has the id ${node}. To list them: askee fleet machines ${shellWord(directory)}`,
     )
   }
   writeJson(removalPath(directory, machine.node), { at: systemClock.now() })

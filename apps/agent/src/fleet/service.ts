@@ -101,7 +101,7 @@ export async function serveFleet(
   await server.listen({ host, port }).catch((cause: unknown) => {
     throw new AskeeError(
       'fleet/cannot-listen',
-      `The service cannot listen at ${host}:${port} (${hindranceText(cause)}): another program has this port, or the address is not for you to take. Name another with --listen.`,
+      `The service cannot listen at ${host}:${port} (${hindranceText(cause)}): another program uses this port, or you cannot bind this address. Choose another with --listen.`,
       {},
       { cause },
     )

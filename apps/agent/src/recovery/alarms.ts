@@ -10,7 +10,7 @@ const LATE: Milliseconds = 3 * DAY
 export function backupAlarms({ places }: Pick<KeptBackups, 'places'>, now: Timestamp): string[] {
   return places.flatMap(({ place, since, last, problem, drill }) => {
     if (drill !== null && drill.problem !== null) {
-      return [`nothing could be brought back from ${place}: ${drill.problem}`]
+      return [`nothing could be restored from ${place}: ${drill.problem}`]
     }
     const days = Math.floor((now - (last?.at ?? since)) / DAY)
     if (days * DAY < LATE) return []
@@ -28,9 +28,9 @@ export function standbyAlarms(standby: RecoveryView['standby'], now: Timestamp):
   if (seen === null) {
     const places = standby.places.map(shellWord).join(' ')
     return [
-      `no standby was seen yet. Start one on another machine: askee recovery standby ${places} --key-file FILE`,
+      `no standby has been seen yet. Start one on another machine: askee recovery standby ${places} --key-file FILE`,
     ]
   }
   const hours = Math.floor((now - seen.at) / AWAY)
-  return hours < 1 ? [] : [`the standby ${seen.name} was not seen for ${hours} h: start it again`]
+  return hours < 1 ? [] : [`the standby ${seen.name} has not been seen for ${hours} h: start it again`]
 }

@@ -48,7 +48,7 @@ export function newPlace(place: string, since: Timestamp): KeptPlace {
 export function waiting(directory: string): AskeeError {
   return new AskeeError(
     'agent/waits',
-    `A standby is appointed: this machine waits until it is sure that the standby did not take over. That takes some minutes, and the places with backups. If no standby runs: askee recovery dismiss --alone --data ${shellWord(directory)}`,
+    `A standby is appointed: this machine waits until it is sure that the standby did not take over. That takes a few minutes and needs access to the backup places. If no standby runs: askee recovery dismiss --alone --data ${shellWord(directory)}`,
     { directory },
   )
 }
@@ -57,7 +57,7 @@ export function waiting(directory: string): AskeeError {
 export function superseded(directory: string, since: Timestamp): AskeeError {
   return new AskeeError(
     'agent/superseded',
-    `The node of ${directory} was brought back on another machine at ${new Date(since).toISOString()}, and lives there. One node never runs on two machines. To have it here again, stop that agent and restore the newest backup into another folder: askee recovery restore`,
+    `The node of ${directory} was restored on another machine at ${new Date(since).toISOString()} and now belongs there. A node never runs on two machines. To move it back here, stop that agent and restore the newest backup into another folder: askee recovery restore`,
     { directory, since },
   )
 }

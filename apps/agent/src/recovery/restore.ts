@@ -77,7 +77,7 @@ export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
       if (!(await place.seesOwner())) continue
       throw new AskeeError(
         'recovery/alive',
-        `${found.generation.node} runs on another machine now: ${place.name} is connected with it. One node lives on one machine. Stop that agent; if it is lost, try again in a few minutes.`,
+        `${found.generation.node} runs on another machine now: ${place.name} is connected to it. A node never runs on two machines. Stop that agent. If that machine is lost, try again in a few minutes.`,
       )
     }
     // A standby must not take over from this machine: it waits for its turn, too.
@@ -117,7 +117,7 @@ export async function restoreFrom(
     }
     if (found.generation.entries.some(({ name }) => name === KEPT_FOR)) {
       problems.add(
-        'it keeps backups for no other node now, for you may have revoked that since. To keep them again: askee recovery keep-for NODE',
+        'the restored node no longer keeps backups for other nodes, because you may have revoked that since the backup. To keep them again: askee recovery keep-for NODE',
       )
     }
     const keys = found.generation.entries.find(({ name }) => name === KEYS)

@@ -52,7 +52,7 @@ export async function standBy(init: StandByInit): Promise<RestoredAll> {
     try {
       const appointment = await lookFor(init)
       if (appointment !== undefined) return await standByFor(appointment, { ...init, tell })
-      tell('nobody appointed a standby yet. On the machine of the node: askee recovery appoint')
+      tell('no standby is appointed yet. On the node’s machine, run: askee recovery appoint')
     } catch (error) {
       init.signal.throwIfAborted()
       if (errorCode(error) === 'agent/restore-occupied') throw error
@@ -85,7 +85,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
     tell(
       isMajority(left.length - failed.length, terms)
         ? 'standing by'
-        : `this machine cannot take over, for it cannot write at ${failed.length} of ${left.length} places: ${errorText(failed[0]?.reason)}`,
+        : `this machine cannot take over, because it cannot write to ${failed.length} of ${left.length} places: ${errorText(failed[0]?.reason)}`,
     )
   }
   const endShowing = systemTimers.every(PRESENCE_PERIOD, show)
@@ -94,7 +94,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
     const contest = { appointment, places: visited.places, sealing, awake, timers: systemTimers, signal }
     await awaitSilence(contest)
     endShowing()
-    tell('the node is silent: bringing back its newest backup')
+    tell('the node is silent: restoring its newest backup')
     const restored = await restoreAll({ ...init, appointment })
     try {
       await takeOver(init, appointment, visited)

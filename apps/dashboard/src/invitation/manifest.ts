@@ -68,8 +68,7 @@ export function openManifest(text: string): Manifest {
   const isSigned =
     header.data.kid === iss && isValidSignature(keyOf(iss), utf8(`${head}.${body}`), bytesOf(signature))
   // Terms that somebody else wrote in the requester's name are no invitation.
-  if (!isSigned || iss !== aud)
-    throw new AskeeError('invitation/forged', 'the signature is not that of the requester')
+  if (!isSigned || iss !== aud) throw new AskeeError('invitation/forged', 'the requester did not sign it')
   return manifest.data
 }
 

@@ -35,7 +35,7 @@ export function openApiDocument(): object {
       title: 'Askee control API',
       version: VERSION,
       description:
-        'HTTP on the unix socket control.sock in the data directory, for its user alone, and for windows at a loopback port.',
+        'HTTP on the unix socket control.sock in the data directory, accessible only to its owner. Askee windows use a loopback port.',
       license: { name: 'Apache-2.0 OR MIT' },
     },
     paths,

@@ -13,26 +13,26 @@ import { get, type Operation, post } from './operation.ts'
 /** Who this agent is, and whom it knows. */
 export const personalityOperations: readonly Operation[] = [
   get('/v1/personality', 'Who this agent is, and who keeps fragments of it', personalitySchema),
-  get('/v1/personality/:node', 'What another node announced of its own', announcedPersonalitySchema),
+  get('/v1/personality/:node', 'The personality that another node announced', announcedPersonalitySchema),
   post(
     '/v1/personality/fragments',
-    'Whether this machine keeps fragments for others, and has its own kept',
+    'Sets whether this machine keeps fragments for others, and others keep its fragments',
     exchangeSchema,
     personalitySchema,
   ),
-  post('/v1/personality/place', 'The continent on which it lives, or none', placeSchema, personalitySchema),
+  post('/v1/personality/place', 'Sets or clears the continent of this node', placeSchema, personalitySchema),
   post(
     '/v1/personality/shares',
-    'Its seed in shares: whoever has enough of them is this personality',
+    'Splits the seed into shares; anybody with enough shares can take over this personality',
     splitPersonalitySchema,
     personalitySharesSchema,
   ),
   post(
     '/v1/personality/restore',
-    'Takes a personality by its shares, on a node that has no partners yet',
+    'Restores a personality from its shares, on a node that has no partners yet',
     personalitySharesSchema,
     personalitySchema,
   ),
-  get('/v1/partners', 'Whom this agent had to do with, those seen last first', partnerListSchema),
-  get('/v1/partners/:node', 'One of them, and what happened', partnerHistorySchema),
+  get('/v1/partners', 'The partners of this agent, most recently seen first', partnerListSchema),
+  get('/v1/partners/:node', 'One partner and its history', partnerHistorySchema),
 ]

@@ -6,10 +6,10 @@ export const asking = {
   campaigns: {
     say: (running: number) =>
       running === 0
-        ? 'You ask nobody for help now.'
-        : `${several(running, 'campaign runs', 'campaigns run')}.`,
+        ? 'You are not asking anybody for help now.'
+        : `${several(running, 'campaign is running', 'campaigns are running')}.`,
     because:
-      'A campaign is a program and its inputs. Volunteers compute them, and equal answers are accepted.',
+      'A campaign is a program and its inputs. Volunteers compute them, and matching answers are accepted.',
     start: 'To start one, type:',
     name: 'Campaign',
     state: {
@@ -21,11 +21,11 @@ export const asking = {
     accepted: 'Confirmed',
     done: (name: string, percent: number) => `${name} is ${count(percent)} % done.`,
     left: (time: string) => `It needs about ${time} more at the pace so far.`,
-    noPace: 'How long it takes is not known before the first results.',
+    noPace: 'The time left is unknown until the first results arrive.',
     over: {
       finished: 'All tasks are decided.',
       expired: 'Its time ran out.',
-      cancelled: 'You ended it. What was confirmed stays.',
+      cancelled: 'You ended it. Confirmed results are kept.',
     },
     waits: 'No volunteer can help now. Hand out an invitation.',
     save: (results: number) => `Save ${several(results, 'result', 'results')}`,
@@ -38,11 +38,11 @@ export const asking = {
     },
     notes: {
       accepted: 'Enough computers found the same result',
-      undecidable: 'No answer was found often enough',
-      trusted: 'Enough computers found the same result, or one did that was right in later checks',
-      checked: 'The checker of this campaign found the result right',
+      undecidable: 'Too few computers agreed on an answer',
+      trusted: 'Enough computers found the same result, or one computer found it and passed later checks',
+      checked: 'The campaign’s checker accepted the result',
       provisional: (results: number) =>
-        `${several(results, 'result is', 'results are')} provisional: one computer found each, and its next checks decide`,
+        `${several(results, 'result is', 'results are')} provisional: each comes from one computer and depends on that computer’s next checks`,
     },
     all: 'All tasks',
     volunteers: 'Volunteers',
@@ -67,7 +67,7 @@ export const asking = {
     kinds: 'Which work',
     create: 'Make the invitation',
     standing: 'Invitations to hand out',
-    until: (at: number) => `It works until ${day(at)}.`,
+    until: (at: number) => `It is valid until ${day(at)}.`,
     reach: {
       network: 'Only computers in your own network can use it.',
       machine: 'Only this computer can use it.',
@@ -102,16 +102,16 @@ export const asking = {
         : `${count(accepted)} of ${several(planned, 'task is', 'tasks are')} confirmed.`,
     found: (many: number) =>
       many === 0
-        ? 'Nobody was found to lie.'
-        : `${several(many, 'computer', 'computers')} lied and ${many === 1 ? 'was' : 'were'} found.`,
+        ? 'Nobody was caught lying.'
+        : `${several(many, 'computer', 'computers')} lied and ${many === 1 ? 'was' : 'were'} caught.`,
     wrong: 'A wrong result was accepted.',
-    right: 'Every accepted result is right: this computer worked it out by itself too.',
+    right: 'Every accepted result is right: this computer recomputed it to check.',
     failed: 'The simulation ended without a verdict.',
     votes: 'Answers',
     task: 'Task',
     answer: 'Result',
     states: { open: '', accepted: 'confirmed', undecidable: 'not decided' },
-    computing: 'computes',
+    computing: 'computing',
     same: 'Answer is in',
     other: 'Wrong answer',
     accused: 'Accused by the others',

@@ -5,31 +5,33 @@ const { count, delay, moment, several } = formatsIn('en')
 export const helping = {
   now: {
     upgraded: (version: string) =>
-      `Askee ${version} is installed, and the version before still runs. Stop the agent and start Askee again to change to it.`,
+      `Askee ${version} is installed, but the previous version is still running. To switch, stop the agent and start Askee again.`,
     keyAlarm:
       'Your keys were used in an unusual way. If it was not you, somebody else can control this computer.',
     newVersion: (version: string) => `Askee ${version} is ready.`,
     install: 'Install',
-    installing: 'It is being installed. Running tasks end first; then this window comes back by itself.',
+    installing: 'It is being installed. Running tasks finish first, then this window reconnects.',
     notInstalled: (why: string) => `It could not be installed. ${why}`,
-    installByHand: 'This installs it:',
-    backupAlarm: 'A backup of this computer is too old or cannot be restored. This says what to do:',
+    installByHand: 'To install it, type:',
+    backupAlarm: 'A backup of this computer is too old or cannot be restored. To see what to do, type:',
     helping: (names: string) => `Your computer is helping ${names}.`,
     helpingMany: (many: number) => `Your computer is helping ${many} projects.`,
     somebody: 'somebody who gives no name',
     working: 'You can stop it at any time.',
     idle: 'Your computer waits for work.',
-    idleWhy: 'Nobody whom you allowed has any for it now.',
+    idleWhy: 'No project that you allowed has work now.',
     waiting: 'Your computer waits.',
     paused: (until: number | null) =>
       until === null ? 'You stopped all work.' : `You paused Askee until ${moment(until)}.`,
     pausedWhy: (until: number | null): string =>
-      until === null ? 'Nothing runs until you resume it.' : 'Nothing runs. It goes on then by itself.',
-    pausedUntilHours: (next: number) => `Nothing runs. By its hours it goes on at ${moment(next)}.`,
-    finishing: 'Your computer finishes what it began.',
+      until === null
+        ? 'Nothing runs until you resume it.'
+        : 'Nothing runs until then. Work resumes automatically.',
+    pausedUntilHours: (next: number) => `Nothing runs. Your hours allow work again at ${moment(next)}.`,
+    finishing: 'Your computer is finishing its running tasks.',
     finishingWhy: 'Then it stops and takes nothing new until you resume it.',
     unused: 'Nobody may use this computer.',
-    unusedWhy: 'You have agreed to no request, so nothing runs.',
+    unusedWhy: 'You have not agreed to any request, so nothing runs.',
     stop: 'Stop',
     pause: 'Pause',
     pauseFor: 'Pause for',
@@ -40,20 +42,20 @@ export const helping = {
     running: 'What runs now',
     since: (at: number) => `since ${moment(at)}`,
     most: (time: string) => `at most ${time} more`,
-    used: 'Time used of the time that it may take',
+    used: 'Share of the time limit used',
     done: 'Since Askee started',
     completed: 'Tasks completed',
     failed: 'Tasks failed',
     refused: 'Tasks refused',
-    refusedNote: 'Askee refuses what no consent covers',
+    refusedNote: 'Askee refuses tasks that no consent covers',
   },
   consents: {
-    none: 'You have agreed to no request.',
+    none: 'You have not agreed to any request.',
     say: (live: number) =>
       live === 0
         ? 'Nobody may use this computer.'
         : `${several(live, 'project may', 'projects may')} use this computer.`,
-    because: 'You can end each at any time. Running work is deleted at once.',
+    because: 'You can end each consent at any time. Running work is deleted at once.',
     live: 'Allowed now',
     over: 'Ended or declined',
     open: 'Not answered yet',
@@ -68,13 +70,13 @@ export const helping = {
       renewed: 'renewed',
       suspended: 'suspended',
       revoked: 'ended by you',
-      expired: 'ended by itself',
+      expired: 'expired',
       refused: 'declined',
     },
     ended: (name: string) => `You ended the consent for ${name}.`,
     endedWhy: (tasks: number, ms: number | null) =>
       tasks === 0
-        ? 'Nothing ran under it.'
+        ? 'No task was running under it.'
         : `${several(tasks, 'task', 'tasks')} stopped${ms === null ? '' : ` after ${delay(ms)}`}, and their data is deleted.`,
     history: 'What happened',
     proof: 'Save the proof',
@@ -87,7 +89,7 @@ export const helping = {
       suspended: 'Suspended',
       resumed: 'Resumed',
       revoked: 'Ended by you',
-      expired: 'Ended by itself',
+      expired: 'Expired',
       refused: 'Declined',
       used: 'Work was done',
       erased: 'Data deleted',
@@ -105,26 +107,26 @@ export const helping = {
     waits: {
       'rules/user-active': 'You were using it',
       'rules/touched': 'You were using it',
-      'rules/input-unknown': 'Not known if you were there',
+      'rules/input-unknown': 'Could not tell if you were here',
       'rules/only-while-here': 'You were away',
       'rules/hours': 'Outside your hours',
       'rules/program': 'Your program ran',
       'rules/battery-low': 'Battery low',
-      'rules/metered': 'Network paid by use',
+      'rules/metered': 'Metered network',
       'rules/processor-busy': 'Processor busy',
       'rules/network-busy': 'Network busy',
       'rules/memory-full': 'Memory full',
       'safety/hot': 'Too hot',
       'work/none': 'No work',
       'work/uncovered': 'Work beyond your consent',
-      'work/requester-away': 'Nobody to be reached',
+      'work/requester-away': 'No project reachable',
     } as Record<string, string>,
     rest: 'Off, or not allowed',
   },
   impact: {
     say: (time: string) => `Worked ${time}.`,
-    nothing: 'This computer has finished no work for others yet.',
-    nothingWhy: 'What it does for others will be shown here.',
+    nothing: 'This computer has not finished any work for others yet.',
+    nothingWhy: 'Its work for others will be shown here.',
     because: (tasks: number) =>
       `That is processor time. ${several(tasks, 'task was', 'tasks were')} completed since Askee started.`,
     forWhom: 'For whom',
@@ -135,7 +137,7 @@ export const helping = {
     little: 'Less than 1 Wh.',
     range: (least: string, most: string) => `About ${least} to ${most}.`,
     assumed: (least: number, most: number) =>
-      `This is an estimate, not a measurement. It assumes that a busy processor takes ${least} to ${most} W more than an idle one: the first is a frugal laptop, the second a fast desktop computer.`,
+      `This is an estimate, not a measurement. It assumes that a busy processor draws ${least} W (an efficient laptop) to ${most} W (a fast desktop computer) more than an idle one.`,
     activity: 'Work in the last 14 days',
     activityNote: 'Campaigns that this computer began to work for, by day',
   },

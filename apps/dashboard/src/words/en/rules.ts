@@ -8,30 +8,30 @@ const minutes = (value: number): string => several(value, 'minute', 'minutes')
 export const rules = {
   days: ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'],
   why: {
-    next: (at: number) => `It goes on at ${moment(at)}.`,
-    probably: (at: number) => `It will probably go on at ${moment(at)}, as it did a week ago.`,
-    afterLeaving: (value: number) => `It goes on when you have been away for ${minutes(value)}.`,
+    next: (at: number) => `Work resumes at ${moment(at)}.`,
+    probably: (at: number) => `Work will probably resume at ${moment(at)}, as it did a week ago.`,
+    afterLeaving: (value: number) => `Work resumes when you have been away for ${minutes(value)}.`,
     anyway: 'Run anyway for 30 minutes',
     reasons: 'Why, most important first',
     since: (at: number) => `Since ${moment(at)}.`,
     until: (at: number) => `Until ${moment(at)} at least.`,
     measured: {
       'rules/user-active': (now: string, needed: string) =>
-        `You touched it ${now === '0' ? 'less than 1' : now} min ago; ${needed} min are needed.`,
-      'rules/battery-low': (now: string, needed: string) => `It has ${now} %; ${needed} % are needed.`,
+        `You last used it ${now === '0' ? 'less than 1' : now} min ago; ${needed} min are needed.`,
+      'rules/battery-low': (now: string, needed: string) => `It is at ${now} %; ${needed} % are needed.`,
       'rules/processor-busy': (now: string, needed: string) =>
         `They took ${now} %; less than ${needed} % is needed.`,
       'rules/network-busy': (now: string, needed: string) =>
         `They took ${now} Mbit/s; less than ${needed} Mbit/s is needed.`,
       'rules/memory-full': (now: string, needed: string) =>
-        `They have ${now} %; less than ${needed} % is needed.`,
+        `They use ${now} %; less than ${needed} % is needed.`,
       'rules/program': (now: string) => `It is “${now}”.`,
       'rules/metered': () => '',
       'safety/felt-late': (now: string, needed: string) =>
-        `They wake up ${now} ms late; below ${needed} ms nobody feels it.`,
+        `They wake up ${now} ms late; less than ${needed} ms is not noticeable.`,
       'safety/felt-memory': (now: string, needed: string) =>
-        `They wait ${now} % of the time; below ${needed} % nobody feels it.`,
-      'safety/hot': (now: string, needed: string) => `It has ${now} °C; less than ${needed} °C is needed.`,
+        `They wait ${now} % of the time; less than ${needed} % is not noticeable.`,
+      'safety/hot': (now: string, needed: string) => `It is at ${now} °C; less than ${needed} °C is needed.`,
     } as Record<string, (now: string, needed: string) => string>,
     compared: (now: string, needed: string) => `${now}; ${needed} is needed.`,
     helps: {
@@ -45,8 +45,9 @@ export const rules = {
     expected: 'Next 24 hours, as expected',
     ofWork: (time: string) => `${time} of work`,
     bases: {
-      'last-week': 'If you use it as on this day a week ago, and there is work.',
-      hours: 'By your hours alone: what you do on this day of the week is not recorded yet.',
+      'last-week':
+        'This assumes that you use the computer as you did a week ago, and that work is available.',
+      hours: 'This is based only on your hours. Your use on this day of the week is not recorded yet.',
     },
   },
   rules: {
@@ -54,12 +55,12 @@ export const rules = {
       minutes === 0
         ? 'Your computer may never work.'
         : `Your computer may work ${hours(minutes * 60_000)} a week.`,
-    byDefault: 'These rules hold until you set your own.',
+    byDefault: 'These rules apply until you set your own.',
     lastWeek: (ran: number, allowed: number) =>
       `Askee ran for ${hours(ran)} last week; these rules would have allowed ${hours(allowed)} of work.`,
-    notRecorded: 'What these rules would have done last week is not recorded yet.',
+    notRecorded: 'Askee has no record of last week to test these rules on yet.',
     hours: 'Hours',
-    hoursNote: 'Press an hour, or draw over several',
+    hoursNote: 'Click an hour, or drag across several',
     hour: (day: string, hour: number, isCut: boolean) => `${day} ${hour}:00${isCut ? ', in part' : ''}`,
     hard: 'How hard it works while you are away',
     profiles: {
@@ -73,9 +74,9 @@ export const rules = {
       awayAfter: 'It starts when you have been away for',
       here: 'While you are here it may use',
       processor: 'It waits when other programs use the processor more than',
-      processorFor: 'It goes on when they have used less for',
+      processorFor: 'It resumes when they have used less for',
       network: 'It waits when other programs use the network more than',
-      networkFor: 'It goes on when they have used less for',
+      networkFor: 'It resumes when they have used less for',
       memory: 'It waits when other programs fill the memory more than',
       battery: 'On battery it waits below',
       temperature: 'It waits when the processor is hotter than',
@@ -84,17 +85,17 @@ export const rules = {
     nothing: 'nothing',
     share: (percent: number) => `${count(percent)} % of the processor`,
     minutes,
-    metered: 'On a network that is paid by its use',
+    metered: 'On a metered network',
     meteredChoices: { wait: 'it waits', work: 'it works' },
     programs: 'It waits while one of these programs runs',
-    programsNote: 'as the system names them, with commas between',
+    programsNote: 'as the system names them, separated by commas',
     save: 'Save',
     discard: 'Discard the changes',
-    saved: 'These rules hold now.',
+    saved: 'These rules apply now.',
     contradictions: {
       'never/hours': 'No hour is allowed, so it will never work.',
-      'never/processor': 'It may use nothing of the processor, so it will never work.',
-      'never/short-hours': 'Its hours are over before you count as away, so it will never work.',
+      'never/processor': 'It may not use the processor at all, so it will never work.',
+      'never/short-hours': 'The allowed hours end before you count as away, so it will never work.',
       'never/last-week': 'With these rules it would not have worked at all last week.',
       'fights/harder-while-here': 'It would work harder while you are here than while you are away.',
       'fights/heat': 'The processor is usually as hot as this limit, so it would stop all the time.',

@@ -4,7 +4,7 @@ const { count, moment, several } = formatsIn('en')
 
 export const trust = {
   title: 'Who computed for you',
-  note: 'What your own campaigns saw. What others say counts a little.',
+  note: 'Based on your own campaigns. Reports from others count a little.',
   results: (right: number, wrong: number) => `${count(right)} right, ${count(wrong)} wrong`,
   zones: {
     trusted: 'trusted',
@@ -13,13 +13,13 @@ export const trust = {
     isolated: 'gets no work',
   },
   say: {
-    trusted: 'This computer has given you right results for long.',
+    trusted: 'This computer has given you right results for a long time.',
     monitored: 'This computer gets work from you, and is on trial.',
     quarantined: 'This computer gave a wrong result.',
     isolated: 'This computer contradicted itself.',
   },
   until: (at: number) => `It gets no new work from you until ${moment(at)}. Then it is on trial again.`,
-  noted: 'What you know of it',
+  noted: 'What you know about it',
   seen: {
     right: 'Right results',
     wrong: 'Wrong results',
@@ -35,12 +35,12 @@ export const trust = {
   id: 'Its id',
   causes: {
     'first-seen': 'It computed for you for the first time.',
-    'right-results': 'Its results had been right for long: from then on it was trusted.',
-    time: 'What you had seen was too long ago to count: it was on trial again.',
+    'right-results': 'It became trusted after giving right results for a long time.',
+    time: 'It went back on trial because its results were too old to count.',
     'wrong-result': 'It gave a wrong result.',
     'broken-commitment': 'It signed two things that contradict each other.',
-    'unlike-itself': 'Somebody else spoke with its keys, or it had lost its files.',
-    accepted: 'You said that it is itself. It gets work again.',
+    'unlike-itself': 'Somebody else used its keys, or it had lost its files.',
+    accepted: 'You confirmed its identity. It gets work again.',
     pardoned: 'The computer that contradicted this one gave wrong results. This one gets work again.',
   } as Record<string, string>,
   against: (others: number) => `${several(others, 'other', 'others')} agreed on another result.`,
