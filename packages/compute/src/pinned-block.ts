@@ -20,5 +20,8 @@ export async function putPinned(
     if (await blocks.has(digest)) return unpin
     unpin()
   }
-  throw new AskeeError('blocks/full', `${bytes.byteLength} bytes could not be kept: others need the room`)
+  throw new AskeeError(
+    'blocks/full',
+    `${bytes.byteLength} bytes could not be stored: other blocks need the space`,
+  )
 }

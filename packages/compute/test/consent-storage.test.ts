@@ -62,7 +62,7 @@ describe('the disk of a consent', () => {
     await expect(keep(token, block(3))).rejects.toMatchObject({
       code: 'consent/storage',
       message: expect.stringMatching(
-        new RegExp(`1000 more bytes.*consent ${id}: of 2500 .* 2000 are needed`),
+        new RegExp(`1000 more bytes.*consent ${id}: it allows 2500, and its tasks need 2000 now`),
       ),
       details: { used: 2000, allowed: 2500, more: 1000 },
     })

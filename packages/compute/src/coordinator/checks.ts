@@ -4,7 +4,7 @@ import { strike } from './pool.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
 import { groupVotes } from './votes.ts'
 
-/** What a requester's checker says of an answer; `none` when it came to no verdict. */
+/** What a requester's checker says of an answer; `none` when it gave no verdict. */
 export type CheckVerdict = 'right' | 'wrong' | 'none'
 
 /** What is to be done about a task, after what the checker said of its answers. */
@@ -49,7 +49,7 @@ export function weigh({ config }: CoordinatorState, revealed: readonly LeaseReco
 function why(looked: readonly LeaseRecord[]): string {
   const last = looked.findLast(({ check }) => check?.remark)?.check
   if (last === undefined) return ''
-  return `; ${last.verdict === 'none' ? 'it came to no verdict' : 'it said last'}: ${last.remark}`
+  return `; ${last.verdict === 'none' ? 'it gave no verdict' : 'its last remark'}: ${last.remark}`
 }
 
 /** Keeps what the checker says. Nobody is blamed yet, for the checker may be at fault; but the node gets less. */

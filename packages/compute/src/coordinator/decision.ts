@@ -129,7 +129,7 @@ function contradiction(one: readonly LeaseRecord[], other: readonly LeaseRecord[
   const engines = [onlyEngine(one), onlyEngine(other)]
   const differ = engines[0] !== engines[1] && !engines.includes(null)
   return differ
-    ? `the engines disagree: ${engines.join(' and ')} have f+1 votes each for different results, so that an engine is at fault or more than f nodes are`
+    ? `the engines disagree: ${engines.join(' and ')} have f+1 votes each for different results, so either an engine or more than f nodes are faulty`
     : 'two different results have f+1 votes each: more than f nodes are faulty'
 }
 

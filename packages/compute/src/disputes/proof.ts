@@ -115,7 +115,7 @@ function placesAfter(
 ): Place[] {
   if (kind === 'trace') {
     const next = placesOf(document, about).find(({ at }) => at > from)
-    if (next === undefined) throw nothing('the node says nothing of what comes after the state')
+    if (next === undefined) throw nothing('the trace has no step after that state')
     return [next]
   }
   const { value } = verifyReceipts(document, about.node)

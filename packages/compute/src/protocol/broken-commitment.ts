@@ -25,7 +25,7 @@ export function verifyBrokenCommitment(documents: readonly Uint8Array[]): {
   const commitment = verifyCommitment(first, node).value
   const { campaign, module, receipts } = verifyReceipts(second, node).value
   if (commitment.v !== 2) {
-    throw new AskeeError('compute/no-proof', 'a commitment of version 1 does not say what it is about')
+    throw new AskeeError('compute/no-proof', 'a commitment of version 1 does not name its task')
   }
   const promised = new Map(commitment.commitments.map((one) => [one.lease, one]))
   const isBroken = receipts.some(({ lease, input, output, trap, fuel, nonce }) => {

@@ -45,9 +45,9 @@ export function assertClaimed(
   if (!bytesEqual(claims.challenge, challenge)) refuse('the node gave an old answer')
   if (claims.engine !== offered.engine || claims.tier !== offered.tier)
     refuse('the node offered something else')
-  if (claims.tier !== 'contained') refuse('nothing but the engine holds tasks on the node')
+  if (claims.tier !== 'contained') refuse('the node has no native containment')
   if (isOlder(claims.version, version))
-    refuse(`the node runs version ${claims.version}, wanted is ${version}`)
+    refuse(`the node runs version ${claims.version}, but ${version} is required`)
 }
 
 function refuse(text: string): never {

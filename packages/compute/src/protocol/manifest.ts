@@ -32,7 +32,7 @@ const common = {
   inputs: digestField,
   count: z.number().int().min(1).max(MAX_TASKS),
   resources: z.strictObject({
-    fuel: fuelField.refine((fuel) => fuel > 0n, 'expected more than none'),
+    fuel: fuelField.refine((fuel) => fuel > 0n, 'expected more than 0'),
     memoryBytes: z.number().int().min(65_536).max(4_294_967_296),
     outputBytes: z.number().int().min(0).max(16_777_216),
     wallTime: z
@@ -62,10 +62,13 @@ const manifestSchema = z
     z.strictObject({ v: z.literal(2), ...common, engines }),
     z.object({ v: z.literal(3), ...common, engines, needs }),
   ])
-  .refine((m) => m.deadline > m.created, { path: ['deadline'], message: 'expected after created' })
+  .refine((m) => m.deadline > m.created, {
+    path: ['deadline'],
+    message: 'expected a deadline after the creation time',
+  })
   .refine((m) => m.deadline - m.created <= KIND_DEADLINES[m.kind], {
     path: ['deadline'],
-    message: 'expected within the longest time of this kind of work',
+    message: 'expected a deadline within the maximum for this kind of work',
   })
 
 export type Manifest = z.output<typeof manifestSchema>

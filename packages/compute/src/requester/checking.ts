@@ -88,7 +88,7 @@ export class Checking {
       if (said.verdict !== 'right') logger.debug({ campaign: campaign.signed.id, node, ...said }, 'checked')
       loop.post(campaign, { type: 'checked', now: clock.now(), node, lease, ...said })
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'what a checker said was lost')
+      logger.warn({ error: errorText(error) }, 'a verdict of the checker was lost')
     }
   }
 
@@ -108,7 +108,7 @@ export class Checking {
 
   async #verify(claim: Claim, answer: Uint8Array, signal: AbortSignal): Promise<Verdict> {
     const { prover, clock, logger } = this.#components
-    if (prover === undefined) throw new Error('this node has nothing to verify proofs with')
+    if (prover === undefined) throw new Error('this node has no proof verifier')
     if (clock.now() > claim.deadline) return { verdict: 'wrong', remark: 'the proof came after the deadline' }
     for (let attempt = 1; ; attempt++) {
       try {
@@ -147,7 +147,7 @@ export class Checking {
   /** Started when it is needed first. @throws Error where there is none */
   executor(): Promise<Executor> {
     const { checkExecutor: executor } = this.#components
-    if (executor === undefined) return Promise.reject(new Error('this node has nothing to run checkers in'))
+    if (executor === undefined) return Promise.reject(new Error('this node has no sandbox for checkers'))
     this.#started ??= executor.start().then(() => executor)
     return this.#started
   }

@@ -106,14 +106,17 @@ async function takeOffer(
   const campaign = running(components, offer.campaign)
   const { manifest } = campaign.signed
   if (isFromFuture(manifest, components.clock.now())) {
-    throw new AskeeError('compute/future', 'the campaign was made later than it is now: a clock was set back')
+    throw new AskeeError('compute/future', 'the campaign was created in the future: a clock was set back')
   }
   if (offer.capabilities.memoryBytes < manifest.resources.memoryBytes) {
-    throw new AskeeError('compute/capability', 'the node has less memory than a task wants')
+    throw new AskeeError('compute/capability', 'the node has less memory than a task needs')
   }
   const missing = missingFeatures(needsOf(manifest), offer.features)
   if (missing.length > 0) {
-    throw new AskeeError('compute/needs', `the node does not know what the tasks need: ${missing.join(', ')}`)
+    throw new AskeeError(
+      'compute/needs',
+      `the node lacks features that the tasks need: ${missing.join(', ')}`,
+    )
   }
   const known = campaign.state.nodes[from]
   if (known?.accused) throw new AskeeError('compute/excluded', 'the node was proven wrong in this campaign')
@@ -144,7 +147,7 @@ async function takeOffer(
     turnedAway('disreputable')
     throw new AskeeError(
       'compute/reputation',
-      `the campaign wants a reputation of ${manifest.minReputation}, known is ${reputation.toFixed(3)}`,
+      `the campaign needs a reputation of ${manifest.minReputation}; the node has ${reputation.toFixed(3)}`,
     )
   }
   if (campaign.state.config.claims === true) {
@@ -185,7 +188,7 @@ async function assertSoftware(
   { features, capabilities }: Pick<FeaturedOffer, 'features' | 'capabilities'>,
 ): Promise<void> {
   if (!features.includes('claims' satisfies Feature)) {
-    throw new AskeeError('compute/claims', 'the node does not say what software it is: its version is older')
+    throw new AskeeError('compute/claims', 'the node is too old to report its software')
   }
   const challenge = random.bytes(CHALLENGE_BYTES)
   const { maxResponseBytes } = PROTOCOL_LIMITS.claims

@@ -26,7 +26,7 @@ export function findCampaign<C extends Named>(campaigns: ReadonlyMap<CampaignId,
       id.length < LEAST_PREFIX ? `; give its id, or at least the first ${LEAST_PREFIX} characters of it` : ''
     throw new AskeeError(
       'compute/unknown-campaign',
-      `no campaign ${id} is known here${hint} (they are listed by: askee campaigns)`,
+      `no campaign ${id} is known here${hint} (list them: askee campaigns)`,
     )
   }
   if (others.length === 0) return only

@@ -348,10 +348,7 @@ class JournalingRequester implements Requester {
       .then(() => outputs.tidy())
       .catch((error: unknown) => {
         // The next start goes on with it.
-        this.#components.logger.debug(
-          { error: errorText(error) },
-          'what a campaign needed is not all deleted',
-        )
+        this.#components.logger.debug({ error: errorText(error) }, 'some data of a campaign was not deleted')
       })
   }
 

@@ -88,7 +88,7 @@ export function assertCheckable(
   { assurance, engines }: Pick<CampaignSpec, 'assurance' | 'engines'>,
   hasExecutor: boolean,
 ): void {
-  if (!hasExecutor) throw new AskeeError('compute/spec', 'check: this node has nothing to run a checker in')
+  if (!hasExecutor) throw new AskeeError('compute/spec', 'check: this node has no sandbox for checkers')
   const other = assurance === 'adaptive' ? 'assurance adaptive' : engines === 'diverse' && 'engines diverse'
   if (other) {
     throw new AskeeError('compute/spec', `check: one node computes each task; leave out ${other}`)
@@ -106,7 +106,7 @@ export function provable(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefin
       'prove: a checker sees answers, which are not shown; leave out check',
     )
   }
-  const hindrance = prover === undefined ? 'this node has nothing to do it with' : prover.hindrance()
+  const hindrance = prover === undefined ? 'this node has no proof verifier' : prover.hindrance()
   if (hindrance !== null)
     throw new AskeeError('proofs/unavailable', `no proof could be verified here: ${hindrance}`)
   const { resources } = spec

@@ -41,7 +41,7 @@ export class CheckpointExchange {
       // The time that a task may take is a machine's own.
       return { checkpoint, spent: 0 }
     } catch (error) {
-      this.#components.logger.debug({ error: errorText(error) }, 'a task begins anew')
+      this.#components.logger.debug({ error: errorText(error) }, 'a task starts again')
       return undefined
     }
   }
@@ -54,7 +54,7 @@ export class CheckpointExchange {
     if (!isWanted || saved.bytes > MAX_CHECKPOINT_BYTES) return () => {}
     holdings.outputs.add(requester, saved.checkpoint, permit.consent)
     this.#tell(permit, lease, saved, signal).catch((error: unknown) =>
-      logger.debug({ lease, error: errorText(error) }, 'a checkpoint stays here alone'),
+      logger.debug({ lease, error: errorText(error) }, 'a checkpoint was not sent to the requester'),
     )
     return () => holdings.outputs.remove(requester, saved.checkpoint, permit.consent)
   }

@@ -213,7 +213,7 @@ async function followed(
   over()
   await killed
   if (isUnstoppable && outcome.kind === 'killed') {
-    throw new AskeeError('consent/suspended', 'this system cannot freeze a task, and it is not to run now')
+    throw new AskeeError('consent/suspended', 'the task must pause now, and this system cannot freeze it')
   }
   return { outcome, spent: (await countRest()).wallTime }
 }

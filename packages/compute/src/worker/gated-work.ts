@@ -228,8 +228,7 @@ export class GatedWork {
   ): Promise<Uint8Array> {
     const { prover, slots, processors } = this.#components
     const { resources } = this.check(permit)
-    if (prover === undefined)
-      throw new AskeeError('proofs/unavailable', 'this node has nothing to prove with')
+    if (prover === undefined) throw new AskeeError('proofs/unavailable', 'this node has no prover')
     const cpuPercent = processorShare(resources.cpuPercentMax, slots, processors)
     const limits = { wallTime, cpuPercent, processBytes: resources.ramMbMax * MIB }
     return prover.generateZKProof(claim, answer, limits, follow)
@@ -245,7 +244,7 @@ export class GatedWork {
     try {
       await reservation?.release()
     } catch (error) {
-      this.#components.logger.warn({ error: errorText(error) }, 'what is on disk could not be counted')
+      this.#components.logger.warn({ error: errorText(error) }, 'disk usage could not be counted')
     }
   }
 

@@ -29,7 +29,7 @@ export class ProcessorTime {
         this.#unsaved.clear()
       } catch (error) {
         // It stays counted, and is written with the next.
-        this.#logger.warn({ error: errorText(error) }, 'processor time could not be written down')
+        this.#logger.warn({ error: errorText(error) }, 'processor time could not be recorded')
       }
     }
     const cancel = this.#timers.every(COUNT_PERIOD, save)

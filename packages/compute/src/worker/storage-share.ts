@@ -207,7 +207,7 @@ export class StorageShare {
     const details = { used: this.#used, needed: this.needed, allowed: storageBytes, more }
     return new AskeeError<ConsentErrorCode>(
       'consent/storage',
-      `${more} more bytes on disk do not fit into consent ${consent}: of ${storageBytes} that it allows ${this.needed} are needed by its tasks now. Wait until they are done, or grant more.`,
+      `${more} more bytes on disk do not fit into consent ${consent}: it allows ${storageBytes}, and its tasks need ${this.needed} now. Wait until they are done, or grant more.`,
       details,
     )
   }

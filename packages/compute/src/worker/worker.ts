@@ -317,7 +317,7 @@ class VolunteerWorker implements Worker {
     void this.#storage.trim().catch((error: unknown) => {
       this.#components.logger.warn(
         { error: errorText(error) },
-        'what is above a consent could not be removed',
+        'data over the storage limit of a consent could not be removed',
       )
     })
     this.#heartbeats.beat(this.#leases.all(), this.#abort.signal)

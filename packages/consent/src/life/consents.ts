@@ -67,7 +67,7 @@ export class Consents {
       } catch (error) {
         logger.error(
           { consent: id, error: errorText(error) },
-          'a consent on disk is damaged and opens no door',
+          'a consent on disk is damaged and allows no work',
         )
       }
     }
@@ -111,7 +111,7 @@ export class Consents {
           : ''
       throw refuse(
         'consent/unknown',
-        `no consent ${id} is held here${hint} (they are listed by: askee consent list --all)`,
+        `no consent ${id} is held here${hint} (list them: askee consent list --all)`,
       )
     }
     if (matches.length > 1) {

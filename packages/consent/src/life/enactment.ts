@@ -100,7 +100,7 @@ export class Enactment {
         status.changed()
         // The certificate was signed at the grant: no disk is needed to tell others.
         tell()
-        const text = `the consent is closed and its work is stopped, but the disk did not take it (${errorText(cause)}): free some space before the agent is stopped, it is tried again every second`
+        const text = `the consent is closed and its work is stopped, but this could not be saved (${errorText(cause)}). Free some space before you stop the agent. It retries every second`
         throw refuse('consent/not-written', text, { consent: consent.id }, cause)
       }
     }

@@ -91,7 +91,7 @@ export class Ending {
     try {
       epoch.jump(() => records.saveRestored())
     } catch (cause) {
-      const text = `every consent is suspended, but the disk did not take that its record was put back (${errorText(cause)}): free some space and do this again`
+      const text = `every consent is suspended, but the restore could not be recorded (${errorText(cause)}). Free some space and try again`
       throw refuse('consent/not-written', text, {}, cause)
     }
     const suspended = [...this.#restored].filter(({ state }) => state.phase === 'suspended')
@@ -159,7 +159,7 @@ export class Ending {
     try {
       this.#parts.epoch.settle()
     } catch (cause) {
-      const text = `every consent is revoked, but the disk did not take it (${errorText(cause)}): free some space before the agent is stopped, it is tried again every second`
+      const text = `every consent is revoked, but this could not be saved (${errorText(cause)}). Free some space before you stop the agent. It retries every second`
       throw refuse('consent/not-written', text, {}, cause)
     }
   }

@@ -160,7 +160,7 @@ export class Granting {
     const token = this.#id()
     const action = { type: 'Renew', now, terms, token, expires: now + terms.lifetime } as const
     enactment.assertPossible(consent, action)
-    if (held === null) throw refuse('consent/unknown', 'the token of this consent is damaged: grant it anew')
+    if (held === null) throw refuse('consent/unknown', 'the token of this consent is damaged: grant it again')
     const signed = renewConsent(volunteer, held.claims, tokensOf(state), { id: token, now, terms })
     return enactment.act(consent, { ...action, expires: signed.claims.expires }, { signed })
   }

@@ -96,7 +96,7 @@ export function openHistory(components: {
   const settled = (): Promise<void> => {
     sending ??= send()
       .catch((error: unknown) =>
-        logger.error({ error: errorText(error) }, 'the audit log did not take an act'),
+        logger.error({ error: errorText(error) }, 'an entry could not be written to the audit log'),
       )
       .finally(() => {
         sending = null

@@ -95,7 +95,7 @@ export function createConsentHoldings(database: Database): ConsentHoldings {
       try {
         removeAll(over)
       } catch (cause) {
-        const text = `what was kept is erased, but the disk did not take that it is so (${errorText(cause)})`
+        const text = `the data is erased, but the erasure could not be recorded (${errorText(cause)})`
         throw refuse('consent/not-written', text, { erased, shared }, cause)
       }
       if (failures.length > 0) throw failures[0]

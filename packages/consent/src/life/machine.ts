@@ -118,7 +118,7 @@ function grant(state: ConsentState, action: Of<'Grant'>): ConsentStep {
   }
   if (action.now >= asked.until) return reject(state, 'consent/expired', 'the invitation has ended')
   if (!isLifetime(shown.terms.lifetime) || action.expires > action.now + shown.terms.lifetime) {
-    return reject(state, 'consent/limits', 'it would live longer than was agreed')
+    return reject(state, 'consent/limits', 'it would last longer than was agreed')
   }
   const { token, expires } = action
   const given: Given = {
@@ -143,10 +143,10 @@ function renew(state: ConsentState, action: Of<'Renew'>): ConsentStep {
   }
   const wider = beyond(action.terms, { ...given.terms, maxRenewals: left - 1 })
   if (wider !== null) {
-    return reject(state, 'consent/widened', `a renewal never widens, this needs a new grant: ${wider}`)
+    return reject(state, 'consent/widened', `a renewal cannot allow more; this needs a new grant: ${wider}`)
   }
   if (!isLifetime(action.terms.lifetime) || action.expires > action.now + action.terms.lifetime) {
-    return reject(state, 'consent/limits', 'it would live longer than was agreed')
+    return reject(state, 'consent/limits', 'it would last longer than was agreed')
   }
   const { terms, token, expires } = action
   const next: Given = { ...given, terms, tokens: [token, ...given.tokens], expires }

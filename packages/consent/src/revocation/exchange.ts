@@ -158,7 +158,7 @@ class MeshExchange implements RevocationExchange {
     try {
       this.#components.book.take(certificate)
     } catch (error) {
-      this.#components.logger.error({ error: errorText(error) }, 'an own revocation was not noted')
+      this.#components.logger.error({ error: errorText(error) }, 'a revocation of this node was not recorded')
     }
   }
 
@@ -169,7 +169,10 @@ class MeshExchange implements RevocationExchange {
     try {
       registry.learn(text)
     } catch (error) {
-      logger.error({ error: errorText(error) }, 'an own revocation was learned and not written')
+      logger.error(
+        { error: errorText(error) },
+        'a revocation of this node came from the mesh and could not be saved',
+      )
     }
     return verdict
   }
@@ -185,7 +188,10 @@ class MeshExchange implements RevocationExchange {
         for (const text of await this.#records.read(name, mesh.self, signal)) this.#hear(text)
       } catch (error) {
         if (signal.aborted) return
-        logger.debug({ error: errorText(error) }, 'a record of an own revocation could not be read')
+        logger.debug(
+          { error: errorText(error) },
+          'a DHT record of a revocation of this node could not be read',
+        )
       }
     }
   }

@@ -44,7 +44,7 @@ export function checkStatus(claims: ConsentClaims, list: StatusList | undefined,
   if (age > FRESH_FOR[risk]) {
     throw refuse(
       'consent/stale',
-      `nothing newer than ${Math.round(age / 1000)} s says that the consent still stands; for ${risk} data ${FRESH_FOR[risk] / 1000} s are allowed`,
+      `the consent was last confirmed ${Math.round(age / 1000)} s ago; the limit for ${risk} data is ${FRESH_FOR[risk] / 1000} s`,
     )
   }
 }

@@ -42,9 +42,10 @@ export function createRevocationLookup({ clock, book, records, logger }: LookupC
       // Its owner may put anything there: only what ends this issuer's tokens is an answer, and junk hides no other.
       try {
         if (verifyCertificate(text).issuer !== issuer) continue
-        if (book.take(text) === 'new') logger.info({ token: id }, 'a revocation was found that nobody told')
+        if (book.take(text) === 'new')
+          logger.info({ token: id }, 'a lookup found a revocation that gossip had missed')
       } catch (error) {
-        logger.debug({ token: id, error: errorText(error) }, 'a record of a revocation is none')
+        logger.debug({ token: id, error: errorText(error) }, 'a revocation record is invalid')
       }
     }
   }

@@ -59,8 +59,8 @@ export function verifyStatusKey(
     throw refuse('consent/subject', `expected a key for ${expected.uri}, received one for ${grant.sub}`)
   }
   if (grant.iat * 1000 > now + MAX_AHEAD_MS) {
-    throw refuse('consent/not-yet-valid', 'the status key is of the future: a clock is wrong')
+    throw refuse('consent/not-yet-valid', 'the status key is not valid yet: a clock is wrong')
   }
-  if (now >= grant.exp * 1000) throw refuse('consent/expired', 'the status key is over')
+  if (now >= grant.exp * 1000) throw refuse('consent/expired', 'the status key has expired')
   return grant.key
 }

@@ -101,9 +101,9 @@ export function verifyStatusList(
   }
   if (payload.iat * 1000 > now + MAX_AHEAD_MS) {
     // Taken for the newest it would stand above every later one until its time has come.
-    throw refuse('consent/not-yet-valid', 'the status list is of the future: a clock is wrong')
+    throw refuse('consent/not-yet-valid', 'the status list is dated in the future: a clock is wrong')
   }
-  if (now >= payload.exp * 1000) throw refuse('consent/expired', 'the status list is over')
+  if (now >= payload.exp * 1000) throw refuse('consent/expired', 'the status list has expired')
   const { bits, lst } = payload.status_list
   const bytes = inflated(lst)
   return {

@@ -62,7 +62,7 @@ export function openJws(text: string, type: string, maxBytes: number): OpenedJws
       const valid =
         isSegment(signature) &&
         verifySignature(keyOf(issuer), utf8(`${head}.${body}`), Buffer.from(signature, 'base64url'))
-      if (!valid) throw refuse('consent/signature', `the signature is not one of ${issuer}`)
+      if (!valid) throw refuse('consent/signature', `the signature was not made by ${issuer}`)
     },
   }
 }
@@ -71,7 +71,7 @@ function keyOf(issuer: string): Uint8Array {
   try {
     return publicKeyFromNodeId(issuer)
   } catch (cause) {
-    throw refuse('consent/malformed', 'the issuer is no id of an Ed25519 key', {}, cause)
+    throw refuse('consent/malformed', 'the issuer is not the id of an Ed25519 key', {}, cause)
   }
 }
 
@@ -94,7 +94,7 @@ function checkHeader(header: unknown, type: string): void {
 
 /** JSON of one part. Written in any other way (a key twice, spaces, escapes) it is refused: JSON parsers differ. */
 function jsonOf(what: string, segment: string): unknown {
-  if (!isSegment(segment)) throw refuse('consent/malformed', `the ${what} is not base64url in its one form`)
+  if (!isSegment(segment)) throw refuse('consent/malformed', `the ${what} is not canonical base64url`)
   let value: unknown
   let text: string
   try {
@@ -106,7 +106,7 @@ function jsonOf(what: string, segment: string): unknown {
   if (JSON.stringify(value) !== text) {
     throw refuse(
       'consent/malformed',
-      `the ${what} is not JSON in its one form: a key twice, spaces or escapes`,
+      `the ${what} is not canonical JSON: it has a duplicate key, spaces or escapes`,
     )
   }
   return value

@@ -29,7 +29,7 @@ export function checkScope(claims: ConsentClaims, question: ConsentQuestion): vo
     throw new AskeeError(
       'consent/purpose',
       // In no text: texts stand in logs, and what somebody agreed to is nobody else's.
-      'the work is said to be for another purpose than the consent names',
+      'the work names a purpose that the consent does not allow',
       { said: question.purpose, agreed: claims.purposes },
     )
   }
@@ -48,7 +48,7 @@ export function checkScope(claims: ConsentClaims, question: ConsentQuestion): vo
   if (tasks.minReputation > question.requesterReputation) {
     throw new AskeeError(
       'consent/limits',
-      `the consent wants a requester's reputation of ${tasks.minReputation}, known is ${question.requesterReputation}`,
+      `the consent needs a reputation of ${tasks.minReputation}; the requester has ${question.requesterReputation}`,
     )
   }
 }

@@ -84,11 +84,15 @@ export function checkAttenuation(child: ConsentClaims, parent: ConsentClaims): v
   const same: readonly (keyof ConsentClaims)[] = ['subject', 'audience', 'textDigest', 'manifest']
   for (const field of same) {
     if (child[field] !== parent[field]) {
-      throw refuse('consent/widened', `a child has the same ${field} as its parent`, { fields: [field] })
+      throw refuse('consent/widened', `a child token must have the same ${field} as its parent`, {
+        fields: [field],
+      })
     }
   }
   if (child.notBefore < parent.notBefore || child.expires > parent.expires) {
-    throw refuse('consent/widened', 'a child lives within the time of its parent', { fields: ['time'] })
+    throw refuse('consent/widened', 'a child token must not be valid outside the time of its parent', {
+      fields: ['time'],
+    })
   }
   // Times were compared as they stand, which is stricter than their spans.
   assertWithin({ ...termsOf(child), lifetime: 0 }, { ...termsOf(parent), lifetime: 0 })
