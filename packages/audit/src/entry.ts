@@ -62,12 +62,7 @@ export function checkEvent(event: AuditEvent): void {
   try {
     parse(event, eventSchema)
   } catch (cause) {
-    throw new AskeeError(
-      'audit/event',
-      `not an act that can be written down: ${(cause as Error).message}`,
-      {},
-      { cause },
-    )
+    throw new AskeeError('audit/event', `invalid act: ${(cause as Error).message}`, {}, { cause })
   }
   const { byteLength } = encode(event.content)
   if (byteLength > MAX_CONTENT_BYTES) {

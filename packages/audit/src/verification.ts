@@ -151,7 +151,7 @@ async function bridge(
         'audit/entry-missing',
         tree.size,
         to - 1,
-        `the entries ${tree.size} to ${to - 1} are missing with their hashes: what follows cannot be verified`,
+        `the entries ${tree.size} to ${to - 1} and their hashes are missing: later entries cannot be verified`,
       )
       return false
     }
@@ -172,7 +172,7 @@ function checkHashes(
     const there = stored.at(at, Math.floor(index / 2 ** at))
     return there === undefined || !bytesEqual(there, hash)
   })
-  if (level === 0) findings.at('audit/entry-changed', index, 'it is not what its hash was made of')
+  if (level === 0) findings.at('audit/entry-changed', index, 'it does not match its hash')
   // Above a changed leaf all hashes differ; only the lowest says where.
   else if (level > 0 && findings.count === 0) {
     findings.at('audit/hash-changed', index, `a hash of level ${level} was changed`)
@@ -223,7 +223,7 @@ async function findForeign(database: Database, findings: Findings, turns: Turns)
   for (;;) {
     const rows = page.all(after) as { idx: number; isForeign: number }[]
     for (const { idx, isForeign } of rows) {
-      if (isForeign === 1) findings.at('audit/content-foreign', idx, 'it is a content of no entry')
+      if (isForeign === 1) findings.at('audit/content-foreign', idx, 'this content belongs to no entry')
       after = idx
     }
     if (rows.length < LIGHT_ENTRIES) return

@@ -81,7 +81,7 @@ describe('telemetry in a folder', () => {
     expect(types).toEqual(['one', 'three'])
     expect(damages).toEqual([
       'a.jsonl:2: it is not JSON: Unexpected end of JSON input',
-      'a.jsonl:3: the time is no date, and no Unix time since 2000. Write it like 2026-12-20T10:00:05Z',
+      'a.jsonl:3: the time is neither a date nor a Unix time since 2000. Write it like 2026-12-20T10:00:05Z',
       'a.jsonl:4: it has no "timestamp"',
       "b.json:3: it is not JSON: Unexpected token '}'",
     ])
@@ -170,10 +170,10 @@ describe('telemetry in a folder', () => {
   })
 
   it.each<[string, string]>([
-    ['01/02/2026 10:00:05', 'can mean two days'],
-    ['2026-02-30', 'no date'],
+    ['01/02/2026 10:00:05', 'can mean two different dates'],
+    ['2026-02-30', 'neither a date'],
     ['2027-03-01', 'more than a day ahead'],
-    ['12', 'no date'],
+    ['12', 'neither a date'],
   ])('MON-4 guesses no time from %s', async (time, why) => {
     writeFileSync(path('a.jsonl'), line('one', time))
     expect(await readNext()).toMatchObject({ types: [], damages: [expect.stringContaining(why)] })

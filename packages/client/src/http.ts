@@ -88,7 +88,7 @@ async function* arriving(response: IncomingMessage): AsyncGenerator<Uint8Array> 
     yield* response as AsyncIterable<Uint8Array>
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ECONNRESET') throw cause
-    throw new AskeeError('client/cut', 'the agent ended before it had answered', {}, { cause })
+    throw new AskeeError('client/cut', 'the agent stopped before it answered', {}, { cause })
   }
 }
 
@@ -98,7 +98,7 @@ async function readAll(response: IncomingMessage): Promise<Uint8Array> {
   let length = 0
   for await (const part of arriving(response)) {
     length += part.byteLength
-    if (length > MAX_ANSWER_BYTES) throw new AskeeError('client/too-large', 'the agent answers without end')
+    if (length > MAX_ANSWER_BYTES) throw new AskeeError('client/too-large', "the agent's answer is too large")
     parts.push(part)
   }
   return Buffer.concat(parts)

@@ -3,21 +3,17 @@ import { AskeeError } from './errors.ts'
 /** What hindered, by the code of Node or SQLite: our code, and the words for people. */
 const HINDRANCES: readonly [codes: RegExp, hindrance: string, text: string][] = [
   [/^(ENOSPC|SQLITE_FULL)$/, 'disk-full', 'the disk is full. Free some space and try again'],
-  [/^EDQUOT$/, 'disk-full', 'your share of the disk is used up. Free some space and try again'],
+  [/^EDQUOT$/, 'disk-full', 'your disk quota is used up. Free some space and try again'],
   [/^(EACCES|EPERM|SQLITE_PERM)$/, 'no-permission', 'this user has no permission for it'],
-  [/^(EROFS|SQLITE_READONLY.*)$/, 'read-only', 'it can only be read, not written'],
-  [/^ENOENT$/, 'missing', 'this, or the folder it is to be in, does not exist'],
-  [/^ENOTDIR$/, 'not-a-folder', 'this, or a part of it, is a file where a folder is needed'],
+  [/^(EROFS|SQLITE_READONLY.*)$/, 'read-only', 'it is read-only'],
+  [/^ENOENT$/, 'missing', 'this path or its parent folder does not exist'],
+  [/^ENOTDIR$/, 'not-a-folder', 'this path, or a part of it, is a file where a folder is needed'],
   [/^EISDIR$/, 'is-a-folder', 'this is a folder, not a file'],
   [/^EEXIST$/, 'exists', 'something is there already, and was left as it is'],
   [/^ENAMETOOLONG$/, 'name-too-long', 'the name is too long for this disk'],
   [/^(EMFILE|ENFILE)$/, 'too-many-open', 'too many files are open. Close some programs, or raise ulimit -n'],
-  [
-    /^(EIO|SQLITE_IOERR.*)$/,
-    'disk-error',
-    'the disk reports an error. Look after the disk and its connection',
-  ],
-  [/^SQLITE_CANTOPEN.*$/, 'cannot-open', 'it cannot be opened. Look whether this user may read and write it'],
+  [/^(EIO|SQLITE_IOERR.*)$/, 'disk-error', 'the disk reports an error. Check the disk and its connection'],
+  [/^SQLITE_CANTOPEN.*$/, 'cannot-open', 'it cannot be opened. Check that this user may read and write it'],
 ]
 
 /**

@@ -167,7 +167,7 @@ class NodeInvitations implements Invitations {
     if (!bytesEqual(sha256(answer).subarray(0, DIGEST_BYTES), digest)) {
       throw refuse(
         'invitation/forged',
-        'The computer that answered gave another invitation than the one of this code. Do not use it, and tell whoever gave you the code.',
+        'The computer that answered sent an invitation that does not match this code. Do not use it, and tell whoever gave you the code.',
       )
     }
     return { manifest: fromUtf8(answer), peers: [peer] }
@@ -207,7 +207,10 @@ class NodeInvitations implements Invitations {
     try {
       this.#keep({ ...this.#all, awaited: this.#all.awaited.filter((one) => !over.has(one)) })
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'after a restart these peers are met once more')
+      logger.warn(
+        { error: errorText(error) },
+        'the list of awaited peers could not be saved; they are dialed again after a restart',
+      )
     }
   }
 
@@ -215,7 +218,8 @@ class NodeInvitations implements Invitations {
     const found = this.#standing().find(({ manifest }) =>
       bytesEqual(sha256(utf8(manifest)).subarray(0, DIGEST_BYTES), digest),
     )
-    if (found === undefined) throw new AskeeError('invitation/unknown', 'no such invitation stands here')
+    if (found === undefined)
+      throw new AskeeError('invitation/unknown', 'this node has no such open invitation')
     return utf8(found.manifest)
   }
 
@@ -250,7 +254,7 @@ function notFetched(error: unknown): Error {
   if (inner === 'invitation/unknown') {
     return refuse(
       'invitation/unknown',
-      'This invitation does not stand any more. Ask whoever gave you the code for a new one.',
+      'This invitation is no longer open. Ask whoever gave you the code for a new one.',
       error,
     )
   }

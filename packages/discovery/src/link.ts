@@ -57,7 +57,7 @@ export function readLink(text: string): InvitationLink {
   if (found === null) {
     throw refuse(
       'invitation/not-askee',
-      'This code or link is not an invitation to Askee. One begins with askee://join/. Ask whoever invited you for it.',
+      'This code or link is not an invitation to Askee. An invitation begins with askee://join/. Ask whoever invited you for it.',
     )
   }
   const [, version = '', body = '', query = ''] = found
@@ -106,7 +106,7 @@ export function isPeer(address: string): boolean {
 function damaged(cause?: unknown): Error {
   return refuse(
     'invitation/damaged',
-    'This invitation is damaged: a part of it is missing or was changed. Copy or scan it again, whole.',
+    'This invitation is damaged: a part of it is missing or was changed. Copy or scan all of it again.',
     cause,
   )
 }

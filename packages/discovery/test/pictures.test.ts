@@ -74,7 +74,7 @@ describe('pictures of codes', () => {
       ['HEIC', utf8('\0\0\0\u0018ftypheic\0\0\0\0'), 'invitation/not-a-picture', /HEIC/],
       ['text', utf8('Dear all,\n'), 'invitation/not-a-picture', /text/],
       ['nothing', new Uint8Array(), 'invitation/not-a-picture', /no invitation/],
-      ['anything', Uint8Array.of(0xff, 0xfe, 0xfd), 'invitation/not-a-picture', /no picture/],
+      ['anything', Uint8Array.of(0xff, 0xfe, 0xfd), 'invitation/not-a-picture', /not a picture/],
     ]
     for (const [name, bytes, code, words] of wrong) {
       const error = codeOf(() => readPicture(bytes))

@@ -45,7 +45,7 @@ export function createFragmentHolder(components: FragmentHolderComponents): Frag
           if (fragment.node !== from) {
             throw new AskeeError(
               'fragments/foreign',
-              `expected a fragment of ${from}, received one of another`,
+              `expected a fragment of ${from}, received one of another node`,
             )
           }
           holdings.keep(fragment, clock.monotonic())

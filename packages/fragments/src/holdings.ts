@@ -42,7 +42,10 @@ export class Holdings {
     const before = this.#held.get(address)?.fragment
     // The same one again would live for ever without its owner.
     if (before !== undefined && before.at >= fragment.at) {
-      throw new AskeeError('fragments/stale', 'one of this owner is here that was signed later, or the same')
+      throw new AskeeError(
+        'fragments/stale',
+        'this node already holds the same or a newer fragment of this owner',
+      )
     }
     const others = [...this.#held.values()].filter(({ fragment: { node } }) => node === fragment.node)
     if (before?.node !== fragment.node && others.length >= MAX_PER_NODE) {

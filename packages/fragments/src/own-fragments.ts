@@ -206,7 +206,10 @@ class FragmentsByOthers implements OwnFragments {
       fields = kept.fields()
     } catch (error) {
       // A disk that fails, for instance. What a timer throws would end the agent.
-      this.#components.logger.warn({ kind, error: errorText(error) }, 'what a fragment holds cannot be read')
+      this.#components.logger.warn(
+        { kind, error: errorText(error) },
+        'the content of a fragment cannot be read',
+      )
       this.#placeWithin(kind, kept, LOOKUP_PERIOD)
       return
     }

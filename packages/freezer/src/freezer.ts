@@ -168,7 +168,7 @@ class OutsideFreezer implements Freezer {
       if (this.#process !== child) return
       this.#process = null
       this.#sights = null
-      this.#components.logger.warn({ why }, 'nobody watches for input: what did has ended')
+      this.#components.logger.warn({ why }, 'input is not being watched: the watcher process ended')
       this.#cancelEnd()
       this.#cancelEnd = this.#components.timers.after(RESTART, () => {
         if (this.#held.size > 0 && this.#process === null) this.#begin()

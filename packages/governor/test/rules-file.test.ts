@@ -72,21 +72,21 @@ describe('a file of rules', () => {
   })
 
   it.each([
-    ['Monntag: 22-6', 'line 1: "Monntag" is no day'],
-    ['\n\nMon: 25:00-6:00', 'line 3: "25:00-6:00" is no time of day'],
-    ['Mon: 22:00', 'line 1: "22:00" is no time of day'],
+    ['Monntag: 22-6', 'line 1: "Monntag" is neither a day nor a rule'],
+    ['\n\nMon: 25:00-6:00', 'line 3: "25:00-6:00" is not a time of day'],
+    ['Mon: 22:00', 'line 1: "22:00" is not a time of day'],
     ['Mon: 6-6', 'line 1: "6-6" ends when it begins'],
-    ['not beside: steam; battery: 50 %', 'line 1: "battery" begins another rule. Write one rule a line.'],
+    ['not beside: steam; battery: 50 %', 'line 1: "battery" begins another rule. Write one rule per line.'],
     ['Mo-Fr: 22:00-6:00; Sa, So: ganztägig', 'line 1: "So" begins another rule'],
     ['Mon: 8-10pm', 'line 1: "8-10pm" can be read in two ways'],
     ['Mon: 10pm-6', 'line 1: "10pm-6" can be read in two ways'],
-    ['Mon: 13pm-14pm', 'line 1: "13pm-14pm" is no time of day'],
-    ['Mo, Xy: 1-2', 'line 1: "xy" is no day'],
-    ['Mon-Wed: 1-2\r\nTuesday: 3-4', 'line 2: Line 1 says something about the same'],
+    ['Mon: 13pm-14pm', 'line 1: "13pm-14pm" is not a time of day'],
+    ['Mo, Xy: 1-2', 'line 1: "xy" is not a day'],
+    ['Mon-Wed: 1-2\r\nTuesday: 3-4', 'line 2: Line 1 already covers the same'],
     ['battery: 130 %', 'line 1: "130 %" cannot be understood. Write a number from 0 to 100 %'],
     ['battery: 30 % for ever', 'line 1: "30 % for ever" cannot be understood'],
     ['away after: soon', 'line 1: "soon" cannot be understood. Write a time such as 10 min.'],
-    ['colour: green', 'line 1: "colour" is no day and no rule'],
+    ['colour: green', 'line 1: "colour" is neither a day nor a rule'],
     ['temperature: 20 °C', 'line 1: "20 °C" cannot be understood. Write a number from 30 to 110 °C'],
   ])('GOV-3 is refused with the line and the reason: %j', (file, reason) => {
     expect(refusal(file)).toContain(reason)

@@ -6,7 +6,7 @@ export function dialError(to: string, error: unknown): AskeeError {
   if (error instanceof Error && error.name === 'UnsupportedProtocolError') {
     return new AskeeError(
       'mesh/unsupported-protocol',
-      `${to} does not speak to Askee nodes`,
+      `${to} does not support the Askee protocol`,
       {},
       { cause: error },
     )
@@ -29,7 +29,7 @@ export function refusedError(
   code: string,
 ): AskeeError {
   if (origin === 'mesh' && MESH_REFUSALS.includes(code)) {
-    return new AskeeError(code, `${to} does not take this ${protocol}`)
+    return new AskeeError(code, `${to} does not accept this ${protocol}`)
   }
   return new AskeeError('mesh/refused', `${to} refused ${protocol}: ${code}`, { code })
 }

@@ -70,7 +70,7 @@ export function interoperable<T extends GossipSub>(pubsub: T, others: OtherIds):
   const inside = pubsub as unknown as GossipSubInside
   const send = inside.sendRpc?.bind(pubsub)
   if (send === undefined || inside.gossipTracer === undefined || inside.seenCache === undefined) {
-    throw new AskeeError('mesh/internal', 'expected the inside of gossipsub, received another version')
+    throw new AskeeError('mesh/internal', 'expected the internals of gossipsub, received another version')
   }
   others.watch(pubsub, inside)
   inside.sendRpc = (peer, rpc) => {

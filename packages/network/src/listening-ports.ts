@@ -80,9 +80,10 @@ function refusalOf(number: number, host: string): Promise<string | undefined> {
 }
 
 const REFUSALS: Readonly<Record<string, (port: string, host: string) => string>> = {
-  EADDRINUSE: (port) => `another program has port ${port}. Stop it, or listen at another port; 0 takes any`,
-  EADDRNOTAVAIL: (_, host) => `this machine has no address ${host}. 0.0.0.0 listens at all that it has`,
-  EACCES: (port) => `this user may not take port ${port}. Ports from 1024 on are for everybody`,
+  EADDRINUSE: (port) =>
+    `another program uses port ${port}. Stop it, or listen on another port; 0 picks a free one`,
+  EADDRNOTAVAIL: (_, host) => `this machine has no address ${host}. 0.0.0.0 listens on all of its addresses`,
+  EACCES: (port) => `this user may not use port ${port}. Any user may use ports from 1024 up`,
 }
 
 /**

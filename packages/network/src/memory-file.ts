@@ -57,7 +57,7 @@ export class MemoryFile {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
       this.#logger.warn(
         { path: this.#path, error: errorText(error) },
-        'what the mesh remembered cannot be read',
+        'the saved state of the mesh cannot be read',
       )
       await rename(this.#path, `${this.#path}.broken`).catch(() => undefined)
       return undefined

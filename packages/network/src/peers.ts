@@ -189,7 +189,7 @@ export class PeerKeeping {
     try {
       await hearOfPeers()
     } catch (error) {
-      logger.debug({ error: errorText(error) }, 'nobody named other peers')
+      logger.debug({ error: errorText(error) }, 'asking for more peers failed')
     }
   }
 

@@ -94,7 +94,7 @@ describe('requests that cost more than they send', () => {
     await time.advance(FRAME_TIMEOUT_MS)
     expect(end.aborted).toBeUndefined()
     await time.advance(10_000)
-    expect(end.aborted).toMatch(/nothing that was sent is read/)
+    expect(end.aborted).toMatch(/the peer has read nothing/)
   })
 
   it('NET-5 who asks and is not read gives up: nothing piles up for a peer that takes nothing', async () => {
@@ -108,7 +108,7 @@ describe('requests that cost more than they send', () => {
     const answer = ask()
     await time.advance(FRAME_TIMEOUT_MS + 10_000)
     expect(await answer).toBe('mesh/unreachable')
-    expect(end.aborted).toMatch(/nothing that was sent is read/)
+    expect(end.aborted).toMatch(/the peer has read nothing/)
     expect(await ask()).toBe('mesh/unreachable')
     expect(offences.isBlocked(peer)).toBe(false)
   })
@@ -154,10 +154,10 @@ describe('requests that cost more than they send', () => {
     }
     expect([header.aborted, body.aborted]).toEqual([undefined, undefined])
     await time.advance(1500)
-    expect(header.aborted).toMatch(/not whole/)
+    expect(header.aborted).toMatch(/still incomplete/)
     expect(body.aborted).toBeUndefined()
     await time.advance(10_000)
-    expect(body.aborted).toMatch(/not whole/)
+    expect(body.aborted).toMatch(/still incomplete/)
   })
 
   it('NET-5 whole frames, however many, are never cut for their age', async () => {

@@ -11,7 +11,7 @@ describe('an address to listen at', () => {
     const taken = loopbackNode({ listen: ['/ip4/127.0.0.1/tcp/0', `/ip4/127.0.0.1/tcp/${port}`] })
     await expect(taken.start()).rejects.toMatchObject({
       code: 'mesh/cannot-listen',
-      message: expect.stringContaining(`another program has port ${port}`),
+      message: expect.stringContaining(`another program uses port ${port}`),
     })
     await new Promise((resolve) => other.close(resolve))
     // The same node starts once the port is free, and again where it listened itself.

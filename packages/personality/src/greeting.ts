@@ -127,7 +127,8 @@ export function createGreeting(components: GreetingComponents): Greeting {
     async start() {
       end = mesh.handle(GREET, LIMITS, async ({ from, body }) => {
         const said = verifyAnnouncement(decode(body, requestSchema, MAX_BYTES).announcement)
-        if (said.node !== from) throw new AskeeError('personality/foreign', `${from} spoke for ${said.node}`)
+        if (said.node !== from)
+          throw new AskeeError('personality/foreign', `${from} sent the announcement of ${said.node}`)
         const earlier = relationships.of(said.personality)
         if (!components.mayAnswer((earlier ?? relationships.get(from)) !== undefined))
           throw new AskeeError('personality/silent', 'this agent does not tell you who it is')
@@ -151,7 +152,7 @@ export function createGreeting(components: GreetingComponents): Greeting {
       const { announcement: theirs, known, behavior } = decode(answer, answerSchema, MAX_BYTES)
       const said = verifyAnnouncement(theirs)
       if (said.node !== partner)
-        throw new AskeeError('personality/foreign', `${partner} spoke for ${said.node}`)
+        throw new AskeeError('personality/foreign', `${partner} sent the announcement of ${said.node}`)
       if (known === null) {
         relationships.recognise(said)
         return { known, behavior }

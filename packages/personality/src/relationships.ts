@@ -151,12 +151,12 @@ class StoredRelationships implements Relationships {
     const found = this.#pages.like(id)
     const [first, second] = found
     if (first === undefined) {
-      throw new AskeeError('personality/unknown-partner', `this agent had nothing to do with ${id}`)
+      throw new AskeeError('personality/unknown-partner', `this agent has no relationship with ${id}`)
     }
     if (second === undefined) return first
     throw new AskeeError(
       'personality/ambiguous-partner',
-      `${id} could be several: ${first.partner}, ${second.partner}${found.length > 2 ? ' …' : ''}`,
+      `${id} matches several partners: ${first.partner}, ${second.partner}${found.length > 2 ? ' …' : ''}`,
     )
   }
 

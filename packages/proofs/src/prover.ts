@@ -61,7 +61,7 @@ export function createProver(components: PortableExecutorComponents, folder: str
     if (version === O1JS) return null
     const found =
       version === null ? 'o1js is not installed for this agent' : `expected o1js ${O1JS}, found ${version}`
-    return `${found}. It takes 193 MB of disk, and a proof up to two minutes of a processor and 1 GB of memory. To install it: npm install --prefix ${shellWord(folder)} o1js@${O1JS}`
+    return `${found}. It takes 193 MB of disk. A proof takes up to two minutes of processor time and 1 GB of memory. To install it: npm install --prefix ${shellWord(folder)} o1js@${O1JS}`
   }
 
   const begin = (claim: Claim, task: Doing, limits: OwnProgramLimits): Promise<Execution> => {

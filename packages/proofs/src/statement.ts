@@ -34,7 +34,7 @@ export function numberOf(input: Uint8Array): bigint {
     return refuse(`expected a number of at most ${MOST_BITS} bits, received ${digits}`)
   if (number < 4n || checkPrimeSync(number)) {
     return refuse(
-      `${digits} is no product of two numbers greater than 1: nobody can show its factors. Leave it out`,
+      `${digits} is not a product of two numbers greater than 1, so it has no factors to prove. Leave it out`,
     )
   }
   return number

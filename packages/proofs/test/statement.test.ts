@@ -26,7 +26,7 @@ describe('the statement about factors', () => {
     const refused = ['', '0', '1', '3', '007', '6 ', '0x0f', '-15', '15\n\n', '1e6', String(2n ** 120n)]
     for (const text of refused) expect(() => numberOf(utf8(text)), text).toThrow()
     expect(() => numberOf(utf8('2147483647'))).toThrow(
-      '2147483647 is no product of two numbers greater than 1',
+      '2147483647 is not a product of two numbers greater than 1',
     )
     expect(numberOf(utf8(String(2n ** 120n - 1n)))).toBe(2n ** 120n - 1n)
   })

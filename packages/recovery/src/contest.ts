@@ -101,7 +101,7 @@ async function contend(init: ContestInit, machine: Machine | undefined): Promise
     if (isMajority(dismissed + replaced, terms)) {
       throw new AskeeError(
         'recovery/replaced',
-        'a standby was appointed anew since, maybe by another machine',
+        'a new standby has been appointed since, maybe by another machine',
       )
     }
     const judged = judge(terms, sights, { began, found }, own)
@@ -128,7 +128,7 @@ function assertNoOther({ word, mark }: FoundWord, machine: Machine, before: Sigh
   const goesOn = before !== undefined && before.mark !== mark
   const { since } = word.machine
   if (since <= machine.since && !goesOn) return
-  throw new AskeeError('recovery/elsewhere', 'this node lives on another machine', { since })
+  throw new AskeeError('recovery/elsewhere', 'this node now runs on another machine', { since })
 }
 
 /** Resolves when all are settled, or after `span`. */

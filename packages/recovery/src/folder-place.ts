@@ -32,7 +32,7 @@ export function folderPlace(folder: string, owner: string): FolderPlace {
     }
   }
   const names = async (recursive: boolean): Promise<ReadonlySet<string>> => {
-    if (!(await stat(folder)).isDirectory()) throw new Error('it is no folder')
+    if (!(await stat(folder)).isDirectory()) throw new Error('it is not a folder')
     const entries = (await readdir(own, { recursive, withFileTypes: true }).catch(ignoreMissing)) ?? []
     const files = entries.filter((entry) => entry.isFile()).map(({ name }) => name)
     return new Set(files.filter((name) => PIECE_NAME.test(name) || generationTime(name) !== undefined))

@@ -129,6 +129,6 @@ function notUnderstood(place: Place, name: string, cause: unknown): AskeeError {
 }
 
 export function damaged(place: Place, what: string, cause?: unknown): AskeeError {
-  const text = `${place.name} does not give back what was backed up: ${what}`
+  const text = `${place.name} does not return the backup intact: ${what}`
   return new AskeeError('recovery/damaged', text, { place: place.name }, { cause })
 }

@@ -64,7 +64,7 @@ export function peerPlace(
       const last = page.at(-1)
       // One that answers out of order would be asked for ever.
       if (last === undefined || last <= after) return all
-      if (all.size > MAX_OBJECTS) throw placeError(place, 'names more pieces than it can have')
+      if (all.size > MAX_OBJECTS) throw placeError(place, 'lists more pieces than it can hold')
       after = last
     }
   }
@@ -94,10 +94,10 @@ export function peerPlace(
 function refusalText(error: unknown, self: NodeId): string {
   const code = error instanceof AskeeError ? (error.details as { code?: unknown }).code : undefined
   if (code === 'recovery/not-kept') {
-    return `keeps nothing for this node. Its person has to agree to it there: askee recovery keep-for ${self}`
+    return `keeps nothing for this node. Its owner has to agree on that computer: askee recovery keep-for ${self}`
   }
   if (code === 'recovery/full') {
-    return `has no more room for this node. Its person can allow more there: askee recovery keep-for ${self} --storage-gb SIZE`
+    return `has no more room for this node. Its owner can allow more on that computer: askee recovery keep-for ${self} --storage-gb SIZE`
   }
   if (errorCode(error) === 'mesh/unsupported-protocol') return 'runs an older version, which keeps no backups'
   return `cannot be reached: ${errorText(error)}`

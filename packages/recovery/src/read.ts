@@ -41,7 +41,7 @@ export async function findNewest(places: readonly Place[], sealing: BackupSealin
     else if (first < newest) {
       const when = (at: Timestamp): string => new Date(at).toISOString()
       problems.push(
-        `${place.name} is out of date: its newest backup is of ${when(first)}, another place has one of ${when(newest)}`,
+        `${place.name} is out of date: its newest backup is from ${when(first)}, another place has one from ${when(newest)}`,
       )
     }
   }
@@ -105,7 +105,7 @@ async function readAnywhere(
       const piece = await readPiece(place, sealing, name)
       // Sealed with the key, and yet another content: only a fault of ours can do that.
       if (sealing.nameOf(piece) === name) return piece
-      throw damaged(place, `${name} has another content`)
+      throw damaged(place, `${name} has different content`)
     } catch (error) {
       last = error
       if (error instanceof AskeeError) onDamage(place, name, error)

@@ -122,7 +122,7 @@ export async function checkMachine({
   const { since } = head.machine
   throw new AskeeError(
     'recovery/elsewhere',
-    `this node was brought back on another machine at ${new Date(since).toISOString()}, and lives there now`,
+    `this node was restored on another machine at ${new Date(since).toISOString()}, and runs there now`,
     { since },
   )
 }

@@ -112,7 +112,7 @@ class ChosenExecutor implements Executor {
     } catch (error) {
       signal?.throwIfAborted()
       if (policy === 'native') throw error
-      const reason = `native containment does not hold here: ${errorText(error)}`
+      const reason = `native containment does not work here: ${errorText(error)}`
       this.#components.logger.warn({ reason }, 'tasks run on the portable executor')
       return reason
     }
@@ -139,7 +139,10 @@ class ChosenExecutor implements Executor {
       await v8.start()
       return v8
     } catch (error) {
-      this.#components.logger.info({ error: errorText(error) }, 'no task runs on V8: it cannot be held here')
+      this.#components.logger.info(
+        { error: errorText(error) },
+        'no task runs on V8: it cannot be contained here',
+      )
       return null
     }
   }

@@ -14,7 +14,7 @@ const LARGE_MODULE = 512 * 1024
 const V8_BYTES = 64 * 1024 * 1024
 const V8_GROWTH = 24
 
-const ON_V8 = 'large programs run in V8, held the same but for what docs/containment.md names'
+const ON_V8 = 'large programs run in V8, with the same containment except as listed in docs/containment.md'
 
 /**
  * Runs each task on the engine that ends it soonest: those of large modules on V8, others on wasmtime, which starts faster. It is

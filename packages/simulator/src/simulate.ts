@@ -80,9 +80,7 @@ export function simulateMesh(
     while (running.length > 0) {
       running = running.filter(({ requester }) => !requester.isDone)
       if (now > init.span + RECOVERY)
-        watch.violated(
-          `nothing goes wrong any more, and there is no progress: ${running[0]?.requester.describe()}`,
-        )
+        watch.violated(`faults have stopped, but there is no progress: ${running[0]?.requester.describe()}`)
       run(now + SLICE)
     }
   } catch (error) {

@@ -36,7 +36,7 @@ export function fileSealing(random: Random, storeKey: Uint8Array, kind: string):
       alike < CHECK_BYTES / 2
     return isOfOthers
       ? new AskeeError('store/wrong-key', `"${name}" was encrypted with another key`)
-      : new AskeeError('store/damaged', `"${name}" is damaged, or is no file of ${kind}`)
+      : new AskeeError('store/damaged', `"${name}" is damaged, or is not a file of ${kind}`)
   }
   return {
     seal(name, plain) {

@@ -193,7 +193,7 @@ describe('generations of a database', () => {
     const older = open()
     expect(codeOf(() => checkNotOlder(older, kept))).toBe('store/rolled-back')
     while (fingerprint(older).generation < kept.generation + 3) advance(older)
-    expect(() => checkNotOlder(older, kept)).toThrow(/left the history/)
+    expect(() => checkNotOlder(older, kept)).toThrow(/diverged from the history/)
     expect(codeOf(() => checkNotOlder(older, { ...fingerprint(older), name: 'b.db' }))).toBe('store/swapped')
     expect(codeOf(() => checkNotOlder(older, { ...fingerprint(older), epoch: '00'.repeat(16) }))).toBe(
       'store/rolled-back',

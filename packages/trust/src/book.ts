@@ -279,7 +279,7 @@ class StoredTrustBook implements TrustBook {
     if (second === undefined) return first
     throw new AskeeError(
       'trust/ambiguous-node',
-      `${id} could be ${found.length} nodes: ${first.node}, ${second.node}${found.length > 2 ? ' …' : ''}`,
+      `${id} matches ${found.length} nodes: ${first.node}, ${second.node}${found.length > 2 ? ' …' : ''}`,
     )
   }
 

@@ -29,7 +29,7 @@ export function openMetadata<R extends RoleName>(role: R, text: string): Metadat
       throw new RangeError(`version ${version}, expires ${expires}`)
     return metadata as Metadata<Root | Timestamp | Snapshot | Targets> as Metadata<SignedOf[R]>
   } catch (cause) {
-    throw refuse('update/damaged', `The file of the role ${role} is damaged, or no metadata of TUF.`, cause)
+    throw refuse('update/damaged', `The file of the role ${role} is damaged, or is not TUF metadata.`, cause)
   }
 }
 
@@ -53,7 +53,7 @@ export function assertSigned(
     const foreign = Object.keys(metadata.signatures).filter((id) => id in keys && !keyIDs.includes(id))
     const other = Object.keys(roles).find((name) => foreign.some((id) => roles[name]?.keyIDs.includes(id)))
     if (other !== undefined) {
-      const text = `The keys of the role ${other} signed for the role ${role}, which they may not.`
+      const text = `The keys of the role ${other} signed for the role ${role}, which is not allowed.`
       throw refuse('update/wrong-role', text, cause)
     }
     const text = `The role ${role} needs ${threshold} valid signatures of its keys and has fewer: this does not come from Askee's maintainers.`

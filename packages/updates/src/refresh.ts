@@ -52,12 +52,12 @@ export async function refresh(
     if (bytes !== undefined) return bytes
     throw refuse(
       'update/unreachable',
-      `There is no ${path}: this is no place with releases, or a part of it is missing.`,
+      `There is no ${path}: this place has no releases, or a part of it is missing.`,
     )
   }
   const assertFresh = (role: RoleName, { signed }: Metadata<Root | Timestamp | Snapshot | Targets>): void => {
     if (!signed.isExpired(new Date(now))) return
-    const text = `What this place says was valid until ${signed.expires} (${role}): somebody may hide newer releases from you. Try another place or later, and look at your computer's clock.`
+    const text = `The metadata at this place expired at ${signed.expires} (${role}): somebody may be hiding newer releases from you. Check your computer's clock, and try again later or from another place.`
     throw refuse('update/freeze', text)
   }
 
@@ -71,7 +71,7 @@ export async function refresh(
     assertSigned(root, 'root', next)
     assertSigned(next, 'root', next)
     if (next.signed.version !== version) {
-      const text = `This place gives root ${next.signed.version} for root ${version}: somebody puts older keys before you.`
+      const text = `This place gives root ${next.signed.version} for root ${version}: somebody is serving you older keys.`
       throw refuse('update/rollback', text)
     }
     root = next
@@ -125,7 +125,7 @@ export async function refresh(
 
 function assertNotOlder(role: RoleName, version: number, least = 0): void {
   if (version >= least) return
-  const text = `This place offers version ${version} of the role ${role}, and this computer has seen version ${least}: somebody puts an older release before you.`
+  const text = `This place offers version ${version} of the role ${role}, and this computer has seen version ${least}: somebody is serving you an older release.`
   throw refuse('update/rollback', text)
 }
 
@@ -146,5 +146,5 @@ function assertPublishedTogether(
 }
 
 function mixed(role: RoleName): string {
-  return `The file of the role ${role} is not the one that was published with the others: somebody mixes releases, or one is being copied there just now.`
+  return `The file of the role ${role} is not the one that was published with the others: somebody is mixing releases, or one is being copied there just now.`
 }

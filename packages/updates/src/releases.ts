@@ -72,7 +72,7 @@ export function openReleases(
   if (place === undefined) {
     throw refuse(
       'update/unreachable',
-      'Nobody said where releases are published: name the folder or address with --from.',
+      'No source of releases is set: name the folder or address with --from.',
     )
   }
   const repository = openRepository(place, timers)
@@ -91,7 +91,7 @@ export function openReleases(
       const target = targets[name]
       const digest = target?.hashes.sha256
       if (target === undefined || digest === undefined || target.length > MAX_FILE_BYTES)
-        throw refuse('update/damaged', `${name} is no file of this release.`)
+        throw refuse('update/damaged', `${name} is not a file of this release.`)
       const bytes = await repository.read(`targets/${digest}.${name}`, target.length)
       if (bytes === undefined) throw refuse('update/unreachable', `${name} is missing at ${place}.`)
       try {

@@ -40,7 +40,7 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rep
           if (received > maxBytes) {
             throw refuse(
               'update/endless-data',
-              `${place} is larger than it may be (${maxBytes} bytes). Nothing of it was kept.`,
+              `${place} is larger than allowed (${maxBytes} bytes). Nothing of it was kept.`,
             )
           }
           pieces.push(piece)
@@ -48,7 +48,7 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rep
         return Buffer.concat(pieces)
       } catch (error) {
         if (slow.signal.aborted) {
-          const text = `${place} comes too slowly, and this computer would wait for ever. Try again later, or from another place.`
+          const text = `${place} is downloading too slowly. Try again later, or from another place.`
           throw refuse('update/slow-retrieval', text, error)
         }
         if (error instanceof AskeeError) throw error
@@ -68,7 +68,7 @@ async function download(
   if (status === 200 && body !== null) return body
   await body?.cancel()
   if (status === 404 || status === 403 || status === 410) return undefined
-  const hint = status >= 300 && status < 400 ? ': it leads elsewhere. Name the address that it leads to' : ''
+  const hint = status >= 300 && status < 400 ? ': it redirects. Name the address that it redirects to' : ''
   throw refuse('update/unreachable', `${address} answers with status ${status}${hint}.`)
 }
 

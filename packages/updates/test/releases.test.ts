@@ -82,7 +82,7 @@ describe('releases', () => {
     published.release('0.2.0')
     proposeRoot(published, publicKeys(published.keys), 'https://example.org/moved')
     sign(published)
-    expect(place).toThrow('Nobody said where')
+    expect(place).toThrow('No source of releases')
     await newest()
     expect(place()).toBe('https://example.org/moved')
     // Another year of the same: who packs this root packs the place with it.

@@ -18,7 +18,7 @@ const MAKERS: readonly {
   },
   {
     fits: (module) => module === 'wasi' || module === 'wasi_thread',
-    says: 'It starts threads, and a task has one. Build it without them: not for wasm32-wasi-threads, without -pthread',
+    says: 'It starts threads, but a task has only one. Build it without them: not for wasm32-wasi-threads, without -pthread',
   },
   {
     fits: (module) => module === 'gojs' || module === 'go',
@@ -32,19 +32,19 @@ const MAKERS: readonly {
     fits: (module, name) =>
       module === 'env' &&
       /^(?:emscripten_|_emscripten|invoke_|__syscall_|__cxa_|_embind|_abort_js)/.test(name),
-    says: 'It was built by Emscripten for a page. Build it with clang --target=wasm32-wasi',
+    says: 'It was built by Emscripten for a web page. Build it with clang --target=wasm32-wasi',
   },
   {
     fits: (module, name) => module === 'env' && (name === 'abort' || name === 'seed'),
-    says: 'It is AssemblyScript that wants functions of a page. Build it with asc --use abort= and use no random numbers of JavaScript',
+    says: 'It is AssemblyScript that needs functions of a web page. Build it with asc --use abort= and use no random numbers of JavaScript',
   },
   {
     fits: (module) => module === 'env',
-    says: 'Functions are declared in it and defined nowhere. Link the library that has them',
+    says: 'It declares functions that are not defined. Link the library that has them',
   },
 ]
 
-const OTHERS = 'It wants functions that no node has'
+const OTHERS = 'It needs functions that no node provides'
 
 /** Why no node can run such a module, all reasons at once, each with what to do. Empty when nothing is seen from outside. */
 export function reasonsToRefuse({ form, imports, sharedMemory }: ModuleSurvey): readonly string[] {

@@ -63,7 +63,7 @@ async function holdsTakenAway(parts: Checked): Promise<ComplianceFinding[]> {
   const tally = new Tally()
   for (const { index } of await missingHolds(parts)) tally.add(index)
   const text =
-    'legal holds that nobody released are not in force: put them again (askee audit hold), and release each that is missing by its number'
+    'some legal holds were never released but are not in force: place them again (askee audit hold), then release each missing hold by its number'
   return tally.count === 0 ? [] : [finding('compliance/hold-missing', 'legal-hold', tally, text)]
 }
 
@@ -130,7 +130,7 @@ async function goneTooEarly(
   }
   return [...early].map(([name, tally]) => {
     const days = profile.retention.find((rule) => rule.name === name)?.leastDays
-    return finding('compliance/gone-too-early', name, tally, `gone before ${days} days were over`)
+    return finding('compliance/gone-too-early', name, tally, `removed before ${days} days had passed`)
   })
 }
 
@@ -158,7 +158,7 @@ async function missingEvidence(
       : [missing(new Tally(), `no ${rule.act} in the last ${rule.days} days`)]
   }
   const old = await notCosigned(parts, since)
-  return old.count === 0 ? [] : [missing(old, `older than ${rule.days} days and cosigned by nobody`)]
+  return old.count === 0 ? [] : [missing(old, `older than ${rule.days} days and not cosigned`)]
 }
 
 /** Acts without what must come before them. */
@@ -202,6 +202,6 @@ async function overdueErasures(
     await turns.spend(1)
     if (!isErased(log, idx)) overdue.add(idx)
   }
-  const text = `asked for and not erased within ${erasure.withinDays} days`
+  const text = `erasure was requested but not done within ${erasure.withinDays} days`
   return overdue.count === 0 ? [] : [finding('compliance/erasure-overdue', 'erasure', overdue, text)]
 }

@@ -26,7 +26,7 @@ export function checkNotHeld(database: Database, tag: string): void {
   if (holds.length === 0) return
   throw new AskeeError(
     'audit/legal-hold',
-    `what is written about this subject is under legal hold (${named(holds)}): nothing was erased. End each hold first (askee audit release), then ask again; that it was asked stands in the log.`,
+    `the records of this subject are under legal hold (${named(holds)}): nothing was erased. End each hold first (askee audit release), then ask again. The request is recorded in the log.`,
     { holds: holds.join(' ') },
   )
 }
@@ -46,7 +46,7 @@ export async function checkHeld(
   throw new AskeeError(
     'audit/not-held',
     holds.length === 0
-      ? 'there is no legal hold on this subject: nothing was released. Hold and release take the same whole id.'
+      ? 'there is no legal hold on this subject: nothing was released. Hold and release take the same full id.'
       : `hold ${hold} on this subject is not in force: nothing was released. In force: ${named(holds)}.`,
     { holds: holds.join(' ') },
   )

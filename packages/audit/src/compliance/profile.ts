@@ -28,7 +28,7 @@ const retentionSchema = z
     source: text,
   })
   .refine(({ leastDays, mostDays }) => mostDays === null || leastDays <= mostDays, {
-    message: 'what must be held longer than it may be held cannot be kept',
+    message: 'leastDays must not exceed mostDays',
   })
 export type RetentionRule = z.output<typeof retentionSchema>
 
@@ -69,7 +69,7 @@ export function parseProfile(data: unknown): ComplianceProfile {
   try {
     return parse(data, profileSchema)
   } catch (cause) {
-    throw new AskeeError('audit/profile', `these are no compliance rules: ${errorText(cause)}`, {}, { cause })
+    throw new AskeeError('audit/profile', `invalid compliance rules: ${errorText(cause)}`, {}, { cause })
   }
 }
 

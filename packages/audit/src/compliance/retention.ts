@@ -114,7 +114,7 @@ export function createRetention(
       if (isCustody(subject)) {
         throw new AskeeError(
           'audit/custody',
-          `${subject} is no person but the log's own record of what was removed, exported or verified: it stays. Nothing was erased.`,
+          `${subject} is not a person. It is the log's own record of removals, exports and verifications, and it stays. Nothing was erased.`,
         )
       }
       return remove(() => erase(components, tagOf(subject), { subject, reason }))

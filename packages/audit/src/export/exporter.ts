@@ -261,7 +261,7 @@ function unproven(
 ): AskeeError {
   return new AskeeError(
     'audit/export-held',
-    `entry ${index} was ${kind} by entry ${act}, which nothing signs now (${closed?.code}): leave it out with --from and --to, take entries --without-content, or accept the state first with askee audit accept --reason WHY`,
+    `entry ${index} was ${kind} by entry ${act}, which cannot be signed now (${closed?.code}): leave it out with --from and --to, export --without-content, or accept the state first with askee audit accept --reason WHY`,
     { index },
     { cause: closed },
   )
@@ -270,7 +270,7 @@ function unproven(
 function tooLarge(): AskeeError {
   return new AskeeError(
     'audit/export-too-large',
-    `an export has at most ${MAX_EXPORT_BYTES} bytes: take fewer entries at once, with --from and --to`,
+    `an export has at most ${MAX_EXPORT_BYTES} bytes: export fewer entries at once, with --from and --to`,
   )
 }
 
@@ -297,7 +297,7 @@ function checkOrder(
   if (!(Number.isSafeInteger(from) && Number.isSafeInteger(end) && from >= 0 && from < end && end <= size)) {
     throw new AskeeError(
       'audit/export-range',
-      `the log has ${size === 0 ? 'no entries yet' : `the entries 0 to ${size - 1}`}: it cannot give those from ${from} to before ${end}`,
+      `the log has ${size === 0 ? 'no entries yet' : `the entries 0 to ${size - 1}`}: it cannot export from ${from} up to, but not including, ${end}`,
     )
   }
   if (end - from > MAX_EXPORT_ENTRIES) {

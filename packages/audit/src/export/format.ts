@@ -123,7 +123,7 @@ export function unframe(file: Uint8Array): Unframed {
   }
   const known = Math.min(file.byteLength, MAGIC.byteLength)
   if (!bytesEqual(file.subarray(0, known), MAGIC.subarray(0, known))) {
-    throw malformed('this is no export of an audit log: its first line says otherwise')
+    throw malformed('this is not an audit log export: its first line is wrong')
   }
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const items: Uint8Array[] = []
@@ -131,7 +131,7 @@ export function unframe(file: Uint8Array): Unframed {
     const kind = view.getUint8(at)
     const length = view.getUint32(at + 1)
     if (kind > END || length > (kind === END ? MAX_END_BYTES : MAX_ITEM_BYTES)) {
-      throw malformed(`at byte ${at} there is no part of an export`)
+      throw malformed(`the export has an invalid part at byte ${at}`)
     }
     const start = at + FRAME_BYTES
     if (start + length > file.byteLength) break

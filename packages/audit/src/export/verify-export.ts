@@ -91,7 +91,7 @@ export function verifyExport(file: Uint8Array, node?: NodeId): VerifiedExport {
   }
   const checkpoint = opened(body.note)
   if (signer !== body.node || checkpoint.origin !== body.node) {
-    throw refused('node', `the parts of this export are not all of ${body.node}`)
+    throw refused('node', `some parts of this export are not from ${body.node}`)
   }
   const items = readItems(unframed.items, checkpoint)
   // What is wrong inside says more than that the signature does not cover it, so that comes last.
@@ -135,7 +135,7 @@ function parsedEnd(document: Uint8Array): { body: ExportBody; signer: string } {
     const { body, signer } = decode(document, envelopeSchema, MAX_BODY_BYTES)
     return { body: decode(body, exportSchema, MAX_BODY_BYTES), signer }
   } catch (cause) {
-    throw refused('format', `this is no export of an audit log: ${errorText(cause)}`, { cause })
+    throw refused('format', `this is not an audit log export: ${errorText(cause)}`, { cause })
   }
 }
 
@@ -160,10 +160,10 @@ function readItems(parts: readonly Uint8Array[], { size, root }: SignedCheckpoin
     try {
       item = decode(part, itemSchema, MAX_ITEM_BYTES)
     } catch (cause) {
-      throw refused('format', `item ${i} of this export is none: ${errorText(cause)}`, { cause })
+      throw refused('format', `item ${i} of this export is invalid: ${errorText(cause)}`, { cause })
     }
     const kind = KINDS.indexOf(item.kind)
-    if (kind < reached) throw refused('order', `item ${i} of this export is not in its place`)
+    if (kind < reached) throw refused('order', `item ${i} of this export is out of order`)
     reached = kind
     const { index, entry, proof } = item
     const isInside = verifyInclusion(leafHash(entry), index, size, proof, root)
@@ -182,7 +182,7 @@ function opened(note: string): SignedCheckpoint {
   try {
     return openCheckpoint(note)
   } catch (cause) {
-    throw refused('checkpoint', `the checkpoint in this export is none: ${errorText(cause)}`, { cause })
+    throw refused('checkpoint', `the checkpoint in this export is invalid: ${errorText(cause)}`, { cause })
   }
 }
 
@@ -195,7 +195,7 @@ function checkPlaces({ from, to }: ExportBody, items: readonly ReadItem[], { siz
   }
   const misplaced = items.findIndex(({ index }, i) => index !== from + i)
   if (misplaced >= 0 || items.length !== to - from) {
-    throw refused('order', `the entries do not follow one another at ${from + misplaced}`, {
+    throw refused('order', `the entries are not consecutive at ${from + misplaced}`, {
       index: from + misplaced,
     })
   }
@@ -207,7 +207,7 @@ function checkInclusion(items: Items): void {
   const [first] = outside
   if (first === undefined) return
   if (all.length > 1 && outside.length === all.length) {
-    throw refused('root', 'none of the entries stands in the tree whose root the checkpoint signed')
+    throw refused('root', 'none of the entries is in the tree that the checkpoint signed')
   }
   throw refused('entry', `entry ${first.index} is not the one in the log`, { index: first.index })
 }
@@ -217,7 +217,7 @@ function readItem({ index, entry: bytes, content }: ExportItem): ExportedEntry |
   try {
     entry = parseEntry(bytes)
   } catch (cause) {
-    return refused('entry', `entry ${index} is none: ${errorText(cause)}`, { index, cause })
+    return refused('entry', `entry ${index} is invalid: ${errorText(cause)}`, { index, cause })
   }
   if (typeof content === 'string') return { index, entry, event: content }
   try {
@@ -239,13 +239,17 @@ function removalsOf(
     if (!isAct && i >= added.length) continue
     try {
       const removal = isAct ? parseRemoval(index, event) : undefined
-      if (removal === undefined) throw new AskeeError('audit/removal', 'it is another act')
+      if (removal === undefined) throw new AskeeError('audit/removal', 'it is not a removal')
       acts.set(index, { index, at: entry.at, removal })
     } catch (cause) {
-      throw refused('removal', `entry ${index} does not say which contents went: ${errorText(cause)}`, {
-        index,
-        cause,
-      })
+      throw refused(
+        'removal',
+        `entry ${index} does not say which contents were removed: ${errorText(cause)}`,
+        {
+          index,
+          cause,
+        },
+      )
     }
   }
   return [...acts.values()].sort((a, b) => a.index - b.index)
@@ -268,7 +272,7 @@ function checkGone(
     const why =
       event === 'damaged'
         ? 'it was damaged and cannot be read'
-        : `it is called ${event}, and no act of the log in this export says that it went`
+        : `it is marked as ${event}, but no act in this export records its removal`
     throw new AskeeError('audit/content-missing', `the content of entry ${index} is missing: ${why}`, {
       index,
     })
@@ -288,7 +292,7 @@ function custody(
     try {
       return { index, ...parse(event.content, exportedSchema) }
     } catch (cause) {
-      throw refused('custody', `entry ${index} says nothing of an export: ${errorText(cause)}`, {
+      throw refused('custody', `entry ${index} is not a valid export record: ${errorText(cause)}`, {
         index,
         cause,
       })

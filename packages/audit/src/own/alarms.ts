@@ -84,7 +84,7 @@ export class Alarms {
     try {
       open = this.of(log)
     } catch (error) {
-      logger.error({ error: errorText(error) }, 'the alarms of before could not be read')
+      logger.error({ error: errorText(error) }, 'earlier alarms could not be read')
     }
     if (open.length >= MAX_ALARMS || open.some((one) => isSame(one, alarm))) return false
     if (this.#of === log) this.#open.push(alarm)
@@ -125,7 +125,7 @@ export class Alarms {
         .run(one.log, code, witness ?? '', text, note, at)
       one.isKept = true
     } catch (error) {
-      logger.error({ code, error: errorText(error) }, 'an alarm could not be kept yet')
+      logger.error({ code, error: errorText(error) }, 'an alarm could not be stored yet')
     }
   }
 
@@ -143,7 +143,10 @@ export class Alarms {
         },
         (error: unknown) => {
           one.told = 'no'
-          logger.error({ code, error: errorText(error) }, 'an alarm could not be written down yet')
+          logger.error(
+            { code, error: errorText(error) },
+            'an alarm could not be written to the audit log yet',
+          )
         },
       )
   }

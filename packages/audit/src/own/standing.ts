@@ -83,7 +83,7 @@ class LogStanding implements Standing {
 
   assertHeld(): void {
     if (this.isHeld()) return
-    throw new AskeeError('audit/nothing-to-accept', 'nothing speaks against this log: it goes on as it is')
+    throw new AskeeError('audit/nothing-to-accept', 'this log has no open alarm: there is nothing to accept')
   }
 
   settle(): void {
@@ -125,7 +125,7 @@ class LogStanding implements Standing {
     this.#raise(
       'audit/log-anew',
       witness,
-      `this node had a log of ${kept.size} entries that is not here: it was lost, or the data directory made anew`,
+      `this node had a log of ${kept.size} entries that is not here: it was lost, or the data directory was recreated`,
       note,
     )
     return false
@@ -159,7 +159,7 @@ class LogStanding implements Standing {
       return this.#raise('audit/rolled-back', witness, text, note)
     }
     if (!bytesEqual(log.root(size), root)) {
-      const text = `the log's first ${size} entries are not those of before`
+      const text = `the log's first ${size} entries have changed`
       return this.#raise('audit/forked', witness, text, note)
     }
     const older = olderStore(stores, extensions)

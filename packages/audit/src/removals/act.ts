@@ -64,7 +64,7 @@ export function parseRemoval(index: number, { action, outcome, content }: AuditE
   } catch (cause) {
     throw new AskeeError(
       'audit/removal',
-      `entry ${index} does not say which contents went: ${errorText(cause)}`,
+      `entry ${index} does not say which contents were removed: ${errorText(cause)}`,
       { index },
       { cause },
     )
@@ -79,7 +79,7 @@ function checked(
   const ranges = parsePositions(positions)
   const fits = ranges[0]?.first === first && ranges.at(-1)?.last === last && countOf(ranges) === count
   if (fits && last < index) return ranges
-  throw new AskeeError('audit/removal', 'its count, first and last are not those of its positions')
+  throw new AskeeError('audit/removal', 'its count, first and last do not match its positions')
 }
 
 /** Acts of the log itself that are about somebody, and go when that one is erased. */

@@ -47,7 +47,7 @@ export function parsePositions(text: string): PositionRange[] {
     if (last < first || first <= (ranges[i - 1]?.last ?? -2) + 1) throw malformed('ascending positions')
   }
   if (count > MAX_POSITIONS) throw malformed(`at most ${MAX_POSITIONS} positions`)
-  if (formatRanges(ranges) !== text) throw malformed('positions in their one form')
+  if (formatRanges(ranges) !== text) throw malformed('positions in canonical form')
   return ranges
 }
 
@@ -60,5 +60,5 @@ export function countOf(ranges: readonly PositionRange[]): number {
 }
 
 function malformed(expected: string): AskeeError {
-  return new AskeeError('audit/removal', `an act of removal does not say what went: expected ${expected}`)
+  return new AskeeError('audit/removal', `a removal does not say what was removed: expected ${expected}`)
 }

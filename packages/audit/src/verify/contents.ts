@@ -56,7 +56,7 @@ export class Contents {
       return
     }
     if (action !== entry.action || at !== entry.at) {
-      this.#lose('audit/content-changed', index, 'its content stands under another action or time')
+      this.#lose('audit/content-changed', index, 'its content is stored under a different action or time')
       return
     }
     try {

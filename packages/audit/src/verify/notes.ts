@@ -62,7 +62,11 @@ export class Notes {
       for (const checkpoint of this.#open(next.note, next.size)) {
         units += SIGNATURE_UNITS * (1 + checkpoint.cosignatures.length)
         if (checkpoint.size === next.size) this.#compare(checkpoint, tree)
-        else this.#refuse(next.size, `a checkpoint of ${checkpoint.size} entries stands at ${next.size}`)
+        else
+          this.#refuse(
+            next.size,
+            `a checkpoint of ${checkpoint.size} entries is stored under size ${next.size}`,
+          )
       }
     }
     for (let known = this.#known.at(-1); known?.size === tree.size; known = this.#known.at(-1)) {
@@ -99,7 +103,7 @@ export class Notes {
       'audit/root-changed',
       this.#trusted,
       size - 1,
-      `the entries after ${this.#trusted} are not those of the checkpoint signed at ${size}`,
+      `the entries after ${this.#trusted} do not match the checkpoint signed at ${size}`,
     )
   }
 
@@ -108,7 +112,10 @@ export class Notes {
       const checkpoint = openCheckpoint(note)
       if (checkpoint.origin === this.#origin) return [checkpoint]
       const { size, origin } = checkpoint
-      this.#refuse(at, `a checkpoint of ${size} entries is signed by ${origin}, whose log this is not`)
+      this.#refuse(
+        at,
+        `a checkpoint of ${size} entries is signed by ${origin}, but this is another node's log`,
+      )
     } catch (error) {
       this.#refuse(at, errorText(error))
     }

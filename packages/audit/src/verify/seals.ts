@@ -71,7 +71,7 @@ export class Seals {
     const first = this.#good.findIndex((seal) => seal.key === key)
     if (first < 0) {
       if (!this.#good.some(({ next }) => next === key)) {
-        const text = `no seal of the key ${key} is here: it was noted wrongly or never of this node, or the log was written anew`
+        const text = `the log has no seal of the key ${key}: the key was noted wrongly or never belonged to this node, or the log was rewritten`
         this.#findings.over('audit/unknown-key', 0, 0, text)
       }
       return { size: 0, at: null, next: key }
@@ -96,7 +96,7 @@ export class Seals {
   }
 
   #open(size: number, statement: Uint8Array): Seal | undefined {
-    let why = `it seals another log, or another size than ${size}`
+    let why = `it seals a different log, or a size other than ${size}`
     try {
       const seal = openSeal(Uint8Array.from(statement))
       if (seal.node === this.#origin && seal.size === size) return seal

@@ -209,7 +209,7 @@ class LogCheckpointing implements Checkpointing {
     if (answer.state !== 'cosigned') return false
     const { cosignatures } = openCheckpoint(newest.note + answer.line)
     if (!cosignatures.some(({ witness }) => witness === peer)) {
-      throw new AskeeError('audit/cosignature', `${peer} sent a cosignature that is none`)
+      throw new AskeeError('audit/cosignature', `${peer} sent an invalid cosignature`)
     }
     this.#checkpoints.addCosignature(newest.size, peer, answer.line)
     return true

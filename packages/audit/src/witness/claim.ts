@@ -49,7 +49,7 @@ export function openClaim(bytes: Uint8Array): GrowthClaim {
   const { signer, value } = verified(bytes)
   const checkpoint = openCheckpoint(value.note)
   if (checkpoint.origin !== signer) {
-    throw new AskeeError('audit/origin', `${signer} speaks for the log of ${checkpoint.origin}`)
+    throw new AskeeError('audit/origin', `${signer} signed a claim about the log of ${checkpoint.origin}`)
   }
   const { from, root, proof } = value
   return { checkpoint, from, root, proof, bytes }
@@ -59,6 +59,6 @@ function verified(bytes: Uint8Array) {
   try {
     return verifyDocument(bytes, DOMAIN, claimSchema, { maxBytes: MAX_CLAIM_BYTES })
   } catch (cause) {
-    throw new AskeeError('audit/claim', `not a signed claim of growth: ${errorText(cause)}`, {}, { cause })
+    throw new AskeeError('audit/claim', `not a signed growth claim: ${errorText(cause)}`, {}, { cause })
   }
 }

@@ -56,7 +56,7 @@ export function createEvidenceExchange(
       decode(bytes, evidenceAnswerSchema, EVIDENCE_LIMITS.maxResponseBytes)
     } catch (error) {
       told.delete(key)
-      logger.debug({ peer, error: errorText(error) }, 'a peer did not take evidence')
+      logger.debug({ peer, error: errorText(error) }, 'a peer did not accept evidence')
     }
   }
   const track = (work: Promise<void>): void => {

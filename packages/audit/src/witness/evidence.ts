@@ -62,7 +62,7 @@ export function contradiction(kept: string, claim: GrowthClaim): Evidence | unde
 export function openEvidence(bytes: Uint8Array): Evidence {
   const { document, kept, received, claim } = parsed(bytes)
   if (kept.origin !== received.origin || kept.log !== received.log) {
-    throw nothing('the two checkpoints are of two logs')
+    throw nothing('the two checkpoints belong to different logs')
   }
   const proves = claim === undefined ? isFork(kept, received) : isFalse(kept, claim)
   if (!proves) throw nothing('the two documents do not contradict each other')
@@ -98,7 +98,7 @@ function found({ origin, log, size }: SignedCheckpoint, kind: Evidence['kind'], 
   const text =
     kind === 'fork'
       ? `two histories of ${size} entries were signed`
-      : `a growth from the history of ${size} entries was claimed that is none`
+      : `a false claim to extend the history of ${size} entries was signed`
   return { node: origin, log, kind, text, bytes }
 }
 

@@ -169,7 +169,7 @@ class KeptInquiry implements Inquiry {
         // A disk that fails says nothing of the note: whoever asked must not take it for an answer.
         if (!SAYS_NOTHING.has(errorCode(error) ?? '')) throw error
         // Another's log, or nothing that can be read, says nothing of this one.
-        logger.debug({ peer: witness, error: errorText(error) }, 'a witness showed what is no checkpoint')
+        logger.debug({ peer: witness, error: errorText(error) }, 'a witness sent an invalid checkpoint')
         fits = false
       }
     }
@@ -187,7 +187,7 @@ class KeptInquiry implements Inquiry {
       })
       return decode(bytes, keptAnswerSchema, MAX_WITNESS_BYTES).notes
     } catch (error) {
-      logger.debug({ peer, error: errorText(error) }, 'a witness did not show what it keeps')
+      logger.debug({ peer, error: errorText(error) }, 'a witness did not send its stored checkpoints')
       return undefined
     }
   }
@@ -195,7 +195,7 @@ class KeptInquiry implements Inquiry {
   #track(work: Promise<unknown>): void {
     const done = work
       .catch((error: unknown) =>
-        this.#components.logger.error({ error: errorText(error) }, 'a witness was not asked'),
+        this.#components.logger.error({ error: errorText(error) }, 'a witness could not be asked'),
       )
       .finally(() => this.#running.delete(done))
     this.#running.add(done)

@@ -164,7 +164,7 @@ class LogWitness implements Witness {
     const beginning = openBeginning(statement)
     const { origin, log } = checkpoint
     if (beginning.node !== origin || beginning.log !== log) {
-      throw new AskeeError('audit/beginning', 'the statement is of another log')
+      throw new AskeeError('audit/beginning', 'the statement is about another log')
     }
     // One log of a node goes on at a time. It ends here only by a statement that names it: nobody loses a log silently.
     const open = logs.find((one) => one.ended === null && one.log !== '')
@@ -194,24 +194,27 @@ class LogWitness implements Witness {
     const [last] = logs.flatMap(({ beginning }) => beginning ?? [])
     const before = last === undefined ? undefined : openBeginning(Uint8Array.from(last)).owner
     if (before !== undefined && before !== owner) {
-      throw new AskeeError('audit/beginning', `the logs of ${node} are begun by ${before}, not by ${owner}`)
+      throw new AskeeError(
+        'audit/beginning',
+        `the logs of ${node} were started by ${before}, not by ${owner}`,
+      )
     }
     if (logs.length >= MAX_LOGS_OF_NODE) {
       const oldest = logs.at(-1) as WitnessedLog
       if (oldest.ended === null || clock.now() - oldest.ended < ENDED_KEPT_MS) {
         throw new AskeeError(
           'audit/witness-full',
-          `${node} began ${logs.length} logs already: wait, or ask another`,
+          `${node} has already started ${logs.length} logs: wait, or ask another witness`,
         )
       }
       this.#logs.remove(node, oldest.log)
     }
     const size = logs[0]?.size ?? 0
     const former = logs[0]?.log ?? ''
-    this.#components.logger.debug({ node, log, size, reason }, 'the log of a peer began anew')
+    this.#components.logger.debug({ node, log, size, reason }, 'a peer started a new log')
     // A stranger's word costs nothing: it does not grow this log.
     if (!this.#isBusiness(node) || !this.#mayTellBeginning()) return
-    this.#components.logger.warn({ node, log, size, reason }, 'the log of a peer began anew')
+    this.#components.logger.warn({ node, log, size, reason }, 'a peer started a new log')
     void this.#writeDown('audit.peer-began-anew', node, 'done', { log, former, size, reason })
   }
 
@@ -255,18 +258,18 @@ class LogWitness implements Witness {
       await audit.append({ action, subject, outcome, content })
       done()
     } catch (error) {
-      logger.error({ error: errorText(error) }, `${action} could not be written down`)
+      logger.error({ error: errorText(error) }, `${action} could not be written to the audit log`)
     }
   }
 }
 
 function full(): AskeeError {
-  return new AskeeError('audit/witness-full', 'this node takes on no more logs now: ask another')
+  return new AskeeError('audit/witness-full', 'this node accepts no more logs now: ask another witness')
 }
 
 function contradicted(node: NodeId): AskeeError {
   return new AskeeError(
     'audit/contradiction',
-    `the log of ${node} has two histories: it is cosigned here no more`,
+    `the log of ${node} has two histories: this node no longer cosigns it`,
   )
 }

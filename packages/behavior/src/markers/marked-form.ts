@@ -262,7 +262,7 @@ export function unusual(cause: AlarmCause): AskeeError {
   return new AskeeError(
     'session/unusual',
     cause === 'copy'
-      ? 'two speak with the keys and the behavior of this partner'
-      : 'it has the keys of a partner and not its behavior',
+      ? 'two peers use the keys and the behavior of this partner'
+      : 'the peer has the keys of a partner but behaves differently',
   )
 }

@@ -237,7 +237,7 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
         throw new AskeeError('behavior/no-alarm', `there is no alarm about a node ${id}`)
       if (suspects.length > 1) {
         const names = suspects.map(({ peer }) => peer).slice(0, 2)
-        throw new AskeeError('behavior/ambiguous-node', `${id} could be several nodes: ${names.join(', ')}`)
+        throw new AskeeError('behavior/ambiguous-node', `${id} matches several nodes: ${names.join(', ')}`)
       }
       if (isGone(partner)) forget(partner)
       partner.alarm = null

@@ -125,5 +125,5 @@ function textOf(bytes: Uint8Array): string {
 }
 
 function malformed(): AskeeError {
-  return new AskeeError('session/malformed', 'what was sealed is no message in sections')
+  return new AskeeError('session/malformed', 'the sealed content is not a message in sections')
 }

@@ -44,7 +44,7 @@ export function createMonitor(init: Partial<MonitorInit> = {}, state?: MonitorSt
   if (state !== undefined && state.window !== window) {
     throw new AskeeError(
       'behavior/other-window',
-      `what is usual was learned in windows of ${state.window} ms, not of ${window} ms`,
+      `the baseline was learned in windows of ${state.window} ms, not of ${window} ms`,
     )
   }
   const step = window / WINDOW_STEPS

@@ -37,7 +37,7 @@ export function eventOf(value: unknown, source: string, now: Timestamp): Behavio
     const field = String(read.error.issues[0]?.path[0] ?? 'type')
     return fields[field] === undefined || fields[field] === null
       ? `it has no "${field}"`
-      : `its "${field}" is not usable: a text of at most ${field === 'timestamp' ? 64 : MAX_NAME} characters, or a number`
+      : `its "${field}" is invalid: expected a string of at most ${field === 'timestamp' ? 64 : MAX_NAME} characters, or a number`
   }
   const { type, timestamp, data } = read.data
   const at = timeOf(timestamp, now)

@@ -69,7 +69,7 @@ export async function readFile(
   const version = `${size} ${mtimeMs}`
   if (version === state.version) return state
   if (size > MAX_DOCUMENT_BYTES) {
-    reader.refuse({ line: 0, why: 'it is too large to be read as a whole. Write one event a line' })
+    reader.refuse({ line: 0, why: 'it is too large to be read as a whole. Write one event per line' })
     return { ...state, version }
   }
   return { ...readWhole(reader, textOf(await readBytes(file, 0, size), encoding), state), version }

@@ -27,7 +27,7 @@ export function timeOf(value: number | string, now: Timestamp): Timestamp | stri
   const time = /^\d+(?:[.,]\d+)?$/.test(text) ? unixTime(Number(text.replace(',', '.'))) : dateOf(text)
   if (typeof time === 'string') return time
   if (Number.isNaN(time) || time < EARLIEST) {
-    return 'the time is no date, and no Unix time since 2000. Write it like 2026-12-20T10:00:05Z'
+    return 'the time is neither a date nor a Unix time since 2000. Write it like 2026-12-20T10:00:05Z'
   }
   return time > now + DAY ? 'the time is more than a day ahead: set the clock that wrote it' : time
 }
@@ -56,7 +56,7 @@ function dateOf(text: string): Timestamp | string {
   // With points the day comes first everywhere; otherwise only the numbers can tell.
   if (separator === '.' || a > 12 || a === b) return utc(Number(year), b, a, rest)
   if (b > 12) return utc(Number(year), a, b, rest)
-  return `${text} can mean two days. Write the time like 2026-12-20T10:00:05Z`
+  return `${text} can mean two different dates. Write the time like 2026-12-20T10:00:05Z`
 }
 
 function utc(year: number, month: number, day: number, rest: readonly (string | undefined)[]): Timestamp {

@@ -98,7 +98,7 @@ export class MemoryRequests {
       cancelTimer()
       options.signal?.removeEventListener('abort', onAbort)
       this.#pending.delete(pending)
-      deadline.abort(new AskeeError('mesh/timeout', 'the requester waits no longer'))
+      deadline.abort(new AskeeError('mesh/timeout', 'the requester stopped waiting'))
     }
   }
 

@@ -95,7 +95,7 @@ function oneInvitation({ domain, participants, problems }: DomainFindings): {
     if (problem !== undefined && participants.length === 0) throw refuse(problem.code, problem.text)
     throw refuse(
       'domain/absent',
-      `${domain} publishes no invitation to Askee. Ask whoever told you of it for a link or a code.`,
+      `${domain} publishes no invitation to Askee. Ask the person who told you about it for a link or a code.`,
     )
   }
   if (second !== undefined && second.confirmed === first.confirmed) {

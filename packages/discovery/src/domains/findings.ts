@@ -74,7 +74,7 @@ export function judge(
   const participants = [...nodes].map((node): Participant => {
     const sources = DOMAIN_SOURCES.filter((source) => said[source].has(node))
     if (!isEverywhere(node)) {
-      const text = `The ${sources[0] === 'dns' ? 'DNS record' : 'website'} of ${domain} names the computer ${node}, and the ${sources[0] === 'dns' ? 'website' : 'DNS records'} only others. Its owner has to publish the same in both places.`
+      const text = `The ${sources[0] === 'dns' ? 'DNS record' : 'website'} of ${domain} names the computer ${node}, but the ${sources[0] === 'dns' ? 'website names' : 'DNS records name'} only other computers. The owner has to publish the same in both places.`
       note(sources[0] as DomainSource, refuse('domain/mismatch', text))
     }
     // The file has room for the whole invitation, which can be read without asking anybody.
@@ -97,7 +97,7 @@ export function linesOf(text: string): string[] {
   if (own.length === 0 && lines.some((line) => line !== '')) {
     throw refuse(
       'domain/malformed',
-      'Something else stands where the file for Askee should be, perhaps a page that says that there is none.',
+      'The website returns something other than the file for Askee, perhaps a "not found" page.',
     )
   }
   return own

@@ -24,13 +24,13 @@ export function isDomainLike(text: string): boolean {
 export function readDomain(text: string): string {
   const name = isDomainLike(text) ? domainToASCII(text.trim().replace(/\.$/, '')) : ''
   if (!NAME.test(name)) {
-    throw refuse('domain/name', 'This is no name of a domain on the internet. One looks like example.org.')
+    throw refuse('domain/name', 'This is not an internet domain name. A domain name looks like example.org.')
   }
   const mixed = domainToUnicode(name).split('.').find(isMixed)
   if (mixed !== undefined) {
     throw refuse(
       'domain/look-alike',
-      `"${mixed}" has letters of several alphabets in one word, as names have that are made to be mistaken for others. Its true name is ${name}. Type the name by hand instead of copying it.`,
+      `"${mixed}" mixes letters of several alphabets in one word, as lookalike names do. Its real name is ${name}. Type the name by hand instead of copying it.`,
     )
   }
   return name

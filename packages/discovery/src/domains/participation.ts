@@ -98,7 +98,7 @@ export function readParticipation(line: string, domain: string, now: Timestamp):
   if (fields.domain !== domain) {
     throw refuse(
       'domain/other-domain',
-      `This was signed for ${fields.domain}, and stands at ${domain}. Its owner has to sign for ${domain}: askee announce ${domain}`,
+      `This was signed for ${fields.domain}, but is published at ${domain}. Its owner has to sign for ${domain}: askee announce ${domain}`,
     )
   }
   if (
@@ -115,7 +115,7 @@ export function readParticipation(line: string, domain: string, now: Timestamp):
       'domain/stale',
       announced > now
         ? `This was signed in the future, on ${day(announced)}. One of the two clocks is wrong.`
-        : `This was signed on ${day(announced)}, more than a year ago. Its owner has to sign it anew: askee announce ${domain}`,
+        : `This was signed on ${day(announced)}, more than a year ago. Its owner has to sign it again: askee announce ${domain}`,
     )
   }
   return {
@@ -133,7 +133,7 @@ function invitationOf(text: string): NonNullable<Participation['invitation']> {
     const link = readLink(text)
     return { link: text, manifest: link.form === 'whole' ? link.manifest : null }
   } catch (cause) {
-    throw malformed('join: no invitation', cause)
+    throw malformed('join: not an invitation', cause)
   }
 }
 
@@ -145,7 +145,7 @@ function fieldsOf(text: string): z.output<typeof fieldsSchema> {
     const [name = ''] = field.split('=', 1)
     const value = field.slice(name.length + 1)
     if (name === 'peer') peer.push(value)
-    else if (fields.has(name)) throw malformed(`${name} stands there twice`)
+    else if (fields.has(name)) throw malformed(`${name} appears twice`)
     else fields.set(name, value)
   }
   const { data, error } = fieldsSchema.safeParse({ ...Object.fromEntries(fields), peer })
@@ -166,7 +166,7 @@ function keyOf(node: string): Uint8Array {
   try {
     return publicKeyFromNodeId(node)
   } catch (cause) {
-    throw malformed('pubkey: no id of a computer', cause)
+    throw malformed('pubkey: not a computer id', cause)
   }
 }
 

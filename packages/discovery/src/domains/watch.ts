@@ -102,10 +102,10 @@ export function createDomainWatch(components: DomainWatchComponents): DomainWatc
       if (signal.aborted || !all.includes(due)) return
       take(findings)
       const next = afterLook(due, findings, clock.now(), jitter())
-      if (next === null) logger.info({}, 'a watched domain is not asked any more')
+      if (next === null) logger.info({}, 'a watched domain is no longer checked')
       keep(due.domain, next)
     } catch (error) {
-      if (!signal.aborted) logger.warn({ error: errorText(error) }, 'a watched domain could not be asked')
+      if (!signal.aborted) logger.warn({ error: errorText(error) }, 'a watched domain could not be checked')
     } finally {
       isLooking = false
     }

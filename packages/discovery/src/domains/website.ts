@@ -25,7 +25,7 @@ export async function readWebsite(domain: string, signal: AbortSignal): Promise<
     if (status >= 300 && status < 400) {
       throw refuse(
         'domain/redirected',
-        `The website of ${domain} sends Askee elsewhere (${String(headers.location).slice(0, 200)}). Only the domain itself can speak for itself: the file has to be at https://${domain}${WELL_KNOWN_PATH}`,
+        `The website of ${domain} redirects to another address (${String(headers.location).slice(0, 200)}). Askee trusts only the domain itself: the file has to be at https://${domain}${WELL_KNOWN_PATH}`,
       )
     }
     throw refuse(
@@ -98,13 +98,13 @@ function known(error: unknown, domain: string): Error {
   if (CERTIFICATE.test(code)) {
     return refuse(
       'domain/certificate',
-      `Nobody vouches that this is the website of ${domain}: its certificate is wrong (${code}). Its owner has to mend it.`,
+      `The website of ${domain} cannot be verified: its certificate is invalid (${code}). Its owner has to fix it.`,
       error,
     )
   }
   return refuse(
     'domain/unreachable',
-    `The website of ${domain} does not answer (${code}). Look whether the name is right, or try again later.`,
+    `The website of ${domain} does not answer (${code}). Check the name, or try again later.`,
     error,
   )
 }

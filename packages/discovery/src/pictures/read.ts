@@ -55,7 +55,7 @@ function codeIn(pixels: Pixels): string {
   } catch (cause) {
     throw refuse(
       'invitation/no-code',
-      'There is no code in this picture that can be read. Take it again, closer and straight, or ask for the invitation as a link.',
+      'This picture has no readable code. Take it again, closer and straight, or ask for the invitation as a link.',
       cause,
     )
   }
@@ -81,7 +81,7 @@ function assertOneSize(bytes: Uint8Array): void {
   for (let at = 8, next = 0; at + 12 <= png.length; at = next) {
     next = at + 12 + png.readUInt32BE(at)
     const type = png.toString('latin1', at + 4, at + 8)
-    if (type === 'IHDR' && at > 8) throw new Error('two heads')
+    if (type === 'IHDR' && at > 8) throw new Error('two headers')
     if (type === 'IDAT') pixels.push(png.subarray(at + 8, next - 4))
   }
   const [width, height, isInterlaced] = [png.readUInt32BE(16), png.readUInt32BE(20), png[28] !== 0]
@@ -124,7 +124,7 @@ function linkIn(bytes: Uint8Array): string {
   } catch (cause) {
     throw refuse(
       'invitation/not-a-picture',
-      'This file is no picture that Askee can read. Save the code as PNG or JPEG, or take a screenshot of it.',
+      'This file is not a picture that Askee can read. Save the code as PNG or JPEG, or take a screenshot of it.',
       cause,
     )
   }
@@ -143,7 +143,7 @@ function assertSize(width: number, height: number): void {
 function tooLarge(what: string, cause?: unknown): Error {
   return refuse(
     'invitation/too-large',
-    `This picture is too large to read (${what}; at most ${MAX_PICTURE_BYTES / 1024 / 1024} MB and ${MAX_MEGAPIXELS} megapixels). Cut out the part with the code.`,
+    `This picture is too large to read (${what}; at most ${MAX_PICTURE_BYTES / 1024 / 1024} MB and ${MAX_MEGAPIXELS} megapixels). Crop it to the code.`,
     cause,
   )
 }

@@ -11,7 +11,7 @@ const EVENTS = ['RawKeyPress', 'RawButtonPress', 'RawMotion', 'RawTouchBegin'] a
 /** Raw events of the X input extension. Under Wayland it would see what X programs get, and no more. */
 export const openX11: OpenInput = async (hear, lost) => {
   const { DISPLAY: name = '', WAYLAND_DISPLAY: wayland } = process.env
-  if (name === '' || REMOTE.test(name)) return sight('absent', 'no display of this machine')
+  if (name === '' || REMOTE.test(name)) return sight('absent', 'no local display')
   if (wayland) return sight('unknown', 'the desktop is Wayland')
   try {
     const display = await connect(name)

@@ -91,7 +91,7 @@ export function timesOf(text: string): readonly Span[] | string {
     const [first = '', last = '', ...more] = part.split(RANGE)
     const [from, to] = [clockOf(first), clockOf(last)]
     if (from === undefined || to === undefined || more.length > 0) {
-      return `"${part}" is no time of day. Write for instance 22:00-6:00, all day or never.`
+      return `"${part}" is not a time of day. Write for instance 22:00-6:00, all day or never.`
     }
     if (HALF.test(first) !== HALF.test(last)) {
       return `"${part}" can be read in two ways. Write am or pm at both times, or for instance 20:00-22:00.`

@@ -31,7 +31,7 @@ export function rulesText(bytes: Uint8Array): string {
  */
 export function readRules(text: string): Rules {
   if (text.length > MAX_RULES_LENGTH) {
-    throw new AskeeError('rules/lines', `a file of rules has at most ${MAX_RULES_LENGTH} characters`)
+    throw new AskeeError('rules/lines', `a rules file has at most ${MAX_RULES_LENGTH} characters`)
   }
   const wrong: WrongLine[] = []
   const seen = new Map<string, number>()
@@ -53,7 +53,7 @@ export function readRules(text: string): Rules {
     if (before !== undefined) {
       wrong.push({
         line,
-        text: `Line ${before} says something about the same already. Write both into one line, or keep one.`,
+        text: `Line ${before} already covers the same day or rule. Combine both in one line, or keep one.`,
       })
       continue
     }
@@ -98,7 +98,7 @@ function lineOf(content: string): ReadLine | string {
     []
   const next = /[;,]\s*([^:=;,\d]+?)\s*[:=]/.exec(right)?.[1] ?? ''
   if (settingOf(next) !== undefined || Array.isArray(daysOf(next))) {
-    return `"${next}" begins another rule. Write one rule a line.`
+    return `"${next}" begins another rule. Write one rule per line.`
   }
   const name = left.toLowerCase().trim()
   const setting = settingOf(left)
@@ -112,9 +112,9 @@ function lineOf(content: string): ReadLine | string {
   const days = daysOf(name.replace(/\s(?:from|von)$/, ''))
   if (days === undefined) {
     const known = SETTINGS.map((one) => one.name).join(', ')
-    return `"${left}" is no day and no rule. Rules are: ${known}.`
+    return `"${left}" is neither a day nor a rule. Rules are: ${known}.`
   }
-  if (typeof days === 'string') return `"${days}" is no day. Write for instance Monday or Mon.`
+  if (typeof days === 'string') return `"${days}" is not a day. Write for instance Monday or Mon.`
   const times = timesOf(right)
   if (typeof times === 'string') return times
   return { names: days.map((day) => `day ${day}`), hours: onDays(days, times) }

@@ -119,7 +119,10 @@ export function createAuthority(
         maxBytes: MAX_REQUEST_BYTES,
       })
       if (Math.abs(clock.now() - value.at) > REQUEST_LIFE) {
-        throw new AskeeError('certificate/request', 'the request is more than five minutes off; ask again')
+        throw new AskeeError(
+          'certificate/request',
+          'the time of the request is more than five minutes off; ask again',
+        )
       }
       const capabilities = grant(node, value.capabilities).filter((one) => value.capabilities.includes(one))
       return issueNode(components, { signer, certificate }, { node, capabilities, life: value.hours * HOUR })
@@ -141,7 +144,7 @@ export function createAuthority(
 function unknownSerial(serial: string): AskeeError {
   return new AskeeError(
     'certificate/unknown-serial',
-    `this authority gave no certificate the number ${serial}: it is mistyped, or of another authority. Nothing was revoked.`,
+    `this authority issued no certificate with the number ${serial}: the number is mistyped, or belongs to another authority. Nothing was revoked.`,
     { serial },
   )
 }
@@ -149,10 +152,10 @@ function unknownSerial(serial: string): AskeeError {
 function listFull(held: readonly RevokedCertificate[], life: Milliseconds): AskeeError {
   const first = Math.min(...held.map(({ at }) => at)) + life
   const when = Number.isFinite(first)
-    ? `The first may leave it ${new Date(first).toISOString()}`
-    : 'None leaves it'
+    ? `The first entry can be dropped at ${new Date(first).toISOString()}`
+    : 'No entry expires'
   return new AskeeError(
     'certificate/list-full',
-    `${held.length} certificates are on the list, and verifiers take no more. Nothing was revoked. ${when}.`,
+    `${held.length} certificates are on the list, and verifiers accept no more. Nothing was revoked. ${when}.`,
   )
 }

@@ -42,7 +42,8 @@ export function derUnsigned(bytes: Uint8Array, tag: number = TAG.integer): Buffe
 
 /** The digits of an INTEGER without sign, without leading zeros. @throws RangeError when it is negative or empty */
 export function unsignedOf({ content }: Element): Uint8Array {
-  if (content.byteLength === 0 || (content[0] as number) >= 0x80) throw new RangeError('no positive number')
+  if (content.byteLength === 0 || (content[0] as number) >= 0x80)
+    throw new RangeError('not a positive number')
   const from = content.findIndex((byte) => byte !== 0)
   return content.subarray(from < 0 ? content.byteLength - 1 : from)
 }
@@ -65,7 +66,7 @@ export function timeOf({ tag, content }: Element): number {
     /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(digits) ?? []
   const at = Date.parse(`${date}-${month}-${day}T${hour}:${minute}:${second}Z`)
   if ((tag === TAG.utcTime || tag === TAG.generalizedTime) && Number.isSafeInteger(at)) return at
-  throw new RangeError('no time')
+  throw new RangeError('invalid time')
 }
 
 /** Reads elements one behind the other. */
@@ -91,7 +92,8 @@ export class DerReader {
     const bytes = this.#bytes
     const start = this.#at
     const tag = bytes[start]
-    if (tag === undefined || (tags.length > 0 && !tags.includes(tag))) throw new RangeError('another element')
+    if (tag === undefined || (tags.length > 0 && !tags.includes(tag)))
+      throw new RangeError('unexpected element')
     let length = bytes[start + 1] ?? 0
     let from = start + 2
     if (length >= 0x80) {
@@ -99,7 +101,7 @@ export class DerReader {
       if (size < 1 || size > 4 || from + size > bytes.byteLength) throw new RangeError('no length')
       length = Buffer.from(bytes.subarray(from, from + size)).readUIntBE(0, size)
       // X.690, 10.1: in the shortest form, so that every content has one encoding.
-      if (length < 0x80 || bytes[from] === 0) throw new RangeError('a longer length than it needs')
+      if (length < 0x80 || bytes[from] === 0) throw new RangeError('a length that is not minimally encoded')
       from += size
     }
     if (from + length > bytes.byteLength) throw new RangeError('cut off')
@@ -109,6 +111,6 @@ export class DerReader {
 
   /** @throws RangeError when something follows */
   end(): void {
-    if (!this.isAtEnd()) throw new RangeError('bytes follow')
+    if (!this.isAtEnd()) throw new RangeError('trailing bytes')
   }
 }

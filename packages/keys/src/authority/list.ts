@@ -181,5 +181,5 @@ function extensionValue(extensions: Element, oid: Uint8Array): Uint8Array {
 }
 
 function assertIs({ whole }: Element, expected: Uint8Array): void {
-  if (!bytesEqual(whole, expected)) throw new RangeError('another element')
+  if (!bytesEqual(whole, expected)) throw new RangeError('unexpected element')
 }

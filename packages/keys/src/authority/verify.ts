@@ -118,7 +118,7 @@ function parse(bytes: Certificate, what: string): x509.X509Certificate {
   } catch (cause) {
     throw new AskeeError('certificate/malformed', `${what} cannot be read`, {}, { cause })
   }
-  if (!isExact) refuse('certificate/malformed', `${what} is not in its one exact form`)
+  if (!isExact) refuse('certificate/malformed', `${what} is not in canonical form`)
   const unknown = certificate.extensions.find(({ type, critical }) => critical && !KNOWN_EXTENSIONS.has(type))
   if (unknown !== undefined) {
     refuse('certificate/extension', `${what} has the unknown critical extension ${unknown.type}`)
@@ -183,7 +183,7 @@ function checkLeaf(leaf: x509.X509Certificate): void {
   }
   const life = leaf.notAfter.getTime() - leaf.notBefore.getTime()
   if (life > MAX_NODE_LIFE || life <= 0) {
-    refuse('certificate/lifetime', `expected a life of at most ${MAX_NODE_LIFE} ms, received ${life}`)
+    refuse('certificate/lifetime', `expected a lifetime of at most ${MAX_NODE_LIFE} ms, received ${life}`)
   }
 }
 
@@ -195,7 +195,7 @@ function subjectOf(leaf: x509.X509Certificate): { node: NodeId; capabilities: Ca
   const isEd25519 = leaf.publicKey.algorithm.name === 'Ed25519' && spki.byteLength === SPKI_BYTES
   const node = isEd25519 ? nodeIdFromPublicKey(spki.subarray(SPKI_BYTES - 32)) : undefined
   if (node === undefined || nodes.length !== 1 || nodes[0] !== node) {
-    refuse('certificate/subject', 'the key of the certificate is not the one of the node that it names')
+    refuse('certificate/subject', 'the key in the certificate does not belong to the node that it names')
   }
   const named = uris
     .filter((uri) => uri.startsWith(CAPABILITY_URI))
@@ -209,11 +209,14 @@ function listOf(bytes: Uint8Array, issuer: Certificate, now: Timestamp, seen: nu
   if (list.from > now + 5 * 60_000 || list.until <= now) {
     refuse(
       'certificate/list-stale',
-      `a list of revoked certificates (number ${list.number}) is not of today; fetch the new one`,
+      `a list of revoked certificates (number ${list.number}) is not current; fetch the new one`,
     )
   }
   if (list.number < seen) {
-    refuse('certificate/list-rollback', `list ${list.number} is older than ${seen}, which was seen`)
+    refuse(
+      'certificate/list-rollback',
+      `list ${list.number} is older than list ${seen}, which was already seen`,
+    )
   }
   return list
 }

@@ -26,7 +26,7 @@ export async function openKeychainDeviceKey(init: KeychainInit): Promise<DeviceK
   if (!/^[0-9a-f]{64}$/.test(text)) {
     throw new AskeeError(
       'keys/device-key-file',
-      `the keychain's entry ${init.service}/${init.account} is not a device key. Restore it, or take another account name.`,
+      `the keychain's entry ${init.service}/${init.account} is not a device key. Restore it, or use another account name.`,
     )
   }
   return wrappingDeviceKey('keychain', memoryCipher(fromHex(text)), init.random)
@@ -45,7 +45,7 @@ async function heldOrNew(init: KeychainInit): Promise<string> {
     // Text, because every system's own tool for the keychain can show and restore text.
     await entry.setPassword(key ?? toHex(init.random.bytes(DEVICE_KEY_BYTES)))
     const kept = await entry.getPassword()
-    if (kept === null) throw new TypeError('the entry was not kept')
+    if (kept === null) throw new TypeError('the entry was not saved')
     return kept
   } catch (cause) {
     throw new AskeeError(

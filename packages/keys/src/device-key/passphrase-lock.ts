@@ -109,7 +109,7 @@ export async function unlockWithPassphrase(
 function parseFile(file: Uint8Array, context: string): z.output<typeof bodySchema> {
   try {
     const { body, checksum } = decode(file, fileSchema, MAX_FILE_BYTES)
-    if (domainHash(context, body) !== checksum) throw new RangeError('the checksum does not fit')
+    if (domainHash(context, body) !== checksum) throw new RangeError('the checksum does not match')
     return decode(body, bodySchema, MAX_FILE_BYTES)
   } catch (cause) {
     throw new AskeeError('keys/locked-file', 'the file is damaged, or of another kind', {}, { cause })

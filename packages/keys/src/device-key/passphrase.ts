@@ -63,7 +63,7 @@ async function unlock(
     if (errorCode(cause) !== 'keys/locked-file') throw cause
     throw new AskeeError(
       'keys/device-key-file',
-      `${path} is damaged. Restore it from a backup: without it nothing that it wrapped can be read.`,
+      `${path} is damaged. Restore it from a backup: the secrets that it wrapped cannot be read without it.`,
       {},
       { cause },
     )

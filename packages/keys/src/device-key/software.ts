@@ -23,7 +23,7 @@ export async function openSoftwareDeviceKey(init: {
   if (key.byteLength !== DEVICE_KEY_BYTES) {
     throw new AskeeError(
       'keys/device-key-file',
-      `${path}: expected ${DEVICE_KEY_BYTES} bytes, found ${key.byteLength}. Restore it from a backup: without it nothing that it wrapped can be read.`,
+      `${path}: expected ${DEVICE_KEY_BYTES} bytes, found ${key.byteLength}. Restore it from a backup: the secrets that it wrapped cannot be read without it.`,
     )
   }
   return wrappingDeviceKey('software', memoryCipher(key), random)

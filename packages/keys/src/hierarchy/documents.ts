@@ -78,7 +78,7 @@ export function verifyKeyBundle(bytes: Uint8Array, from?: NodeId): { node: NodeI
   const options = { maxBytes: MAX_BUNDLE_BYTES, ...(from === undefined ? {} : { signer: from }) }
   const { signer, value } = verifyDocument(bytes, BUNDLE_DOMAIN, bundleSchema, options)
   if (kidOf(value.use, value.publicKey) !== value.kid) {
-    throw new AskeeError('keys/bundle-forged', `the key id ${value.kid} is not the one of its key`)
+    throw new AskeeError('keys/bundle-forged', `the key id ${value.kid} does not match its key`)
   }
   if (value.expires <= value.notBefore || value.expires - value.notBefore > MAX_LIFE) {
     throw new AskeeError('keys/bundle-forged', 'expected a validity of more than 0 and at most 400 days')

@@ -94,7 +94,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
       records.looked(node, 'done')
     } catch (error) {
       records.looked(node, 'failed')
-      logger.debug({ node, error: errorText(error) }, 'a node was not looked after')
+      logger.debug({ node, error: errorText(error) }, 'the key revocations of a node could not be checked')
     }
   }
 

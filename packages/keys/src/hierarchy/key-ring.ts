@@ -374,7 +374,7 @@ class StoredKeyRing implements KeyRing {
     this.#telling = this.#telling
       .then(() => this.#parts.announcer.announce(kind, document))
       .catch((error: unknown) => {
-        this.#parts.logger.warn({ kind, error: errorText(error) }, 'nobody could be told of a key')
+        this.#parts.logger.warn({ kind, error: errorText(error) }, 'a key document could not be announced')
       })
   }
 
@@ -400,7 +400,7 @@ class StoredKeyRing implements KeyRing {
       return new AskeeError('keys/key-revoked', `the key ${kid} was revoked; ask for the new one`)
     }
     if (key !== undefined)
-      return new AskeeError('keys/key-expired', `the key ${kid} is over; ask for the new one`)
+      return new AskeeError('keys/key-expired', `the key ${kid} expired; ask for the new one`)
     return new AskeeError('keys/unknown-key', `there is no key ${kid} for ${use}`)
   }
 }

@@ -138,7 +138,7 @@ export async function openKeyStore(init: KeyStoreInit): Promise<KeyStore> {
       if (!bytesEqual(await create(name, raw), raw)) {
         throw new AskeeError(
           'keys/migration-conflict',
-          `"${name}" is held already and ${rawSeedPath} is another one. Move away the one you do not want.`,
+          `"${name}" is already stored, and ${rawSeedPath} holds a different one. Move away the one you do not want.`,
         )
       }
       await syncFolder(directory)

@@ -32,7 +32,7 @@ export function keyFromPaper(text: string): Identity {
   if (!isWhole || !bytesEqual(bytes.subarray(body.byteLength), checkOf(body))) {
     throw new AskeeError(
       'keys/paper-key',
-      'this is no recovery key, or a letter of it is wrong: look at it again, letter by letter',
+      'this is not a recovery key, or it has a typo: check it letter by letter',
     )
   }
   return identityFromSeed(body.subarray(1))

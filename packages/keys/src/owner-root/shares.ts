@@ -118,13 +118,13 @@ function parseShare(kind: ShareKind, text: string, position: number): Share {
     if (other !== undefined) {
       throw new AskeeError(
         'keys/share-kind',
-        `the share given as number ${position} is one of a ${KINDS[other]}, not of a ${KINDS[kind]}`,
+        `the share given as number ${position} belongs to a ${KINDS[other]}, not to a ${KINDS[kind]}`,
         { position },
       )
     }
     throw new AskeeError(
       'keys/share-damaged',
-      `the share given as number ${position} is mistyped, cut off or damaged: look at it again, or use another one`,
+      `the share given as number ${position} is mistyped, cut off or damaged: check it, or use another one`,
       { position },
     )
   }
@@ -178,7 +178,7 @@ export async function combineOwnerRoot(
   const why = spare === 0 ? 'one of them was made up' : `more than ${spare} of them were made up`
   throw new AskeeError(
     'keys/shares-wrong',
-    `no ${first.threshold} of these shares give the ${KINDS[kind]}: ${why}. Give one more with them, and the wrong one is named.`,
+    `no ${first.threshold} of these shares give the ${KINDS[kind]}: ${why}. Add one more share to find the wrong one.`,
   )
 }
 
@@ -224,10 +224,10 @@ async function rootOf(shares: readonly Share[]): Promise<Identity | undefined> {
 
 function mixed(position: number, first: Share, odd: Share): AskeeError {
   const what = KINDS[first.kind]
-  const why = bytesEqual(odd.tag, first.tag) ? `another splitting of the same ${what}` : `another ${what}`
+  const why = bytesEqual(odd.tag, first.tag) ? `a different split of the same ${what}` : `a different ${what}`
   return new AskeeError(
     'keys/shares-mixed',
-    `the share given as number ${position} is of ${why} than the first; they do not go together`,
+    `the share given as number ${position} comes from ${why} than the first; they cannot be combined`,
     { position },
   )
 }

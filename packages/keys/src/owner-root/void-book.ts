@@ -65,7 +65,7 @@ export function createVoidBook(components: VoidBookComponents): VoidBook {
 
   const tell = (document: Uint8Array): void => {
     announcer.announce('void', document).catch((error: unknown) => {
-      logger.warn({ error: errorText(error) }, 'nobody could be told of a void identity')
+      logger.warn({ error: errorText(error) }, 'a void identity could not be announced')
     })
   }
   // Each has its place in the period, and a start begins anywhere: an agent that never runs for an hour tells all of them too.
@@ -143,7 +143,7 @@ export function createVoidBook(components: VoidBookComponents): VoidBook {
 function notWritten(node: NodeId, cause: unknown): AskeeError {
   return new AskeeError(
     'keys/not-written',
-    `${node} is void here and the mesh was told. The disk did not take it: ${errorText(cause)}. Free some: the agent tries again every few minutes until it stops, and publishing it once more shows whether it is kept.`,
+    `${node} is void here and the mesh was told. Saving this to disk failed: ${errorText(cause)}. Free some disk space. The agent retries every few minutes while it runs. Publish it again to see whether it was saved.`,
     { node },
     { cause },
   )

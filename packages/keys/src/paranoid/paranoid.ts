@@ -114,7 +114,7 @@ export async function openConversations(
         assertGoesOn(conv)
         // That a message was refused may come in one layer: the second may be what failed.
         if (state.mode === 'paranoid' && layers === 'single' && typ !== ERROR_TYPE) {
-          throw new AskeeError('paranoid/single-layer', 'this node takes messages of two layers only')
+          throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
         }
       } catch (error) {
         if (!(error instanceof AskeeError)) throw error

@@ -48,6 +48,6 @@ export async function openInner(
     const plain = await SUITES['sealing-inner'].Open(pair, enc, ct, { aad: hdr })
     return decode(plain, contentSchema, MAX_ENVELOPE_BYTES)
   } catch (cause) {
-    throw new AskeeError('envelope/unreadable', 'the second layer does not open', {}, { cause })
+    throw new AskeeError('envelope/unreadable', 'the second layer cannot be decrypted', {}, { cause })
   }
 }

@@ -166,7 +166,9 @@ function dhkem(curve: Curve): hpke.KEMFactory<NodeKey> {
   })
   const rawOf = (key: NodeKey): Uint8Array => key.raw ?? curve.serialize(key.handle)
   const never = (): Promise<never> =>
-    Promise.reject(new AskeeError('keys/not-exportable', 'private keys are made of seeds and stay inside'))
+    Promise.reject(
+      new AskeeError('keys/not-exportable', 'private keys are derived from seeds and are never exported'),
+    )
   return () => ({
     id: curve.id,
     type: 'KEM',

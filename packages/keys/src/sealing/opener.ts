@@ -115,14 +115,14 @@ function checkTime({ ts, exp }: EnvelopeHeader, now: number): void {
   if (exp < ts || exp - ts > MAX_LIFETIME) {
     throw new AskeeError(
       'envelope/lifetime',
-      `expected a life of 0 to ${MAX_LIFETIME} ms, received ${exp - ts}`,
+      `expected a lifetime of 0 to ${MAX_LIFETIME} ms, received ${exp - ts}`,
     )
   }
   if (ts > now + MAX_CLOCK_SKEW) {
     throw new AskeeError('envelope/future', `it is dated ${ts - now} ms ahead; set the clocks`)
   }
   if (ts < now - MAX_CLOCK_SKEW) {
-    throw new AskeeError('envelope/stale', `it is ${now - ts} ms old, at most ${MAX_CLOCK_SKEW} are taken`)
+    throw new AskeeError('envelope/stale', `it is ${now - ts} ms old, the limit is ${MAX_CLOCK_SKEW} ms`)
   }
   if (exp < now) throw new AskeeError('envelope/expired', `it expired ${now - exp} ms ago; send it again`)
 }
@@ -133,6 +133,6 @@ async function openOuter(envelope: ParsedEnvelope, keyRing: Pick<KeyRing, 'keyPa
   try {
     return await SUITES.sealing.Open(pair, enc, ct, { aad: hdr })
   } catch (cause) {
-    throw new AskeeError('envelope/unreadable', 'the body does not open', {}, { cause })
+    throw new AskeeError('envelope/unreadable', 'the body cannot be decrypted', {}, { cause })
   }
 }

@@ -66,11 +66,12 @@ export class ReplayGuard {
       throw new AskeeError('envelope/before-start', 'it was made before this node started; send it again')
     }
     if (header.exp <= this.#forgottenTo) {
-      throw new AskeeError('envelope/replay', 'it is as old as messages that are forgotten already')
+      throw new AskeeError('envelope/replay', 'it is too old to be checked for replay')
     }
     const sender = this.#senders.get(header.from)
     const mid = toHex(header.mid)
-    if (sender?.messages.has(mid)) throw new AskeeError('envelope/replay', `the message ${mid} came before`)
+    if (sender?.messages.has(mid))
+      throw new AskeeError('envelope/replay', `the message ${mid} was already received`)
     const last = sender?.conversations.get(header.conv) ?? 0
     if (header.seq <= last) {
       throw new AskeeError(

@@ -78,7 +78,7 @@ function verified(document: Uint8Array, signer: NodeId): Checkpoint {
   } catch (cause) {
     throw new AskeeError(
       'session/checkpoint-signature',
-      `no checkpoint that ${signer} signed`,
+      `not a checkpoint signed by ${signer}`,
       { cause: cause instanceof AskeeError ? cause.code : 'internal' },
       { cause },
     )

@@ -35,7 +35,7 @@ export function openLayers(
     // Not node's Buffer, whose slices and comparisons behave otherwise.
     return new Uint8Array(plain.buffer, plain.byteOffset, plain.byteLength)
   } catch (cause) {
-    throw new AskeeError('session/unreadable', 'the keys of this session do not open it', {}, { cause })
+    throw new AskeeError('session/unreadable', 'the keys of this session cannot decrypt it', {}, { cause })
   }
 }
 

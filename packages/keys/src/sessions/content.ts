@@ -55,5 +55,5 @@ function u16(value: number): Uint8Array {
 }
 
 function malformed(): AskeeError {
-  return new AskeeError('session/malformed', 'what was sealed is no message of a session')
+  return new AskeeError('session/malformed', 'the sealed content is not a session message')
 }

@@ -170,5 +170,5 @@ export class ReceivedLedger {
 }
 
 function mismatch(seq: number): AskeeError {
-  return new AskeeError('session/checkpoint-mismatch', `its checkpoint has another message ${seq}`)
+  return new AskeeError('session/checkpoint-mismatch', `message ${seq} does not match its checkpoint`)
 }

@@ -203,7 +203,7 @@ export async function acceptSession(
   try {
     const opened = await door.open(received, 'by-exchange')
     if (opened.from !== from) {
-      throw new AskeeError('session/wrong-peer', `a hello of ${opened.from}, brought by ${from}`)
+      throw new AskeeError('session/wrong-peer', `a hello from ${opened.from} was sent by ${from}`)
     }
     try {
       return await answer(parts, opened, received, take)
@@ -227,7 +227,7 @@ async function answer(
   const { sid, keys, ...theirs } = readHello(opened)
   const conv = opened.conv.slice(0, -OPEN.length)
   if (!opened.conv.endsWith(OPEN) || parts.windowOf(conv) === undefined) {
-    throw new AskeeError('session/conversation', `${opened.conv} is no conversation of this node`)
+    throw new AskeeError('session/conversation', `${opened.conv} is not a conversation of this node`)
   }
   if (keys === 'ask') await exchange.fetch(opened.from)
   const own = openingOf(parts, opened.layers, sid)

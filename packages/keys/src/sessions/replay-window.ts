@@ -30,7 +30,7 @@ export class ReplayWindow {
       this.#top = seq
     } else {
       if (seq === this.#top || (seq >= this.#top - this.#size && this.#seen[seq % slots] === 1)) {
-        throw new AskeeError('session/replay', `message ${seq} of this session came before`)
+        throw new AskeeError('session/replay', `message ${seq} of this session was already received`)
       }
       if (seq < this.#top - this.#size) {
         throw new AskeeError('session/reordered', `message ${seq} comes after ${this.#top}; send it again`)

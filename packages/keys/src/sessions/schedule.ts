@@ -128,7 +128,7 @@ function agree(privateKey: KeyObject, publicKey: () => KeyObject): Uint8Array {
   try {
     return diffieHellman({ privateKey, publicKey: publicKey() })
   } catch (cause) {
-    throw new AskeeError('session/share', 'the share is no point of its curve', {}, { cause })
+    throw new AskeeError('session/share', 'the share is not a point on its curve', {}, { cause })
   }
 }
 

@@ -243,7 +243,7 @@ function sealedHandler(
     const frame = parseFrame(body)
     const session = sessions.find(frame.sid, from)
     if (session.context.conv !== conv) {
-      throw new AskeeError('session/conversation', `${protocol} is no part of ${session.context.conv}`)
+      throw new AskeeError('session/conversation', `${protocol} is not part of ${session.context.conv}`)
     }
     const content = session.decrypt(frame)
     const reply = (kind: FrameKind, bytes: Uint8Array): Uint8Array => {

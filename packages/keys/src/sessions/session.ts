@@ -177,7 +177,10 @@ export class Session {
     this.#assertLives()
     if (this.#sent.isWorn || this.#seq >= MAX_MESSAGES) {
       this.end('unacknowledged')
-      throw new AskeeError('session/unacknowledged', 'the other side takes no checkpoints; open it again')
+      throw new AskeeError(
+        'session/unacknowledged',
+        'the other side does not accept checkpoints; open it again',
+      )
     }
     const at = this.#clock.monotonic()
     const weight = weightOf(kind)
@@ -212,7 +215,7 @@ export class Session {
   decrypt(frame: Frame): Uint8Array {
     this.#assertLives()
     if (frame.direction === this.#direction) {
-      throw new AskeeError('session/direction', 'it goes the other way: it was sent by this side')
+      throw new AskeeError('session/direction', 'wrong direction: this side sent it')
     }
     return openLayers(this.#init.keys[frame.direction], frame.seq, frame.header, frame.sealed)
   }
@@ -227,7 +230,7 @@ export class Session {
     const message = this.#read(frame, content)
     const { kind, seq, re } = frame
     // One that only carries a checkpoint is never overdue: it must not pass for a request.
-    if (!kinds.includes(kind)) throw new AskeeError('session/kind', `no kind ${kind} is taken here`)
+    if (!kinds.includes(kind)) throw new AskeeError('session/kind', `kind ${kind} is not accepted here`)
     this.#sent.acknowledge(frame.acked)
     const at = this.#clock.monotonic()
     this.#orEnd(() => {
@@ -263,7 +266,7 @@ export class Session {
       throw new AskeeError('session/future', `it is dated ${ts - now} ms ahead; set the clocks`)
     }
     if (ts < now - MAX_CLOCK_SKEW) {
-      throw new AskeeError('session/stale', `it is ${now - ts} ms old, at most ${MAX_CLOCK_SKEW} are taken`)
+      throw new AskeeError('session/stale', `it is ${now - ts} ms old, the limit is ${MAX_CLOCK_SKEW} ms`)
     }
     if (ts + life < now) throw new AskeeError('session/expired', 'it expired; send it again')
   }
@@ -311,7 +314,7 @@ export class Session {
       checkpoint.direction === this.#direction ||
       !bytesEqual(checkpoint.handshake, handshake)
     ) {
-      throw new AskeeError('session/checkpoint-other', 'the checkpoint is of another conversation')
+      throw new AskeeError('session/checkpoint-other', 'the checkpoint belongs to another conversation')
     }
     if (checkpoint.last >= carriedBy) {
       // What is vouched for must be remembered until it comes: nobody may vouch for what was not said.

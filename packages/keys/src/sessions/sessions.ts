@@ -151,7 +151,7 @@ class KeptSessions implements Sessions {
 
   async stop(): Promise<void> {
     for (const cancel of this.#cancels.splice(0)) cancel()
-    this.#stopped.abort(new AskeeError('session/ended', 'the node stops'))
+    this.#stopped.abort(new AskeeError('session/ended', 'the node is stopping'))
     this.endAll('stopped')
   }
 
@@ -210,7 +210,7 @@ class KeptSessions implements Sessions {
   /** What was opened before the mode changed is not kept. */
   #add(session: Session): void {
     if (this.#components.conversations().mode() === 'paranoid' && session.layers === 'single') {
-      throw new AskeeError('paranoid/single-layer', 'this node takes messages of two layers only')
+      throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
     }
     this.#table.add(session)
   }
@@ -245,7 +245,10 @@ class KeptSessions implements Sessions {
   /** Keys that are where they should be give no such end: somebody may have them who has not the peer's identity. */
   #warn({ peer, context, ended }: Session): void {
     if (ended?.startsWith('session/') !== true) return
-    this.#components.logger.warn({ peer, conv: context.conv, why: ended }, 'what was said was not signed')
+    this.#components.logger.warn(
+      { peer, conv: context.conv, why: ended },
+      'a session ended with messages that the peer did not sign',
+    )
   }
 
   #log(error: unknown, peer: NodeId, conv: string): void {

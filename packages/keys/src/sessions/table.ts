@@ -54,7 +54,7 @@ export class SessionTable {
   /** @throws AskeeError `session/limit`, `session/hello` */
   add(session: Session): void {
     const { sid, conv } = session.context
-    if (this.#bySid.has(sid)) throw new AskeeError('session/hello', 'there is such a session already')
+    if (this.#bySid.has(sid)) throw new AskeeError('session/hello', 'this session already exists')
     if (session.role === 'responder') {
       const own = this.#accepted.get(session.peer) ?? []
       if (own.length >= this.#limits.acceptedPerPeer) this.remove(own[0] as Session, 'too-many')

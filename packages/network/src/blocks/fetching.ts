@@ -94,13 +94,13 @@ export class Blocks {
       }
     }
     throw (
-      failure ?? new AskeeError('mesh/not-found', `${digest} is not here, and nobody was named who has it`)
+      failure ?? new AskeeError('mesh/not-found', `${digest} is not here, and no node that has it was named`)
     )
   }
 
   async #keep(bytes: Uint8Array): Promise<Uint8Array> {
     await this.#components.blocks.put(bytes).catch((error: unknown) => {
-      this.#components.logger.warn({ error: errorText(error) }, 'a fetched block could not be kept')
+      this.#components.logger.warn({ error: errorText(error) }, 'a fetched block could not be stored')
     })
     return bytes
   }
@@ -198,8 +198,8 @@ export class Blocks {
   }
 
   #lie(from: NodeId, digest: Digest): AskeeError {
-    this.#components.offences.note(from, OFFENCE_LIE, 'a block that is not what it claims to be')
-    return new AskeeError('mesh/not-found', `${from} answered other bytes than block ${digest}`)
+    this.#components.offences.note(from, OFFENCE_LIE, 'a block that does not match its digest')
+    return new AskeeError('mesh/not-found', `${from} sent bytes that do not match block ${digest}`)
   }
 }
 
@@ -208,7 +208,7 @@ function providerError(from: NodeId, digest: Digest, error: unknown): unknown {
   if (!isCoded(error, 'mesh/refused')) return error
   const { code } = error.details as { code?: unknown }
   return code === 'mesh/rate-limited' || code === 'mesh/not-found'
-    ? new AskeeError(code, `${from} does not give block ${digest}`, {}, { cause: error })
+    ? new AskeeError(code, `${from} does not serve block ${digest}`, {}, { cause: error })
     : error
 }
 

@@ -44,7 +44,9 @@ export class AuthorAddresses {
     this.#told = { addresses: addresses.join(), at: now }
     await gossip
       .publish(ADDRESSES_TOPIC, encode({ v: 1, addresses }))
-      .catch((error: unknown) => logger.debug({ error: errorText(error) }, 'own addresses were not told'))
+      .catch((error: unknown) =>
+        logger.debug({ error: errorText(error) }, 'the addresses of this node were not published'),
+      )
   }
 
   /** Without those for a direct connection through routers: it is arranged over the relay, whose address is among them. */
@@ -68,7 +70,7 @@ export class AuthorAddresses {
         multiaddrs: addresses.map((at) => multiaddr(at)),
       })
     } catch (error) {
-      logger.debug({ node: from, error: errorText(error) }, 'addresses of an author were not taken')
+      logger.debug({ node: from, error: errorText(error) }, 'addresses of an author were not accepted')
     }
   }
 }

@@ -72,7 +72,7 @@ export class DirectConnections {
       logger.info({ peer: peer.toString() }, 'connected directly')
     } catch (error) {
       const details = { peer: peer.toString(), error: errorText(error) }
-      logger.debug(details, 'no direct connection; the relay goes on')
+      logger.debug(details, 'no direct connection; staying on the relay')
     }
   }
 

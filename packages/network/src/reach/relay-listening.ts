@@ -66,7 +66,7 @@ export class RelayListening {
         return
       }
       await this.#listenAt(next).catch((error: unknown) =>
-        logger.debug({ relay: next, error: errorText(error) }, 'a relay does not take this node'),
+        logger.debug({ relay: next, error: errorText(error) }, 'a relay does not accept this node'),
       )
       // Once a look: the next best takes its place.
       if (!this.#listensAt(next)) relays.delete(next)
@@ -87,7 +87,7 @@ export class RelayListening {
   /** A reservation ends with its connection. */
   async #leave(relay: NodeId): Promise<void> {
     const { libp2p, logger } = this.#components
-    logger.debug({ relay }, 'a relay is left for a better one')
+    logger.debug({ relay }, 'leaving a relay for a better one')
     await libp2p.hangUp(peerIdFromString(relay)).catch(() => undefined)
   }
 

@@ -78,7 +78,7 @@ export function decodeRecord(key: Uint8Array, bytes: Uint8Array, now: number): S
   if (Buffer.compare(dhtKey(record), key) !== 0) {
     throw new AskeeError(
       'mesh/invalid-record',
-      `a record of ${signer} stands under a key that is not its own`,
+      `a record of ${signer} is stored under a key that is not its own`,
     )
   }
   if (record.expires <= now) throw new AskeeError('mesh/invalid-record', 'the record has expired')

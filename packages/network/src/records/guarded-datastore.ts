@@ -45,7 +45,7 @@ export class GuardedDatastore extends BaseDatastore {
     if (name.startsWith(PEERS_PREFIX)) {
       // Addresses that others make up for a peer are added to its own; its word, when it is reached, takes their place.
       if (value.byteLength > MAX_PEER_ENTRY_BYTES)
-        throw new AskeeError('mesh/refused', 'too much about a peer')
+        throw new AskeeError('mesh/refused', 'the entry for a peer is too large')
       const weakest = this.#known.add(name)
       if (weakest !== undefined) this.#entries.delete(weakest)
     }

@@ -36,7 +36,8 @@ export class RecordRoom {
     let evicted: string | undefined
     if (ownerIsFull || this.#held.size >= MAX_HELD_RECORDS) {
       evicted = this.#farther(distance, ownerIsFull ? owner : undefined)
-      if (evicted === undefined) throw new AskeeError('mesh/full', 'nearer records fill this node')
+      if (evicted === undefined)
+        throw new AskeeError('mesh/full', 'no room: this node holds records with closer keys')
       this.release(evicted)
     }
     this.#held.set(entry, { owner, distance })

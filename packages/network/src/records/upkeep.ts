@@ -72,7 +72,7 @@ export class RecordUpkeep {
     try {
       const swept = await this.#sweep()
       const again = await this.#putAgain()
-      if (swept + again > 0) logger.debug({ swept, again }, 'records kept up')
+      if (swept + again > 0) logger.debug({ swept, again }, 'record upkeep done')
     } catch (error) {
       logger.warn({ error: errorText(error) }, 'the upkeep of records failed')
     }
@@ -101,7 +101,7 @@ export class RecordUpkeep {
         own.due = this.#nextDue()
         again++
         await put(own.key, own.bytes).catch((error: unknown) =>
-          logger.warn({ error: errorText(error) }, 'an own record could not be put again'),
+          logger.warn({ error: errorText(error) }, 'a record of this node could not be republished'),
         )
       }
     }

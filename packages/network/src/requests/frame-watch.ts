@@ -27,7 +27,9 @@ export class FrameWatch {
     this.#watched = unfinished
     const limit = FRAME_TIMEOUT_MS + (unfinished.bytes / SLOWEST_BYTES_PER_SECOND) * 1000
     this.#cancel = this.#timers.after(limit, () =>
-      this.#stalled(`a frame of ${unfinished.bytes} bytes was not whole after ${Math.round(limit)} ms`),
+      this.#stalled(
+        `a frame of ${unfinished.bytes} bytes was still incomplete after ${Math.round(limit)} ms`,
+      ),
     )
   }
 

@@ -80,7 +80,7 @@ export class FrameWriter {
 
   async #drained(): Promise<void> {
     const cancel = this.#timers.after(STALLED_MS, () =>
-      this.#stalled(`nothing that was sent is read for ${STALLED_MS / 1000} s`),
+      this.#stalled(`the peer has read nothing for ${STALLED_MS / 1000} s`),
     )
     try {
       await this.#stream.onDrain()

@@ -94,7 +94,7 @@ export function decodeRefusal(payload: Uint8Array): { origin: 'mesh' | 'handler'
     throw malformed('a refusal without a code')
   }
   const code = codeIn(payload.subarray(2, 2 + length))
-  if (code === undefined) throw malformed('a refusal whose code is none')
+  if (code === undefined) throw malformed('a refusal with an invalid code')
   return { origin: payload[0] === 0 ? 'mesh' : 'handler', code }
 }
 

@@ -99,14 +99,18 @@ export class InboundRequests implements FrameSink {
         : this.#serving.refusal(request.protocol, head.payloadBytes - request.bodyOffset)
     if (refusal === undefined) return this.#takeRoom(head)
     // The body still crosses the wire, so asking wrongly again and again is a flood.
-    this.#offences.note(this.#from, OFFENCE_REFUSED, `requests for ${request.protocol} refused at the door`)
+    this.#offences.note(
+      this.#from,
+      OFFENCE_REFUSED,
+      `requests for ${request.protocol} refused before their body was read`,
+    )
     this.#reply(head.id, refusal)
     return 'skip'
   }
 
   frame(head: FrameHead, payload: Uint8Array): void {
     if (head.kind === FRAME_KINDS.cancel) {
-      this.#running.get(head.id)?.abort(new AskeeError('mesh/timeout', 'the requester waits no longer'))
+      this.#running.get(head.id)?.abort(new AskeeError('mesh/timeout', 'the requester stopped waiting'))
       return
     }
     const request = decodeRequestHead(head.peek)

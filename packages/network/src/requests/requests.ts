@@ -215,7 +215,7 @@ export class Requests {
   async #dial(to: NodeId, kind: Kind, forget: () => void): Promise<RequestChannel> {
     const deadline = new AbortController()
     const cancelTimer = this.#timers.after(DIAL_TIMEOUT_MS, () =>
-      deadline.abort(new AskeeError('mesh/unreachable', `${to} did not take the connection`)),
+      deadline.abort(new AskeeError('mesh/unreachable', `${to} did not accept the connection`)),
     )
     try {
       const { connection, stream } = await this.#connect(peerIdFromString(to), kind, deadline.signal)

@@ -89,7 +89,8 @@ def _assert_own(path: Path) -> None:
     except OSError as error:
         raise _unreachable(path, error) from error
     if stat.S_ISLNK(entry.st_mode) or entry.st_uid not in (0, os.geteuid()):
-        raise AskeeError("client/foreign-socket", f"{path} is a link or another user's: nothing was sent")
+        text = f"{path} is a link or belongs to another user: nothing was sent"
+        raise AskeeError("client/foreign-socket", text)
 
 
 def _problem(response: http.client.HTTPResponse) -> AskeeError:
@@ -104,6 +105,6 @@ def _unreachable(path: Path, error: Exception) -> AskeeError:
     if isinstance(error, PermissionError):
         return AskeeError("client/unreachable", f"{path}: only the user who runs the agent may talk to it")
     if isinstance(error, (FileNotFoundError, ConnectionRefusedError)):
-        text = f"no agent answers at {path}. Start it with: askee agent. Name another one's folder with data="
+        text = f"no agent answers at {path}. Start it with: askee agent. For another data folder, use data="
         return AskeeError("client/unreachable", text)
     return AskeeError("client/cut", f"the agent at {path} went away: {error or type(error).__name__}")

@@ -21,9 +21,9 @@ _TELL_AFTER_SECONDS = 5.0
 
 _TRAPS = {
     "out-of-fuel": "it used all its fuel and was not done: allow more with fuel=",
-    "output-too-large": "it wrote more than it may: allow more with output_kb=",
-    "stack-overflow": "its functions called one another too deeply",
-    "unreachable": "it ended itself: a failed check, abort, a panic, or no memory left (memory_mb=)",
+    "output-too-large": "it exceeded its output limit: allow more with output_kb=",
+    "stack-overflow": "stack overflow: its calls were nested too deeply",
+    "unreachable": "it aborted: a failed check, abort, a panic, or no memory left (memory_mb=)",
 }
 
 
@@ -109,7 +109,7 @@ class Campaign(Iterator[Result]):
         finally:
             hint.cancel()
         raise AskeeError(
-            "client/cut", "the agent went away before all results were there: loop again to go on"
+            "client/cut", "the agent went away before all results arrived: loop again to continue"
         )
 
     def _result(self, line: dict[str, Any]) -> Result:
@@ -139,7 +139,7 @@ class Campaign(Iterator[Result]):
         for one in campaigns:
             ready = one["volunteers"]["ready"]
             if one["id"] == self.id and ready < self._needed:
-                text = "%d volunteers so far who agreed to %r; needed are %d. This goes on waiting"
+                text = "%d volunteers have agreed to %r so far; %d are needed. Still waiting"
                 _LOG.warning(text, ready, one["purpose"], self._needed)
 
 

@@ -60,7 +60,7 @@ def map(
     is_program = prepared["kind"] == "program"
     common = _read_common(files)
     if (args or common) and not is_program:
-        raise AskeeError("wasi/input", f"{name} is no program for WASI: it takes no arguments and no files")
+        raise AskeeError("wasi/input", f"{name} is not a WASI program: it takes no arguments and no files")
 
     given: list[Input] = []
     sent: list[Any] = []

@@ -122,7 +122,7 @@ export class HeldExecutor implements Executor {
       engineVersion,
       tier: report?.tier ?? 'process',
       layers: [
-        'a process of its own for every task, or for those of one consent',
+        'a process of its own for every task, or for the tasks of one consent',
         ...layers,
         'wall time limit by the agent',
         ...enforced.map((layer) => (layer.detail === '' ? layer.name : `${layer.name} (${layer.detail})`)),

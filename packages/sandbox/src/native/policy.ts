@@ -32,7 +32,7 @@ export function basicPolicy({ tier, engine, cgroup }: PolicyInit): string {
   if (torn !== undefined) {
     throw new AskeeError(
       'sandbox/policy',
-      `expected a path or name without line breaks and other control characters, got ${JSON.stringify(torn)}: rename what it names`,
+      `expected a path or name without line breaks and other control characters, got ${JSON.stringify(torn)}: rename it`,
     )
   }
   return lines.join('\n')

@@ -47,7 +47,7 @@ function flawOf(root: string): string | null {
   const manifest: unknown = JSON.parse(readFileSync(join(root, SHIPPED_MANIFEST), 'utf8'))
   if (!isRecord(manifest) || !isRecord(manifest.sha256)) return `has no digests in ${SHIPPED_MANIFEST}`
   if (manifest.version !== NATIVE_VERSION) {
-    return `is of version ${String(manifest.version)}, expected ${NATIVE_VERSION}`
+    return `has version ${String(manifest.version)}, expected ${NATIVE_VERSION}`
   }
   const suffix = process.platform === 'win32' ? '.exe' : ''
   // What else was packed is verified too.

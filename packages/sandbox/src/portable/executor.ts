@@ -40,13 +40,17 @@ const NO_WRAPPER: Wrapper = { command: [], layers: [], tiesLife: false }
 const ISOLATION: LayerReport = {
   name: 'kernel isolation',
   state: 'missing',
-  detail: 'no namespaces, empty root, Landlock or system call filter: the engine is the only wall',
+  detail: 'no namespaces, empty root, Landlock or system call filter: the engine is the only barrier',
 }
 /** Processor time is read from /proc. */
 const SHARE: LayerReport =
   process.platform === 'linux'
     ? { name: 'duty-cycle', state: 'enforced', detail: 'by the agent, ten times a second' }
-    : { name: 'duty-cycle', state: 'missing', detail: 'this system does not tell what a task takes' }
+    : {
+        name: 'duty-cycle',
+        state: 'missing',
+        detail: 'this system does not report the processor time of a task',
+      }
 
 /**
  * Runs tasks in V8, each in a Node process of its own that has nothing but two pipes. The engine is the only wall
@@ -93,7 +97,7 @@ class PortableExecutor implements Executor {
 
   describe(): EngineDescription {
     const layers = [
-      'a process of its own for every task, or for those of one consent',
+      'a process of its own for every task, or for the tasks of one consent',
       'WebAssembly (V8) with four imported functions',
       'pipes only, empty environment',
       "Node's permission model (no protection against a broken engine)",

@@ -96,6 +96,6 @@ async function findLibrary(
   }
   const [first] = there
   if (first === undefined)
-    throw new AskeeError('sandbox/elf', `expected the library ${name}, found it nowhere`)
+    throw new AskeeError('sandbox/elf', `expected the library ${name}, but did not find it`)
   return first
 }

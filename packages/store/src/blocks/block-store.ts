@@ -253,7 +253,7 @@ class FileBlockStore implements BlockStore {
     }
     const { size, mtimeMs } = await stat(path)
     const bytes = this.#format.contentBytes(size)
-    if (bytes === undefined) await this.#dropDamaged(name, new Error(`no block is ${size} bytes long`))
+    if (bytes === undefined) await this.#dropDamaged(name, new Error(`invalid block size: ${size} bytes`))
     else this.#hold(name, { bytes, used: mtimeMs, pins: 0 })
   }
 

@@ -97,7 +97,7 @@ async function readHeader(file: FileHandle): Promise<{ salt: Uint8Array; size: n
   const header = await readFully(file, new Uint8Array(HEADER_BYTES), 0)
   const size = contentBytesOf((await file.stat()).size)
   if (size === undefined || !bytesEqual(header.subarray(0, MAGIC.byteLength), MAGIC)) {
-    throw notAuthentic('it has another beginning or length than any block')
+    throw notAuthentic('its header or length is invalid')
   }
   return { salt: header.subarray(MAGIC.byteLength), size }
 }

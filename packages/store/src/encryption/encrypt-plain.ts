@@ -53,7 +53,7 @@ export function encryptPlain(path: string, key: DatabaseKey): void {
     discardCopy(path)
     throw new AskeeError(
       'store/damaged',
-      `the encrypted copy of ${path} is not equal to it: nothing was changed`,
+      `the encrypted copy of ${path} differs from the original: nothing was changed`,
       {
         path,
       },

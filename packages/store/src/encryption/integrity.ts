@@ -8,7 +8,7 @@ import { driverError } from '../driver-errors.ts'
  */
 export function checkIntegrity(database: SQLite, path: string): void {
   const found = database.pragma('integrity_check(1)', { simple: true })
-  if (found !== 'ok') throw damaged(path, `its contents do not fit together: ${found}`)
+  if (found !== 'ok') throw damaged(path, `its contents are inconsistent: ${found}`)
 }
 
 /** A file that cannot be used as it is. */
@@ -26,7 +26,7 @@ export function asStoreError(path: string, error: unknown): unknown {
   if (error instanceof AskeeError) return error
   const code = (error as { code?: string }).code ?? ''
   if (code === 'SQLITE_NOTADB' || code.startsWith('SQLITE_CORRUPT') || code === 'SQLITE_IOERR_SHORT_READ') {
-    return damaged(path, 'it is no database, or its pages do not authenticate', error)
+    return damaged(path, 'it is not a database, or its pages do not authenticate', error)
   }
   return driverError(path, error) ?? error
 }

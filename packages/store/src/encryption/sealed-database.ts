@@ -125,7 +125,7 @@ export class SealedDatabase extends SQLite {
     if (judged.digest === 'unknown') checkIntegrity(this, this.#path)
     if (hasGenerations(this)) this.#compare(seen)
     else if (seen !== undefined && seen.epoch !== '') throw rolledBack(this.#path, 'has lost its generations')
-    if (judged.digest === 'differs') throw damaged(this.#path, 'it is not as it was when it was closed')
+    if (judged.digest === 'differs') throw damaged(this.#path, 'it has changed since it was closed')
     prepareGenerations(this, this.#name)
     this.advance()
   }
@@ -135,11 +135,11 @@ export class SealedDatabase extends SQLite {
     if (seen === undefined) {
       throw rolledBack(
         this.#path,
-        'is not in the file of generations, which is gone or older than the database',
+        'is not in the generations file, which is missing or older than the database',
       )
     }
     const found = readFingerprint(this)
-    if (found.epoch !== seen.epoch) throw rolledBack(this.#path, 'was made anew since it was last seen')
+    if (found.epoch !== seen.epoch) throw rolledBack(this.#path, 'was recreated since it was last seen')
     if (found.generation < seen.generation) {
       throw rolledBack(this.#path, `is at generation ${found.generation}, older than ${seen.generation}`)
     }
@@ -202,7 +202,7 @@ function judgeFile(
   }
   if (kind === 'plain') {
     if (known) throw notEncrypted(path, 'is a plain database in the place of an encrypted one')
-    if (plain === 'refuse') throw notEncrypted(path, 'is a plain database, which anybody may have written')
+    if (plain === 'refuse') throw notEncrypted(path, 'is a plain database, which anybody could have written')
     return { kind: 'plain', frames: 0, digest: 'same' }
   }
   // A power failure while the file was made: SQLite takes it back to nothing.
@@ -211,7 +211,7 @@ function judgeFile(
   if (seen === undefined || seen.file === null) {
     return { kind: 'sealed', frames: committedFrames(path, late), digest: 'unknown' }
   }
-  if (hasJournal(path)) throw damaged(path, 'it was closed in order, yet a journal stands beside it')
+  if (hasJournal(path)) throw damaged(path, 'it was closed cleanly, but it has a journal file')
   const { bytes, sha256 } = digestOfFile(path)
   const same = bytes === seen.file.bytes && sha256 === seen.file.sha256
   return { kind: 'sealed', frames: 0, digest: same ? 'same' : 'differs' }
@@ -228,7 +228,7 @@ function rolledBack(path: string, why: string): AskeeError {
 function notEncrypted(path: string, why: string): AskeeError {
   return new AskeeError(
     'store/not-encrypted',
-    `${path} ${why}. Put the encrypted one back, or take this one away; if it is your own, of an earlier version: ${ACCEPT}`,
+    `${path} ${why}. Put the encrypted one back, or remove this one; if it is your own, from an earlier version: ${ACCEPT}`,
     { path },
   )
 }

@@ -85,7 +85,7 @@ export function compareFingerprints(database: SQLite, path: string, expected: Fi
     throw new AskeeError(code, `${path} ${why}. Put the newest copy back.`, { path, expected, found })
   }
   if (found.name !== expected.name) refuse('store/swapped', `is "${found.name}", not "${expected.name}"`)
-  if (found.epoch !== expected.epoch) refuse('store/rolled-back', 'was made anew since it was last seen')
+  if (found.epoch !== expected.epoch) refuse('store/rolled-back', 'was recreated since it was last seen')
   if (found.generation < expected.generation) {
     refuse('store/rolled-back', `is at generation ${found.generation}, older than ${expected.generation}`)
   }
@@ -94,6 +94,9 @@ export function compareFingerprints(database: SQLite, path: string, expected: Fi
     .pluck()
     .get(expected.generation) as Uint8Array | undefined
   if (digest !== undefined && toHex(digest) !== expected.digest) {
-    refuse('store/rolled-back', `left the history that was seen at generation ${expected.generation}`)
+    refuse(
+      'store/rolled-back',
+      `diverged from the history that was seen at generation ${expected.generation}`,
+    )
   }
 }

@@ -140,10 +140,10 @@ function digest(bytes: Uint8Array | undefined): State {
 }
 
 function rolledBack(path: string, isThere: boolean): AskeeError {
-  const what = isThere ? 'is not what was written there last' : 'was there and is gone'
+  const what = isThere ? 'differs from what was last written' : 'has disappeared'
   return new AskeeError(
     'store/rolled-back',
-    `${path} ${what}: an older copy was put back, or somebody took it away. Put the newest copy of the folder back; if you put this one there yourself: ${ACCEPT}`,
+    `${path} ${what}: an older copy was put back, or somebody removed it. Put the newest copy of the folder back; if you put this one there yourself: ${ACCEPT}`,
     { path },
   )
 }

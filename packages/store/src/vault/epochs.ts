@@ -72,7 +72,7 @@ export function unwrapDataKey(
   if (key !== undefined) return key
   throw new AskeeError(
     'store/vault-damaged',
-    `the data key ${toHex(row.kid)} does not open: its row was changed or belongs to another subject`,
+    `the data key ${toHex(row.kid)} cannot be decrypted: its row was changed or belongs to another subject`,
   )
 }
 

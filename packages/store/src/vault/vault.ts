@@ -310,7 +310,7 @@ class DatabaseVault implements Vault {
     if (this.#damaged.has(kid)) {
       return new AskeeError(
         'store/vault-damaged',
-        `the data key ${toHex(kid)} was damaged and set aside: what was sealed with it cannot be read`,
+        `the data key ${toHex(kid)} was damaged and set aside: data sealed with it cannot be read`,
       )
     }
     if (database.prepare('SELECT 1 FROM vault_keys WHERE kid = ?').get(kid) !== undefined) {

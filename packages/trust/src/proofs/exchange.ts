@@ -122,7 +122,7 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
       try {
         return await askFor(peer)
       } catch (error) {
-        logger.debug({ peer, error: errorText(error) }, 'a peer told no proofs')
+        logger.debug({ peer, error: errorText(error) }, 'a peer did not answer the request for proofs')
       }
       await timers.sleep(pause, stopping.signal)
     }
@@ -162,11 +162,17 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
         const bytes = encodeProof(kind, documents)
         if (!book.wants(openProof(bytes, kinds))) return
         await mesh.publish(PROOFS_TOPIC, bytes).catch((error: unknown) => {
-          logger.debug({ error: errorText(error) }, 'a proof was not told; who asks is given it')
+          logger.debug(
+            { error: errorText(error) },
+            'a proof could not be published; peers can still request it',
+          )
         })
         take(bytes)
       } catch (error) {
-        logger.debug({ kind, error: errorText(error) }, 'it proves nothing to others')
+        logger.debug(
+          { kind, error: errorText(error) },
+          'the documents are not a proof that others can verify',
+        )
       }
     },
   }

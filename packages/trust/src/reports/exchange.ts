@@ -78,7 +78,7 @@ export function createReportExchange(components: ReportExchangeComponents): Repo
     try {
       await mesh.publish(REPORTS_TOPIC, signReport(identity, clock.now(), seen))
     } catch (error) {
-      logger.debug({ error: errorText(error) }, 'what was seen of others was not told')
+      logger.debug({ error: errorText(error) }, 'the report about other nodes was not published')
     }
   }
 

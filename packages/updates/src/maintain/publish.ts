@@ -63,7 +63,7 @@ export function proposeRelease({ folder, now }: Workshop, files: readonly string
   if (files.length > 0 && (version === undefined || versions.size > 1)) {
     throw new AskeeError(
       'update/version',
-      'The names of the packages have to say one version, like askee-1.2.3.tgz.',
+      'The package names must all have the same version, like askee-1.2.3.tgz.',
     )
   }
   const published = Object.values(before?.targets ?? {}).map(

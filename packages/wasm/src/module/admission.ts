@@ -47,7 +47,7 @@ export const ABI_IMPORTS: ReadonlyMap<string, { readonly params: number; readonl
 export function admit(module: Module, abi: Abi): Admission {
   for (const { name, offset } of module.exports) {
     if (name.startsWith(RESERVED_PREFIX) && name !== DEEP_STACK_EXPORT) {
-      refuse('wasm/reserved-export', offset, `export ${quoted(name)}, a name kept for the pass,`)
+      refuse('wasm/reserved-export', offset, `export ${quoted(name)}, a name reserved for instrumentation,`)
     }
   }
   const { memory } = module
@@ -110,7 +110,7 @@ function admitEntry(module: Module): 'run' | 'step' {
 function admitEntryType(module: Module, found: ModuleExport, results: number): void {
   const type = module.types[module.functions[found.index] ?? -1]
   if (found.kind !== EXTERNAL_FUNCTION || type === undefined || !isI32Only(type, 0, results)) {
-    refuse('wasm/missing-export', found.offset, `export ${found.name} of another type`)
+    refuse('wasm/missing-export', found.offset, `export ${found.name} of the wrong type`)
   }
 }
 

@@ -18,7 +18,7 @@ export function constantExpression(
   const last = reader.u8()
   if (last !== 0x0b) {
     if (!isConstantInstruction(last)) {
-      refuse('wasm/invalid', offset, 'instruction that is no constant')
+      refuse('wasm/invalid', offset, 'non-constant instruction')
     }
     refuse('wasm/extended-const', offset, 'constant expression of more than one instruction')
   }
@@ -44,7 +44,7 @@ function readOperand(
       reader.skip(8)
       return { type: F64, i32: null }
     case 0xfd:
-      if (reader.u32() !== 12) refuse('wasm/invalid', offset, 'instruction that is no constant')
+      if (reader.u32() !== 12) refuse('wasm/invalid', offset, 'non-constant instruction')
       reader.skip(16)
       return { type: V128, i32: null }
     case 0x23: {
@@ -63,7 +63,7 @@ function readOperand(
     case 0xfb:
       return refuse('wasm/gc', offset, 'garbage-collection instruction')
     default:
-      return refuse('wasm/invalid', offset, 'instruction that is no constant')
+      return refuse('wasm/invalid', offset, 'non-constant instruction')
   }
 }
 

@@ -57,7 +57,7 @@ function elementItem(reader: ByteReader, draft: ModuleDraft): number {
   else if (opcode === 0xd0) readFunctionReferenceType(reader)
   else if (opcode === 0x23) refuse('wasm/reference-types', offset, 'element from a global')
   else if (opcode === 0xfb) refuse('wasm/gc', offset, 'garbage-collection instruction')
-  else refuse('wasm/invalid', offset, 'element that is no function reference')
+  else refuse('wasm/invalid', offset, 'element that is not a function reference')
   if (reader.u8() !== 0x0b) refuse('wasm/invalid', reader.pos - 1, 'element of more than one instruction')
   return index
 }

@@ -135,7 +135,7 @@ function readExports(reader: ByteReader, draft: ModuleDraft): void {
   for (let position = 0; position < count; position++) {
     const offset = reader.pos
     const name = reader.name(LIMITS.nameBytes)
-    if (names.has(name)) refuse('wasm/invalid', offset, 'two exports of one name')
+    if (names.has(name)) refuse('wasm/invalid', offset, 'two exports with the same name')
     names.add(name)
     const at = reader.pos
     const kind = reader.u8()

@@ -182,7 +182,7 @@ export class TokenSession {
     if ((extractable?.value as Buffer | undefined)?.[0] === 0) return
     throw new TokenError(
       'keys/pkcs11',
-      `the key "${label}" may leave the token. Remove it; a safe one is made then.`,
+      `the key "${label}" can be extracted from the token. Remove it; Askee then creates a safe one.`,
     )
   }
 }
