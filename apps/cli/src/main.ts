@@ -98,7 +98,8 @@ async function main(argv: string[]): Promise<void> {
     if (error instanceof CommanderError) {
       process.exitCode = error.exitCode === 0 ? EXIT.ok : EXIT.usage
       const file = /unknown option '(-.*)'$/s.exec(error.message)?.[1]
-      if (file !== undefined && existsSync(file)) printNote(`The file of that name is ./${printable(file)}`)
+      if (file !== undefined && existsSync(file))
+        printNote(`If you mean the file, write ./${printable(file)}`)
       // Commander has told people already; a program reads one JSON value, also of a call that was wrong.
       if (error.exitCode !== 0 && wantsJson(argv))
         printJson({ error: { code: 'cli/usage', message: usageText(error) } })

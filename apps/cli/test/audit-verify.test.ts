@@ -35,8 +35,8 @@ function verified(change: Partial<AuditVerificationView>): string {
 describe('what askee audit verify says', () => {
   it('AUD-1 without any other node: what was verified here, what was not, and what to do', () => {
     const text = verified({})
-    expect(text).toContain('NONE REACHED: this node is connected to no other')
-    expect(text).toContain('Verified on this machine alone: every entry, hash, checkpoint and content')
+    expect(text).toContain('NONE REACHED: this node has no peers')
+    expect(text).toContain('Verified on this machine alone: all entries, hashes, checkpoints and contents')
     expect(text).toMatch(/NOT CONFIRMED: no witness could be reached/)
     expect(text).toContain('Connect to other nodes')
     expect(text).not.toContain('nothing was changed')
@@ -46,7 +46,9 @@ describe('what askee audit verify says', () => {
     const cosigned = { size: 10, at: AT, by: ['a', 'b'] }
     const text = verified({ verdict: 'whole', cosigned })
     expect(text).toContain('the first 10 entries cosigned by 2, last on 2026-11-20')
-    expect(text).toMatch(/NOT VERIFIED NOW: whether others know a newer state .* no witness could be reached/)
+    expect(text).toMatch(
+      /NOT VERIFIED NOW: other nodes may know a newer state .* no witness could be reached/,
+    )
     expect(text).toContain('Nothing outside of this machine confirms the last 2 entries yet.')
     expect(text).toContain('verify again')
     expect(text).not.toContain('nothing was changed')
@@ -55,7 +57,10 @@ describe('what askee audit verify says', () => {
   it.each([
     [{ asked: 2 }, 'NONE REACHED: 2 nodes connected, none answered'],
     [{ asked: 2, answered: 1 }, '1 node answered, none had kept a checkpoint'],
-    [{ asked: 3, answered: 3, witnesses: ['a'] }, 'compared with what 1 node of 3 that answered had kept'],
+    [
+      { asked: 3, answered: 3, witnesses: ['a'] },
+      'compared with the checkpoints kept by 1 node of 3 that answered',
+    ],
   ])('AUD-1 tells silence from having nothing: %j', (change, line) => {
     expect(verified(change)).toContain(line)
   })
@@ -74,14 +79,14 @@ describe('what askee audit verify says', () => {
     expect(early).toContain('NOT CONFIRMED')
     const text = verified({ verdict: 'whole', seals: 4, sealed: { size: 10, at: AT, next: KEY } })
     expect(text).toContain(
-      'The first 10 entries are as the key that you noted, and the keys that followed it, sealed them',
+      'The first 10 entries match the seals of the key that you noted and of its successors',
     )
     expect(text).toContain('2026-11-20')
     expect(text).toContain('Nothing outside of this machine confirms the last 2 entries yet.')
-    expect(text).not.toMatch(/NOT CONFIRMED|cosigned before/)
+    expect(text).not.toMatch(/NOT CONFIRMED|cosigned earlier/)
     const [next, cosigned] = ['b'.repeat(32), { size: 12, at: AT, by: ['a'] }]
     const ending = verified({ cosigned, witnesses: ['a'], sealed: { size: 10, at: AT, next } })
-    expect(ending).toMatch(/The first 10 entries are as .*\nNOT CONFIRMED: what came after that/)
+    expect(ending).toMatch(/The first 10 entries match the seals .*\nNOT CONFIRMED: all later entries/)
     expect(ending).not.toContain('nothing was changed')
     const none = verified({ sealed: { size: 0, at: null, next } })
     expect(none).toMatch(/The key that you noted sealed nothing\.\nNOT CONFIRMED/)

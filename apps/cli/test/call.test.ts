@@ -35,7 +35,7 @@ describe('a command that was called wrongly', () => {
     const args = [MAIN, 'run', 'task.wasm', '--each', 'a.csv', '-a b.csv']
     const { status, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' })
     rmSync(cwd, { recursive: true })
-    expect([status, stderr]).toEqual([2, expect.stringContaining('The file of that name is ./-a b.csv')])
+    expect([status, stderr]).toEqual([2, expect.stringContaining('If you mean the file, write ./-a b.csv')])
   })
 
   it('CLI-1 takes --json for an option before -- only', () => {

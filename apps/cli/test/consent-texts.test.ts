@@ -38,7 +38,9 @@ describe('what the owner of a machine is told about consents', () => {
     const told = manifestError('bad.jwt', new AskeeError('consent/signature', 'the signature is not theirs'))
     expect(told).toMatchObject({
       code: 'consent/signature',
-      message: expect.stringMatching(/^bad\.jwt .*the signature is not theirs\. Ask them for it again/),
+      message: expect.stringMatching(
+        /^bad\.jwt .*the signature is not theirs\. Ask the requester for it again/,
+      ),
     })
     const other = new AskeeError('client/unreachable', 'no agent')
     expect(manifestError('bad.jwt', other)).toBe(other)

@@ -47,7 +47,7 @@ describe('a module that the command line names', () => {
       'fn main() {}',
       /rustc -O --target wasm32-wasip1 -o 'two words\.wasm' '.*two words\.rs'/,
     ],
-    ['native', Buffer.from('7f454c4602010100', 'hex'), /for one kind of computer.*--target=wasm32-wasi/],
+    ['native', Buffer.from('7f454c4602010100', 'hex'), /a native executable.*--target=wasm32-wasi/],
     ['query.py', 'print(1)', /a script.*interpreter/],
     ['empty.wasm', '', /it is empty/],
   ])('CLI-1 says what %s is, and the way to a program', async (name, content, message) => {

@@ -31,12 +31,12 @@ describe('a command that something hinders', () => {
     [
       'a control socket in a folder that is not there',
       ['agent', '--data', join(folder, 'unheard'), '--control', join(folder, 'none', 'socket'), ...AGENT],
-      /none: this, or the folder it is to be in, does not exist/,
+      /none: this path or its parent folder does not exist/,
     ],
     [
       'a backup of another kind',
       ['keys', 'restore', file, '--data', join(folder, 'restored'), '--passphrase-file', file],
-      /file is damaged, or is no backup/,
+      /file is damaged, or is not a key backup/,
     ],
     [
       'a passphrase in a file that is not there',
@@ -64,7 +64,7 @@ describe('a command that something hinders', () => {
     const { code, stderr } = await askee(args)
     other.close()
     expect(code).toBe(1)
-    expect(stderr).toContain(`another program has port ${port}`)
+    expect(stderr).toContain(`another program uses port ${port}`)
   }, 240_000)
 
   it.skipIf(process.platform !== 'linux' || process.geteuid?.() !== 0)(

@@ -52,7 +52,7 @@ describe('input files', () => {
     truncateSync(large, MAX_INPUT_BYTES + 1)
     await expect(readInputs([small, large])).rejects.toMatchObject({
       code: 'cli/usage',
-      message: expect.stringMatching(/large one has 257 MiB; .* 256 at most\..* Nothing was sent\./),
+      message: expect.stringMatching(/large one has 257 MiB; .* is 256 MiB\..* Nothing was sent\./),
     })
     await expect(readInputs([small, directory])).rejects.toThrow(/it is a directory/)
     await expect(readInputs([join(directory, 'none')])).rejects.toThrow(/none: there is no such file/)

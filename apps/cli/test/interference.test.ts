@@ -100,7 +100,7 @@ describe('whether the work is felt', () => {
     ).toEqual(new Set(['disk']))
     expect(
       interferenceText({ ...report, rounds: 20, blockMs: 4000, executor: 'v8', autogroup: true }),
-    ).toMatch(/FAIL: it is felt, /)
+    ).toMatch(/FAIL: the slowdown is noticeable, /)
   })
 
   it('GOV-6 judges what holds by default, and work that a person allows beside them by a line of its own', () => {

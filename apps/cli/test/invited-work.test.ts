@@ -29,7 +29,7 @@ describe('what a campaign is for', () => {
     const asked: [Promise<unknown>, RegExp][] = [
       [invitedWork(client(), {}), /askee invite create/],
       [invitedWork(client(one, two), {}), /--invitation.*aa11 .*bb22/],
-      [invitedWork(client(one), { invitation: 'cc' }), /no invitation cc/],
+      [invitedWork(client(one), { invitation: 'cc' }), /no valid invitation cc/],
       [invitedWork(client(two), {}), /--kind ml-training\|scientific-compute/],
       [invitedWork(client(one), { kind: 'ml-training' }), /data-processing only/],
       [invitedWork(client(one), { purpose: 'other', invitation: 'aa' }), /not both/],

@@ -26,9 +26,9 @@ describe('what askee monitor prints', () => {
   it('MON-4 says who behaves oddly, since when and why, and passes no control characters on', () => {
     expect(sourceLines({ ...report, state: 'odd', odd: [episode] })).toEqual([
       'shop: very odd since 2026-12-20 10:05 UTC, last at 2026-12-20 10:15 UTC',
-      '  798 events in 5 minutes, usual are 11',
-      '  94 % failed, usual are below 1 %',
-      '  94 % are login_failed, usual are 4 %',
+      '  798 events in 5 minutes, usually 11',
+      '  94 % failed, usually below 1 %',
+      '  94 % are login_failed, usually 4 %',
       '  never seen before: plugin\\u{1b}[2J',
     ])
   })
@@ -37,7 +37,7 @@ describe('what askee monitor prints', () => {
     const odd = [{ ...episode, isOver: true, evidence: { ...episode.evidence, mixture: 0, newTypes: [] } }]
     expect(sourceLines({ ...report, state: 'usual', odd })).toEqual([
       'shop: as usual',
-      '  was odd 2026-12-20 10:05 UTC to 2026-12-20 10:15 UTC: 798 events in 5 minutes, usual are 11; 94 % failed, usual are below 1 %',
+      '  was odd 2026-12-20 10:05 UTC to 2026-12-20 10:15 UTC: 798 events in 5 minutes, usually 11; 94 % failed, usually below 1 %',
     ])
   })
 

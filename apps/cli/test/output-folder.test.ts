@@ -94,7 +94,7 @@ describe('the folder that results go to', () => {
     await second.belongTo(OTHER)
     await expect(first.write(0, [utf8('late')])).rejects.toMatchObject({
       code: 'cli/output',
-      message: expect.stringMatching(/0\.out was not written: another campaign has the folder now/),
+      message: expect.stringMatching(/0\.out was not written: another campaign now uses the folder/),
     })
     expect(readdirSync(path)).toEqual(['.askee-campaign'])
   })

@@ -72,13 +72,13 @@ describe("the simulation's report", () => {
     expect(text).toContain('✗ softmax-regression: 4 tasks undecided')
     expect(text).toContain('✗ softmax-regression: 1 wrong result accepted')
     expect(text).toContain(
-      'the answer is 7 words, expected was 118162 words in sixteen shards, 4242 of them different',
+      'the answer is 7 words, expected 118162 words in sixteen shards, 4242 of them different',
     )
     expect(text).toContain('NOT sound')
     expect(text).not.toContain('This is expected')
     expect(formatReport({ ...reportOf({ wrongAccepted: 1 }), faulty: 2 })).toContain('This is expected')
     const alone = { ...reportOf(), engines: 'diverse' as const }
-    expect(formatReport(alone)).toContain('✗ softmax-regression: 240 accepted results from one engine alone')
+    expect(formatReport(alone)).toContain('✗ softmax-regression: 240 accepted results from only one engine')
   })
 
   it('CLI-1 says of each node how it behaved, what it earned and whether it was caught', () => {
@@ -100,7 +100,7 @@ describe("the simulation's report", () => {
     const trapped = formatReport(
       reportOf({ ...own, results: [right, { output: '', trap: 'out-of-fuel', fuel: '9' }, null] }),
     )
-    expect(trapped).toContain('out-of-fuel: it used all its fuel')
+    expect(trapped).toContain('out-of-fuel: it ran out of fuel')
     expect(trapped).toMatch(/^ +2 {2}undecided$/m)
   })
 

@@ -39,7 +39,7 @@ it('CMP-9 says why there are no inputs', async () => {
   const empty = join(directory, 'empty')
   await expect(findInputs({ each: [empty] })).rejects.toThrow(/is a folder: name it with --input-dir/)
   await expect(findInputs({ inputDir: empty })).rejects.toThrow(/has no file in it/)
-  await expect(findInputs({ each: [join(empty, '*.csv')] })).rejects.toThrow(/no file fits .*\*\.csv/)
+  await expect(findInputs({ each: [join(empty, '*.csv')] })).rejects.toThrow(/no file matches .*\*\.csv/)
 })
 
 it('CMP-9 leaves out no input unnoticed: links count, and a name that is nothing is an error', async () => {
@@ -60,7 +60,7 @@ it('CMP-9 says of a file that is too large for a task what to do, without readin
   writeFileSync(path, '')
   truncateSync(path, 5e9)
   const start = { program: 'p.wasm', args: [], files: [] }
-  await expect(inputOf({ name: 'large', path }, 'program', start)).rejects.toThrow(/Cut it into several/)
+  await expect(inputOf({ name: 'large', path }, 'program', start)).rejects.toThrow(/Split it into several/)
 })
 
 it('CMP-9 takes what the shell gives as < FILE, and does not wait for a pipe', async () => {

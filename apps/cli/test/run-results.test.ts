@@ -83,7 +83,7 @@ describe('results of askee run', () => {
     mkdirSync(join(directory, '0.files'))
     record.set('0', { key: 'k', campaign: 'c', index: 0 })
     await expect(record.makeRoom(['0', '1'])).rejects.toThrow(
-      /1\.out is there already.* Nothing was sent or changed/,
+      /1\.out already exists.* Nothing was sent or changed/,
     )
     expect(readdirSync(directory).sort()).toEqual(['0.files', ...there].sort())
     await record.makeRoom(['0', '2'])

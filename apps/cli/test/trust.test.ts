@@ -13,7 +13,7 @@ describe('what a person reads of a volunteer’s computer', () => {
     expect(told({})).toMatch(/^results +6 right, 0 wrong$/m)
     expect(told({})).not.toMatch(/others saw|proof/)
     expect(told({ heard: { observers: 7, right: 4.6, wrong: 0 } })).toMatch(
-      /^others saw +5 right, 0 wrong \(the median of 7 whom you trust, 5 at most\)$/m,
+      /^others saw +5 right, 0 wrong \(the median of 7 nodes that you trust, 5 at most\)$/m,
     )
     expect(told({ proven: true })).toMatch(
       /^proof +two documents with its signature, which anybody can check$/m,

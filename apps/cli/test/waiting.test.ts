@@ -30,29 +30,29 @@ describe('what somebody who waits for a campaign is told', () => {
     [
       any,
       NOBODY,
-      /^0 volunteers so far; needed are 3 \(f = 1: 2 equal results decide\)\. .*literally: "folding"\. One that does so may still be too small .*storage or network\./,
+      /^0 volunteers so far; it needs 3 \(f = 1: 2 equal results decide\)\. .*literally: "folding"\. The consent may still be too narrow .*storage or network\./,
     ],
     [
       any,
       { ...NOBODY, ready: 1, engines: { v8: 1 }, gone: 2 },
-      /^1 volunteer so far \(v8 1\), 2 gone; needed are 3 /,
+      /^1 volunteer so far \(v8 1\), 2 gone; it needs 3 /,
     ],
-    [{ ...diverse, f: 0 }, NOBODY, /^0 volunteers so far; needed are 2 with two different engines\. /],
+    [{ ...diverse, f: 0 }, NOBODY, /^0 volunteers so far; it needs 2 with two different engines\. /],
     [
       { ...diverse, f: 0 },
       { ...NOBODY, ready: 1, engines: { wasmtime: 1 } },
-      /^1 volunteer so far \(wasmtime 1\); needed are 2, one of them with an engine other than wasmtime\. /,
+      /^1 volunteer so far \(wasmtime 1\); it needs 2, one of them with an engine other than wasmtime\. /,
     ],
     [
       diverse,
       { ...NOBODY, ready: 5, engines: { v8: 5 } },
-      /^5 volunteers so far \(v8 5\); needed are 6 \(f = 1: 2 equal results decide\), one of them with an engine other than v8\. /,
+      /^5 volunteers so far \(v8 5\); it needs 6 \(f = 1: 2 equal results decide\), one of them with an engine other than v8\. /,
     ],
     [any, { ...NOBODY, cramped: 2 }, /^0 volunteers so far, 2 whose consent allows too little disk for it; /],
     [
       any,
       { ...NOBODY, unattested: 2, disreputable: 1 },
-      /^0 volunteers so far, 1 known for less than --min-reputation, 2 that --attested leaves out .*; needed are 3 .*\. Tasks wait/,
+      /^0 volunteers so far, 1 below --min-reputation, 2 that --attested leaves out .*; it needs 3 .*\. Tasks wait/,
     ],
     [any, { ...NOBODY, ending: 1 }, /1 whose consent ends before --wall-seconds could pass/],
   ])('CLI-1 names what is missing and what is there (%#)', (campaign, volunteers, text) => {

@@ -12,12 +12,12 @@ describe('what askee says of its state', () => {
     const later = { ...known, code: 'rules/cpu-busy', source: 'rules', measured: 31, threshold: 20 } as const
     expect(stateLines({ ...state, reasons: [later, known] }).slice(1)).toEqual([
       'rules/cpu-busy. Measured 31, the limit is 20.',
-      'Nobody whom you help has work for it now.',
+      'Nobody you help has work for it now.',
     ])
     const evening = new Date(2026, 0, 5, 22).getTime()
     const hours = { ...later, code: 'rules/hours', measured: null, threshold: null, until: evening }
     expect(stateLines({ ...state, next: evening, reasons: [hours] }).at(-1)).toBe(
-      'It may go on at 2026-01-05 22:00, if nothing else comes up.',
+      'It may continue at 2026-01-05 22:00, if nothing else comes up.',
     )
   })
 

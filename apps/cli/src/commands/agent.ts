@@ -40,12 +40,12 @@ export function agentCommand(): Command {
     .option('--data <directory>', 'keys, consents, journal and blocks', defaultDataDirectory())
     .option(
       '--listen <multiaddr>',
-      'address to listen at, repeatable (default: any port on all interfaces)',
+      'address to listen on, repeatable (default: any port on all interfaces)',
       addresses('/ip4/0.0.0.0/tcp/4001'),
     )
     .option(
       '--bootstrap <multiaddr>',
-      'peer to meet first, ending in /p2p/<id>; repeatable',
+      'first peer to connect to, ending in /p2p/<id>; repeatable',
       addresses('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…, as its agent prints'),
     )
     .option(
@@ -61,19 +61,19 @@ export function agentCommand(): Command {
     .option('--relay', 'help nodes behind routers reach each other: for machines with a public address')
     .option(
       '--unattended',
-      'nobody uses this machine: do not look whether a person or other programs need it (also: ASKEE_UNATTENDED=1)',
+      'nobody uses this machine: do not check whether a person or other programs need it (also: ASKEE_UNATTENDED=1)',
     )
     .option(
       '--slots <count>',
-      'tasks run at once (default: as many as the rules allow processors)',
+      'tasks run at once (default: one for each processor that the rules allow)',
       integer(1, 256),
     )
-    .option('--storage-gb <size>', 'disk for programs and data of tasks', decimal(0.01, 100_000), 1)
+    .option('--storage-gb <size>', 'disk space for the programs and data of tasks', decimal(0.01, 100_000), 1)
     .addOption(executorOption())
     .addOption(
       new Option(
         '--behavior <policy>',
-        'notice who has the keys of a node that you work with and not its behavior: watch reports it, enforce also ends its conversations (docs/behavior.md)',
+        "detect impostors that have a partner node's keys but behave differently: watch reports them, enforce also ends their conversations (docs/behavior.md)",
       )
         .choices(['watch', 'enforce', 'off'])
         .default('watch'),
@@ -84,16 +84,15 @@ export function agentCommand(): Command {
     )
     .option(
       '--fleet-code-file <path>',
-      'file with the code of a fleet, to join it unasked (docs/operators.md)',
+      'file with a fleet code; the agent joins that fleet without asking (docs/operators.md)',
     )
     .addOption(
-      new Option(
-        '--log-level <level>',
-        'lowest level logged (default: info, and warn where a person reads it)',
-      ).choices(['debug', 'info', 'warn', 'error', 'silent']),
+      new Option('--log-level <level>', 'lowest level logged (default: info, or warn on a terminal)').choices(
+        ['debug', 'info', 'warn', 'error', 'silent'],
+      ),
     )
     .addOption(new Option('--lifeline', 'stop when standard input closes').hideHelp())
-    .addOption(new Option('--try <copy>', 'only open a copy of the data directory, and end').hideHelp())
+    .addOption(new Option('--try <copy>', 'only open a copy of the data directory, then exit').hideHelp())
     .option('--json', 'when ready, print one object with node id, addresses and socket')
     .action(runAgent)
 }
@@ -173,7 +172,7 @@ async function runAgent(options: RunOptions): Promise<void> {
   }
   if (init.network === 'public' && init.relay === 'off' && hasPublicAddress()) {
     printNote(
-      'this machine has a public address: with --relay it helps others, who are behind routers, to reach each other',
+      'this machine has a public address: with --relay it helps nodes behind routers reach each other',
     )
   }
   const request = await untilTold(agent.stopRequested, lifeline, told)

@@ -25,12 +25,12 @@ export function announceCommand(): Command {
     .argument('<domain>', 'your domain, for example example.org')
     .option(
       '--peer <address>',
-      'a first peer or relay for those who find you, repeatable',
+      'a bootstrap peer or relay for the nodes that find you; repeatable',
       addresses('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…'),
     )
     .option(
       '--output <file>',
-      'write the line for the website into this file, beside those of other computers',
+      'write the line for the website into this file, keeping the lines of other computers',
     )
     .option('--check', 'say whether the domain publishes it')
     .action(announce)
@@ -53,17 +53,17 @@ async function announce(domain: string, options: AnnounceOptions): Promise<void>
   if (options.output === undefined) {
     printNote(`1. On the website, in the file ${file.url}, this line:`)
     printData(file.line)
-  } else printNote(`1. On the website, as ${file.url}, the file ${options.output}. It is written.`)
+  } else printNote(`1. On the website, as ${file.url}, the file ${options.output}, which was just written.`)
   printNote('\n2. In DNS, this record:')
   printData(zoneLine(record))
   printNote(
     asTyped(
       invitation === null
         ? `\nThis says that your computer may be asked to help. To ask others for help, first invite them: askee invite create --domain ${announcement.domain} --purpose TEXT`
-        : `\nThis leads to your invitation ${invitation.slice(0, 8)}. Announce anew when it ends or you replace it: askee invite list`,
+        : `\nThis leads to your invitation ${invitation.slice(0, 8)}. Announce again when it expires or you replace it: askee invite list`,
     ),
   )
-  printNote(asTyped(`Afterwards see whether all is right: askee announce ${announcement.domain} --check`))
+  printNote(asTyped(`Then check the result: askee announce ${announcement.domain} --check`))
 }
 
 /** A record as zone files have it. */
@@ -97,20 +97,20 @@ async function check(
   if (own === undefined) {
     throw new AskeeError(
       'domain/absent',
-      `${domain} does not name this computer yet. Publish what this prints: askee announce ${domain}. A new DNS record can take an hour to be seen.`,
+      `${domain} does not name this computer yet. Publish what this prints: askee announce ${domain}. A new DNS record can take an hour to appear.`,
     )
   }
   if (!own.confirmed) {
     throw new AskeeError(
       'domain/unconfirmed',
-      `${domain} names this computer, and nothing confirms it: the line has to stand in the file ${file.url}, and the DNS records, if there are any, have to name this computer too.`,
+      `${domain} names this computer, but nothing confirms it. The line must be in the file ${file.url}, and any DNS records must name this computer too.`,
     )
   }
   const [published = ''] = own.invitation?.link.split('?') ?? []
   if (!file.line.includes(published) || (own.invitation === null && invitation !== null)) {
     throw new AskeeError(
       'domain/outdated',
-      `${domain} names this computer, and not your newest invitation. Publish what this prints: askee announce ${domain}`,
+      `${domain} names this computer, but not your newest invitation. Publish what this prints: askee announce ${domain}`,
     )
   }
   if (options.json === true) printJson(own)

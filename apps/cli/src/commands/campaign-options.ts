@@ -39,33 +39,33 @@ export function campaignOptions(command: Command): Command {
     .addOption(assuranceOption())
     .option(
       '--check <module>',
-      'a checker of yours: this computer runs it on each answer, and one volunteer computes each task (docs/checkers.md)',
+      'your own checker: this computer runs it on each answer, and one volunteer computes each task (docs/checkers.md)',
     )
     .addOption(
       new Option(
         '--prove <what>',
-        'one volunteer computes each task and proves that it knows the answer, without showing it: factors of a number. A proof takes it some minutes (docs/checkers.md#proofs)',
+        'one volunteer computes each task and proves that it knows the answer, without showing it: factors of a number. A proof takes a few minutes (docs/checkers.md#proofs)',
       )
         .choices(['factors'])
         .conflicts('check'),
     )
     .option(
       '--provisional <count>',
-      'with --assurance adaptive: results that may rest on the word of one volunteer each, at a time',
+      "with --assurance adaptive: how many results at a time may rest on a single volunteer's answer",
       integer(0, 100_000),
       1000,
     )
     .option(
       '--min-reputation <number>',
-      'work only for computers with this reputation or more, 0 to 1; above 0 newcomers get none (docs/trust.md)',
+      'send work only to computers with at least this reputation, 0 to 1; above 0 newcomers get none (docs/trust.md)',
       decimal(0, 1),
       0,
     )
     .option(
       '--attested',
-      'only computers that sign that they contain tasks and run this version of Askee or a newer one (docs/protocol.md)',
+      'use only computers that attest that they sandbox tasks and run this version of Askee or a newer one (docs/protocol.md)',
     )
-    .option('--deadline-minutes <minutes>', 'end of the whole campaign', integer(1, 2880), 60)
+    .option('--deadline-minutes <minutes>', 'deadline for the whole campaign', integer(1, 2880), 60)
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
   for (const option of limitOptions()) command.addOption(option)

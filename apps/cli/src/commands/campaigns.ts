@@ -21,7 +21,7 @@ export function campaignsCommand(): Command {
 
 function listCommand(): Command {
   return agentOptions(new Command('list'))
-    .description('the campaigns of this agent, the newest first')
+    .description('list the campaigns of this agent, newest first')
     .action(async (options: AgentOptions) => {
       const campaigns = await controlClient(options).campaigns()
       if (options.json === true) printJson(campaigns)
@@ -33,8 +33,8 @@ function listCommand(): Command {
 function cancelCommand(): Command {
   return agentOptions(new Command('cancel'))
     .description('end a campaign now: volunteers stop, accepted results stay')
-    .argument('<campaign>', 'its id, or the beginning of it')
-    .option('--reason <text>', 'kept with the campaign on this machine, told to nobody', 'no longer wanted')
+    .argument('<campaign>', 'its id, or a prefix of it')
+    .option('--reason <text>', 'kept with the campaign on this machine, never sent', 'no longer wanted')
     .action(async (id: string, options: AgentOptions & { reason: string }) => {
       const client = controlClient(options)
       const view = await client.cancelled(id, options.reason)

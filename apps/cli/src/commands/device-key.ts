@@ -13,7 +13,7 @@ export interface DeviceKeyOptions {
 export function deviceKeyOptions(command: Command): Command {
   return command
     .addOption(
-      new Option('--device-key <provider>', 'where to keep the key that locks all others on disk')
+      new Option('--device-key <provider>', 'where to keep the key that encrypts all other keys on disk')
         .choices(['software', 'keychain', 'passphrase', 'pkcs11'])
         .default('software'),
     )

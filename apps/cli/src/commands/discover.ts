@@ -16,10 +16,10 @@ interface DiscoverOptions extends AgentOptions {
 /** `askee discover`: who takes part for a domain. */
 export function discoverCommand(): Command {
   return agentOptions(new Command('discover'))
-    .description('ask a domain which computers take part for it, and what it invites to')
-    .argument('[domain]', 'its name, for example example.org; without one: the domains that are watched')
-    .option('--watch', 'ask it once a day from now on, and keep new invitations for you to read')
-    .option('--forget', 'ask it no more')
+    .description('look up the computers and invitations that a domain publishes')
+    .argument('[domain]', 'its name, for example example.org; without one, list the watched domains')
+    .option('--watch', 'check it once a day from now on, and keep new invitations for you to read')
+    .option('--forget', 'stop watching it')
     .action(async (domain: string | undefined, options: DiscoverOptions) => {
       if (domain === undefined && (options.watch === true || options.forget === true))
         throw usageError('name the domain, for example: askee discover example.org --watch')
@@ -46,7 +46,7 @@ export function discoverCommand(): Command {
 function watchLine({ domain, participants }: DiscoveredView): string {
   return participants.length === 0
     ? `\n${domain} will not be asked again: it has to name a computer first.`
-    : `\n${domain} is asked once a day from now on. New invitations stand in: askee consent list --all\nOpen one by its id: askee join ID`
+    : `\n${domain} is asked once a day from now on. To list new invitations: askee consent list --all\nOpen one by its id: askee join ID`
 }
 
 function watchedText(watched: readonly WatchedDomainView[]): string {
@@ -70,9 +70,7 @@ export function discoveredLines({ domain, written, participants }: DiscoveredVie
       : `${domain} takes part in Askee.`,
     ...(written === null
       ? []
-      : [
-          `In its own letters it is "${printable(written)}". Other names can look the same: compare ${domain}.`,
-        ]),
+      : [`In Unicode it reads "${printable(written)}". Other names can look the same: compare ${domain}.`]),
     ...participants.flatMap((one) => [
       '',
       `Computer ${one.node}`,

@@ -150,7 +150,7 @@ async function stateOf(path: string): Promise<string> {
     return isOpen ? `writable, but other users can enter it: chmod 700 ${shellWord(path)}` : 'writable'
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    return code === 'ENOENT' ? 'does not exist yet; the first start makes it' : hindranceText(error)
+    return code === 'ENOENT' ? 'does not exist yet; the first start creates it' : hindranceText(error)
   }
 }
 
@@ -181,10 +181,10 @@ function printDiagnosis(diagnosis: Diagnosis): void {
   printData(formatTable(columns, rows))
   if (executor.name !== 'portable') {
     printData(
-      '\nTried with a task at 50 % of one processor; tasks that run are held to the share that their consent allows.',
+      '\nTested with a task at 50 % of one processor. Real tasks are limited to the share that their consent allows.',
     )
   }
-  if (missing.length > 0) printData('\nTo have what is missing:')
+  if (missing.length > 0) printData('\nTo add the missing layers:')
   const remedies = Map.groupBy(missing, ({ remedy }) => remedy)
   for (const [remedy, layers] of remedies) {
     printData(`- ${layers.map(({ name }) => name).join(', ')}: ${remedy}`)

@@ -67,7 +67,7 @@ function whatInstead(path: string, bytes: Uint8Array): string {
   const language = COMPILED[ext.toLowerCase()]
   if (bytes.byteLength === 0) return 'it is empty'
   if (NATIVE.some((start) => Buffer.from(bytes.subarray(0, 4)).toString('hex').startsWith(start)))
-    return `it is a program for one kind of computer. Compile its source for WASI: ${BUILDS.c}, or as docs/programs.md says for other languages`
+    return `it is a native executable. Compile its source for WASI: ${BUILDS.c}, or as docs/programs.md says for other languages`
   if (language !== undefined) {
     const build = BUILDS[language]
       .replace(/\S+$/, shellWord(path))

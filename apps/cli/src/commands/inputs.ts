@@ -78,7 +78,7 @@ async function readInput(path: string, isKept: boolean): Promise<Input> {
 
 function tooLarge(path: string, bytes: number): AskeeError {
   return usageError(
-    `${path} has ${Math.ceil(bytes / MIB)} MiB; the input of a task has ${MAX_INPUT_BYTES / MIB} at most. Cut it into several inputs. Nothing was sent.`,
+    `${path} has ${Math.ceil(bytes / MIB)} MiB; the limit for the input of a task is ${MAX_INPUT_BYTES / MIB} MiB. Split it into several inputs. Nothing was sent.`,
   )
 }
 
@@ -133,7 +133,7 @@ async function assertRoom(client: ControlClient, inputs: readonly Sendable[]): P
   const bytes = inputs.reduce((sum, { length }) => sum + length, 0)
   if (bytes <= maxBytes) return
   throw usageError(
-    `the inputs have ${Math.ceil(bytes / MIB)} MiB together, and the agent keeps ${Math.floor(maxBytes / MIB)} at most: start it with a larger --storage-gb, or send them in several campaigns. Nothing was sent.`,
+    `the inputs have ${Math.ceil(bytes / MIB)} MiB together, but the agent stores at most ${Math.floor(maxBytes / MIB)} MiB: start it with a larger --storage-gb, or send them in several campaigns. Nothing was sent.`,
   )
 }
 

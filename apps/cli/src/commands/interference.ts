@@ -24,9 +24,9 @@ export function interferenceCommand(): Command {
     .addCommand(
       new Command('measure')
         .description(
-          'time what a person would feel, beside agents of its own that have work, and without them: a quarter of an hour',
+          'time typical foreground work with and without busy test agents; takes a quarter of an hour',
         )
-        .option('--quick', 'within three minutes, and less sure')
+        .option('--quick', 'finish within three minutes, with less certainty')
         .addOption(executorOption())
         .option('--json', 'print one object')
         .action(measure),
@@ -35,14 +35,14 @@ export function interferenceCommand(): Command {
 
 async function measure({ quick, json, executor }: MeasureOptions): Promise<void> {
   if (process.platform === 'win32')
-    throw usageError('Windows cannot let a process stand still, which this needs')
+    throw usageError('this command must suspend processes, which it cannot do on Windows')
   const { measureInterference } = await import('../interference/measure.ts')
   const plan = quick === true ? QUICK : FULL
   const interrupted = new AbortController()
   const stop = (): void =>
     interrupted.abort(new AskeeError('interference/interrupted', 'interrupted; there is no verdict'))
   process.once('SIGINT', stop).once('SIGTERM', stop)
-  printNote('Leave the computer alone meanwhile, and close what computes.')
+  printNote('Leave the computer alone meanwhile, and close busy programs.')
   const report = await measureInterference({ ...plan, executor }, interrupted.signal, (round) =>
     printNote(`${round} of ${plan.rounds} rounds`),
   ).catch((error: unknown) => {
@@ -67,9 +67,9 @@ const CONDITIONS: Readonly<Record<ConditionReport['condition'], string>> = {
 }
 
 const VERDICTS: Readonly<Record<MeasuredInterference['verdict'], string>> = {
-  pass: 'PASS: nobody feels it, as long as rules allow no work beside you.',
-  fail: 'FAIL: it is felt, also where rules allow no work beside you.',
-  inconclusive: 'INCONCLUSIVE: nothing is shown.',
+  pass: 'PASS: no noticeable slowdown, as long as the rules allow no work beside you.',
+  fail: 'FAIL: the slowdown is noticeable, even when the rules allow no work beside you.',
+  inconclusive: 'INCONCLUSIVE: this run proves nothing.',
 }
 
 /** What each condition adds to the time of each foreground; of the interval its ends. */
@@ -93,7 +93,7 @@ export function interferenceText({ conditions, verdict, reason, limit }: Measure
   return [
     formatTable([...columns], rows),
     '',
-    `How many per cent longer it took than without Askee: 95 of 100 runs lie between. The limit is ${100 * limit} %.`,
+    `Slowdown in per cent against a run without Askee, as 95 % confidence intervals. The limit is ${100 * limit} %.`,
     VERDICTS[verdict],
     ...(reason === null ? [] : [`Why: ${reason}.`]),
   ].join('\n')

@@ -30,8 +30,8 @@ export function inviteCommand(): Command {
 function createCommand(): Command {
   return withLimits(agentOptions(new Command('create')))
     .description('sign what you ask for, and print a link and a QR code for volunteers')
-    .requiredOption('--purpose <text>', 'what for, in one sentence that everybody understands')
-    .option('--name <text>', 'what you call yourself')
+    .requiredOption('--purpose <text>', 'the purpose, in one sentence that everybody understands')
+    .option('--name <text>', 'the name that volunteers see')
     .option('--domain <domain>', 'your domain')
     .option('--valid-hours <hours>', 'how long volunteers may accept it', decimal(0.01, 8784), 720)
     .option('--png <file>', 'write the code as a picture for screens and messages')
@@ -76,7 +76,7 @@ const REACH_NOTES: Readonly<Record<OwnInvitationView['reach'], string | null>> =
 
 function listCommand(): Command {
   return agentOptions(new Command('list'))
-    .description('your invitations that still stand')
+    .description('list your valid invitations')
     .action(async (options: AgentOptions) => {
       const invitations = await controlClient(options).invitations()
       if (options.json === true) printJson(invitations)
@@ -106,7 +106,7 @@ async function write(path: string, content: string | Uint8Array): Promise<void> 
     await writeFile(path, content)
   } catch (error) {
     throw usageError(
-      `cannot write ${path}: ${hindranceText(error)}. The invitation stands: askee invite list`,
+      `cannot write ${path}: ${hindranceText(error)}. The invitation is still valid: askee invite list`,
     )
   }
 }

@@ -48,7 +48,7 @@ function theOne(standing: readonly OwnInvitationView[], named: string | undefine
     throw usageError(
       named === undefined
         ? 'say what the work is for with --purpose, or invite volunteers first: askee invite create'
-        : `no invitation ${named} stands. See them with: askee invite list`,
+        : `there is no valid invitation ${named}. See them with: askee invite list`,
     )
   }
   const list = found.map(({ id, purpose }) => `${id.slice(0, 8)} ("${printable(purpose)}")`).join(', ')

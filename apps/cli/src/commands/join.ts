@@ -58,14 +58,14 @@ async function linkOf(invitation: string): Promise<string> {
     const { isDomainLike } = await import('@askee/discovery')
     if (isDomainLike(invitation) && !FILE.test(invitation)) return invitation
     throw usageError(
-      `"${invitation}" is no file, no domain, and no invitation: the link of one begins with askee://join/. Put it in quotation marks, because it has a ? in it.`,
+      `"${invitation}" is not a file, a domain or an invitation. An invitation link begins with askee://join/. Put it in quotation marks, because it contains a ?.`,
     )
   }
   const { MAX_PICTURE_BYTES, readPicture } = await import('@askee/discovery/pictures')
   if (file.size > MAX_PICTURE_BYTES) {
     throw new AskeeError(
       'invitation/too-large',
-      `${invitation} is larger than the ${MAX_PICTURE_BYTES / 1024 / 1024} MB that a picture of a code may have. Cut out the part with the code.`,
+      `${invitation} is larger than the ${MAX_PICTURE_BYTES / 1024 / 1024} MB allowed for a picture of a code. Crop it to the code.`,
     )
   }
   return readPicture(await readNamedFile(invitation))

@@ -63,12 +63,12 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
   printData(
     ended.failure === undefined
       ? `${count(ended.consents, 'consent')} ended, ${ended.told} of them confirmed by their requesters. The agent has stopped`
-      : `The agent does not start, so nobody was told that your consents end. Its data is deleted: nothing can run under them.\n${ended.failure}`,
+      : `The agent does not start, so no requester was told that your consents end. Its data is deleted: nothing can run under them.\n${ended.failure}`,
   )
   if (options.erase !== true)
     printNote(`Its data is still in ${directory}. To delete it, delete that folder, or use --erase next time`)
   else if (left.length > 0)
-    printNote(`${directory} was kept, for what Askee did not put there: ${left.join(', ')}`)
+    printNote(`${directory} was kept, because it has files that Askee did not create: ${left.join(', ')}`)
 }
 
 /** A socket names no data directory: what another agent keeps must not be ended or deleted for it. */
@@ -116,7 +116,7 @@ async function dismissStandby(client: ControlClient): Promise<void> {
     // An agent of an earlier version knows of none.
     if (['recovery/no-standby', 'control/not-found'].includes(errorCode(error) ?? '')) return
     printNote(
-      `Stop the standby of this node, or it brings it back. It could not be told: ${errorText(error)}`,
+      `Stop the standby of this node, or it will bring the node back. It could not be notified: ${errorText(error)}`,
     )
   }
 }
@@ -174,7 +174,7 @@ export function limitWait(
     if (since === undefined)
       tell(
         asStarted(
-          `${why}\nThis command waits ${STANDBY_MINUTES} minutes at most; type that meanwhile in another terminal.`,
+          `${why}\nThis command waits ${STANDBY_MINUTES} minutes at most; run that command in another terminal meanwhile.`,
         ),
       )
     since ??= now
@@ -182,7 +182,7 @@ export function limitWait(
     over.abort(
       new AskeeError(
         'agent/waits',
-        `The agent could not find out within ${STANDBY_MINUTES} minutes whether its standby took over, so no consent was ended. If no standby runs, repeat this command, and while it waits type in another terminal what it says.`,
+        `The agent could not find out within ${STANDBY_MINUTES} minutes whether its standby took over, so no consent was ended. If no standby runs, repeat this command, and while it waits, run the command that it prints in another terminal.`,
       ),
     )
   })

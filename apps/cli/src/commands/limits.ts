@@ -29,7 +29,7 @@ export function limitOptions(): Option[] {
       .default(600),
     new Option(
       '--deep-stack',
-      'functions may call one another eight times as deeply; older nodes take no such task',
+      'allow a call stack eight times as deep; older nodes do not accept such tasks',
     ),
   ]
 }

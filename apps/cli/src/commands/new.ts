@@ -37,7 +37,7 @@ export function newCommand(): Command {
   return new Command('new')
     .description('make a folder with a small example task, and say how to build and run it')
     .addArgument(new Argument('<language>').choices(Object.keys(BUILDS)))
-    .argument('<directory>', 'a new one, or an empty one')
+    .argument('<directory>', 'a new or empty directory')
     .action(create)
 }
 

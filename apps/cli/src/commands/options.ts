@@ -59,7 +59,7 @@ export function listOf<T extends string>(
     const items = text.split(',').map((item) => item.trim())
     for (const item of items) {
       if (!(allowed as readonly string[]).includes(item)) {
-        throw new InvalidArgumentError(`"${item}" is none of: ${allowed.join(', ')}`)
+        throw new InvalidArgumentError(`"${item}" is not one of: ${allowed.join(', ')}`)
       }
     }
     return [...previous, ...(items as T[])]

@@ -101,7 +101,7 @@ export class OutputFolder {
         await file.close()
       }
       if ((await ownerOf(this.path)) !== this.#campaign)
-        throw this.#failure(name, 'another campaign has the folder now')
+        throw this.#failure(name, 'another campaign now uses the folder')
       await rename(part, path).catch((error: unknown) =>
         // Another command wrote the same result, and removed this part.
         access(path).catch(() => {

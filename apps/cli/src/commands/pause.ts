@@ -46,8 +46,8 @@ export function pauseCommand(): Command {
 /** `askee resume`: the end of a pause; with a time, work whatever the rules say. */
 export function resumeCommand(): Command {
   return agentOptions(new Command('resume'))
-    .description('work again after a pause, or after askee finish; with --for also when the rules say no')
-    .option('--for <time>', 'run anyway for so long, a day at most: 30m, 2h', span)
+    .description('work again after a pause, or after askee finish; with --for, even when the rules say no')
+    .option('--for <time>', 'run anyway for this long, a day at most: 30m, 2h', span)
     .action(async (options: AgentOptions & { for?: number }) => {
       const client = controlClient(options)
       const { for: forMs } = options

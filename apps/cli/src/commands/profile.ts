@@ -25,7 +25,7 @@ export interface Profile {
 /** `askee profile`: what this machine is, and what Askee sees of it. */
 export function profileCommand(): Command {
   return agentOptions(new Command('profile'))
-    .description('say what this computer is, what Askee sees of its use, and how fast tasks run here')
+    .description("show this computer's hardware, the activity that Askee sees, and how fast tasks run here")
     .addOption(executorOption())
     .action(async (options: AgentOptions & { readonly executor: ExecutorPolicy }) => {
       const profile = await look(options)

@@ -29,7 +29,7 @@ export interface ResultOptions {
 /** `askee results`: waits for a campaign, also one of a command that is long gone. */
 export function resultsCommand(): Command {
   return new Command('results')
-    .argument('<campaign>', 'its id as submit printed it, or the beginning of it')
+    .argument('<campaign>', 'its id as submit printed it, or a prefix of it')
     .description('wait for a campaign and show its results')
     .option('--output-dir <directory>', 'write each accepted output to a file, named by its number')
     .option('--data <directory>', 'data directory of the agent')
@@ -70,7 +70,7 @@ export function trappedLines(
   const all = trapped.length === tasks.length ? 'all of ' : ''
   return [
     ...trapLines(trapped.map(({ result }) => result?.trap ?? null)),
-    `The program failed in ${all}${count(trapped.length, 'task')} (${firstOf(trapped)}): what it wrote until then is the result.`,
+    `The program failed in ${all}${count(trapped.length, 'task')} (${firstOf(trapped)}): the result is its output up to the failure.`,
   ]
 }
 

@@ -5,7 +5,7 @@ const HOUR_MS = 3_600_000
 
 const CONTRADICTIONS: Readonly<Record<string, string>> = {
   'never/hours': 'No hour is allowed: it will never work.',
-  'never/processor': 'It may take nothing of the processor: it will never work.',
+  'never/processor': 'It is allowed no processor time: it will never work.',
   'never/short-hours': 'Its hours are shorter than the time you must be away: it will never work.',
   'never/last-week': 'With these rules it would not have worked at all last week.',
   'fights/harder-while-here': 'It would work harder while you are here than while you are away.',
@@ -21,10 +21,10 @@ export function rulesLines({ rules, text, origin, contradictions, lastWeek }: Ru
   return [
     text.trimEnd(),
     '',
-    ...(origin === 'default' ? ['# Nobody has set rules: these hold by default.'] : []),
+    ...(origin === 'default' ? ['# Nobody has set rules: these are the defaults.'] : []),
     `# ${Math.round(lengthOf(rules.hours) / 6) / 10} hours a week.`,
     recorded === 0
-      ? '# Nothing is recorded yet that says what they would have done last week.'
+      ? '# No activity is recorded yet, so they cannot be tested against last week.'
       : `# Of the last ${hours(recorded)}, ${would}.`,
     ...contradictions.map((code) => `# CAREFUL: ${CONTRADICTIONS[code] ?? code}`),
   ]

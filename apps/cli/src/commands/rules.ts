@@ -10,7 +10,7 @@ import { controlClient } from './options.ts'
 /** `askee rules`: when and how hard this computer may work. */
 export function rulesCommand(): Command {
   return new Command('rules')
-    .description('show, set or try when and how hard this computer may work')
+    .description('show, set or test when and how hard this computer may work')
     .addCommand(
       agentOptions(new Command('show'))
         .description('print the rules, as a file that askee rules set takes')
@@ -18,13 +18,13 @@ export function rulesCommand(): Command {
     )
     .addCommand(
       agentOptions(new Command('set'))
-        .description('take the rules in a file, such as "Mon-Fri: 22:00-6:00" and "battery: 25 %"')
+        .description('apply the rules in a file, such as "Mon-Fri: 22:00-6:00" and "battery: 25 %"')
         .argument('<file>', 'a text file; - reads standard input')
         .action(async (file: string, options: AgentOptions) =>
           show(
             await controlClient(options).setRules({ text: await textIn(file) }),
             options,
-            'These rules hold now.',
+            'These rules apply now.',
           ),
         ),
     )
@@ -36,7 +36,7 @@ export function rulesCommand(): Command {
           show(
             await controlClient(options).testRules({ text: await textIn(file) }),
             options,
-            'Nothing was changed. To take these rules: askee rules set FILE',
+            'Nothing was changed. To apply these rules: askee rules set FILE',
           ),
         ),
     )

@@ -72,10 +72,15 @@ export function simulateCommand(): Command {
     .description('start real agents on this machine, let some of them cheat, and check every accepted result')
     .option(
       '--nodes <count>',
-      `workers; the requester is one agent more (default: ${AGENTS}, with --virtual ${NODES})`,
+      `number of workers, not counting the requester (default: ${AGENTS}, with --virtual ${NODES})`,
       integer(1, MAX_NODES),
     )
-    .option('--faulty <count>', 'how many of them misbehave; 30% is a part of them', countOrPercent, 0)
+    .option(
+      '--faulty <count>',
+      'how many of them misbehave: a count, or a share such as 30%',
+      countOrPercent,
+      0,
+    )
     .addOption(tolerated)
     .option(
       '--faults <list>',
@@ -84,21 +89,21 @@ export function simulateCommand(): Command {
     )
     .option('--workload <name...>', 'only these workloads')
     .option('--module <file...>', 'modules of your own instead of the workloads')
-    .option('--input <file...>', 'with --module: one task an input, for each module')
-    .option('--seed <number>', 'draws the faults, or the day', integer(0, 4_294_967_295), 1)
+    .option('--input <file...>', 'with --module: one task per input and module')
+    .option('--seed <number>', 'random seed for the faults, or for the day', integer(0, 4_294_967_295), 1)
     .option(
       '--virtual',
-      'many nodes without agents: the same decisions on a virtual clock and network, where machines come and go and much goes wrong',
+      'many nodes without agents: the same decisions on a virtual clock and network, with churn and many faults',
     )
     .option(
       '--hours <number>',
-      `with --virtual: how long it goes on, by the virtual clock (default: ${HOURS})`,
+      `with --virtual: duration in virtual hours (default: ${HOURS})`,
       decimal(0.01, MAX_HOURS),
     )
     .addOption(
       new Option(
         '--scenario <name>',
-        "instead of workloads: consents are revoked in mid task; a person's day goes through the rules; or impostors speak in a node's name. The last two at speed, without agents",
+        "instead of workloads: consents are revoked in mid task; a person's day goes through the rules; or impostors pose as a node. The last two run on a virtual clock, without agents",
       ).choices(['revoke', 'day', 'impostor']),
     )
     .option(
@@ -110,7 +115,7 @@ export function simulateCommand(): Command {
     .addOption(assuranceOption())
     .addOption(executorOption())
     .option('--json', 'print one object and nothing else on standard output')
-    .option('--live', 'print what happens, one JSON object a line; the report is the last')
+    .option('--live', 'print what happens, one JSON object per line; the last one is the report')
     .action(run)
   for (const option of limitOptions()) {
     option.description = `with --module: ${option.description}`

@@ -14,7 +14,7 @@ export function statusCommand(): Command {
     .description('show consents, tasks, campaigns, peers and credit of the agent')
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
-    .option('--id', "only the node's id, for others to name as --requester")
+    .option('--id', "print only the node's id, for others to name as --requester")
     .option('--json', 'print one object')
     .action(async (options: { data?: string; control?: string; id?: boolean; json?: boolean }) => {
       const client = controlClient(options)
@@ -43,7 +43,7 @@ function statusLines(
     `owner     ${status.owner}`,
     ...(mode === 'normal'
       ? []
-      : ['MODE      paranoid: nothing is computed or asked for until askee keys paranoid leave']),
+      : ['MODE      paranoid: nothing is computed or requested until askee keys paranoid leave']),
     `keys      ${deviceKey.provider}, ${deviceKey.protects}`,
     `peers     ${status.peers.length}`,
     `executor  ${executor.name}: ${executor.engine} ${executor.engineVersion}, containment "${executor.tier}"`,
@@ -166,7 +166,7 @@ function backupLines(backups: StatusView['backups']): string[] {
   return [
     places === 0
       ? 'backups   none: askee recovery use PLACE'
-      : `backups   in ${count(places, 'place')}, ${newest === null ? 'none made yet' : `the newest of ${date(newest)}`}`,
+      : `backups   in ${count(places, 'place')}, ${newest === null ? 'none made yet' : `the newest from ${date(newest)}`}`,
     ...alarms.map((text) => `ALARM     ${printable(text)}`),
   ]
 }
@@ -182,7 +182,7 @@ function auditLines({ state, entries, cosigned, alarms, contradicted }: StatusVi
     ...alarms.map(({ code, text }) => `ALARM     ${code}: ${printable(text)}`),
     ...(state === 'held'
       ? [
-          '          nothing new is granted or taken on. Put the newest copy back, or: askee audit accept --reason WHY',
+          '          no new consent is granted and no new task is accepted. Restore the newest copy, or: askee audit accept --reason WHY',
         ]
       : []),
     ...contradicted.map(({ node, text }) => `peer      ${node}: ${printable(text)}`),

@@ -29,12 +29,12 @@ interface SubmitOptions extends CampaignOptions {
 /** `askee submit`: one module, many inputs, results that can be trusted. */
 export function submitCommand(): Command {
   const submitting = new Command('submit')
-    .description('send a campaign: volunteers run the module on each input, several for each')
+    .description('send a campaign: several volunteers run the module on each input')
     .argument(
       '<module>',
       'WebAssembly module: a program for WASI preview 1, or a task as docs/determinism.md says',
     )
-    .option('--input <file...>', 'one task an input; without any, one task with an empty input')
+    .option('--input <file...>', 'one task per input; without any, one task with an empty input')
     .option('--wait', 'wait for the results')
     .option(
       '--output-dir <directory>',
@@ -69,7 +69,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
     else printData(id)
     // Standard output stays the id alone, for scripts.
     printNote(
-      `sent. Its results, and who is missing for them: askee results ${id.slice(0, 12)}${agentOptionsOf(process.argv)}`,
+      `sent. To see its results, or which volunteers it still needs: askee results ${id.slice(0, 12)}${agentOptionsOf(process.argv)}`,
     )
     return
   }

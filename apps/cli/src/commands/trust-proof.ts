@@ -12,17 +12,14 @@ import { controlClient, defaultDataDirectory, executorOption } from './options.t
 /** `askee trust proof`. */
 export function proofCommand(): Command {
   return agentOptions(new Command('proof'))
-    .description('write what proves to anybody that a node gave a wrong result')
-    .argument('<node>', 'its id, or a part of it that no other has')
+    .description('write a proof, which anybody can check, that a node gave a wrong result')
+    .argument('<node>', 'its id, or a unique part of it')
     .argument('<file>', 'where to write it')
     .action(async (node: string, file: string, options: AgentOptions) => {
       const proof = await controlClient(options).fraudProof(node)
       await writeFile(file, proof)
       if (options.json === true) printJson({ file, bytes: proof.byteLength })
-      else
-        printNote(
-          `${file}: ${proof.byteLength} bytes. Whoever has it checks it with: askee trust verify FILE`,
-        )
+      else printNote(`${file}: ${proof.byteLength} bytes. Anybody can check it with: askee trust verify FILE`)
     })
 }
 
@@ -38,9 +35,9 @@ const JSON_START = '{'.charCodeAt(0)
 export function verifyProofCommand(): Command {
   return new Command('verify')
     .description(
-      'check a proof, without an agent: that a node lied, by running the step in question here, in the sandbox; or that it knows an answer (submit --prove)',
+      'check a proof that a node lied (reruns the disputed step in the local sandbox) or that it knows an answer (submit --prove); needs no agent',
     )
-    .argument('<file>', 'what `askee trust proof` wrote, or a result of a campaign with --prove')
+    .argument('<file>', 'file written by `askee trust proof`, or a result of a campaign with --prove')
     .option('--data <directory>', 'data directory in which o1js was installed', defaultDataDirectory())
     .addOption(executorOption())
     .option('--json', 'print one object')
@@ -55,7 +52,7 @@ export function verifyProofCommand(): Command {
       const found = { node, campaign: campaign.id, requester, purpose, module, input }
       if (options.json === true) printJson(found)
       else {
-        printData(`proven    ${node} signed what the task does not do`)
+        printData(`proven    ${node} signed a step that the task does not produce`)
         printData(`campaign  ${campaign.id} "${printable(purpose)}" of ${requester}`)
         printData(`module    ${module}`)
         printData(`input     ${input}`)

@@ -10,7 +10,7 @@ import { proofCommand, verifyProofCommand } from './trust-proof.ts'
 /** `askee trust`: how those who computed for this node did, and what follows from it. */
 export function trustCommand(): Command {
   return new Command('trust')
-    .description('who computed for this node, and how far each is trusted (default: list)')
+    .description('show which nodes computed for this one, and how far each is trusted (default: list)')
     .addCommand(listCommand(), { isDefault: true })
     .addCommand(showCommand())
     .addCommand(historyCommand())
@@ -20,7 +20,7 @@ export function trustCommand(): Command {
 
 function listCommand(): Command {
   return agentOptions(new Command('list'))
-    .description('everybody who computed for this node, the last first')
+    .description('list the nodes that computed for this one, most recent first')
     .action(async (options: AgentOptions) => {
       const nodes = await controlClient(options).trust()
       if (options.json === true) printJson(nodes)
@@ -28,11 +28,11 @@ function listCommand(): Command {
     })
 }
 
-const NODE = 'its id, or a part of it that no other has'
+const NODE = 'its id, or a unique part of it'
 
 function showCommand(): Command {
   return agentOptions(new Command('show'))
-    .description('one of them: its zone, and why')
+    .description("show one node's zone and the reason for it")
     .argument('<node>', NODE)
     .action(async (node: string, options: AgentOptions) => {
       const known = await controlClient(options).trustHistory(node)
@@ -43,7 +43,7 @@ function showCommand(): Command {
 
 function historyCommand(): Command {
   return agentOptions(new Command('history'))
-    .description('how one of them came into its zone, the oldest change first')
+    .description("show one node's zone changes, oldest first")
     .argument('<node>', NODE)
     .action(async (node: string, options: AgentOptions) => {
       const { changes } = await controlClient(options).trustHistory(node)
@@ -109,7 +109,7 @@ export function trustLines(known: TrustHistoryView): string[] {
     ...(heard === undefined
       ? []
       : [
-          `others saw  ${Math.round(heard.right)} right, ${Math.round(heard.wrong)} wrong (the median of ${heard.observers} whom you trust, 5 at most)`,
+          `others saw  ${Math.round(heard.right)} right, ${Math.round(heard.wrong)} wrong (the median of ${heard.observers} nodes that you trust, 5 at most)`,
         ]),
     ...(proven === true ? ['proof       two documents with its signature, which anybody can check'] : []),
     `reputation  ${reputation.toFixed(2)} of 1`,
@@ -117,7 +117,7 @@ export function trustLines(known: TrustHistoryView): string[] {
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  reliable: 'it answers nearly always',
+  reliable: 'it nearly always answers',
   unreliable: 'it often gives no answer',
   reputable: 'many of its results were found right',
   unproven: 'few of its results were judged',
@@ -127,10 +127,12 @@ const REASONS: Readonly<Record<string, string>> = {
 
 /** When it gets its turn, and why. */
 function turnOf({ before, others, reasons, failures }: NonNullable<TrustHistoryView['asked']>): string {
-  const place = others === 0 ? 'nobody else offered itself' : `before ${before} of ${count(others, 'other')}`
+  const place = others === 0 ? 'no other node volunteered' : `before ${before} of ${count(others, 'other')}`
   const why = reasons.flatMap((reason) => REASONS[reason] ?? [])
   const now =
-    failures === 0 ? '' : `; one task at a time, for it gave no answer ${count(failures, 'time')} in a row`
+    failures === 0
+      ? ''
+      : `; one task at a time, because it gave no answer ${count(failures, 'time')} in a row`
   return `${place}${why.length === 0 ? '' : `: ${why.join(', ')}`}${now}`
 }
 
@@ -140,19 +142,19 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
     case 'first-seen':
       return 'computed for this node for the first time'
     case 'right-results':
-      return 'gave right results for long'
+      return 'gave right results for a long time'
     case 'time':
-      return 'what was seen is too long ago to count'
+      return 'the observations are too old to count'
     case 'wrong-result':
       return `gave a wrong result${where}${against === null ? ', which is proven step by step' : `; ${count(against, 'other')} agreed on another`}`
     case 'broken-commitment':
       return `signed two things that contradict each other${where}`
     case 'unlike-itself':
-      return "somebody else speaks with its keys, or it lost its files: see 'askee monitor partners'"
+      return "somebody else uses its keys, or it lost its files: see 'askee monitor partners'"
     case 'accepted':
-      return 'you said that it is itself'
+      return 'you dismissed the alarm about it'
     case 'pardoned':
-      return 'who had contradicted it was found to give wrong results'
+      return 'the node that contradicted it turned out to give wrong results'
     default:
       return printable(cause)
   }

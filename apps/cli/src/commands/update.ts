@@ -21,9 +21,9 @@ interface UpdateOptions {
 export function updateCommand(): Command {
   return new Command('update')
     .description('get the newest version of Askee, verified by the signatures of its maintainers')
-    .option('--check', 'only say whether there is one')
+    .option('--check', 'only check for a newer version')
     .option('--from <place>', 'folder or address with the releases (default: the one that the root names)')
-    .option('--root <file>', 'root to trust, where this Askee was built without one')
+    .option('--root <file>', 'root to trust, if this Askee was built without one')
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
     .option('--control <socket>', 'control socket of the agent')
     .option('--json', 'print one JSON value and nothing else on standard output')

@@ -47,7 +47,7 @@ export async function waitTelling<T>(
     const again = awaited.again ?? `: askee results ${short}${options}`
     printNote(`${fancy ? '\r\x1b[K' : ''}${text}`)
     printNote(
-      `This goes on waiting. Ctrl-C leaves the campaign running${again}; to end it: askee campaigns cancel ${short}${agent}`,
+      `Still waiting. Ctrl-C leaves the campaign running${again}; to end it: askee campaigns cancel ${short}${agent}`,
     )
   }
   const timers = TELL_AFTER_MS.map((after) => setTimeout(() => void tell().catch(() => undefined), after))
@@ -97,7 +97,7 @@ async function showProgress(
 /** That the checker has found nothing right so far, or null. */
 function refusals({ refused }: Pick<CampaignSummaryView, 'refused'>): string | null {
   if (refused === 0) return null
-  return `The checker found none of ${count(refused, 'answer')} right so far. No new task begins before it finds one: is it right itself?`
+  return `The checker has rejected ${count(refused, 'answer')} and accepted none. No new task starts until it accepts one. Is the checker correct?`
 }
 
 /** Those who offered themselves and cannot be asked. */
@@ -105,8 +105,8 @@ const UNABLE = [
   ['gone', 'gone'],
   ['ending', 'whose consent ends before --wall-seconds could pass'],
   ['cramped', 'whose consent allows too little disk for it'],
-  ['disreputable', 'known for less than --min-reputation'],
-  ['unattested', 'that --attested leaves out (their Askee is older than yours, or does not contain tasks)'],
+  ['disreputable', 'below --min-reputation'],
+  ['unattested', 'that --attested leaves out (their Askee is older than yours, or does not sandbox tasks)'],
   ['accused', 'proven wrong'],
 ] as const
 
@@ -144,6 +144,6 @@ export function missingVolunteers(
   const hint =
     ready > 0 || UNABLE.some(([why]) => volunteers[why] > 0)
       ? 'Tasks wait for volunteers until the deadline.'
-      : `Nodes offer when their owners have granted this node a consent that covers the work and names its purpose literally: "${printable(purpose)}". One that does so may still be too small for it: its kinds of work, memory, longest task, storage or network. Only its owner sees that: askee consent show.${proofs}`
-  return `${volunteersText(volunteers)}; needed are ${Math.max(full, lacksEngine ? ready + 1 : 0)}${vote}${lacksEngine ? other : ''}. ${hint}`
+      : `A node volunteers once its owner has granted this node a consent that covers the work and names its purpose literally: "${printable(purpose)}". The consent may still be too narrow in its kinds of work, memory, task duration, storage or network. Only the owner can check that: askee consent show.${proofs}`
+  return `${volunteersText(volunteers)}; it needs ${Math.max(full, lacksEngine ? ready + 1 : 0)}${vote}${lacksEngine ? other : ''}. ${hint}`
 }

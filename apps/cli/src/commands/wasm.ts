@@ -38,7 +38,7 @@ export function wasmCommand(): Command {
   wasm
     .command('check <file>')
     .description('say whether nodes accept a module; if not, what is wrong and at which byte')
-    .option('--no-abi', 'do not ask for the imports and exports of a task')
+    .option('--no-abi', 'do not require the imports and exports of a task')
     .addOption(memoryOption())
     .option('--json', 'print one object')
     .action(async (file: string, options: WasmOptions) => {
@@ -57,7 +57,7 @@ export function wasmCommand(): Command {
   wasm
     .command('instrument <input> <output>')
     .description('write the module as nodes run it: with fuel, a stack limit and canonical NaN')
-    .option('--no-abi', 'do not ask for the imports and exports of a task')
+    .option('--no-abi', 'do not require the imports and exports of a task')
     .addOption(memoryOption())
     .option('--json', 'print one object')
     .action(async (input: string, output: string, options: WasmOptions) => {

@@ -88,7 +88,12 @@ export class Person {
 function messageOf(child: ChildProcess): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const ended = (): void =>
-      reject(new AskeeError('interference/foreground', 'what stands for the programs of a person has ended'))
+      reject(
+        new AskeeError(
+          'interference/foreground',
+          'the process that simulates the foreground programs has exited',
+        ),
+      )
     child.once('exit', ended)
     child.once('message', (message) => {
       child.off('exit', ended)
@@ -111,7 +116,7 @@ async function watcherOf(agent: number): Promise<number> {
           'pgrep is needed, and missing (Debian: apt install procps)',
         )
       if (performance.now() > giveUp)
-        throw new AskeeError('interference/watcher', 'nobody watches for input: no task has begun')
+        throw new AskeeError('interference/watcher', 'the input watcher is not running: no task has started')
     }
     await sleep(POLL)
   }

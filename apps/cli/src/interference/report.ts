@@ -71,11 +71,11 @@ export function judgeInterference(
   const own = of(['returning'])[0]?.own ?? null
   const reason =
     unfelt.length > 0
-      ? `${unfelt.map(({ condition }) => condition).join(' and ')} should have been felt, and was not: this run shows nothing`
+      ? `${unfelt.map(({ condition }) => condition).join(' and ')} should have caused a slowdown, but did not, so the measurement is not reliable`
       : own !== null && own < LEAST_WORK
-        ? 'the tasks got hardly any of the processors: other programs had them'
+        ? 'the tasks got hardly any processor time: other programs used it'
         : verdict === 'inconclusive'
-          ? 'the same measured twice differs too much: other programs run, or the run was too short'
+          ? 'the two baseline measurements differ too much: other programs are running, or the run was too short'
           : null
   return {
     verdict: reason === null ? verdict : 'inconclusive',

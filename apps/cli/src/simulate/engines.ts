@@ -13,7 +13,7 @@ export async function assertTwoEngines(): Promise<void> {
   } catch (cause) {
     throw new AskeeError(
       'simulate/engines',
-      `--engines diverse needs two engines, and this machine has v8 alone: ${errorText(cause)}. Build the other one with: npm run build:native`,
+      `--engines diverse needs two engines, but this machine has only v8: ${errorText(cause)}. Build the other one with: npm run build:native`,
       {},
       { cause },
     )

@@ -83,11 +83,11 @@ export function simulationOptions(
   if (engines === 'diverse' && nodes < 2) throw usageError('--engines diverse needs at least 2 nodes')
   if (engines === 'diverse' && executor !== 'best') {
     throw usageError(
-      `--engines diverse needs nodes with different engines, --executor ${executor} gives all the same; leave it out`,
+      `--engines diverse needs nodes with different engines, but --executor ${executor} gives them all the same one; leave it out`,
     )
   }
   if (given.module !== undefined && given.workload !== undefined) {
-    throw usageError('--module and --workload exclude each other')
+    throw usageError('--module and --workload cannot be combined')
   }
   if (given.input !== undefined && given.module === undefined) throw usageError('--input needs --module')
   for (const name of given.workload ?? []) {

@@ -75,7 +75,7 @@ type Workload = SimulationReport['workloads'][number]
 /** What makes a result count. */
 function decisionRule({ f, engines, assurance }: SimulationReport): string {
   const answers = `${count(f + 1, 'equal answer')}${engines === 'diverse' ? ' of two engines' : ''}`
-  return `${answers} decide${f === 0 ? 's' : ''} a task (f = ${f})${assurance === 'adaptive' ? ', or one of a trusted node' : ''}`
+  return `${answers} decide${f === 0 ? 's' : ''} a task (f = ${f})${assurance === 'adaptive' ? ', or one answer from a trusted node' : ''}`
 }
 
 function nodeRow({ credit, accused }: SimulationReport) {
@@ -118,10 +118,10 @@ function faultLines(
     ...(undecided > 0 ? [`✗ ${name}: ${count(undecided, 'task')} undecided`] : []),
     ...(wrongAccepted > 0 ? [`✗ ${name}: ${count(wrongAccepted, 'wrong result')} accepted`] : []),
     ...(actual !== expected && actual !== null
-      ? [`✗ ${name}: the answer is ${actual}, expected was ${expected}`]
+      ? [`✗ ${name}: the answer is ${actual}, expected ${expected}`]
       : []),
     ...(engines === 'diverse' && singleEngine > 0
-      ? [`✗ ${name}: ${count(singleEngine, 'accepted result')} from one engine alone`]
+      ? [`✗ ${name}: ${count(singleEngine, 'accepted result')} from only one engine`]
       : []),
   ]
 }

@@ -93,7 +93,7 @@ export async function restartOlder(
 function olderAgent(): AskeeError {
   return new AskeeError(
     'update/older-agent',
-    'The agent that runs is older than this command. Stop it and start it again: askee agent',
+    'The running agent is older than this command. Stop it and start it again: askee agent',
   )
 }
 
@@ -130,7 +130,7 @@ async function untilBack(
       if (!reasons.some(({ code }) => code === 'stop/restart')) {
         throw new AskeeError(
           'update/other-agent',
-          `The agent that runs comes from another installation of Askee and went on in version ${status.version}. Update that one, or stop the agent and repeat this command.`,
+          `The running agent belongs to another installation of Askee and restarted in version ${status.version}. Update that one, or stop the agent and repeat this command.`,
         )
       }
       const running = status.worker.leases.length

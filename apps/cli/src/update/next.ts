@@ -62,7 +62,7 @@ export async function prepareNext({ installed, next }: Places, file: string, ver
       copy(dependencies, join(draft, 'node_modules'))
     else await fetchDependencies(draft, version)
     const said = await runNext(draft, ['--version'])
-    if (said.trim() !== version) throw doesNotRun(`it calls itself ${said.trim()}`)
+    if (said.trim() !== version) throw doesNotRun(`it reports version ${said.trim()}`)
     renameSync(draft, next)
   } catch (error) {
     rmSync(draft, { recursive: true, force: true })
@@ -79,7 +79,7 @@ async function fetchDependencies(draft: string, version: string): Promise<void> 
     const why = /^npm error (?!code|errno|syscall)(.+)/m.exec(stderr)?.[1] ?? message
     throw new AskeeError(
       'update/not-fetched',
-      `npm could not fetch the Node and the libraries that version ${version} needs (${why.slice(0, 300)}). Look at your connection, then repeat the command. Nothing was changed.`,
+      `npm could not fetch the Node runtime and the libraries that version ${version} needs (${why.slice(0, 300)}). Check your connection, then repeat the command. Nothing was changed.`,
       {},
       { cause },
     )
@@ -146,7 +146,7 @@ async function runNext(next: string, args: readonly string[]): Promise<string> {
 function doesNotRun(why: string): AskeeError {
   return new AskeeError(
     'update/does-not-run',
-    `The new version does not run here, so the one before stays: ${why.slice(0, 500)}`,
+    `The new version does not run here, so the previous one stays: ${why.slice(0, 500)}`,
   )
 }
 

@@ -7,7 +7,7 @@ import { controlClient } from '../options.ts'
 export function acceptCommand(): Command {
   return agentOptions(new Command('accept'))
     .description(
-      'accept the state of this machine although others know a newer one: a new log begins, signed by the owner, and peers are told which log it follows',
+      "accept this machine's state although peers know a newer one: starts a new log, signed by the owner, and tells peers which log it follows",
     )
     .requiredOption('--reason <text>', 'why, in one line; peers read it')
     .action(async (options: AgentOptions & { reason: string }) => {
@@ -20,7 +20,7 @@ export function acceptCommand(): Command {
       printData(`a new log begins: ${audit.began.log}`)
       if (suspended.length > 0) {
         printData(
-          'suspended, for one of them may have been revoked since; askee consent resume takes one up:',
+          'these consents are suspended, because you may have revoked one since; resume each with askee consent resume:',
         )
         for (const id of suspended) printData(`  ${id}`)
       }

@@ -9,14 +9,14 @@ import { controlClient, integer, repeated } from '../options.ts'
 type RegionName = 'EU' | 'US' | 'other'
 
 const regionOption = (): Option =>
-  new Option('--region <region>', 'of acts that do not say one themselves')
+  new Option('--region <region>', 'region to assume for entries that name none')
     .choices(['EU', 'US', 'other'] satisfies RegionName[])
     .default('EU')
 
 /** `askee audit compliance`. */
 export function complianceCommand(): Command {
   return agentOptions(new Command('compliance'))
-    .description('list what in the log breaks GDPR, HIPAA or SOC 2 rules; exit code 1 if something does')
+    .description('list violations of GDPR, HIPAA or SOC 2 rules in the log; exit code 1 if there are any')
     .option('--profile <name>', 'gdpr, hipaa or soc2; may be repeated (default: all)', repeated, [])
     .addOption(regionOption())
     .action(async (options: AgentOptions & { profile: string[]; region: RegionName }) => {
@@ -31,7 +31,7 @@ export function complianceCommand(): Command {
 /** `askee audit purge`. */
 export function purgeCommand(): Command {
   return agentOptions(new Command('purge'))
-    .description('delete the contents that a profile does not allow to stay; entries and proofs stay')
+    .description('delete the contents that a profile does not allow you to keep; entries and proofs stay')
     .requiredOption('--profile <name>', 'gdpr, hipaa or soc2')
     .addOption(regionOption())
     .action(async (options: AgentOptions & { profile: string; region: RegionName }) => {
@@ -43,7 +43,7 @@ export function purgeCommand(): Command {
       }
       const lines = purged.map(
         ({ rule, count, first, last, receipt }) =>
-          `${rule}: ${count} contents of the entries ${first} to ${last} deleted, said in entry ${receipt.index}`,
+          `${rule}: ${count} contents of the entries ${first} to ${last} deleted, recorded in entry ${receipt.index}`,
       )
       printData(lines.length === 0 ? 'nothing is held for too long: nothing was deleted' : lines.join('\n'))
       const [proof] = purged
@@ -60,14 +60,14 @@ function proofOf(index: number): string {
 }
 
 const NOTHING_ELSE =
-  'Nothing else stands in the log about this subject. Was it the whole id? askee consent list --json and askee status show them.'
+  'The log has nothing else about this subject. Did you give the full id? askee consent list --json and askee status show full ids.'
 
 type SubjectOptions = AgentOptions & { reason: string }
 
 function subjectCommand(name: string): Command {
   return agentOptions(new Command(name))
-    .argument('<subject>', 'a consent or a node, by its whole id')
-    .requiredOption('--reason <text>', 'why: it stands in the log')
+    .argument('<subject>', 'a consent or a node, by its full id')
+    .requiredOption('--reason <text>', 'the reason, recorded in the log')
 }
 
 /** `askee audit hold`. */
@@ -82,10 +82,10 @@ export function holdCommand(): Command {
         return
       }
       printData(
-        `hold ${hold}: nothing about ${printable(subject)} is purged or erased until its release. Said in entry ${receipt.index}`,
+        `hold ${hold}: nothing about ${printable(subject)} is purged or erased until its release. Recorded in entry ${receipt.index}`,
       )
       printNote(
-        `It adds to any other hold, and ends only by its number: askee audit release ${printable(subject)} --hold ${hold} --reason TEXT`,
+        `Other holds stay in force. To release this one, give its number: askee audit release ${printable(subject)} --hold ${hold} --reason TEXT`,
       )
       // The hold itself is the only act.
       if ((await client.auditLog({ about: subject, limit: 2 })).entries.length < 2) printNote(NOTHING_ELSE)
@@ -95,10 +95,10 @@ export function holdCommand(): Command {
 /** `askee audit release`. */
 export function releaseCommand(): Command {
   return subjectCommand('release')
-    .description('ends one legal hold; others on the same subject go on')
+    .description('release one legal hold; other holds on the same subject stay in force')
     .requiredOption(
       '--hold <number>',
-      'the number that askee audit hold gave it',
+      'the number that askee audit hold printed',
       integer(1, Number.MAX_SAFE_INTEGER),
     )
     .action(async (subject: string, { reason, hold, ...options }: SubjectOptions & { hold: number }) => {
@@ -106,7 +106,7 @@ export function releaseCommand(): Command {
       if (options.json === true) printJson({ receipt })
       else {
         printData(
-          `hold ${hold} released; without another one, rules and requests reach ${printable(subject)} again. Said in entry ${receipt.index}`,
+          `hold ${hold} released; unless another hold exists, ${printable(subject)} can be purged or erased again. Recorded in entry ${receipt.index}`,
         )
       }
     })
@@ -115,13 +115,13 @@ export function releaseCommand(): Command {
 /** `askee audit erase`. */
 export function eraseCommand(): Command {
   return subjectCommand('erase')
-    .description('make all that the log holds about the subject unreadable for ever, in every copy')
+    .description('make everything in the log about the subject permanently unreadable, in every copy')
     .action(async (subject: string, { reason, ...options }: SubjectOptions) => {
       const erased = await controlClient(options).eraseAudit({ subject, reason })
       if (options.json === true) printJson(erased)
       else {
         printData(
-          `${erased.contents === 1 ? '1 content' : `${erased.contents} contents`} erased, this request among them: nobody can read them again. Said in entry ${erased.receipt.index}`,
+          `${erased.contents === 1 ? '1 content' : `${erased.contents} contents`} erased, this request among them: nobody can read them again. Recorded in entry ${erased.receipt.index}`,
         )
         if (erased.contents < 2) printNote(NOTHING_ELSE)
         else printNote(proofOf(erased.receipt.index))
@@ -143,7 +143,7 @@ function complianceText({ profiles, holds }: ComplianceView): string {
   const titles = ['profile', 'rule', 'finding', 'entries', 'which', 'what']
   return [
     rows.length === 0
-      ? `nothing is against ${profiles.map(({ title }) => title).join('; ')}`
+      ? `no violations of ${profiles.map(({ title }) => title).join('; ')}`
       : formatTable(
           titles.map((title) => ({ title, align: title === 'entries' ? 'right' : 'left' })),
           rows,

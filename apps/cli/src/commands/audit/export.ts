@@ -27,15 +27,18 @@ export function exportCommand(): Command {
       'write a signed file with entries, proofs and contents, for others to verify; the log records the export',
     )
     .argument('<file>', 'a file that does not exist yet')
-    .requiredOption('--reason <text>', 'why: it stands in the file and in the log')
+    .requiredOption('--reason <text>', 'the reason, recorded in the file and in the log')
     .option('--from <index>', 'first entry (default 0)', position)
     .option('--to <index>', 'one after the last entry (default: all)', position)
     .option(
       '--removal <index>',
-      'only the proof of a purge or an erasure: the entry that says which contents went',
+      'only the proof of a purge or an erasure: the entry that lists the removed contents',
       position,
     )
-    .option('--without-content', 'no contents, only that and when something was done')
+    .option(
+      '--without-content',
+      'leave out the contents; the entries still show that something was done, and when',
+    )
     .action(async (path: string, options: ExportOptions) => {
       const { reason } = options
       const { from, to } = rangeOf(options)
@@ -83,17 +86,17 @@ function rangeOf({ from, to, removal, withoutContent }: ExportOptions): { from?:
 async function checkRemoval(client: ControlClient, index: number): Promise<void> {
   if ((await client.auditRemovals()).some((removal) => removal.index === index)) return
   throw usageError(
-    `entry ${index} does not say that contents went, so it proves no purge and no erasure: askee audit removals lists those that do`,
+    `entry ${index} records no purge or erasure. List the entries that do: askee audit removals`,
   )
 }
 
 /** `askee audit verify-export`: needs no agent and no database. */
 export function verifyExportCommand(): Command {
   return new Command('verify-export')
-    .description('whether an export is whole and its node signed it; asks no agent')
-    .argument('<file>', 'what askee audit export wrote')
-    .option('--node <id>', 'whose log it must be; else the file says it')
-    .option('--entries', 'with --json: all entries as well')
+    .description('check that an export is intact and signed by its node; needs no agent')
+    .argument('<file>', 'file written by askee audit export')
+    .option('--node <id>', 'the node whose log it must be (default: the node that the file names)')
+    .option('--entries', 'with --json: also print all entries')
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (path: string, options: { node?: string; entries?: boolean; json?: boolean }) => {
       const { MAX_EXPORT_BYTES, verifyExport } = await import('@askee/audit')
@@ -104,7 +107,7 @@ export function verifyExportCommand(): Command {
       if (bytes > MAX_EXPORT_BYTES) {
         throw new AskeeError(
           'audit/export-too-large',
-          `${path} has ${bytes} bytes, an export at most ${MAX_EXPORT_BYTES}`,
+          `${path} has ${bytes} bytes; the limit for an export is ${MAX_EXPORT_BYTES}`,
         )
       }
       const file = await readNamedFile(path)
@@ -114,15 +117,15 @@ export function verifyExportCommand(): Command {
       } catch (error) {
         printNote(
           errorCode(error) === 'audit/content-missing'
-            ? 'The log was not whole when this was exported: somebody took a content away, and no purge or erasure says so.'
-            : 'Do not rely on this file: it was changed, cut off or never whole. Ask for it again, and compare its SHA-256 with the one in the log of the node (audit.exported).',
+            ? 'The log was already incomplete at the time of the export: a content is missing, and no purge or erasure accounts for it.'
+            : 'Do not rely on this file: it was changed, truncated or never complete. Ask for it again, and compare its SHA-256 with the one in the log of the node (audit.exported).',
         )
         throw error
       }
       if (options.json === true) printJson(summary(verified, options.entries === true ? 'entries' : 'none'))
       else printData(text(verified))
       if (options.node === undefined) {
-        printNote('Whose log it is, the file says itself: name the node with --node ID.')
+        printNote('The file names its own node. To check that it is the node you expect, use --node ID.')
       }
     })
 }
@@ -134,7 +137,7 @@ async function openNew(path: string): Promise<FileHandle> {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     throw usageError(
-      `cannot write ${path}: ${code === 'EEXIST' ? 'it is there already' : hindranceText(error)}`,
+      `cannot write ${path}: ${code === 'EEXIST' ? 'it already exists' : hindranceText(error)}`,
     )
   }
 }
@@ -202,10 +205,10 @@ function text(verified: VerifiedExport): string {
     `custody      export ${number}${previous.length === 0 ? '' : `, after ${previous.map((one) => `${one.number} (entry ${one.index}, ${one.digest.slice(0, 16)}…)`).join(', ')}`}${unproven === 0 ? '' : `; NOT PROVEN: the ${unproven} before it, made while an alarm was open`}`,
     ...removals.map(
       ({ index, at, kind, because, count, ranges }) =>
-        `${kind.padEnd(12)} the content${count === 1 ? ' of entry' : `s of ${count} entries:`} ${shown(ranges)}; ${printable(because)}, said in entry ${index} on ${new Date(at).toISOString()}`,
+        `${kind.padEnd(12)} the content${count === 1 ? ' of entry' : `s of ${count} entries:`} ${shown(ranges)}; ${printable(because)}, recorded in entry ${index} on ${new Date(at).toISOString()}`,
     ),
     `SHA-256      ${digest}`,
-    'whole: nothing was changed, left out or added',
+    'intact: nothing was changed, left out or added',
   ].join('\n')
 }
 

@@ -8,9 +8,7 @@ import { proveCommand, verifyCommand } from './verify.ts'
 
 /** `askee audit`: what was done on this node, and the proof of it. */
 export function auditCommand(): Command {
-  const audit = new Command('audit').description(
-    'read, verify and export the log of what was done on this node',
-  )
+  const audit = new Command('audit').description('read, verify and export the audit log of this node')
   for (const command of [
     logCommand(),
     verifyCommand(),

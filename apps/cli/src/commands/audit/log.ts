@@ -8,11 +8,11 @@ import { controlClient, integer } from '../options.ts'
 /** `askee audit log`. */
 export function logCommand(): Command {
   return agentOptions(new Command('log'))
-    .description('the newest entries, oldest first')
-    .option('--about <subject>', 'only what is held about a consent or a node, by its whole id')
+    .description('show the newest entries, oldest first')
+    .option('--about <subject>', 'only entries about this consent or node, by its full id')
     .option(
       '--limit <n>',
-      `at most so many (default 100, at most ${MAX_AUDIT_PAGE})`,
+      `number of entries (default 100, at most ${MAX_AUDIT_PAGE})`,
       integer(1, MAX_AUDIT_PAGE),
     )
     .option('--before <index>', 'only entries before this one', integer(0, Number.MAX_SAFE_INTEGER))
@@ -28,7 +28,7 @@ export function logCommand(): Command {
         return
       }
       printData(entriesTable(page.entries))
-      if (page.before !== null) printNote(`There are older ones: --before ${page.before}`)
+      if (page.before !== null) printNote(`For older entries: --before ${page.before}`)
     })
 }
 

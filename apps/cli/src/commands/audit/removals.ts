@@ -12,7 +12,7 @@ const MAX_SHOWN = 60
 export function removalsCommand(): Command {
   return agentOptions(new Command('removals'))
     .description(
-      'which contents were purged or erased, why, and the entry that proves it: askee audit export FILE --removal ENTRY',
+      'list purges and erasures, each with its reason and the entry that proves it; to export that proof: askee audit export FILE --removal ENTRY',
     )
     .action(async (options: AgentOptions) => {
       const removals = await controlClient(options).auditRemovals()

@@ -12,9 +12,12 @@ import { controlClient } from '../options.ts'
 export function verifyCommand(): Command {
   return agentOptions(new Command('verify'))
     .description(
-      'check the log against its checkpoints and against what connected witnesses keep; exit code 1 if something was changed, 4 if nothing outside of this machine confirms the log',
+      'check the log against its checkpoints and against those that connected witnesses keep; exit code 1 if something was changed, 4 if nothing outside of this machine confirms the log',
     )
-    .option('--key <key>', 'an audit key of this node that you noted elsewhere: shows what it proves')
+    .option(
+      '--key <key>',
+      'an audit key of this node that you noted elsewhere; shows which entries it proves',
+    )
     .action(async (options: AgentOptions & { key?: string }) => {
       // As it may stand on paper: in capitals, or in groups.
       const key = options.key?.replace(/[\s-]/g, '').toLowerCase()
@@ -24,7 +27,7 @@ export function verifyCommand(): Command {
       if (key !== undefined && verified.sealed === null)
         throw new AskeeError(
           'cli/older-agent',
-          'The agent that runs is older than this command, and did not look at the key. Stop it and start it again: askee agent',
+          'The running agent is older than this command and did not check the key. Stop it and start it again: askee agent',
         )
       if (options.json === true) printJson(verified)
       else printData(asTyped(verificationText(verified)))
@@ -36,7 +39,7 @@ export function verifyCommand(): Command {
 /** `askee audit prove`. */
 export function proveCommand(): Command {
   return agentOptions(new Command('prove'))
-    .description('one entry with its proof and the signed checkpoint it leads to, as JSON')
+    .description('print one entry with its inclusion proof and the signed checkpoint, as JSON')
     .argument('<index>', 'the number of the entry')
     .action(async (index: string, options: AgentOptions) => {
       if (!/^\d{1,15}$/.test(index)) throw usageError(`expected the number of an entry, received "${index}"`)
@@ -58,18 +61,18 @@ export function verificationText(verified: AuditVerificationView): string {
     ),
     ...contradicted.map(({ node, text }) => `peer         ${node}: ${printable(text)}`),
     ...(findings.length === 0 ? [] : [findingsTable(findings)]),
-    ...(verified.found > findings.length ? [`and ${verified.found - findings.length} findings more`] : []),
+    ...(verified.found > findings.length ? [`and ${verified.found - findings.length} more findings`] : []),
     verdictText(verified),
   ].join('\n')
 }
 
 /** Whom others were asked, and what that says. */
 function witnessesText({ asked, answered, witnesses }: AuditVerificationView): string {
-  if (asked === 0) return 'NONE REACHED: this node is connected to no other, so nobody could be asked'
+  if (asked === 0) return 'NONE REACHED: this node has no peers to ask'
   if (answered === 0) return `NONE REACHED: ${nodes(asked)} connected, none answered`
   if (witnesses.length === 0)
     return `${nodes(answered)} answered, none had kept a checkpoint of this log before now`
-  return `compared with what ${nodes(witnesses.length)} of ${answered} that answered had kept of this log`
+  return `compared with the checkpoints kept by ${nodes(witnesses.length)} of ${answered} that answered`
 }
 
 function nodes(count: number): string {
@@ -83,7 +86,7 @@ function verdictText(verified: AuditVerificationView): string {
   if (verdict === 'changed')
     return isKeyUnknown ? `First compare the key with your note. If it is right:\n${CHANGED}` : CHANGED
   const noted = sealed === null ? [] : [sealedText(sealed, key)]
-  const here = 'Verified on this machine alone: every entry, hash, checkpoint and content fits the others.'
+  const here = 'Verified on this machine alone: all entries, hashes, checkpoints and contents are consistent.'
   const todo =
     'Connect to other nodes (askee status shows how many there are), let the agent run for a minute, and verify again.'
   if (sealed !== null && sealed.next !== key) return [here, ...noted, BROKEN].join('\n')
@@ -91,13 +94,13 @@ function verdictText(verified: AuditVerificationView): string {
     const reached = answered === 0 ? 'no witness could be reached, and ' : ''
     return [
       here,
-      `NOT CONFIRMED: ${reached}no other node has ever cosigned this log, so whoever owns this machine could have written all of it anew.`,
+      `NOT CONFIRMED: ${reached}no other node has ever cosigned this log, so whoever owns this machine could have rewritten all of it.`,
       ...noted,
       todo,
       ...(key === null || sealed !== null
         ? []
         : [
-            `Or note today's audit key elsewhere, once. From tomorrow on (or from the next askee keys rotate audit) this shows whether the log was changed: askee audit verify --key ${key}`,
+            `Or note today's audit key elsewhere, once. From tomorrow on (or from the next askee keys rotate audit) this command shows whether the log was changed: askee audit verify --key ${key}`,
           ]),
     ].join('\n')
   }
@@ -113,8 +116,8 @@ function verdictText(verified: AuditVerificationView): string {
   return [
     here,
     ...noted,
-    `The first ${cosigned.size} entries are those that others cosigned before.`,
-    `NOT VERIFIED NOW: whether others know a newer state of this log, as after the restore of an old copy; ${answered === 0 ? 'no witness could be reached' : 'none that answered keeps anything of it'}.`,
+    `The first ${cosigned.size} entries match what other nodes cosigned earlier.`,
+    `NOT VERIFIED NOW: other nodes may know a newer state of this log, for example if an old copy was restored; ${answered === 0 ? 'no witness could be reached' : 'no node that answered has a checkpoint of it'}.`,
     ...unseen,
     todo,
   ].join('\n')
@@ -129,14 +132,14 @@ function sealedText(
       ? 'The key that you noted has sealed nothing yet; it does so at the end of its day.'
       : 'The key that you noted sealed nothing.'
   const when = new Date(at).toISOString()
-  return `The first ${size} entries are as the key that you noted, and the keys that followed it, sealed them, last on ${when}.`
+  return `The first ${size} entries match the seals of the key that you noted and of its successors. The last seal dates from ${when}.`
 }
 
 const BROKEN =
-  'NOT CONFIRMED: what came after that, for the next seal is missing. So it is after keys emergency, paranoid mode and a restore, and where the agent log says that the log could not be sealed. Was there none of these on that day, then this log was written anew from there on. Note the key of today: askee keys list'
+  "NOT CONFIRMED: all later entries, because the next seal is missing. This is expected after keys emergency, paranoid mode or a restore, or if the agent log says that sealing failed. If none of these happened on that day, this log was rewritten from that point on. Note today's key: askee keys list"
 
 const CHANGED =
-  'THIS LOG WAS CHANGED, or others know more of it. Change nothing on this machine. Copy its data directory as evidence; askee audit export FILE --reason TEXT saves what can still be proven. Find out who had access. docs/cli.md explains each finding'
+  'THIS LOG WAS CHANGED, or other nodes know a longer version of it. Change nothing on this machine. Copy its data directory as evidence; askee audit export FILE --reason TEXT saves what can still be proven. Find out who had access. docs/cli.md explains each finding'
 
 function findingsTable(findings: AuditVerificationView['findings']): string {
   return formatTable(

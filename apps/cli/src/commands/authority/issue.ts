@@ -19,7 +19,7 @@ const REASONS = ['compromised', 'superseded', 'ended', 'withdrawn'] as const
 export function withKeys(name: string, description: string): Command {
   return deviceKeyOptions(new Command(name))
     .description(description)
-    .argument('<directory>', 'of the authority')
+    .argument('<directory>', 'directory of the authority')
     .option(
       '--device-passphrase-file <path>',
       'with --device-key passphrase: file whose first line is the passphrase',
@@ -35,16 +35,18 @@ export function initOf(directory: string, options: AuthorityOptions): AuthorityI
 
 /** `askee authority init`: root, intermediate and their lists. */
 export function initCommand(): Command {
-  return withKeys('init', 'make an authority; with --device-key pkcs11 its keys never leave the token')
+  return withKeys('init', 'create an authority; with --device-key pkcs11 its keys never leave the token')
     .requiredOption('--name <text>', 'name of the organisation, at most 40 characters')
-    .option('--take-keys', 'with keys that are there already, after an init that was broken off')
+    .option('--take-keys', 'reuse the existing keys after an interrupted init')
     .action(async (directory: string, options: AuthorityOptions & { name: string; takeKeys?: true }) => {
       const { initAuthority } = await import('@askee/agent/authority')
       const keys = options.takeKeys === true ? 'take' : 'new'
       await initAuthority({ ...initOf(directory, options), name: options.name, keys })
       if (options.json === true) return printJson({ directory })
       printData(`authority made in ${directory}`)
-      printNote('Give root.pem to those who shall verify, by another way than the certificates.')
+      printNote(
+        'Give root.pem to everyone who will verify certificates. Use a different channel than for the certificates.',
+      )
     })
 }
 
@@ -55,7 +57,7 @@ export function issueCommand(): Command {
     .argument('<certificate>', 'file to write')
     .requiredOption(
       '--allow <capabilities>',
-      `which of those it asks for it gets: ${NODE_CAPABILITIES.join(', ')}`,
+      `which of the requested capabilities to grant: ${NODE_CAPABILITIES.join(', ')}`,
       listOf(NODE_CAPABILITIES),
     )
     .action(
@@ -83,9 +85,9 @@ export function issueCommand(): Command {
 /** `askee authority revoke`: no longer valid for who has the new list. */
 export function revokeCommand(): Command {
   return withKeys('revoke', 'revoke a certificate, of a node or an intermediate, and write the new list')
-    .argument('<serial>', 'serial number in hexadecimal, as issue and verify say it')
+    .argument('<serial>', 'serial number in hexadecimal, as printed by issue and verify')
     .addArgument(new Argument('<reason>', 'why').choices(REASONS))
-    .option('--any-serial', 'also a number that this authority cannot tell to be its own')
+    .option('--any-serial', 'also accept a serial number that this authority has no record of')
     .action(
       async (
         directory: string,
@@ -98,7 +100,9 @@ export function revokeCommand(): Command {
         await openAuthority(initOf(directory, options), (open) => open.revoke(serial, reason, origin))
         if (options.json === true) return printJson({ serial, reason })
         printData(`certificate ${serial} is revoked`)
-        printNote('It counts for those who fetch the new list: at the latest when theirs is a day old.')
+        printNote(
+          'The revocation takes effect when a verifier fetches the new list, at the latest when its own list is a day old.',
+        )
       },
     )
 }
@@ -112,7 +116,7 @@ export function renewCommand(): Command {
     .addOption(
       new Option(
         '--revoke-old <reason>',
-        'all certificates that the one before it signed are refused',
+        'revoke the previous intermediate, and with it all certificates that it signed',
       ).choices(REASONS),
     )
     .action(
@@ -126,11 +130,11 @@ export function renewCommand(): Command {
         if (options.json === true) return printJson({ directory, ...renewed })
         const { name, serial, notAfter, old } = renewed
         printData(`intermediate ${serial} in ${name}.pem, until ${new Date(notAfter).toISOString()}`)
-        printData(`before it: ${old.serial}, ${old.isRevoked ? 'revoked' : 'not revoked'}`)
+        printData(`previous: ${old.serial}, ${old.isRevoked ? 'revoked' : 'not revoked'}`)
         printNote(`Publish ${name}.pem and ${name}-list.pem too.`)
         if (old.isRevoked) return printNote('Its nodes need new certificates; root-list.pem says so.')
         printNote(
-          `In four days its certificates are over: askee authority revoke ${shellWord(directory)} ${old.serial} superseded`,
+          `In four days its certificates will have expired. Then run: askee authority revoke ${shellWord(directory)} ${old.serial} superseded`,
         )
       },
     )
@@ -138,7 +142,7 @@ export function renewCommand(): Command {
 
 /** `askee authority lists`: lists of today. */
 export function listsCommand(): Command {
-  return withKeys('lists', 'write the lists of revoked certificates anew; they are valid for a day').action(
+  return withKeys('lists', 'reissue the revocation lists; they are valid for a day').action(
     async (directory: string, options: AuthorityOptions) => {
       const { openAuthority } = await import('@askee/agent/authority')
       await openAuthority(initOf(directory, options), (authority) => authority.publishLists())
@@ -151,15 +155,18 @@ export function listsCommand(): Command {
 /** `askee authority recover`: after the folder, or what it knew of its lists, was lost. */
 export function recoverCommand(): Command {
   return withKeys('recover', 'continue from the lists in the folder, which must be the newest published ones')
-    .option('--accept-loss', 'from older lists, or none: what was revoked since counts again')
+    .option(
+      '--accept-loss',
+      'continue from older lists, or none; certificates revoked since then become valid again',
+    )
     .action(async (directory: string, options: AuthorityOptions & { acceptLoss?: true }) => {
       const { recoverAuthority } = await import('@askee/agent/authority')
       const loss = options.acceptLoss === true ? 'accept' : 'refuse'
       const { root, intermediate } = await recoverAuthority({ ...initOf(directory, options), loss })
       if (options.json === true) return printJson({ directory, root, intermediate })
-      printData(`authority in ${directory} goes on, with these certificates revoked:`)
+      printData(`authority in ${directory} is recovered, with these certificates revoked:`)
       printData(`  ${root.revoked} of intermediates (list ${root.number})`)
       printData(`  ${intermediate.revoked} of nodes (list ${intermediate.number})`)
-      printNote('Where you know of others that were revoked: revoke them again now.')
+      printNote('If you know of other revoked certificates, revoke them again now.')
     })
 }

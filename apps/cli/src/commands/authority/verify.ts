@@ -6,10 +6,17 @@ import { readNamedFile } from '../files.ts'
 /** `askee authority verify`: needs no key, only what the authority published. */
 export function verifyCommand(): Command {
   return new Command('verify')
-    .description("verify a node's certificate by an authority's root and the lists of today")
-    .argument('<directory>', 'with root.pem, the certificates of its intermediates and all lists')
-    .argument('<certificate>', 'file of the certificate')
-    .addOption(new Option('--capability <name>', 'that it must have').choices(NODE_CAPABILITIES))
+    .description("verify a node's certificate against an authority's root and its current revocation lists")
+    .argument(
+      '<directory>',
+      'directory with root.pem, the intermediate certificates and all revocation lists',
+    )
+    .argument('<certificate>', 'certificate file')
+    .addOption(
+      new Option('--capability <name>', 'a capability that the certificate must have').choices(
+        NODE_CAPABILITIES,
+      ),
+    )
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(
       async (directory: string, file: string, options: { capability?: NodeCapability; json?: boolean }) => {

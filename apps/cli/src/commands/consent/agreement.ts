@@ -54,7 +54,7 @@ export async function agreement(question: Question, accepted: string | undefined
   }
   if (differences !== null && differences.length > 0) {
     printNote(
-      `What you allow now goes on beside these terms until you end it: askee consent list${agentOptionsOf(process.argv)}`,
+      `What you allow now stays valid alongside these terms until you end it: askee consent list${agentOptionsOf(process.argv)}`,
     )
   }
   printNote(`Hash of these terms: ${hash}\n`)
@@ -69,7 +69,7 @@ export async function agreement(question: Question, accepted: string | undefined
   if (!process.stdin.isTTY) {
     throw new AskeeError(
       'cli/consent-required',
-      `nobody is here to ask. Read the terms, then repeat with --accept-terms ${hash}`,
+      `there is no terminal to ask for confirmation. Read the terms, then repeat with --accept-terms ${hash}`,
     )
   }
   const terminal = createInterface({ input: process.stdin, output: process.stderr })

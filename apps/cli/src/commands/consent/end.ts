@@ -15,9 +15,9 @@ interface ReasonOptions extends AgentOptions {
 export function revokeCommand(): Command {
   return agentOptions(new Command('revoke'))
     .description('end a consent now: kill its work, erase its data and tell the mesh')
-    .argument('[consent]', 'its id, or the beginning of it')
-    .option('--all', 'all that you ever granted on this machine')
-    .option('--reason <text>', 'kept in the history on this machine, told to nobody', 'no longer wanted')
+    .argument('[consent]', 'its id, or a prefix of it')
+    .option('--all', 'every consent that you ever granted on this machine')
+    .option('--reason <text>', 'kept in the history on this machine, never sent', 'no longer wanted')
     .action(async (id: string | undefined, options: ReasonOptions & { all?: boolean }) => {
       if ((id === undefined) === (options.all !== true)) throw usageError('give a consent, or --all')
       const client = controlClient(options)
@@ -33,7 +33,7 @@ export function revokeCommand(): Command {
 export function suspendCommand(): Command {
   return agentOptions(new Command('suspend'))
     .description('stop all work under a consent until you resume it')
-    .argument('<consent>', 'its id, or the beginning of it')
+    .argument('<consent>', 'its id, or a prefix of it')
     .option('--reason <text>', 'kept in the history on this machine', 'suspended by its owner')
     .action(async (id: string, options: ReasonOptions) => {
       const consent = await tellingOfDelay(controlClient(options).suspend(id, options.reason))
@@ -41,7 +41,7 @@ export function suspendCommand(): Command {
       else {
         printData(`suspended (consent ${consent.id})`)
         printNote(
-          'Its tasks were stopped and start anew after askee consent resume, unless others finish them first. Campaigns without other volunteers wait until their deadline or the end of this consent.',
+          'Its tasks were stopped and restart after askee consent resume, unless others finish them first. Campaigns without other volunteers wait until their deadline or the end of this consent.',
         )
       }
     })
@@ -53,8 +53,8 @@ export function refuseCommand(): Command {
     .description(
       'refuse an invitation for good (consent list --all shows them); the requester can sign a new one',
     )
-    .argument('<consent>', 'its id, or the beginning of it')
-    .option('--reason <text>', 'kept in the history on this machine, told to nobody', 'declined')
+    .argument('<consent>', 'its id, or a prefix of it')
+    .option('--reason <text>', 'kept in the history on this machine, never sent', 'declined')
     .action(async (id: string, options: ReasonOptions) => {
       const consent = await controlClient(options).refuseConsent(id, options.reason)
       if (options.json === true) printJson(consent)
@@ -66,7 +66,7 @@ export function refuseCommand(): Command {
 export function resumeCommand(): Command {
   return agentOptions(new Command('resume'))
     .description('allow work again under a suspended consent')
-    .argument('<consent>', 'its id, or the beginning of it')
+    .argument('<consent>', 'its id, or a prefix of it')
     .action(async (id: string, options: AgentOptions) => {
       const consent = await controlClient(options).resume(id)
       if (options.json === true) printJson(consent)
@@ -80,7 +80,7 @@ const TELL_AFTER_MS = 3_000
 /** Work at idle priority dies late beside a high load: nobody should look at a silent terminal and guess. */
 async function tellingOfDelay<T>(ending: Promise<T>): Promise<T> {
   const timer = setTimeout(
-    () => printNote('nothing new is begun under it; waiting until the last process is gone'),
+    () => printNote('no new task starts under it; waiting for the last process to exit'),
     TELL_AFTER_MS,
   )
   try {
@@ -102,8 +102,8 @@ export function revokedText({
   lines.push(
     killMs === null
       ? `nothing was running; ${count(stoppedTasks, 'task was', 'tasks were')} waiting`
-      : `${count(stoppedTasks, 'task')} stopped, the last one dead after ${killMs.toFixed(1)} ms`,
-    `${count(erasedBlocks, 'block')} of data erased${sharedBlocks === 0 ? '' : `, ${count(sharedBlocks, 'stays', 'stay')} that other consents need`}; all done after ${eraseMs.toFixed(1)} ms`,
+      : `${count(stoppedTasks, 'task')} stopped, the last one killed after ${killMs.toFixed(1)} ms`,
+    `${count(erasedBlocks, 'block')} of data erased${sharedBlocks === 0 ? '' : `, ${count(sharedBlocks, 'stays', 'stay')} for other consents`}; all done after ${eraseMs.toFixed(1)} ms`,
   )
   return lines.join('\n')
 }

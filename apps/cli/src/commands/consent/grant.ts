@@ -24,10 +24,10 @@ export function grantCommand(): Command {
   return withLimits(agentOptions(new Command('grant')))
     .description('show the terms and ask; if you agree, the requester may use this machine within them')
     .option('--manifest <file>', 'the terms as the requester signed them; other options narrow them')
-    .option('--requester <node id>', 'without a manifest: who may send work')
+    .option('--requester <node id>', 'without a manifest: the node that may send work')
     .option(
       '--purpose <text>',
-      'what for, as the requester told you; with a manifest those you agree to, repeatable',
+      'the purpose, as the requester stated it; with a manifest: each purpose that you agree to, repeatable',
       repeated,
     )
     .option('--accept-terms <hash>', 'agree without being asked: SHA-256 of the terms as printed')
@@ -40,7 +40,7 @@ export function renewCommand(): Command {
     .description(
       'continue a consent from now, with the same terms or narrower ones; wider terms need a new grant',
     )
-    .argument('<consent>', 'its id, or the beginning of it')
+    .argument('<consent>', 'its id, or a prefix of it')
     .action(async (id: string, options: AgentOptions & LimitOptions) => {
       const consent = await controlClient(options).renew(id, choicesOf(options))
       if (options.json === true) printJson(consent)
@@ -55,10 +55,10 @@ export function renewCommand(): Command {
 export function offerCommand(): Command {
   return withLimits(agentOptions(new Command('offer')))
     .description('sign what you ask of volunteers; they review it with askee consent grant --manifest')
-    .requiredOption('--purpose <text>', 'what for')
-    .option('--name <text>', 'what you call yourself')
+    .requiredOption('--purpose <text>', 'the purpose of the work')
+    .option('--name <text>', 'the name that volunteers see')
     .option('--domain <domain>', 'your domain')
-    .option('--valid-hours <hours>', 'how long the offer stands', decimal(0.01, 8784), 168)
+    .option('--valid-hours <hours>', 'how long the offer is valid', decimal(0.01, 8784), 168)
     .action(
       async (
         options: AgentOptions &
@@ -101,7 +101,7 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
   }
   if (!(await isNodeId(requester))) {
     throw usageError(
-      `--requester: ${requester} is no id of a node (12D3KooW…). The requester finds theirs with: askee status --id`,
+      `--requester: ${requester} is not a node id (12D3KooW…). The requester finds theirs with: askee status --id`,
     )
   }
   const terms = ownTerms({ ...options, requester, purpose })
@@ -143,7 +143,7 @@ export function manifestError(file: string, error: unknown): unknown {
   if (!(error instanceof AskeeError) || !NOT_AS_SIGNED.includes(error.code)) return error
   return new AskeeError(
     error.code,
-    `${file} is no manifest as a requester signed it (askee consent offer makes them): ${error.message}. Ask them for it again; nothing was granted`,
+    `${file} is not a valid signed manifest (askee consent offer makes them): ${error.message}. Ask the requester for it again; nothing was granted`,
     error.details,
     { cause: error },
   )

@@ -32,7 +32,7 @@ function optionOf(name: LimitName): Option | null {
 export function withLimits(command: Command): Command {
   command
     .option('--kinds <list>', `kinds of work: ${TASK_KINDS.join(', ')}`, listOf(TASK_KINDS))
-    .option('--hours <hours>', 'until when, from the grant', decimal(0.01, 8784))
+    .option('--hours <hours>', 'how long the consent lasts, counted from the grant', decimal(0.01, 8784))
   for (const name of LIMIT_NAMES) {
     const option = optionOf(name)
     if (option !== null) command.addOption(option)
@@ -43,7 +43,7 @@ export function withLimits(command: Command): Command {
       `what the work is about: ${DATA_CATEGORIES.join(', ')}`,
       listOf(DATA_CATEGORIES),
     )
-    .option('--renewals <count>', 'times that it may be renewed', integer(0, MAX_RENEWALS))
+    .option('--renewals <count>', 'how often it may be renewed', integer(0, MAX_RENEWALS))
 }
 
 /** The limits that were named. */

@@ -12,8 +12,8 @@ import { type AgentOptions, agentOptions } from './options.ts'
 /** `askee consent list`. */
 export function listCommand(): Command {
   return agentOptions(new Command('list'))
-    .description('the consents of this machine')
-    .option('--all', 'invitations that nobody answered, too')
+    .description('list the consents of this machine')
+    .option('--all', 'also list unanswered invitations')
     .action(async (options: AgentOptions & { all?: boolean }) => {
       const consents = await controlClient(options).consents(options.all === true ? 'all' : 'given')
       if (options.json === true) {
@@ -64,9 +64,9 @@ function untilCell({ phase, expires }: Pick<ConsentView, 'phase' | 'expires'>): 
 /** `askee consent show`. */
 export function showCommand(): Command {
   return agentOptions(new Command('show'))
-    .description('one consent with all its terms')
-    .argument('<consent>', 'its id, or the beginning of it')
-    .option('--token', 'only its token, for others to check with askee consent verify')
+    .description('show one consent with all its terms')
+    .argument('<consent>', 'its id, or a prefix of it')
+    .option('--token', 'print only its token, for others to check with askee consent verify')
     .action(async (id: string, options: AgentOptions & { token?: boolean }) => {
       if (options.token === true) {
         printData(await controlClient(options).consentToken(id))
@@ -81,8 +81,8 @@ export function showCommand(): Command {
 /** `askee consent history`. */
 export function historyCommand(): Command {
   return agentOptions(new Command('history'))
-    .description('every grant, renewal, refusal, use and revocation, with its place in the audit log')
-    .argument('[consent]', 'its id, or the beginning of it; default: all')
+    .description('list every grant, renewal, refusal, use and revocation, with its place in the audit log')
+    .argument('[consent]', 'its id, or a prefix of it; default: all')
     .action(async (id: string | undefined, options: AgentOptions) => {
       const entries = await controlClient(options).consentHistory(id)
       if (options.json === true) printJson(entries)
@@ -94,9 +94,9 @@ export function historyCommand(): Command {
 export function verifyCommand(): Command {
   return agentOptions(new Command('verify'))
     .description(
-      'check a consent: signatures, time, and revocations that this node heard of; exit code 1 if it is not valid',
+      'check a consent: signatures, time, and revocations known to this node; exit code 1 if it is not valid',
     )
-    .argument('<what>', 'the id of a consent of yours, or a file with a token')
+    .argument('<what>', 'the id of one of your consents, or a file with a token')
     .action(async (what: string, options: AgentOptions) => {
       const asked = /^[0-9a-f]{4,32}$/.test(what) ? { consent: what } : { token: await tokenIn(what) }
       const verdict = await controlClient(options).verifyConsent(asked)
@@ -123,7 +123,7 @@ export function verifyCommand(): Command {
 async function tokenIn(file: string): Promise<string> {
   if (!existsSync(file)) {
     throw usageError(
-      `there is no such file: ${file}; and the id of a consent is 4 to 32 characters out of 0-9 and a-f (askee consent list)`,
+      `there is no such file: ${file}. A consent id has 4 to 32 characters from 0-9 and a-f (askee consent list)`,
     )
   }
   return fromUtf8(await readNamedFile(file)).trim()
@@ -134,7 +134,7 @@ function consentText(c: ConsentInUseView): string {
   return [
     `consent     ${c.id}`,
     `phase       ${c.phase}${c.live ? ', live' : ''}`,
-    `requester   ${c.requester}${c.name === null ? '' : ` ("${printable(c.name)}", its own word)`}`,
+    `requester   ${c.requester}${c.name === null ? '' : ` ("${printable(c.name)}", self-declared)`}`,
     `terms by    ${c.author === c.requester ? 'the requester' : 'the owner of this machine'}`,
     `purpose     ${printable(c.purpose)}`,
     `kinds       ${c.kinds.join(', ')}`,

@@ -10,11 +10,11 @@ export function tightLimits(limits: { storageGbMax: number; bandwidthMbpsMax: nu
       storageGbMax === 0
         ? 'No storage is allowed: nothing can run under these terms.'
         : `${storageGbMax} GB of storage is less than most programs and their results need: perhaps nothing can run under these terms.`
-    notes.push(`${what} It is --storage-gb, 1 by default; 0.1 is enough for small work.`)
+    notes.push(`${what} Set it with --storage-gb, 1 by default; 0.1 is enough for small work.`)
   }
   if (bandwidthMbpsMax === 0) {
     notes.push(
-      'No network traffic is allowed: nothing can be fetched, so nothing can run under these terms. It is --bandwidth-mbps.',
+      'No network traffic is allowed: nothing can be fetched, so nothing can run under these terms. Set it with --bandwidth-mbps.',
     )
   }
   return notes

@@ -18,23 +18,23 @@ interface AcceptOptions extends DeviceKeyOptions {
 }
 
 const FINDINGS: Readonly<Record<FoundDatabase['finding'], string>> = {
-  older: 'is older than it was last seen here',
-  unknown: 'is known to nobody here: nothing says how new it must be',
-  missing: 'was here and is gone; a new one is made',
-  plain: 'is not encrypted: anybody may have written it; it is encrypted',
-  changed: 'is not as it was closed',
+  older: 'is older than the version last seen here',
+  unknown: 'is unknown here: there is no record of its latest version',
+  missing: 'is missing; a new one will be created',
+  plain: 'is not encrypted, so anybody may have written it; it will be encrypted',
+  changed: 'has changed since it was closed',
 }
 
 /** `askee data accept-restored`: the only way to have an agent start on databases that were put back. */
 export function acceptRestoredCommand(): Command {
   return deviceKeyOptions(new Command('accept-restored'))
-    .description('accept the databases that you put back from a backup')
+    .description('accept the databases that you restored from a backup')
     .option('--data <directory>', 'data directory', defaultDataDirectory())
     .option(
       '--passphrase-file <path>',
       'with --device-key passphrase: file whose first line is the passphrase',
     )
-    .option('--reason <text>', 'stays in the audit log of this machine', 'restored from a copy')
+    .option('--reason <text>', 'recorded in the audit log of this machine', 'restored from a copy')
     .option('--yes', 'do not ask')
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (options: AcceptOptions) => {
@@ -59,16 +59,17 @@ function question(found: readonly FoundDatabase[]): string {
   return [
     ...found.map(({ name, finding }) => `${name} ${FINDINGS[finding]}.`),
     'If you did not put it there yourself, somebody else did: say no, and put your newest copy back.',
-    'What happened since the copy was made is forgotten. Consents that it holds are suspended until you resume them,',
-    'for you may have revoked one since.',
+    'Everything since the copy was made is lost. Its consents are suspended until you resume them,',
+    'because you may have revoked one since.',
   ].join('\n')
 }
 
 async function isConfirmed(): Promise<boolean> {
-  if (!process.stdin.isTTY) throw usageError('nobody is here to ask; repeat with --yes')
+  if (!process.stdin.isTTY)
+    throw usageError('there is no terminal to ask for confirmation; repeat with --yes')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   try {
-    const answered = await terminal.question('Type yes to take it as it stands, anything else to leave it: ')
+    const answered = await terminal.question('Type yes to accept it as it is, anything else to decline: ')
     return answered.trim().toLowerCase() === 'yes'
   } finally {
     terminal.close()
@@ -81,7 +82,7 @@ function answer({ databases, suspended }: AcceptedState): string {
     `accepted: ${databases.map(({ name }) => name).join(', ')} (written into the audit log)`,
     suspended.length === 0
       ? 'no consent was live in it'
-      : `${count(suspended.length, 'consent is', 'consents are')} suspended: askee consent list shows which, askee consent resume opens one again`,
-    'Once the agent runs it may say that its log or its databases were newer before: askee audit accept --reason WHY',
+      : `${count(suspended.length, 'consent is', 'consents are')} suspended: askee consent list shows which, askee consent resume reactivates one`,
+    'Once the agent runs, it may report a rollback of its log or databases. To accept that: askee audit accept --reason WHY',
   ].join('\n')
 }

@@ -1,5 +1,5 @@
 /** Of V8 under the warden. */
-const BY_WASMTIME = 'V8 cannot do without; wasmtime has it, where it is built (--executor native)'
+const BY_WASMTIME = 'not possible with V8; wasmtime has this layer if it is built (--executor native)'
 
 /** What would bring a missing layer, by the beginning of its name. The words are those of docs/containment.md. */
 const REMEDIES: readonly (readonly [string, string])[] = [
@@ -9,12 +9,12 @@ const REMEDIES: readonly (readonly [string, string])[] = [
   ],
   [
     'cgroup-idle',
-    'give tasks a group that stands beside your programs and that the agent is not in, and name it in ASKEE_CGROUP (docs/containment.md, "The foreground wins")',
+    'give tasks a cgroup that is a sibling of your programs\' cgroup and does not contain the agent, and name it in ASKEE_CGROUP (docs/containment.md, "The foreground wins")',
   ],
-  ['cgroup-io', 'nothing to do: a task has no file, so no limit of disks is asked for'],
+  ['cgroup-io', 'nothing to do: a task has no files, so it needs no disk limit'],
   [
     'cgroup-',
-    'where there is cgroup v2, start the agent below the user manager with Delegate=yes (systemd-run --user -p Delegate=yes askee agent); without it the duty cycle and the memory watch stand in',
+    'with cgroup v2, start the agent under the user manager with Delegate=yes (systemd-run --user -p Delegate=yes askee agent); without it the duty cycle and the memory watch are the fallback',
   ],
   [
     'user-namespace',
@@ -22,7 +22,7 @@ const REMEDIES: readonly (readonly [string, string])[] = [
   ],
   [
     'apparmor',
-    'load installers/linux/apparmor/askee where the system has AppArmor; the rest holds without it',
+    'load installers/linux/apparmor/askee if the system has AppArmor; the other layers work without it',
   ],
   ['landlock', 'a kernel with Landlock (5.13 and later) that has it among its active security modules'],
   ['seccomp', 'a kernel with seccomp filters (CONFIG_SECCOMP_FILTER)'],

@@ -13,7 +13,7 @@ import {
 /** `askee fleet`: many machines of one organisation, with one policy. */
 export function fleetCommand(): Command {
   const fleet = new Command('fleet').description(
-    'many machines of one organisation: one policy says when they work, and for whom',
+    'manage many machines of one organisation: one policy says when they work, and for whom',
   )
   for (const command of [
     initCommand(),

@@ -26,14 +26,17 @@ export function joinCommand(): Command {
 async function agreed(name: string, at: string): Promise<void> {
   printNote(
     `The fleet "${printable(name)}" (${printable(at)}) will decide for this machine:
-- when and how hard it works: its rules take the place of yours;
+- when and how hard it works: its rules replace yours;
 - for whom it works: it accepts invitations in your name, as they are offered.
 It learns this machine's name and id, the version of Askee, and whether it works.
 You can still pause the work, end each consent, and leave: askee fleet leave
 `,
   )
   if (!process.stdin.isTTY) {
-    throw new AskeeError('cli/consent-required', 'nobody is here to ask. To agree without: --yes')
+    throw new AskeeError(
+      'cli/consent-required',
+      'there is no terminal to ask for confirmation. To agree without being asked: --yes',
+    )
   }
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   try {
@@ -48,13 +51,15 @@ You can still pause the work, end each consent, and leave: askee fleet leave
 
 export function showCommand(): Command {
   return agentOptions(new Command('show'))
-    .description('say which fleet this machine belongs to, and what of its policy does not hold here')
+    .description(
+      'say which fleet this machine belongs to, and which parts of its policy are not in effect here',
+    )
     .action(async (options: AgentOptions) => show(await controlClient(options).fleet(), options))
 }
 
 export function syncCommand(): Command {
   return agentOptions(new Command('sync'))
-    .description('ask for a new policy now; a machine asks each minute by itself')
+    .description('ask for a new policy now; a machine also asks every minute')
     .action(async (options: AgentOptions) => show(await controlClient(options).syncFleet(), options))
 }
 

@@ -41,7 +41,7 @@ export function initCommand(): Command {
 
 /** `askee fleet serve`: runs until it is told to stop. */
 export function serveCommand(): Command {
-  return withKeys('serve', 'run the service that machines ask, in the foreground')
+  return withKeys('serve', 'run the fleet service in the foreground')
     .option(
       '--listen <host:port>',
       'where to listen (default: the port of --at, on all interfaces)',
@@ -56,7 +56,7 @@ export function serveCommand(): Command {
       const init = { ...initOf(directory, options), host, port: Number(listen.slice(end + 1)) }
       const service = await serveFleet(init, createLogger('info', {}))
       if (options.json === true) printJson({ port: service.port })
-      else printData(`The fleet's service listens at ${host}:${service.port}. Machines reach it at ${at}.`)
+      else printData(`The fleet's service listens on ${host}:${service.port}. Machines reach it at ${at}.`)
       await untilTold(new Promise(() => undefined))
       await service.close()
       process.exit()
@@ -66,10 +66,10 @@ export function serveCommand(): Command {
 /** `askee fleet code`: lets machines in. */
 export function codeCommand(): Command {
   return new Command('code')
-    .description('print a code with which machines join; anyone who has it can join')
-    .argument('<directory>', 'of the fleet')
-    .option('--machines <count>', 'how many may join with it', integer(1, 10_000), 1)
-    .option('--hours <count>', 'how long it is good', integer(1, 720), 24)
+    .description('print a join code for machines; anyone who has it can join')
+    .argument('<directory>', 'directory of the fleet')
+    .option('--machines <count>', 'how many machines may join with it', integer(1, 10_000), 1)
+    .option('--hours <count>', 'how long it is valid', integer(1, 720), 24)
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (directory: string, options: { machines: number; hours: number; json?: true }) => {
       const { makeCode } = await import('@askee/agent/fleet')
@@ -82,19 +82,19 @@ export function codeCommand(): Command {
 
 /** `askee fleet policy`: what holds on all machines from now on. */
 export function policyCommand(): Command {
-  return withKeys('policy', 'sign what holds on all machines from now on, in place of the policy before')
+  return withKeys('policy', 'sign a new policy for all machines; it replaces the previous one')
     .option(
       '--rules <file>',
-      'when and how hard they work, as for askee rules set; without it they keep theirs',
+      'when and how hard the machines work, as for askee rules set; without it they keep their rules',
     )
-    .option('--invitation <link>', 'they work for whoever signed it; repeatable', repeated)
+    .option('--invitation <link>', 'the machines work for the requester that signed it; repeatable', repeated)
     .option(
       '--peer <multiaddr>',
-      'they stay connected with this node, for example a relay; repeatable',
+      'the machines stay connected to this node, for example a relay; repeatable',
       addresses('/dns4/relay.example.org/tcp/4001/p2p/12D3KooW…'),
     )
-    .option('--nobody', 'they work for nobody')
-    .option('--show', 'print what holds now, and sign nothing')
+    .option('--nobody', 'the machines work for nobody')
+    .option('--show', 'print the current policy, and sign nothing')
     .action(
       async (
         directory: string,
@@ -110,7 +110,7 @@ export function policyCommand(): Command {
         const links = options.invitation ?? []
         if ((links.length === 0) !== (options.nobody === true)) {
           throw usageError(
-            'name whom the machines work for: --invitation LINK, once for each, or --nobody; what holds now: --show',
+            'say who the machines work for: --invitation LINK for each requester, or --nobody. To see the current policy: --show',
           )
         }
         const { publishPolicy } = await import('@askee/agent/fleet')
@@ -153,8 +153,8 @@ export function policyLines({ number, at, rules, invitations, peers }: FleetPoli
 /** `askee fleet machines`: who is in it, and how it does. */
 export function machinesCommand(): Command {
   return new Command('machines')
-    .description('list the machines with what they reported last')
-    .argument('<directory>', 'of the fleet')
+    .description('list the machines with their latest reports')
+    .argument('<directory>', 'directory of the fleet')
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (directory: string, options: { json?: true }) => {
       const { openFleet } = await import('@askee/agent/fleet')
@@ -171,9 +171,9 @@ export function machinesCommand(): Command {
 /** `askee fleet remove`: it gets no policy any more. */
 export function removeCommand(): Command {
   return new Command('remove')
-    .description('take a machine out: when it next asks, it ends what the policy gave')
-    .argument('<directory>', 'of the fleet')
-    .argument('<node>', 'its id, or the end of it')
+    .description('remove a machine: at its next sync it ends the consents that the policy gave')
+    .argument('<directory>', 'directory of the fleet')
+    .argument('<node>', 'its id, or a suffix of it')
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (directory: string, node: string, options: { json?: true }) => {
       const { removeMachine } = await import('@askee/agent/fleet')
@@ -186,8 +186,10 @@ export function removeCommand(): Command {
 /** `askee fleet move`: machines follow it to another server. */
 export function moveCommand(): Command {
   return new Command('move')
-    .description('say where machines reach the service from now on; each changes over once it answers there')
-    .argument('<directory>', 'of the fleet')
+    .description(
+      'announce a new address for the service; each machine switches once the service answers there',
+    )
+    .argument('<directory>', 'directory of the fleet')
     .argument('<host:port>', 'the new address', atAddress)
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (directory: string, at: string, options: { json?: true }) => {
@@ -196,7 +198,7 @@ export function moveCommand(): Command {
       if (options.json === true) return printJson({ directory, at })
       printData(`machines are told to ask at ${at}`)
       printNote(
-        'Keep the service running where it was, too, until all machines have asked at the new address.',
+        'Keep the service running at the old address too, until all machines have reached the new one.',
       )
     })
 }

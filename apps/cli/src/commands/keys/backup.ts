@@ -20,7 +20,7 @@ const PASSPHRASE_OPTION = [
 export function backupCommand(): Command {
   return agentOptions(new Command('backup'))
     .description('write identities and the keys of the databases into a file that only a passphrase opens')
-    .argument('<file>', 'is made; one that exists is not overwritten')
+    .argument('<file>', 'file to create; an existing one is not overwritten')
     .requiredOption(...PASSPHRASE_OPTION)
     .action(async (file: string, options: AgentOptions & { passphraseFile: string }) => {
       const { readSecretFile } = await import('@askee/agent')
@@ -31,9 +31,7 @@ export function backupCommand(): Command {
       const { node } = await client.keys()
       if (options.json === true) return printJson({ file, node, bytes: bytes.byteLength })
       printData(`keys of ${node} written to ${file}`)
-      printNote(
-        'Keep it, and its passphrase, where the loss of this machine does not reach. It holds no data.',
-      )
+      printNote('Keep the file and its passphrase away from this machine. It holds only keys, no data.')
     })
 }
 
@@ -47,7 +45,7 @@ interface RestoreOptions extends DeviceKeyOptions {
 /** `askee keys restore`: the keys of a lost machine, on a new one. No agent runs meanwhile. */
 export function restoreCommand(): Command {
   return deviceKeyOptions(new Command('restore'))
-    .description('make the keys of a data directory from a backup; overwrites none')
+    .description('restore the keys of a data directory from a backup; never overwrites keys')
     .argument('<file>', 'written by askee keys backup')
     .requiredOption(...PASSPHRASE_OPTION)
     .option('--data <directory>', 'data directory without keys', defaultDataDirectory())
@@ -66,7 +64,7 @@ export function restoreCommand(): Command {
       const init = { dataDirectory: options.data, deviceKey, backup, passphrase }
       const node = await restoreBackup(init).catch((error: unknown) => {
         if (errorCode(error) !== 'keys/locked-file') throw error
-        throw new AskeeError('keys/locked-file', `${file} is damaged, or is no backup of keys`, {
+        throw new AskeeError('keys/locked-file', `${file} is damaged, or is not a key backup`, {
           path: file,
         })
       })
@@ -81,5 +79,5 @@ export function restoreCommand(): Command {
 async function readBackup(file: string): Promise<Uint8Array> {
   const size = (await stat(file).catch(() => undefined))?.size ?? 0
   if (size <= MAX_BACKUP_BYTES) return readNamedFile(file)
-  throw new AskeeError('keys/locked-file', `${file} has ${size} bytes and is no backup of keys`)
+  throw new AskeeError('keys/locked-file', `${file} has ${size} bytes and is not a key backup`)
 }

@@ -9,13 +9,13 @@ import { controlClient } from '../options.ts'
 import { printKeys } from './list.ts'
 
 function useArgument(): Argument {
-  return new Argument('[use]', 'one use of keys instead of all').choices([...KEY_CHAIN_USES])
+  return new Argument('[use]', 'only the keys for this use (default: all)').choices([...KEY_CHAIN_USES])
 }
 
 /** `askee keys rotate`: new keys before their time. */
 export function rotateCommand(): Command {
   return agentOptions(new Command('rotate'))
-    .description('new keys now; the old ones still open messages under way for 24 hours')
+    .description('make new keys now; the old ones still decrypt messages in transit for 24 hours')
     .addArgument(useArgument())
     .action(async (use: KeyChainUse | undefined, options: AgentOptions) => {
       const view = await controlClient(options).rotateKeys(use === undefined ? {} : { uses: [use] })
@@ -28,7 +28,7 @@ export function emergencyCommand(): Command {
   return agentOptions(new Command('emergency'))
     .description('for stolen keys: void them at once, tell the mesh, and make new ones')
     .addArgument(useArgument())
-    .requiredOption('--reason <text>', 'what happened; stays in the audit log of this machine')
+    .requiredOption('--reason <text>', 'what happened; recorded in the audit log of this machine')
     .option('--yes', 'do not ask')
     .action(
       async (use: KeyChainUse | undefined, options: AgentOptions & { reason: string; yes?: boolean }) => {
@@ -42,12 +42,15 @@ export function emergencyCommand(): Command {
 async function confirm(use: KeyChainUse | undefined): Promise<void> {
   printNote(
     [
-      `Every key for ${use ?? KEY_CHAIN_USES.join(', ')} is void at once.`,
-      ...(use === 'audit' || use === 'status' ? [] : ['What was sealed to them and not yet opened is lost.']),
+      `Every key for ${use ?? KEY_CHAIN_USES.join(', ')} becomes void at once.`,
+      ...(use === 'audit' || use === 'status'
+        ? []
+        : ['Anything encrypted to these keys and not yet decrypted is lost.']),
       'This cannot be undone.',
     ].join(' '),
   )
-  if (!process.stdin.isTTY) throw usageError('nobody is here to ask; repeat with --yes')
+  if (!process.stdin.isTTY)
+    throw usageError('there is no terminal to ask for confirmation; repeat with --yes')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   try {
     const answer = await terminal.question('Type yes to void them, anything else to keep them: ')

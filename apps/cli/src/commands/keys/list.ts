@@ -8,8 +8,8 @@ import { controlClient } from '../options.ts'
 /** `askee keys list`: this node's keys, or what it knows of another's. */
 export function listCommand(): Command {
   return agentOptions(new Command('list'))
-    .description('the keys of this node with their states, or those of another node as this one knows them')
-    .option('--node <id>', 'another node: what this one would seal to now')
+    .description('list the keys of this node with their states, or the known keys of another node')
+    .option('--node <id>', 'another node: show the keys that this node would encrypt to now')
     .option('--ask', 'with --node: ask that node first')
     .action(async (options: AgentOptions & { node?: string; ask?: boolean }) => {
       const client = controlClient(options)
@@ -41,7 +41,7 @@ export function printKeys(view: KeysView, options: AgentOptions): void {
   )
   printNote(
     view.root === null
-      ? 'under no root of an owner (askee keys root create)'
+      ? 'under no owner root (askee keys root create)'
       : `under the owner root ${view.root.root} since ${date(view.root.certifiedAt)}`,
   )
   printNote(`locked by ${view.deviceKey.provider}: ${view.deviceKey.protects}`)

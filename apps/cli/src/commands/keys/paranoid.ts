@@ -6,8 +6,9 @@ import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
 const SAYS: Readonly<Record<ParanoidView['mode'], string>> = {
-  normal: 'normal: every conversation goes on',
-  paranoid: 'paranoid: only critical conversations go on, in two layers; this node asks for and does no work',
+  normal: 'normal: all conversations are allowed',
+  paranoid:
+    'paranoid: only critical conversations are allowed, encrypted twice; this node neither requests nor does work',
 }
 
 /** `askee keys paranoid`: two layers and critical conversations only. */
@@ -16,7 +17,7 @@ export function paranoidCommand(): Command {
     .description(
       'during an attack: void all keys, stop all conversations that are not critical, and encrypt the rest twice',
     )
-    .addArgument(new Argument('[action]', 'without it: which mode it is').choices(['enter', 'leave']))
+    .addArgument(new Argument('[action]', 'without it, show the current mode').choices(['enter', 'leave']))
     .option('--reason <text>', 'what happened')
     .action(async (action: 'enter' | 'leave' | undefined, options: AgentOptions & { reason?: string }) => {
       const client = controlClient(options)

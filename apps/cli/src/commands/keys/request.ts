@@ -8,14 +8,14 @@ import { controlClient, integer, listOf } from '../options.ts'
 /** `askee keys request`: asks a certificate authority in this node's name. */
 export function requestCommand(): Command {
   return agentOptions(new Command('request'))
-    .description('write a signed request for a certificate of this node, good for five minutes')
-    .argument('<file>', 'to write, for askee authority issue')
+    .description('write a signed request for a certificate of this node, valid for five minutes')
+    .argument('<file>', 'file to write, for askee authority issue')
     .requiredOption(
       '--capabilities <names>',
-      `what it shall allow: ${NODE_CAPABILITIES.join(', ')}`,
+      `capabilities to request: ${NODE_CAPABILITIES.join(', ')}`,
       listOf(NODE_CAPABILITIES),
     )
-    .option('--hours <n>', 'how long it shall be valid', integer(24, 72), 24)
+    .option('--hours <n>', 'how long the certificate should be valid', integer(24, 72), 24)
     .action(
       async (file: string, options: AgentOptions & { capabilities: NodeCapability[]; hours: number }) => {
         const { capabilities, hours } = options

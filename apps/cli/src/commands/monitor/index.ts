@@ -5,7 +5,7 @@ import { watchCommand } from './watch.ts'
 /** `askee monitor`: who behaves oddly, of web sites and of other nodes. */
 export function monitorCommand(): Command {
   return new Command('monitor')
-    .description('say who behaves oddly: of your web sites, and of the nodes that you work with')
+    .description('report odd behavior of your web sites and of the nodes that you work with')
     .addCommand(watchCommand())
     .addCommand(partnersCommand())
     .addCommand(acceptCommand())

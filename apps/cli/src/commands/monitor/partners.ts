@@ -9,9 +9,7 @@ import { timeText } from './time.ts'
 /** `askee monitor partners`: whether those with whom this node works are who they were. */
 export function partnersCommand(): Command {
   return agentOptions(new Command('partners'))
-    .description(
-      'whether the nodes that you work with still behave as themselves, or somebody has their keys',
-    )
+    .description('show whether your partner nodes behave as usual, or somebody else may have their keys')
     .action(async (options: AgentOptions) => {
       const partners = await controlClient(options).behavior()
       if (options.json === true) printJson(partners)
@@ -22,12 +20,12 @@ export function partnersCommand(): Command {
 /** `askee monitor accept`: its owner said that all is well. */
 export function acceptCommand(): Command {
   return agentOptions(new Command('accept'))
-    .description('the alarm about a node was none: you asked its owner over another way')
-    .argument('<node>', 'its id, or a part of it that no other suspect has')
+    .description('dismiss a false alarm about a node, after you checked with its owner over another channel')
+    .argument('<node>', 'its id, or a part of it that is unique among the suspects')
     .action(async (node: string, options: AgentOptions) => {
       const partners = await controlClient(options).acceptBehavior(node)
       if (options.json === true) printJson(partners)
-      else printData('it is known as itself again, and gets work unless its results were wrong')
+      else printData('the alarm is dismissed; the node gets work unless its results were wrong')
     })
 }
 
@@ -46,10 +44,10 @@ export function partnersTable(partners: readonly BehaviorView[]): string {
 function meaningOf({ phase, alarm, odd }: BehaviorView): string {
   if (alarm === null) {
     const own = phase === 'active' ? 'its own' : 'being learned, for a day'
-    return odd === null ? own : `${own}; other messages than usual since ${timeText(odd.since)}`
+    return odd === null ? own : `${own}; unusual messages since ${timeText(odd.since)}`
   }
   const since = `since ${timeText(alarm.at)}`
   return alarm.cause === 'copy'
-    ? `TWO speak as this node ${since}: its files were copied, or restored from an older copy`
+    ? `TWO machines act as this node ${since}: its files were copied, or restored from an older copy`
     : `somebody ELSE has its keys ${since}, or it lost its files`
 }

@@ -41,7 +41,7 @@ export function sourceLines({ source, state, last, odd }: SourceReport): string[
   )
   switch (state) {
     case 'learning':
-      return [`${name}: too new to judge; an hour of events tells what is usual`]
+      return [`${name}: too new to judge; the baseline needs an hour of events`]
     case 'silent':
       return [`${name}: silent since ${timeText(last)}`, ...before]
     case 'usual':
@@ -65,13 +65,13 @@ const TELLING = 0.25
 function reasons(evidence: Evidence): string[] {
   const { rate, mixture, failures, events, usualEvents, failed, usualFailed, newTypes, mostly } = evidence
   const lines: string[] = []
-  if (rate >= TELLING) lines.push(`${count(events, 'event')} in 5 minutes, usual are ${rounded(usualEvents)}`)
+  if (rate >= TELLING) lines.push(`${count(events, 'event')} in 5 minutes, usually ${rounded(usualEvents)}`)
   if (failures >= TELLING && failed > usualFailed) {
-    lines.push(`${percent(failed)} failed, usual are ${percent(usualFailed)}`)
+    lines.push(`${percent(failed)} failed, usually ${percent(usualFailed)}`)
   }
   if (mixture >= TELLING && mostly !== null) {
     lines.push(
-      `${percent(mostly.share)} are ${printable(mostly.type)}, usual are ${percent(mostly.usualShare)}`,
+      `${percent(mostly.share)} are ${printable(mostly.type)}, usually ${percent(mostly.usualShare)}`,
     )
   }
   if (newTypes.length > 0) lines.push(`never seen before: ${newTypes.slice(0, 5).map(printable).join(', ')}`)

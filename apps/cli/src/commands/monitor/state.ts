@@ -38,7 +38,7 @@ export function readState(path: string): WatchState | undefined {
   } catch (cause) {
     throw new AskeeError(
       'monitor/state',
-      `${path} is not what this command wrote, or was damaged. Delete it to begin anew: rm ${shellWord(path)}`,
+      `${path} is damaged, or was not written by this command. Delete it to start again: rm ${shellWord(path)}`,
       {},
       { cause },
     )

@@ -14,15 +14,15 @@ export function watchCommand(): Command {
     .description(
       'read a folder of telemetry as it grows, and say which source behaves oddly, since when and why',
     )
-    .argument('<folder>', 'its .json and .jsonl files, also in folders below it (docs/behavior.md)')
-    .option('--once', 'read what is new, report every source, and end')
-    .option('--state <file>', 'remembers what is usual and what was read (default: a file for each folder)')
+    .argument('<folder>', 'folder with .json and .jsonl files; subfolders are read too (docs/behavior.md)')
+    .option('--once', 'read what is new, report every source, and exit')
+    .option('--state <file>', 'file for the baselines and read positions (default: a file for each folder)')
     .option(
       '--weights <list>',
-      'how much it counts that there are more or fewer events, of other types, and that more fail or are new (default: 40,30,30)',
+      'three weights: event rate, mix of event types, and failures or new types (default: 40,30,30)',
       weights,
     )
-    .option('--json', 'print one object; without --once one a line whenever something changes')
+    .option('--json', 'print one object; without --once, one line of JSON for each change')
     .action(async (folder: string, options: WatchOptions) => {
       const { watch } = await import('./watching.ts')
       await watch(folder, options)

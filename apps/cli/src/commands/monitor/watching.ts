@@ -89,7 +89,7 @@ async function hasSlept(signal: AbortSignal): Promise<boolean> {
 
 function printLook({ events, tooLate, sources, damages }: Look): void {
   for (const damage of damages) for (const line of damageLines(damage)) printNote(line)
-  if (tooLate > 0) printNote(`${count(tooLate, 'event')} came when their time was judged already`)
+  if (tooLate > 0) printNote(`${count(tooLate, 'event')} arrived too late: that period was already judged`)
   if (sources.length === 0) printData(events === 0 ? 'no events' : 'no change')
   for (const source of sources) for (const line of sourceLines(source)) printData(line)
 }

@@ -9,7 +9,7 @@ import { restoreCommand, sharesCommand } from './shares.ts'
 /** `askee personality`: who this agent is, whom it knows, and who keeps fragments of it. */
 export function personalityCommand(): Command {
   const command = new Command('personality').description(
-    'who this agent is, whom it knows, and how it comes back after a loss (default: show)',
+    "show this agent's personality and partners, or restore it after a loss (default: show)",
   )
   command.addCommand(showCommand(), { isDefault: true })
   for (const one of [
@@ -26,7 +26,7 @@ export function personalityCommand(): Command {
 
 function showCommand(): Command {
   return agentOptions(new Command('show'))
-    .description('its traits, and its fragments; of another node what it announced')
+    .description("show this agent's traits and fragments, or what another node announced")
     .argument('[node]', 'id of another node')
     .action(async (node: string | undefined, options: AgentOptions) => {
       const client = controlClient(options)
@@ -39,8 +39,8 @@ function showCommand(): Command {
 
 function partnersCommand(): Command {
   return agentOptions(new Command('partners'))
-    .description('whom this agent had to do with, the last first; with a node, what happened')
-    .argument('[node]', 'its id, or a part of it that no other has')
+    .description("list this agent's partners, most recent first; with a node, show their interactions")
+    .argument('[node]', 'its id, or a unique part of it')
     .action(async (node: string | undefined, options: AgentOptions) => {
       const client = controlClient(options)
       if (node !== undefined) {
@@ -51,19 +51,18 @@ function partnersCommand(): Command {
       }
       const partners = await client.partners()
       if (options.json === true) return printJson(partners)
-      printData(partners.length === 0 ? 'this agent had to do with nobody yet' : partnerTable(partners))
+      printData(partners.length === 0 ? 'this agent has no partners yet' : partnerTable(partners))
     })
 }
 
 const SETTINGS: readonly ExchangeRequest['setting'][] = ['on', 'off', 'with-consent']
 
 function fragmentsCommand(): Command {
-  const setting = new Argument(
-    '<setting>',
-    'with-consent: only while a consent of yours is live; the default',
-  )
+  const setting = new Argument('<setting>', 'with-consent: only while one of your consents is live (default)')
   return agentOptions(new Command('fragments'))
-    .description('whether this computer keeps fragments for others, and others keep its own')
+    .description(
+      'set whether this computer exchanges fragments: it stores those of others, and they store its own',
+    )
     .addArgument(setting.choices(SETTINGS))
     .action(async (chosen: ExchangeRequest['setting'], options: AgentOptions) =>
       showPersonality(await controlClient(options).exchangeFragments({ setting: chosen }), options),
@@ -82,7 +81,7 @@ const PLACES: readonly NonNullable<PlaceRequest['place']>[] = [
 
 function placeCommand(): Command {
   return agentOptions(new Command('place'))
-    .description('the continent on which the agent lives; it is told to nobody')
+    .description("set the agent's continent; it is never sent to others")
     .addArgument(new Argument('<continent>').choices([...PLACES, 'none']))
     .action(async (chosen: string, options: AgentOptions) => {
       const place = PLACES.find((one) => one === chosen) ?? null

@@ -16,9 +16,9 @@ export function showPersonality(view: PersonalityView, { json }: AgentOptions): 
 }
 
 const WHY: Readonly<Record<ExchangeRequest['setting'], string>> = {
-  on: 'you said so',
-  off: 'you said so',
-  'with-consent': 'this goes with your consents',
+  on: 'your setting',
+  off: 'your setting',
+  'with-consent': 'this follows your consents',
 }
 
 function personalityLines(view: PersonalityView): string[] {
@@ -49,9 +49,9 @@ function recoveryText({
 }: NonNullable<PersonalityView['recovery']>): string {
   const known = `${count(observations, 'interaction')} remembered, confidence ${confidence.toFixed(2)}`
   const meaning = {
-    new: 'its partners do not know it yet, or again',
-    restored: 'its partners know it',
-    hybrid: 'some of its partners know it',
+    new: 'its partners do not recognize it yet',
+    restored: 'its partners recognize it',
+    hybrid: 'some of its partners recognize it',
   }
   return `${outcome}, ${meaning[outcome]} (${known})`
 }
@@ -98,7 +98,7 @@ export function partnerLines(partner: PartnerHistoryView): string[] {
   const { node, personality, since, seen, comfort, trust, history } = partner
   return [
     `node         ${node}`,
-    `personality  ${personality ?? 'not told'}`,
+    `personality  ${personality ?? 'not announced'}`,
     `known        ${date(since)} to ${date(seen)}`,
     `comfort      ${comfort.toFixed(2)} of 1`,
     `trust        ${trust.toFixed(2)} of 1`,

@@ -15,9 +15,9 @@ interface SplitOptions extends AgentOptions {
 export function sharesCommand(): Command {
   return agentOptions(new Command('shares'))
     .description('split the personality into shares; enough of them bring it back on another machine')
-    .argument('<folder>', 'where the shares are written; give each to another keeper and remove it')
-    .option('--shares <n>', 'how many shares there are', integer(2, 16), 5)
-    .option('--threshold <n>', 'how many of them are needed', integer(2, 16), 3)
+    .argument('<folder>', 'folder for the shares; give each to a different keeper, then delete it here')
+    .option('--shares <n>', 'number of shares', integer(2, 16), 5)
+    .option('--threshold <n>', 'number of shares needed to restore it', integer(2, 16), 3)
     .action(async (folder: string, options: SplitOptions) => {
       process.umask(0o077)
       const { shares: total, threshold } = options
@@ -33,24 +33,30 @@ share ${share}
 
 Any ${threshold} of the ${total} shares bring the personality back, on a machine with a new data directory:
 askee personality restore --share FILE --share FILE …
-Fewer tell nothing of it. Whoever holds ${threshold} can speak as this agent. On paper, the line that begins with "share" is enough.
+Fewer reveal nothing. Anyone with ${threshold} can act as this agent. On paper, the line that begins with "share" is enough.
 `,
       )
       const files = await writeShareFiles(folder, texts)
       if (options.json === true) return printJson({ personality: id, threshold, files })
       for (const file of files) printData(file)
-      printNote(`Any ${threshold} of them bring it back. Give each to another keeper, and leave none here.`)
+      printNote(
+        `Any ${threshold} of them bring it back. Give each to a different keeper, and leave none here.`,
+      )
     })
 }
 
 /** `askee personality restore`: the lost one in the place of the one that was born here. */
 export function restoreCommand(): Command {
   return sharesOption(agentOptions(new Command('restore')))
-    .description('bring a lost personality back on this machine; its agent runs and has no partners yet')
+    .description(
+      'bring a lost personality back on this machine; the agent here must be running and have no partners yet',
+    )
     .action(async (options: AgentOptions & SharesOptions) => {
       const files = await Promise.all(options.share.map(readShareFile))
       const shares = files.map(({ share }) => share)
       showPersonality(await controlClient(options).restorePersonality(shares), options)
-      printNote('Those who knew it are asked for a day. askee personality says what they remember.')
+      printNote(
+        'For one day the agent asks its former partners about it. askee personality shows what they remember.',
+      )
     })
 }

@@ -49,7 +49,7 @@ export function profileLines(profile: Profile, now: Timestamp): string[] {
     ['temperature', signals.temperature === null ? UNKNOWN : `${signals.temperature} °C`],
     [
       'metered',
-      signals.metered === null ? UNKNOWN : signals.metered ? 'yes: this network is paid by its use' : 'no',
+      signals.metered === null ? UNKNOWN : signals.metered ? 'yes: this network is billed by usage' : 'no',
     ],
   ]
   const by = profile.agent === 'running' ? 'The running agent sees:' : 'An agent started from here would see:'
@@ -67,8 +67,8 @@ function speedText(speed: Profile['speed'], problem: string | null): string {
 }
 
 function personText({ input, sources }: SignalsView, now: Timestamp): string {
-  if (sources.length === 0) return 'not looked at: the agent runs unattended'
-  if (input === null) return 'cannot be seen. By default nothing is computed then'
+  if (sources.length === 0) return 'not checked: the agent runs unattended'
+  if (input === null) return 'cannot be detected. By default, nothing is computed in that case'
   return input === 'nobody' ? 'nobody is logged in at a screen' : `used it ${ago(input, now)}`
 }
 

@@ -25,7 +25,7 @@ export async function measureSpeed(executor: Executor): Promise<Speed> {
   const whole = await run(executor, 'full')
   const seconds = (whole.cpuTime - start.cpuTime) / 1000
   if (seconds <= 0)
-    throw new AskeeError('profile/speed', 'this machine does not say how long a task computed')
+    throw new AskeeError('profile/speed', 'this machine does not report the processor time of a task')
   return { fuelPerSecond: Math.round((whole.fuel - start.fuel) / seconds), seconds }
 }
 
@@ -41,7 +41,7 @@ async function run(executor: Executor, size: WorkloadSize): Promise<{ fuel: numb
   const execution = await executor.execute({ module, input, limits })
   const outcome = await execution.outcome
   if (outcome.kind !== 'completed') {
-    throw new AskeeError('profile/speed', `a task did not come to its end here: ${JSON.stringify(outcome)}`)
+    throw new AskeeError('profile/speed', `a task did not finish here: ${JSON.stringify(outcome)}`)
   }
   return { fuel: Number(outcome.result.fuel), cpuTime: (await execution.usage()).cpuTime }
 }

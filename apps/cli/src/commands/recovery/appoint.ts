@@ -14,10 +14,10 @@ interface AppointOptions extends AgentOptions {
 /** `askee recovery appoint`: the other side of `standby`. */
 export function appointCommand(): Command {
   return agentOptions(new Command('appoint'))
-    .description('have another machine take this node over by itself when this one is gone')
+    .description('appoint a standby: another machine takes this node over automatically if this one fails')
     .option(
       '--minutes <n>',
-      'so long this machine may fail to reach the places; then it does nothing more',
+      'how long this machine may be cut off from the backup places before it stops all activity',
       decimal(0.1, 60),
       2,
     )
@@ -28,7 +28,7 @@ export function appointCommand(): Command {
       const places = (view.standby?.places ?? []).map(shellWord).join(' ')
       printNote(
         asTyped(
-          `On the other machine, with the key that askee recovery key prints in a file: askee recovery standby ${places} --key-file FILE`,
+          `Save the key that askee recovery key prints in a file on the other machine. Then run there: askee recovery standby ${places} --key-file FILE`,
         ),
       )
     })
@@ -41,8 +41,8 @@ interface DismissOptions extends AgentOptions {
 /** `askee recovery dismiss`. */
 export function dismissCommand(): Command {
   return agentOptions(new Command('dismiss'))
-    .description('have no other machine take this node over')
-    .option('--alone', 'for an agent that waits: you know that no standby runs, and did not take over')
+    .description('dismiss the standby, so that no other machine takes this node over')
+    .option('--alone', 'for a waiting agent: confirm that no standby is running or has taken over')
     .action(async (options: DismissOptions) => {
       if (options.alone !== true) return show(await controlClient(options).dismissStandby(), options)
       const { agentPaths } = await import('@askee/agent')
@@ -50,11 +50,11 @@ export function dismissCommand(): Command {
       writeFileSync(alone, '')
       // An agent that waits takes it away.
       for (let tries = 0; existsSync(alone) && tries < 50; tries++) await systemTimers.sleep(200)
-      if (!existsSync(alone)) return printNote('The agent goes on without a standby.')
+      if (!existsSync(alone)) return printNote('The agent continues without a standby.')
       rmSync(alone)
       throw new AskeeError(
         'recovery/nobody-waits',
-        'no agent waits there. Start it; if it runs: askee recovery dismiss',
+        'no agent is waiting there. Start it, or if it is already running, use: askee recovery dismiss',
       )
     })
 }

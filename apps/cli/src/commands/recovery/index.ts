@@ -15,7 +15,7 @@ import { standbyCommand } from './standby.ts'
 /** `askee recovery`: copies of all that an agent has, and the way back after a disk is lost. */
 export function recoveryCommand(): Command {
   const recovery = new Command('recovery').description(
-    'keep copies of all that this agent has, and bring it back after a disk is lost',
+    'back up everything that this agent has, and restore it after a disk is lost',
   )
   for (const command of [
     useCommand(),

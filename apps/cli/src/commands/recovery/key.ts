@@ -15,9 +15,9 @@ interface KeyOptions extends AgentOptions {
 export function keyCommand(): Command {
   return agentOptions(new Command('key'))
     .description('print the key that opens the backups, to be written on paper')
-    .option('--shares-to <folder>', 'instead: write shares of it, each for another keeper')
-    .option('--shares <n>', 'how many shares there are', integer(2, 16), 5)
-    .option('--threshold <n>', 'how many of them give the key', integer(2, 16), 3)
+    .option('--shares-to <folder>', 'write shares of the key instead, one for each keeper')
+    .option('--shares <n>', 'number of shares', integer(2, 16), 5)
+    .option('--threshold <n>', 'number of shares needed to recover the key', integer(2, 16), 3)
     .action(async (options: KeyOptions) => {
       process.umask(0o077)
       const { sharesTo: folder, shares: total, threshold } = options
@@ -26,7 +26,9 @@ export function keyCommand(): Command {
       if (folder === undefined) {
         if (options.json === true) return printJson({ key })
         printData(key)
-        printNote('Whoever reads it can read all that this agent has. Keep it away from this machine.')
+        printNote(
+          'Anyone with this key can read everything that this agent has. Keep it away from this machine.',
+        )
         return
       }
       const { keyFromPaper, splitSeed } = await import('@askee/keys')
@@ -38,14 +40,14 @@ share ${share}
 
 Any ${threshold} of the ${total} shares open the backups of a lost machine:
 askee recovery restore PLACE --share FILE --share FILE …
-Fewer tell nothing. On paper, the line that begins with "share" is enough.
+Fewer reveal nothing. On paper, the line that begins with "share" is enough.
 `,
       )
       const files = await writeShareFiles(folder, texts)
       if (options.json === true) return printJson({ threshold, files })
       for (const file of files) printData(file)
       printNote(
-        `Any ${threshold} of them open the backups. Give each to another keeper, and leave none here.`,
+        `Any ${threshold} of them open the backups. Give each to a different keeper, and leave none here.`,
       )
     })
 }

@@ -18,8 +18,8 @@ export async function placeName(name: string): Promise<string> {
 /** `askee recovery use`: a place for backups. */
 export function useCommand(): Command {
   return agentOptions(new Command('use'))
-    .description('back up to a place now, and from then on by itself')
-    .argument('<place>', 'a folder on another disk, or the id or address of a node whose person agreed')
+    .description('back up to a place now, and automatically from then on')
+    .argument('<place>', 'a folder on another disk, or the id or address of a node whose owner agreed')
     .action(async (place: string, options: AgentOptions) => {
       const view = await controlClient(options).useBackupPlace(await placeName(place))
       show(view, options)
@@ -30,7 +30,7 @@ export function useCommand(): Command {
 /** `askee recovery forget`. */
 export function forgetCommand(): Command {
   return agentOptions(new Command('forget'))
-    .description('back up to a place no more; what is there stays')
+    .description('stop backing up to a place; existing backups stay there')
     .argument('<place>')
     .action(async (place: string, options: AgentOptions) =>
       show(await controlClient(options).forgetBackupPlace(await placeName(place)), options),
@@ -53,7 +53,7 @@ export function keepForCommand(): Command {
   return agentOptions(new Command('keep-for'))
     .description('keep backups of another node on this machine; nobody here can read them')
     .argument('<node>', 'its id: askee status --id prints it there')
-    .option('--storage-gb <size>', 'room for them; 0 erases them', decimal(0, 1_000_000), 10)
+    .option('--storage-gb <size>', 'disk space for the backups; 0 erases them', decimal(0, 1_000_000), 10)
     .action(async (node: string, options: KeepForOptions) => {
       const client = controlClient(options)
       show(await client.keepFor(node, Math.floor(options.storageGb * 1e9)), options)
@@ -83,7 +83,7 @@ export function addressForOthers(
 /** `askee recovery drill`: whether the way back is there, before it is needed. */
 export function drillCommand(): Command {
   return agentOptions(new Command('drill'))
-    .description('try from every place whether this node can be brought back, on a copy')
+    .description('test a restore from every place, on a copy')
     .action(async (options: AgentOptions) => {
       const view = await controlClient(options).drill()
       show(view, options)
@@ -135,7 +135,7 @@ function standbyLines({ standby }: RecoveryView, now: number): string[] {
   const { seen, leaseMs, places } = standby
   const name = seen === null ? 'not seen yet' : `${printable(seen.name)}, seen ${age(now - seen.at)} ago`
   return [
-    `standby: ${name}; takes over after ${leaseMs / 60_000} min without word at ${places.length === 1 ? printable(places[0] ?? '') : `most of ${places.length} places`}`,
+    `standby: ${name}; takes over after ${leaseMs / 60_000} min without a heartbeat at ${places.length === 1 ? printable(places[0] ?? '') : `most of ${places.length} places`}`,
   ]
 }
 

@@ -29,16 +29,16 @@ export function restoreCommand(): Command {
     .description('bring back the agent of a lost machine from its newest backup')
     .argument(
       '<place...>',
-      'folders and addresses of nodes with its backups; what one lost may come from another',
+      'folders and addresses of nodes with its backups; data missing in one place may come from another',
     )
     .option('--key-file <path>', 'file with the recovery key; without it you are asked to type it')
     .option(
       '--share <file>',
-      'instead: a share of the key; as often as there are shares needed',
+      'a share of the key, instead of the key itself; repeat for each share needed',
       repeated,
       [],
     )
-    .option('--data <directory>', 'is made, or empty', defaultDataDirectory())
+    .option('--data <directory>', 'a new or empty data directory', defaultDataDirectory())
     .option(
       '--device-passphrase-file <path>',
       'with --device-key passphrase: file whose first line is the passphrase of the device key',
@@ -69,7 +69,7 @@ export function restoreCommand(): Command {
 export function suspendedLines(ids: readonly string[]): string[] {
   if (ids.length === 0) return []
   return [
-    `${count(ids.length, 'consent is', 'consents are')} suspended, for you may have revoked one since. Once the agent runs, allow again what you still want:`,
+    `${count(ids.length, 'consent is', 'consents are')} suspended, because you may have revoked one since. Once the agent runs, resume those that you still want:`,
     ...ids.slice(0, SHOWN).map((id) => `  askee consent resume ${id.slice(0, 8)}`),
     ...(ids.length > SHOWN ? ['  and those that askee consent list shows'] : []),
   ]
@@ -90,7 +90,8 @@ export async function keyOf({
         .toString()
         .trim(),
     )
-  if (!process.stdin.isTTY) throw usageError('nobody is here to ask; give --key-file or --share')
+  if (!process.stdin.isTTY)
+    throw usageError('there is no terminal to ask for the key; give --key-file or --share')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   try {
     return keyFromPaper(await terminal.question('Recovery key: '))

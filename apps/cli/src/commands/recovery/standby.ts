@@ -18,7 +18,7 @@ interface StandbyOptions {
 /** `askee recovery standby`: the agent of another machine on this one, once that is gone. */
 export function standbyCommand(): Command {
   return new Command('standby')
-    .description('wait until the agent of another machine is gone, then take its node over and be its agent')
+    .description('wait until the agent of another machine is gone, then take over its node')
     .argument('<place...>', 'folders and nodes where its backups are, then any options of askee agent')
     .requiredOption('--key-file <path>', 'file with the recovery key')
     .allowUnknownOption()
@@ -55,7 +55,7 @@ export function standbyCommand(): Command {
         })
         for (const problem of restored.problems) printNote(asStarted(`warning: ${printable(problem)}`))
         const { node, at, suspended } = restored
-        printNote(`${node} lives here now, as it was at ${new Date(at).toISOString()}`)
+        printNote(`${node} runs here now, as it was at ${new Date(at).toISOString()}`)
         for (const line of suspendedLines(suspended)) printNote(asTyped(line))
       }
       becomeCommand(['agent', ...rest])

@@ -24,12 +24,12 @@ export interface RunOptions extends CampaignOptions, InputOptions {
 export function runCommand(): Command {
   const running = new Command('run')
     .description('run a program for WASI preview 1 on the machines of volunteers, once for each input')
-    .argument('<program>', 'what clang, rustc or go made for WASI')
+    .argument('<program>', 'a program compiled for WASI, for example by clang, rustc or go')
     .argument(
       '[arguments...]',
-      'after --: for the program; {} is the name of the input, else it is standard input',
+      'arguments for the program, after --; {} stands for the input file; without {} the input is standard input',
     )
-    .option('--each <file...>', 'one task a file; patterns like "data/*.csv" may stand in quotes')
+    .option('--each <file...>', 'one task per file; quoted patterns like "data/*.csv" work too')
     .option('--input-dir <directory>', 'one task for each file in it')
     .option('--files <file...>', 'small files that every task finds in its folder: scripts, parameters')
     .option('--output-dir <directory>', 'writes NAME.out for each input as its result is accepted')
@@ -49,12 +49,14 @@ async function run(program: string, args: readonly string[], options: RunOptions
   if (task.kind === 'task' && (args.length > 0 || options.files !== undefined)) {
     const why =
       prepared.kind === 'task'
-        ? `${program} is no program for WASI`
+        ? `${program} is not a WASI program`
         : 'only standard input and output are checked'
     throw usageError(`${why}: leave out arguments and --files`)
   }
   if (task.networkFunctions.length > 0) {
-    printNote(`${program} can use a network (${task.networkFunctions.join(', ')}); as a task it finds none`)
+    printNote(
+      `${program} can use a network (${task.networkFunctions.join(', ')}); as a task it has no network access`,
+    )
   }
   const inputs = await findInputs(options)
   const start = { program, args, files: await commonFiles(options) }

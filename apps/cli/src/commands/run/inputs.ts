@@ -85,7 +85,7 @@ async function nothingFound(inputDir: string, each: readonly string[]): Promise<
   for (const path of each)
     if ((await lookAt(path))?.isDirectory() === true)
       return usageError(`${path} is a folder: name it with --input-dir, or its files with --each`)
-  return usageError(`no file fits ${each.join(' ')}`)
+  return usageError(`no file matches ${each.join(' ')}`)
 }
 
 /**

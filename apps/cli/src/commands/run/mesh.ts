@@ -129,8 +129,8 @@ async function waitFor(
   const { tasks } = await client.overview(id)
   const again =
     outputDir === undefined
-      ? ', but its results are for this command alone: --output-dir would keep them'
-      : ', and the same command goes on with it'
+      ? ', but only this command receives its results: --output-dir would keep them'
+      : ', and the same command resumes it'
   const isProven = options.prove !== undefined
   const assurance = assuranceOf(options)
   const awaited = { id, purpose, tasks: tasks.length, f, engines, assurance, isProven, again }
@@ -147,8 +147,8 @@ function conclude(wanted: readonly Wanted[], record: RunRecord, { outputDir }: R
   for (const line of trapLines(failed.map(({ failure }) => failure ?? null))) printNote(line)
   const where = outputDir === undefined ? '' : ` in ${outputDir}`
   const counts = [`${ended.length - undecided.length} of ${count(ended.length, 'result')}${where}`]
-  if (failed.length > 0) counts.push(`${failed.length} of them of a program that failed`)
-  if (undecided.length > 0) counts.push('the same command tries the others again')
+  if (failed.length > 0) counts.push(`${failed.length} of them from a failed program`)
+  if (undecided.length > 0) counts.push('the same command retries the others')
   printNote(counts.join('; '))
   if (failed.length + undecided.length > 0) process.exitCode = EXIT.failure
 }

@@ -71,7 +71,7 @@ export class RunRecord {
     const foreign = there.find(({ name }) => !this.#tasks.has(name))
     if (foreign !== undefined) {
       throw usageError(
-        `${printable(foreign.path)} is there already, and no askee run has written it: name another --output-dir. Nothing was sent or changed.`,
+        `${printable(foreign.path)} already exists, and askee run did not write it: name another --output-dir. Nothing was sent or changed.`,
       )
     }
     for (const { path } of there) await rm(path, { recursive: true })

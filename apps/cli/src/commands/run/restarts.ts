@@ -21,7 +21,9 @@ export async function throughRestarts(
       return await follow()
     } catch (error) {
       if (!GONE.includes(errorCode(error) ?? '')) throw error
-      printNote('The agent has ended. This goes on when it runs again, within five minutes: askee agent')
+      printNote(
+        'The agent has stopped. This command continues if you restart it within five minutes: askee agent',
+      )
       await untilBack(client)
     }
   }

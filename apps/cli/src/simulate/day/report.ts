@@ -22,7 +22,7 @@ export function formatDay({ seed, computedHours, expectedHours, passed, interval
   const codes = [...new Set(objecting.flatMap(({ reasons }) => reasons))]
   const hours = [0, 3, 6, 9, 12, 15, 18, 21].map((hour) => String(hour).padEnd((3 * HOUR) / CELL))
   return [
-    "A person's day, under the default rules and with nothing beside the game:",
+    "A person's day, under the default rules, plus no work while the game runs:",
     ...storyOf(day),
     '',
     (' '.repeat(NAME) + hours.join('')).trimEnd(),
@@ -57,7 +57,7 @@ function storyOf({ works: [morning, afternoon], plays, game, unplugged, hot }: D
     line(morning, 'works'),
     line(hot, 'the sun makes the processor hot'),
     line(afternoon, 'works'),
-    line(unplugged, 'the plug is out'),
+    line(unplugged, 'on battery'),
     line(plays, `plays, and leaves the game open until ${clock(game.to)}`),
   ]
 }

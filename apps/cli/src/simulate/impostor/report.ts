@@ -3,11 +3,11 @@ import type { AttackerKind } from './attackers.ts'
 import type { ImpostorReport } from './scenario.ts'
 
 const MEANING: Readonly<Record<AttackerKind, string>> = {
-  naive: 'has the keys of a session, and no idea of behavior',
+  naive: 'has the keys of a session, but does not imitate behavior',
   replay: 'sends recorded messages again',
   mimic: 'imitates 1,000 messages that it could read',
   'stolen-key': 'has the identity key',
-  clone: 'has a copy of all files, and both speak',
+  clone: 'has a copy of all files, and both nodes are active',
   'changed-workload': 'has everything, and uses it for something else',
 }
 
@@ -25,7 +25,7 @@ export function formatImpostors({ attackers, messages, falseAlarms, passed }: Im
   return [
     formatTable(columns, rows),
     '',
-    `Right partners sent ${messages.toLocaleString('en')} messages; false alarms: ${falseAlarms}.`,
+    `Genuine partners sent ${messages.toLocaleString('en')} messages; false alarms: ${falseAlarms}.`,
     passed ? 'As promised.' : 'NOT as promised.',
   ].join('\n')
 }

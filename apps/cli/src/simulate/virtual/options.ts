@@ -18,7 +18,8 @@ export function meshInit(given: {
 }): MeshInit {
   const { nodes, hours, seed, assurance, f = 1, faults = USUAL_FAULTS } = given
   if (2 * f + 1 > nodes) throw usageError(`f = ${f} needs at least ${2 * f + 1} nodes; --nodes is ${nodes}`)
-  if (faults.includes('returner')) throw usageError('with --virtual all nodes keep their names: no returner')
+  if (faults.includes('returner'))
+    throw usageError('with --virtual all nodes keep their names, so the fault returner is not available')
   const faulty = faultyAmong(nodes, given.faulty)
   return { nodes, faulty, faults, f, assurance, seed, span: hours * HOUR_MS }
 }

@@ -52,11 +52,11 @@ export function formatMesh(report: VirtualReport): string {
 }
 
 function conclusion({ wrongAccepted, assurance, f }: VirtualReport): string {
-  const kept = 'No task ran without a live consent, and when nothing went wrong any more all was decided.'
+  const kept = 'No task ran without a live consent, and every task was decided once the faults stopped.'
   if (wrongAccepted === 0) return `Every accepted result is right. ${kept}`
   const why =
     assurance === 'strict'
       ? `more than f = ${f} nodes gave the same wrong answer`
-      : 'nodes lied now and then once they were trusted, or more than f together'
+      : 'nodes lied now and then once they were trusted, or more than f lied together'
   return `${count(wrongAccepted, 'accepted result')} ${wrongAccepted === 1 ? 'is' : 'are'} wrong: ${why}. ${kept}`
 }

@@ -19,10 +19,10 @@ interface CreateOptions extends AgentOptions {
 export function createCommand(): Command {
   return agentOptions(new Command('create'))
     .description('make the root of all your nodes, split it into shares, and put this node under it')
-    .argument('[folder]', 'where the shares are written; give each to another keeper and remove it')
-    .option('--print', 'instead: print the shares, to be written on paper; they come on no disk')
-    .option('--shares <n>', 'how many shares there are', integer(2, 16), 5)
-    .option('--threshold <n>', 'how many of them give the root', integer(2, 16), 3)
+    .argument('[folder]', 'folder for the shares; give each to a different keeper, then delete it here')
+    .option('--print', 'print the shares instead, to be copied onto paper; they are not written to disk')
+    .option('--shares <n>', 'number of shares', integer(2, 16), 5)
+    .option('--threshold <n>', 'number of shares needed to recover the root', integer(2, 16), 3)
     .action(async (folder: string | undefined, options: CreateOptions) => {
       process.umask(0o077)
       if ((folder === undefined) === (options.print === undefined)) {
@@ -46,15 +46,15 @@ export function createCommand(): Command {
       }
       printData(`root ${root}: any ${threshold} of ${total} shares\n`)
       for (const line of folder === undefined ? texts : files) printData(line)
-      printNote('Give each share to another keeper, leave none here, and try the way back once.')
+      printNote('Give each share to a different keeper, leave none here, and test the recovery once.')
     })
 }
 
 /** `askee keys root certify`: another node under the root that the shares give. */
 export function certifyCommand(): Command {
   return sharesOption(agentOptions(new Command('certify')))
-    .description('put another node under the root; keep the file that it writes with the shares')
-    .argument('<file>', 'is made: what the root needs to declare this node void')
+    .description('put another node under the root; keep the resulting file with the shares')
+    .argument('<file>', 'file to create; the root needs it to declare this node void')
     .action(async (file: string, options: AgentOptions & SharesOptions) => {
       const client = controlClient(options)
       const { node } = await client.keys()
@@ -64,7 +64,7 @@ export function certifyCommand(): Command {
       await certify(client, root, node as NodeId, adoption)
       if (options.json === true) return printJson({ root: root.id, node, file })
       printData(`${node} is under the root ${root.id}`)
-      printNote(`Keep a copy of ${file} with every share. It is no secret.`)
+      printNote(`Keep a copy of ${file} with every share. It is not secret.`)
     })
 }
 

@@ -25,9 +25,9 @@ export function shareTexts({ root, shares }: SplitRoot, threshold: number, adopt
 root ${root.id}
 share ${share}
 
-Any ${threshold} of the ${total} shares give the root; fewer tell nothing of it, and it is kept nowhere else. Whoever holds ${threshold} can
-declare the nodes void that adopted it. Keep each share with another person or in another place. On paper, the line
-that begins with "share" is enough; the lines below are no secret, and belong to every share.
+Any ${threshold} of the ${total} shares recover the root; fewer reveal nothing, and no other copy exists. Anyone with ${threshold} can
+void the nodes that adopted it. Keep each share with a different person or in a different place. On paper, the line
+that begins with "share" is enough; the lines below are not secret, and belong to every share.
 
 ${adoptionLine(adoption)}
 `,
@@ -55,7 +55,7 @@ export async function assertEmptyFolder(folder: string): Promise<void> {
     if (error.code === 'ENOENT') return []
     throw usageError(`cannot read ${folder}: ${hindranceText(error)}`)
   })
-  if (entries.length > 0) throw usageError(`${folder} is not empty, and no share is overwritten`)
+  if (entries.length > 0) throw usageError(`${folder} is not empty; shares are never overwritten`)
 }
 
 /** The line that says which root a node adopted. */
@@ -66,7 +66,8 @@ export function adoptionLine(adoption: Uint8Array): string {
 /** Reads what `writeShareFiles` wrote, or a file with nothing but the characters of a share. */
 export async function readShareFile(path: string): Promise<ShareFile> {
   const bytes = await readNamedFile(path)
-  if (bytes.byteLength > MAX_BYTES) throw usageError(`${path} is no share: it has ${bytes.byteLength} bytes`)
+  if (bytes.byteLength > MAX_BYTES)
+    throw usageError(`${path} is not a share: it has ${bytes.byteLength} bytes`)
   const text = Buffer.from(bytes).toString()
   const share = /^share[ \t]+(.+)$/im.exec(text)?.[1]
   return { share: share ?? text, adoptions: adoptionsIn(text) }
@@ -92,7 +93,7 @@ function adoptionsIn(text: string): Uint8Array[] {
  */
 export async function writeNew(path: string, content: string | Uint8Array): Promise<void> {
   const file = await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
-    const why = error.code === 'EEXIST' ? 'it is there already and is not overwritten' : hindranceText(error)
+    const why = error.code === 'EEXIST' ? 'it already exists and is not overwritten' : hindranceText(error)
     throw usageError(`cannot write ${path}: ${why}`)
   })
   try {

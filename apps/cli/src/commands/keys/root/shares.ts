@@ -12,7 +12,7 @@ export interface SharesOptions {
 export function sharesOption(command: Command): Command {
   return command.requiredOption(
     '--share <file>',
-    'a share, as written by create or typed from paper; as often as there are shares needed',
+    'a share, as written by create or typed from paper; repeat for each share needed',
     repeated,
   )
 }
@@ -28,7 +28,7 @@ export async function rootOf(
   const files = await Promise.all(options.share.map(readShareFile))
   const { root, wrong } = await combineOwnerRoot(files.map(({ share }) => share))
   for (const place of wrong) {
-    printNote(`${options.share[place - 1]} was made up: it is no share of this root. The others are enough.`)
+    printNote(`${options.share[place - 1]} is forged: it is not a share of this root. The others are enough.`)
   }
   return { root, adoptions: files.flatMap(({ adoptions }) => adoptions) }
 }

@@ -18,12 +18,12 @@ interface VoidOptions extends SharesOptions {
 /** `askee keys root void`: needs no agent, so that it can be done where no network is. */
 export function voidCommand(): Command {
   return sharesOption(new Command('void'))
-    .description('declare a node void for ever, for instance when its machine is lost; needs no agent')
-    .argument('<file>', 'is made: the document, for askee keys root publish')
-    .option('--node <id>', 'which node, where the root has several')
+    .description('declare a node permanently void, for instance when its machine is lost; needs no agent')
+    .argument('<file>', 'file to create, for askee keys root publish')
+    .option('--node <id>', 'the node to void, if the root has several')
     .option(
       '--adoption <file>',
-      'written by certify; of the first node it stands in the shares',
+      'the file that certify wrote; not needed for the first node, whose adoption is in the share files',
       repeated,
       [],
     )
@@ -41,7 +41,7 @@ export function voidCommand(): Command {
       if (options.json === true) return printJson({ node, root: root.id, reason, file })
       printData(`${node} is declared void in ${file}`)
       printNote(
-        'Nobody knows it yet: askee keys root publish tells the mesh, from any node. It cannot be undone.',
+        'The mesh does not know yet. To tell it, run askee keys root publish on any node. That cannot be undone.',
       )
     })
 }
@@ -65,18 +65,18 @@ async function choose(
   if (meant.length > 1) throw new AskeeError('cli/usage', `name one with --node: ${known}`)
   throw new AskeeError(
     'keys/not-adopted',
-    `no word of ${node ?? 'any node'} that the root ${root} may declare it void; there is ${known === '' ? 'none' : `that of ${known}`}. Name the file that certify wrote with --adoption.`,
+    `no adoption by ${node ?? 'any node'} allows the root ${root} to declare it void; adoptions found: ${known === '' ? 'none' : known}. Name the file that certify wrote with --adoption.`,
   )
 }
 
 /** `askee keys root publish`: through any node; its agent goes on telling. */
 export function publishCommand(): Command {
   return agentOptions(new Command('publish'))
-    .description('tell the mesh that a node is void; this agent goes on telling')
+    .description('tell the mesh that a node is void; this agent keeps announcing it')
     .argument('<file>', 'written by askee keys root void')
     .action(async (file: string, options: AgentOptions) => {
       const found = await controlClient(options).publishVoid(await readNamedFile(file))
       if (options.json === true) return printJson(found)
-      printData(`${found.node} is void (${found.reason}); the mesh is told`)
+      printData(`${found.node} is void (${found.reason}); announced to the mesh`)
     })
 }
