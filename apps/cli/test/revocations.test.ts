@@ -50,6 +50,16 @@ describe('the verdict over revocations', () => {
     expect(verdict({ processesBefore: null, processesAfter: null })).toBe(true)
   })
 
+  it('CON-5 names each condition that was not met, and no other', () => {
+    const setting = { nodes: 3, executor: 'native', load: 35, wallSeconds: 1 }
+    const rounds = [{ ...ROUND, killMs: 208, traces: 1 }]
+    const text = formatRevocations(judgeRevocations(setting, rounds, { lostLeases: {}, accused: 0 }))
+    expect(text.split('NOT held:\n')[1]?.split('\n')).toEqual([
+      'Files of a revoked consent were left.',
+      expect.stringMatching(/^Killing the work took 208 ms; the limit is 100 ms\./),
+    ])
+  })
+
   it('CON-5 counts the nearest rank: of fifty the 99th percentile is the largest', () => {
     const fifty = Array.from({ length: 50 }, (_, i) => i + 1)
     expect(quantiles(fifty)).toEqual({ p50: 25, p99: 50, max: 50 })

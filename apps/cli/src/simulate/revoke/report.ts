@@ -93,22 +93,28 @@ export function judgeRevocations(
     limits: LIMITS,
     wallSeconds: round1(setting.wallSeconds),
   }
-  return { ...report, passed: isPassed(report) }
+  return { ...report, passed: failuresOf(report).length === 0 }
 }
 
-function isPassed(report: Omit<RevocationReport, 'passed'>): boolean {
-  const { control } = report
-  const isControlled =
-    control.files > 0 && control.processes !== 0 && control.nodesAccepting === report.nodes + 1
-  const isNothingLeft = report.leftFiles === 0 && report.leftTraces === 0 && (report.leftProcesses ?? 0) === 0
-  return (
-    isControlled &&
-    isNothingLeft &&
-    report.killMs.p99 < LIMITS.killMs &&
-    report.meshMs.max < LIMITS.meshMs &&
-    report.recorded === report.rounds &&
-    report.accused === 0
-  )
+/** Each condition that the revocations did not meet, as a sentence. */
+function failuresOf(report: Omit<RevocationReport, 'passed'>): string[] {
+  const { control, killMs, meshMs, limits, nodes } = report
+  const conditions: readonly (readonly [isMet: boolean, failure: string])[] = [
+    [
+      control.files > 0 && control.processes !== 0 && control.nodesAccepting === nodes + 1,
+      'Files, processes or a valid token were missing before a revocation, so that round proves nothing.',
+    ],
+    [report.leftFiles === 0 && report.leftTraces === 0, 'Files of a revoked consent were left.'],
+    [(report.leftProcesses ?? 0) === 0, 'A task went on computing.'],
+    [
+      killMs.p99 < limits.killMs,
+      `Killing the work took ${killMs.p99} ms; the limit is ${limits.killMs} ms. All ${nodes + 1} agents share this machine: if they overload it, use fewer --nodes.`,
+    ],
+    [meshMs.max < limits.meshMs, `A node accepted a revoked token for ${meshMs.max} ms.`],
+    [report.recorded === report.rounds, 'A revocation is missing from the history.'],
+    [report.accused === 0, 'A volunteer was accused.'],
+  ]
+  return conditions.flatMap(([isMet, failure]) => (isMet ? [] : [failure]))
 }
 
 /** What an interrupted simulation says of the rounds that it had done; a verdict needs all of them. */
@@ -138,7 +144,7 @@ export function formatRevocations(report: RevocationReport): string {
   const { killMs, meshMs, eraseMs, control, limits } = report
   const time = ({ p50, p99, max }: Quantiles): string[] => [p50, p99, max].map((ms) => `${ms} ms`)
   const count = (left: number | null, before: number | null): string =>
-    left === null ? 'not looked at here' : `${left} (at least ${before} before)`
+    left === null ? 'not checked on this system' : `${left} (at least ${before} before)`
   return [
     formatTable(
       [
@@ -157,7 +163,7 @@ export function formatRevocations(report: RevocationReport): string {
     '',
     formatTable(
       [
-        { title: 'left of the consent, at most', align: 'left' },
+        { title: 'left after a revocation, at most', align: 'left' },
         { title: '', align: 'left' },
       ],
       [
@@ -174,9 +180,7 @@ export function formatRevocations(report: RevocationReport): string {
       .map(([reason, times]) => `${times} ${reason}`)
       .join(', ')}; accused: ${report.accused === 0 ? 'nobody' : report.accused}`,
     '',
-    report.passed
-      ? 'Every revocation held.'
-      : 'NOT held: see above what is beyond its limit, left, or was not seen before.',
+    ...(report.passed ? ['Every revocation held.'] : ['NOT held:', ...failuresOf(report)]),
   ].join('\n')
 }
 

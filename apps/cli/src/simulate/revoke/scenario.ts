@@ -32,6 +32,8 @@ const TASKS_PER_NODE = 24
 const MAX_IDLE = 6
 const PATIENCE_MS = 180_000
 const POLL_MS = 10
+/** Shortest time between two lines of progress. */
+const PROGRESS_MS = 5_000
 
 /**
  * Revokes consents in mid task, one after the other on workers in turn, and looks at what happens: on the machine, on its
@@ -66,6 +68,7 @@ export async function simulateRevocations(
 
     printNote(`revoking ${options.rounds} times in mid task`)
     let idle = 0
+    let printedAt = performance.now()
     while (rounds.length < options.rounds) {
       signal.throwIfAborted()
       const worker = workers[rounds.length % workers.length] as FleetAgent
@@ -75,7 +78,10 @@ export async function simulateRevocations(
         throw new AskeeError('simulate/revoke', `${idle} times a task ended before it was revoked`)
       }
       await grantTo(worker, requester.node)
-      if (rounds.length % 10 === 0) printNote(`${rounds.length} of ${options.rounds}`)
+      if (performance.now() - printedAt >= PROGRESS_MS) {
+        printedAt = performance.now()
+        printNote(`${rounds.length} of ${options.rounds}`)
+      }
     }
     const { accused } = await requester.client.campaign(campaign)
     const setting = {
