@@ -22,15 +22,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: lab }
             exp_annotations:
-              summary: Somebody speaks with the keys of a node that lab works with
-              description: "'askee monitor partners' names it. Ask its owner over another way whether the machine is still theirs."
+              summary: An impostor uses the keys of a node that lab works with
+              description: "'askee monitor partners' names it. Ask its owner through another channel whether the machine is still theirs."
       - { eval_time: 80m, alertname: AskeeUnusualMessages, exp_alerts: [] }
       - eval_time: 125m
         alertname: AskeeUnusualMessages
         exp_alerts:
           - exp_labels: { severity: warning, instance: lab }
             exp_annotations:
-              summary: More than one in a hundred messages to lab are not written as partners write
+              summary: More than 1 % of the messages to lab lack their partner's markers
       - { eval_time: 60m, alertname: AskeeTasksFail, exp_alerts: [] }
       - eval_time: 125m
         alertname: AskeeTasksFail
@@ -72,4 +72,4 @@ tests:
         alertname: AskeeSilent
         exp_alerts:
           - exp_labels: { severity: critical, file: /var/lib/node/askee.prom }
-            exp_annotations: { summary: 'The agent on  has given no numbers for ten minutes' }
+            exp_annotations: { summary: 'The agent on  has reported no metrics for ten minutes' }

@@ -6,15 +6,15 @@ groups:
         expr: increase(askee_behavior_alarms_total[1h]) > 0
         labels: { severity: critical }
         annotations:
-          summary: Somebody speaks with the keys of a node that {{ $labels.instance }} works with
-          description: "'askee monitor partners' names it. Ask its owner over another way whether the machine is still theirs."
+          summary: An impostor uses the keys of a node that {{ $labels.instance }} works with
+          description: "'askee monitor partners' names it. Ask its owner through another channel whether the machine is still theirs."
       - alert: AskeeUnusualMessages
         expr: >-
           rate(askee_behavior_messages_unusual_total[15m]) > 0.01 * rate(askee_behavior_messages_verified_total[15m])
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: More than one in a hundred messages to {{ $labels.instance }} are not written as partners write
+          summary: More than 1 % of the messages to {{ $labels.instance }} lack their partner's markers
       - alert: AskeeTasksFail
         expr: >-
           increase(askee_tasks_failed_total[1h]) > 10
@@ -51,4 +51,4 @@ groups:
         expr: time() - node_textfile_mtime_seconds{file=~".*askee[^/]*[.]prom"} > 600
         labels: { severity: critical }
         annotations:
-          summary: The agent on {{ $labels.instance }} has given no numbers for ten minutes
+          summary: The agent on {{ $labels.instance }} has reported no metrics for ten minutes

@@ -93,7 +93,7 @@ describe('askee audit', () => {
       askeeAgain(['audit', 'export', file, '--reason', 'asked for by a court', ...DATA, '--json'])
     const made = JSON.parse((await make()).stdout)
     const again = await make()
-    expect(again).toMatchObject({ code: 2, stderr: expect.stringContaining('it is there already') })
+    expect(again).toMatchObject({ code: 2, stderr: expect.stringContaining('it already exists') })
     await worker.stop()
 
     const verify = (...args: string[]) => askeeAgain(['audit', 'verify-export', file, ...args])

@@ -59,7 +59,7 @@ describe('askee consent', () => {
 
     const wider = await askeeAgain(['consent', 'grant', '--manifest', file, ...data])
     expect(wider.stderr).toContain('MORE than you allow now: ram_mb_max: 128 → 512')
-    expect(wider.stderr).toContain('What you allow now goes on beside these terms')
+    expect(wider.stderr).toContain('What you allow now stays valid alongside these terms')
     expect(await json('show', id.slice(0, 8))).toMatchObject({
       id,
       limits: { ramMbMax: 128, cpuPercentMax: 10 },

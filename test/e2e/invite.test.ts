@@ -132,7 +132,7 @@ describe('askee invite and askee join', () => {
     volunteer = await mesh.host('other')
     const why = await at('other', 'why')
     expect(why.stdout).toMatch(
-      /^This computer does no work\. Since .*, until .*\nYou paused it\. Go on with: askee resume/,
+      /^This computer does no work\. Since .*, until .*\nYou paused it\. Continue with: askee resume/,
     )
     expect(await volunteer.client.resumeWork()).toMatchObject({ state: 'waiting' })
     await until('it works again', async () => (await state()) === 'working')

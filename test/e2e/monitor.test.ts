@@ -38,7 +38,7 @@ describe('askee monitor watch', () => {
     appendFileSync(join(folder, 'shop.jsonl'), `not this\n${lines(attack)}\n`)
     const { stdout, stderr } = await askeeAgain(watch)
     expect(stdout).toMatch(
-      /^shop: very odd since .* UTC, last at .* UTC\n {2}\d+ events in 5 minutes, usual are/,
+      /^shop: very odd since .* UTC, last at .* UTC\n {2}\d+ events in 5 minutes, usually/,
     )
     // The window may begin with a few events from before.
     expect(stdout).toMatch(/ (9\d|100) % failed/)
@@ -80,6 +80,6 @@ describe('askee monitor watch', () => {
       '--state',
       join(directory, 'bad.json'),
     ])
-    expect([bad.code, bad.stderr]).toEqual([1, expect.stringContaining('Delete it to begin anew: rm ')])
+    expect([bad.code, bad.stderr]).toEqual([1, expect.stringContaining('Delete it to start again: rm ')])
   })
 })

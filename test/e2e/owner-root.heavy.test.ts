@@ -109,7 +109,7 @@ describe('askee keys root', () => {
   )
 
   it(
-    'KEY-1 names a share that was made up, where there are more than are needed',
+    'KEY-1 names a share that is forged, where there are more than are needed',
     async () => {
       const owner = createIdentity(systemRandom)
       const split = await createOwnerRoot({ total: 5, threshold: 3 }, systemRandom)
@@ -132,7 +132,7 @@ describe('askee keys root', () => {
         ...given(a, wrong, c, d),
       ])
       expect(stdout).toContain(owner.id)
-      expect(stderr).toContain(`${wrong} was made up`)
+      expect(stderr).toContain(`${wrong} is forged`)
     },
     DEADLINE_MS,
   )

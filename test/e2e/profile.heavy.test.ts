@@ -34,7 +34,7 @@ describe('askee profile', () => {
       /^tasks {8}v8 \d.*containment "process"$/m,
       /^speed {8}[\d.]+ billion fuel a second on one processor, in a task of \d+\.\d s$/m,
       /^The running agent sees:$/m,
-      /^you {10}not looked at: the agent runs unattended$/m,
+      /^you {10}not checked: the agent runs unattended$/m,
     ]) {
       expect(stdout).toMatch(line)
     }

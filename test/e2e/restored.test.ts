@@ -27,7 +27,7 @@ describe('askee data accept-restored', () => {
       const accept = ['data', 'accept-restored', '--data', data, '--json']
       const unasked = await askeeAgain(accept)
       expect([unasked.code, unasked.stderr]).toEqual([2, expect.stringContaining('repeat with --yes')])
-      expect(unasked.stderr).toContain('consents.db is older than it was last seen here')
+      expect(unasked.stderr).toContain('consents.db is older than the version last seen here')
       const accepted = await askee([...accept, '--yes', '--reason', 'a new disk'])
       expect(JSON.parse(accepted.stdout)).toMatchObject({
         node: first.node,
@@ -39,7 +39,7 @@ describe('askee data accept-restored', () => {
       // Its checkpoints spoke of newer consents: a new log says that they end here.
       expect((await third.client.status()).audit).toMatchObject({
         alarms: [],
-        began: { reason: 'its owner put back databases of before' },
+        began: { reason: 'its owner restored older databases' },
       })
       const { entries } = await third.client.auditLog({ limit: 1000 })
       const own = entries.find(({ action }) => action === 'state.accepted')

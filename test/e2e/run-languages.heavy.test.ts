@@ -57,7 +57,10 @@ it('WSM-6 SBX-1 a program with a web client finds itself, and nobody outside', a
     const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
     const run = await askee(['run', program, '--local', '--each', SCRIPT, '--', '{}', address])
     expect(run.stdout).toMatch(/^200 OK application\/json\n\{.*\}\n.*connection refused\n$/i)
-    expect(run).toMatchObject({ code: 0, stderr: expect.stringContaining('as a task it finds none') })
+    expect(run).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('as a task it has no network access'),
+    })
     expect(asked).toBe(0)
   } finally {
     server.close()

@@ -56,7 +56,7 @@ describe('askee simulate with a module of one’s own', () => {
       expect(code).toBe(1)
       expect(JSON.parse(stdout).error).toMatchObject({
         code: 'simulate/engines',
-        message: expect.stringContaining('v8 alone'),
+        message: expect.stringContaining('only v8'),
       })
       expect(stderr).not.toContain('starting')
     },

@@ -66,7 +66,7 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
     await page.waitForSelector('#rule-battery', { state: 'detached' })
     await page.click('nav >> text=Rules')
     await page.click('button:text-is("Save")')
-    await page.waitForSelector('text=These rules hold now.')
+    await page.waitForSelector('text=These rules apply now.')
     const { rules, text } = await volunteer.client.rules()
     expect(text.split('\n').slice(0, 5)).toEqual([
       'Monday: 0:00-8:00, 18:00-8:00',
@@ -115,13 +115,13 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
     await volunteer.client.setRules({ text: `daily: ${begin}:00-${(begin + 2) % 24}:00` })
     const page = await windowOf(volunteer, browser, 'why')
     const complaints = complaintsOf(page)
-    await page.waitForSelector(`text=/These are not its hours. It goes on at .*${begin}:00/`)
+    await page.waitForSelector(`text=/It is outside the hours you allow. Work resumes at .*${begin}:00/`)
     await page.waitForSelector('text=2 h 00 min of work')
     await page.click('text=Run anyway for 30 minutes')
     await page.waitForSelector('text=You let it run anyway.')
     expect((await volunteer.client.state()).reasons.map(({ code }) => code)).toContain('person/run-anyway')
     await page.click('text=Keep to the rules')
-    await page.waitForSelector('li:has-text("These are not its hours.") >> text=Change the rule')
+    await page.waitForSelector('li:has-text("It is outside the hours you allow.") >> text=Change the rule')
     await page.click('text=Change the rule')
     await page.waitForSelector('h1:has-text("may work 14 hours a week")')
     expect(complaints).toEqual([])
@@ -161,7 +161,7 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
       language === 'en'
         ? [
             [
-              'It goes on when you have been away for 10 minutes.',
+              'Work resumes when you have been away for 10 minutes.',
               'They took 34 %',
               'It is “steam”',
               '9 h 00 min of work',

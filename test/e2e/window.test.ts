@@ -133,7 +133,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     })
     const page = await windowOf(volunteer, browser, 'join')
     const pictures: [what: string, content: Uint8Array, says: string][] = [
-      ['a text', new TextEncoder().encode('no picture'), 'This file is no picture'],
+      ['a text', new TextEncoder().encode('no picture'), 'Askee cannot read this file as a picture'],
       ['33 MB', new Uint8Array(33 * 1024 * 1024), 'This picture is too large.'],
       ['a small file of 256 megapixels', hugePng(16_000), 'This picture is too large.'],
       ['white paper', WHITE, 'There is no code in this picture.'],
@@ -147,7 +147,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
       await page.waitForSelector(`[role=status] >> text=${says}`)
     }
     await page.click('text=Use the camera')
-    await page.waitForSelector('text=This computer has no camera that answers.')
+    await page.waitForSelector('text=Askee found no working camera.')
     await page.fill('#link', 'javascript:alert(1)')
     await page.click('button:text-is("Open")')
     await page.waitForSelector('text=This is not an Askee invitation.')
@@ -190,7 +190,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     const page = await windowOf(volunteer, browser, `join/${encodeURIComponent(wider.link)}`)
     const row = await page.waitForSelector('tr:has-text("They may do more")')
     expect(await row.textContent()).toMatch(/Memory.*256 MB.*1 GB/)
-    await page.waitForSelector('text=What you agreed to before goes on beside this until you end it.')
+    await page.waitForSelector('text=Your earlier consent also stays in force until you end it.')
     expect(await hindrances(page)).toEqual([])
     await picture(page, 'changes')
     expect((await volunteer.client.consent(first)).limits.ramMbMax).toBe(256)

@@ -149,7 +149,7 @@ describe.skipIf(obstacle !== undefined)(`domains${obstacle ? ` (${obstacle})` : 
       expect(await page.textContent('pre')).not.toContain('(confirmed by its website)')
       await names.publish(at.net, { 'uni.example': { file: (await announce('uni.example')).file.line } })
       await page.click('text=Ask uni.example')
-      await page.waitForSelector('text=The website of uni.example confirms that this comes from there.')
+      await page.waitForSelector('text=The website of uni.example confirms that this invitation is theirs.')
       await page.waitForSelector('pre:has-text("of uni.example (confirmed by its website)")', {
         state: 'attached',
       })

@@ -102,7 +102,7 @@ describe('a requester who wants to know only that others know', () => {
     const asking = await requester()
     const other = createOpenProver('o1js is not installed for this agent. To install it: npm install')
     const refusals: readonly (readonly [CampaignSpec, string])[] = [
-      [proving('2147483647'), 'input 0: 2147483647 is no product of two numbers'],
+      [proving('2147483647'), 'input 0: 2147483647 is not a product of two numbers'],
       [proving('fifteen'), 'input 0: expected a whole number in decimal digits'],
       [proving(String(NUMBER), { check: Uint8Array.of(1) }), 'leave out check'],
       [proving(String(NUMBER), { assurance: 'adaptive' }), 'leave out assurance adaptive'],

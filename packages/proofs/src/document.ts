@@ -45,9 +45,7 @@ export function claimOf(answer: Uint8Array): Claim {
  */
 export function decodeProof({ campaign, task, input, node, deadline }: Claim, answer: Uint8Array): string {
   if (answer.byteLength === 0) {
-    return refuse(
-      'the module found no factor greater than 1 and smaller than the number: is it right itself?',
-    )
+    return refuse('the module found no factor greater than 1 and smaller than the number: check the module')
   }
   const found = documentOf(answer)
   if (found.statement !== FACTORS_STATEMENT) {
@@ -64,7 +62,7 @@ function documentOf(answer: Uint8Array): Document {
   try {
     return parse(JSON.parse(Buffer.from(answer).toString()), documentSchema)
   } catch {
-    return refuse('it is no proof of an answer')
+    return refuse('it is not a proof of an answer')
   }
 }
 

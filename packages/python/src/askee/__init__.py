@@ -1,4 +1,4 @@
-"""Runs a program on the computers of volunteers, once for each input, and gives the agreed results."""
+"""Runs a program on the computers of volunteers, once for each input, and returns the agreed results."""
 
 from ._campaign import Campaign, Result
 from ._errors import AskeeError, TaskFailed

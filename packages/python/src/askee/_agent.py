@@ -21,7 +21,7 @@ class Agent:
         self.control = control
 
     def ask(self, method: str, path: str, body: Any = None) -> Any:
-        """Sends JSON, or bytes as they are, and gives the JSON of the answer."""
+        """Sends JSON, or bytes as they are, and returns the JSON response."""
         answer = self.read(method, path, body)
         return json.loads(answer) if answer else None
 
@@ -81,7 +81,7 @@ def _default_data() -> Path:
 
 
 def _assert_own(path: Path) -> None:
-    """Another user's socket would be told what is computed."""
+    """Refuses another user's socket: that user would learn what is computed."""
     if os.geteuid() == 0:
         return
     try:

@@ -29,7 +29,7 @@ _TRAPS = {
 
 @dataclass(frozen=True)
 class Result:
-    """What enough volunteers agree on for one input."""
+    """The result for one input that enough volunteers agreed on."""
 
     #: Of the input, from 0 on.
     index: int
@@ -72,7 +72,7 @@ class Campaign(Iterator[Result]):
         self._results: Iterator[Result] | None = None
 
     def __len__(self) -> int:
-        """How many inputs there are."""
+        """The number of inputs."""
         return len(self._inputs)
 
     def __repr__(self) -> str:

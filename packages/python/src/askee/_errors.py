@@ -2,7 +2,7 @@ from __future__ import annotations
 
 
 class AskeeError(Exception):
-    """What went wrong, in words. Switch on `code`, never on the text."""
+    """An error with a code and a message. Switch on `code`, never on the text."""
 
     def __init__(self, code: str, message: str) -> None:
         super().__init__(message)
@@ -10,4 +10,4 @@ class AskeeError(Exception):
 
 
 class TaskFailed(AskeeError):
-    """The program did not come to a good end with one input."""
+    """The program failed on one input."""

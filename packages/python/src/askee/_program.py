@@ -1,4 +1,4 @@
-"""What a program for WASI is started with, what it leaves: as in packages/wasi/src/input.ts and output.ts."""
+"""Input and output formats of WASI programs, as in packages/wasi/src/input.ts and output.ts."""
 
 from __future__ import annotations
 

@@ -79,7 +79,7 @@ export const helping: typeof english = {
     ended: (name: string) => `Sie haben die Zusage für ${name} beendet.`,
     endedWhy: (tasks: number, ms: number | null) =>
       tasks === 0
-        ? 'Nichts lief darunter.'
+        ? 'Darunter lief gerade keine Aufgabe.'
         : `${several(tasks, 'Aufgabe', 'Aufgaben')} beendet${ms === null ? '' : ` nach ${delay(ms)}`}, die Daten sind gelöscht.`,
     history: 'Was geschah',
     proof: 'Beweis sichern',
