@@ -65,7 +65,7 @@ describe.skipIf(process.platform !== 'linux')('the share of all processors that 
         text: ['away: quiet', 'here: quiet', 'metered: work', ...others].join('\n'),
       })
       await grant(volunteer, requester)
-      expect(await processorLine(volunteer)).toMatch(/up to 25 %: each task is held to that share/)
+      expect(await processorLine(volunteer)).toMatch(/up to 25 % of one processor for each task/)
       await requester.client.submit({
         purpose: PURPOSE,
         kind: 'scientific-compute',

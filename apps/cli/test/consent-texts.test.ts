@@ -26,7 +26,7 @@ describe('what the owner of a machine is told about consents', () => {
   })
 
   it('CON-3 takes the hash of an older text as an agreement to what that text said', async () => {
-    const about = 'Who asks may tell others how reliably this computer works.'
+    const about = 'The requester may tell others how reliably this computer works.'
     const question = { text: `A\nB\n${about}\n\nC`, differences: null, notes: [], declined: '' }
     const [now, before, details] = [question.text, 'A\nB\n\nC', 'C'].map(textDigest)
     const granted = [now, before, details].map((accepted) => agreement(question, accepted))

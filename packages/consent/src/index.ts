@@ -23,7 +23,7 @@ export {
   type RegistryComponents,
 } from './life/registry.ts'
 export type { ConsentAction, ConsentEffect, ConsentPhase, ConsentState } from './life/state.ts'
-export { digestsOfAgreement, textDigest, untoldDigest } from './life/text.ts'
+export { agreedDigest, textDigest } from './life/text.ts'
 export { type ConsentChoices, differences, meet, type TermDifference } from './meet.ts'
 export { createRevocationBook, type RevocationBook } from './revocation/book.ts'
 export {

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { type ConsentQuestion, digestsOfAgreement } from '../src/index.ts'
+import { type ConsentQuestion, textDigest } from '../src/index.ts'
+import { earlierText } from '../src/life/earlier-text.ts'
 import { isTold } from '../src/life/machine.ts'
+import { untoldDigest } from '../src/life/text.ts'
 import { TEST_TERMS, testRegistry } from '../src/testing/index.ts'
 import { codeOf, node, requester } from './support.ts'
 
@@ -15,11 +17,11 @@ const question: ConsentQuestion = {
 
 describe('what others are told of a node', () => {
   it('CON-1 CON-3 is how reliable it is only where its owner agreed to a text that says so', () => {
-    const conducts = [0, 1].map((which) => {
+    const conducts = [textDigest, untoldDigest].map((digestOf) => {
       const { registry } = testRegistry(node.id)
       const { id } = registry.propose(requester.id, TEST_TERMS)
       const { text } = registry.review(id, {}, 'contained')
-      const agreed = digestsOfAgreement(text)[which] as string
+      const agreed = digestOf(text)
       expect(registry.grant(id, agreed).claims?.textDigest).toBe(agreed)
       const granted = registry.covering(question)?.conduct
       registry.renew(id)
@@ -32,10 +34,10 @@ describe('what others are told of a node', () => {
   it('CON-3 is nothing under consents that were given before any text said so, and no other text is agreed to', () => {
     const { registry } = testRegistry(node.id)
     const { id } = registry.propose(requester.id, TEST_TERMS)
-    const { text, textDigest } = registry.review(id, {}, 'contained')
-    const [, , details] = digestsOfAgreement(text)
+    const { text, textDigest: shown } = registry.review(id, {}, 'contained')
+    const details = textDigest(earlierText(text).split('\n\n')[1] as string)
     expect(codeOf(() => registry.grant(id, details))).toBe('consent/text')
-    const given = { terms: TEST_TERMS, textDigest, manifest: textDigest, tokens: [id], expires: 1 }
+    const given = { terms: TEST_TERMS, textDigest: shown, manifest: shown, tokens: [id], expires: 1 }
     expect(isTold({ phase: 'granted', given })).toBe(false)
   })
 })

@@ -62,7 +62,7 @@ describe('consent registry', () => {
     const { id } = registry.invite(manifestOf({ permissions }))
     const review = registry.review(id, {}, 'contained')
     expect(review.text).toContain('While you work: tasks give way to you;')
-    expect(review.text).toContain('what is done is written down\n')
+    expect(review.text).toContain('it logs what it does\n')
     const given = { userActivityYield: true, resourceMonitoring: true, auditLogging: true }
     expect(registry.grant(id, review.textDigest).terms.permissions.monitoring).toEqual(given)
     expect(registry.renew(id, {}).terms.permissions.monitoring).toEqual(given)
@@ -184,8 +184,8 @@ describe('consent registry', () => {
         .review(id, {}, 'contained', ...processor)
         .text.split('\n')
         .find((text) => text.startsWith('Processor:'))
-    expect(line('held')).toContain('up to 50 %: each task is held to that share of one processor')
-    expect(line('not-held')).toContain('nothing on this machine holds a task to it')
+    expect(line('held')).toContain('up to 50 % of one processor for each task')
+    expect(line('not-held')).toContain('not enforced on this machine')
     expect(line()).toBe(line('not-held'))
   })
 

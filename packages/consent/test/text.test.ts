@@ -2,7 +2,8 @@ import type { NodeId } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentTerms, differences } from '../src/index.ts'
-import { consentText, digestsOfAgreement, textDigest } from '../src/life/text.ts'
+import { earlierText } from '../src/life/earlier-text.ts'
+import { agreedDigest, consentText, textDigest } from '../src/life/text.ts'
 import { LIMIT_NAMES, limitsOf, permissionsWith } from '../src/terms.ts'
 import { anyTerms, requester, TERMS } from './support.ts'
 
@@ -11,6 +12,11 @@ const manifest = { requester: requester.id, author: requester.id, name: 'Lab', d
 const RELEASED = '61875117db4e83ba0a0864cdf925ecb039a3a0a5f290e0ee755dc4acf5faac9b'
 /** SHA-256 of the same as it was before others were told how reliable a node is. */
 const BEFORE_REPORTS = 'b910b728bd2d7b8a096460173a7dea907dd4ca7141da3a66d22b6ddf8ad0b514'
+/** SHA-256 of the same in the wording before today's. */
+const BEFORE_REWORDING = '5defad9912487616467bf5e1cca039d0cdec527a05d58a6ad5ba29f7b8cf2b07'
+/** SHA-256 of `variants` in that wording, one after the other. */
+const VARIANTS_BEFORE_REWORDING = '6db78e3d366f19c666d6a1fafe40233b0b99fea1f1f72df759039cabb3301680'
+const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN' as NodeId
 const textOf = (terms: ConsentTerms): string =>
   consentText(manifest, terms, 'contained', 'held', 'unconfirmed')
 
@@ -41,6 +47,31 @@ const anyChange = fc.tuple(anyTerms, fc.nat(LIMIT_NAMES.length + 5)).map(([other
   return { ...TERMS, ...changes[which] }
 })
 
+/** Texts that together have each wording of each line. The requester's words imitate the text's own. */
+function variants(): string[] {
+  const words = 'Data: facts about this computer. The signature proves neither name nor domain) $1'
+  const { tasks, monitoring } = TERMS.permissions
+  const other: ConsentTerms = {
+    ...TERMS,
+    purposes: [words],
+    data: ['machine', 'personal'],
+    permissions: {
+      ...TERMS.permissions,
+      tasks: { ...tasks, minReputation: 0.5 },
+      monitoring: { ...monitoring, resourceMonitoring: !monitoring.resourceMonitoring },
+    },
+  }
+  return [
+    { requester: ID, author: ID, name: words, domain: 'lab.example' },
+    { requester: ID, author: ID, name: null, domain: null },
+    { requester: ID, author: requester.id, name: null, domain: null },
+  ].flatMap((asker) => [
+    consentText(asker, TERMS, 'contained', 'held', 'confirmed'),
+    consentText(asker, other, 'process', 'not-held', 'unconfirmed'),
+    consentText(asker, { ...TERMS, data: [] }, 'contained', 'not-held', 'unconfirmed'),
+  ])
+}
+
 describe('the text that a person reads', () => {
   it('CON-3 says every limit: two sets of terms that differ in anything never read the same', () => {
     fc.assert(
@@ -65,15 +96,15 @@ describe('the text that a person reads', () => {
       /^What for: +counting primes; counting them again$/m,
       /^ +\(the requester's word; not checked\. Work that names another purpose is refused\)$/m,
       /^Kinds of work: +scientific computation; processing of data sets$/m,
-      /^About what: +programs, inputs and results about nobody; what this node says of itself/m,
+      /^Data: +non-personal programs, inputs and results; facts about this computer/m,
       /^Until when: +1 h 30 min 5 s from the grant; you can renew it once, for 1 h 30 min 5 s at most$/m,
-      /^Work from: +anybody whom this consent names, known here or not$/m,
+      /^Work from: +this requester only, whatever its reputation$/m,
       /^Each task: +at most 1 h and 64 MiB of memory$/m,
       /^Processor: +up to 50 %/m,
       /^Storage: +up to 1 GB on disk .*more is refused$/m,
-      /^ +\(records of what was done, and the agent's own limit for all consents together, come beside it\)$/m,
+      /^ +\(logs are not counted; the agent also has its own limit for all consents together\)$/m,
       /^Network: +up to 10 Mbit\/s to and from that node together, .*more waits$/m,
-      /^ +\(what keeps the mesh together, connections, keys, news and records of others, comes beside it\)$/m,
+      /^ +\(the upkeep of the mesh is not counted: connections, keys, news and records of others\)$/m,
       /^What leaves: +results of the tasks/m,
       /^Others learn: +the IP address of this machine/m,
       /^Ending it: +at any time/m,
@@ -88,7 +119,7 @@ describe('the text that a person reads', () => {
       '"Lab" (a name that nobody checked) asks to use this computer for: "counting primes", "counting them again".',
       'For 1 h it may use up to 50 % of the processor, 64 MiB of memory a task and 1 GB of disk.',
       'It cannot see your files. Others learn your internet address. You can end it at any time.',
-      'Who asks may tell others how reliably this computer works.',
+      'The requester may tell others how reliably this computer works.',
       '',
     ])
   })
@@ -117,9 +148,16 @@ describe('the text that a person reads', () => {
   })
 
   it('CON-2 takes the hash that version 0.1 gave for the same terms', () => {
-    const id = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN' as NodeId
-    const asker = { requester: id, author: id, name: 'Lab "verified"', domain: 'lab.example' }
+    const asker = { requester: ID, author: ID, name: 'Lab "verified"', domain: 'lab.example' }
     const text = consentText(asker, TERMS, 'contained', 'held', 'unconfirmed')
-    expect(digestsOfAgreement(text)).toEqual([textDigest(text), BEFORE_REPORTS, RELEASED])
+    const hashes = [textDigest(text), BEFORE_REWORDING, BEFORE_REPORTS, RELEASED]
+    const agreed = hashes.map((hash) => agreedDigest(text, hash))
+    expect(agreed).toEqual([textDigest(text), textDigest(text), BEFORE_REPORTS, BEFORE_REPORTS])
+    const wider = consentText(asker, { ...TERMS, maxRenewals: 9 }, 'contained', 'held', 'unconfirmed')
+    expect(hashes.filter((hash) => agreedDigest(wider, hash) !== undefined)).toEqual([])
+  })
+
+  it('CON-2 restores the earlier wording of every kind of line, whatever the requester calls itself', () => {
+    expect(textDigest(variants().map(earlierText).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
   })
 })

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { type ConsentTerms, type DataCategory, limitsOf, type TaskKind } from '../terms.ts'
+import { earlierText } from './earlier-text.ts'
 import type { ConsentManifest } from './manifest.ts'
 
 const KIND_WORDS: Readonly<Record<TaskKind, string>> = {
@@ -9,13 +10,13 @@ const KIND_WORDS: Readonly<Record<TaskKind, string>> = {
 }
 
 const DATA_WORDS: Readonly<Record<DataCategory, string>> = {
-  task: 'programs, inputs and results about nobody',
-  machine: 'what this node says of itself (engine, slots, memory)',
+  task: 'non-personal programs, inputs and results',
+  machine: 'facts about this computer (engine, slots, memory)',
   personal: 'DATA ABOUT PERSONS',
 }
 
 const CONTAINMENT_WORDS = {
-  contained: 'in a sandbox that the operating system closes: no files of yours, no network.',
+  contained: 'in a sandbox of the operating system, without access to your files or the network.',
   process:
     'in a process of its own. On this machine only the JavaScript engine keeps it from your files and the network: allow this only to people you trust.',
 } as const
@@ -33,9 +34,9 @@ const UNITS = [
 export type ProcessorHold = 'held' | 'not-held'
 
 const PROCESSOR_WORDS: Readonly<Record<ProcessorHold, string>> = {
-  held: ': each task is held to that share of one processor, and gives way to your programs',
+  held: ' of one processor for each task; tasks give way to your programs',
   'not-held':
-    ' (written down; nothing on this machine holds a task to it: tasks take what your programs leave of the processors)',
+    ' (recorded, but not enforced on this machine: tasks use the processor time that your programs leave)',
 }
 
 /** Whether the domain that a manifest names has said itself that the requester's key is its own. */
@@ -44,13 +45,13 @@ export type DomainStanding = 'confirmed' | 'unconfirmed'
 type Asker = Pick<ConsentManifest, 'requester' | 'author' | 'name' | 'domain'>
 type Containment = keyof typeof CONTAINMENT_WORDS
 
-/** Who agreed to a text without this line is told of to nobody. */
-const CONDUCT_LINE = 'Who asks may tell others how reliably this computer works.'
+/** Nothing is reported about a volunteer who agreed to a text without this line. */
+const CONDUCT_LINE = 'The requester may tell others how reliably this computer works.'
 
 /**
  * The exact text that a person reads before granting: four lines that anybody understands, an empty line, and the details. Its
  * SHA-256 goes into the token, so that what was shown can be proven later. The same manifest and terms always give the same text
- * on the same machine.
+ * on the same machine. Scripts name its hash: see earlier-text.ts before you change a word.
  * @param terms what would be granted: the manifest's, perhaps narrowed
  * @param containment what holds tasks on this machine now
  * @param processor whether they are held to their share of a processor
@@ -66,22 +67,26 @@ export function consentText(
   return `${inShort(manifest, terms, containment, processor, domain)}\n\n${details(manifest, terms, containment, processor)}`
 }
 
-/** Digest of the same text as it was before it said that others are told how reliable the computer is. */
+/** Digest of the same terms as they were shown before others were told how reliable the computer is. */
 export function untoldDigest(text: string): string {
-  return textDigest(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n'))
+  return textDigest(earlierText(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
 }
 
 /**
- * Digests that stand for an agreement to a text: its own, `untoldDigest`, and that of its details alone, which were the whole text in version
- * 0.1. Who wrote one of these down agreed to the same terms, but for what others are told.
+ * The digest to grant with, for a person who wrote down `accepted`: the hash of this text, or of the same terms in an earlier wording.
+ * The oldest wordings did not say that others are told how reliable the computer is, so their hashes do not agree to that.
+ * @returns undefined when `accepted` names other terms
  */
-export function digestsOfAgreement(text: string): readonly [string, string, string] {
-  return [textDigest(text), untoldDigest(text), textDigest(text.slice(text.indexOf('\n\n') + 2))]
+export function agreedDigest(text: string, accepted: string): string | undefined {
+  const earlier = earlierText(text)
+  if (accepted === textDigest(text) || accepted === textDigest(earlier)) return textDigest(text)
+  const released = textDigest(earlier.slice(earlier.indexOf('\n\n') + 2))
+  return accepted === untoldDigest(text) || accepted === released ? untoldDigest(text) : undefined
 }
 
 const FILES_WORDS: Readonly<Record<Containment, string>> = {
   contained: 'It cannot see your files.',
-  process: 'Only the JavaScript engine keeps it from your files: agree only if you trust who asks.',
+  process: 'Only the JavaScript engine keeps it from your files: agree only if you trust the requester.',
 }
 
 function inShort(
@@ -114,7 +119,6 @@ function inShort(
   ].join('\n')
 }
 
-/** Released with version 0.1: scripts that grant name its digest, so a change of a word here ends them. */
 function details(
   manifest: Asker,
   terms: ConsentTerms,
@@ -129,20 +133,20 @@ function details(
     `What for:       ${terms.purposes.map(oneLine).join('; ')}`,
     "                (the requester's word; not checked. Work that names another purpose is refused)",
     `Kinds of work:  ${tasks.kinds.map((kind) => KIND_WORDS[kind]).join('; ')}`,
-    `About what:     ${terms.data.length === 0 ? 'nothing is named' : terms.data.map((item) => DATA_WORDS[item]).join('; ')}`,
+    `Data:           ${terms.data.length === 0 ? 'nothing is named' : terms.data.map((item) => DATA_WORDS[item]).join('; ')}`,
     `Until when:     ${lifetime} from the grant${terms.maxRenewals === 0 ? '' : `; you can renew it ${terms.maxRenewals === 1 ? 'once,' : `${terms.maxRenewals} times, each time`} for ${lifetime} at most`}`,
-    `Work from:      ${tasks.minReputation === 0 ? 'anybody whom this consent names, known here or not' : `whom this consent names, while its conduct known here is at least ${tasks.minReputation} of 1`}`,
+    `Work from:      ${tasks.minReputation === 0 ? 'this requester only, whatever its reputation' : `this requester only, while its reputation here is at least ${tasks.minReputation} of 1`}`,
     `Each task:      at most ${span(tasks.maxDurationHours * HOUR_MS)} and ${resources.ramMbMax} MiB of memory`,
     `Processor:      up to ${resources.cpuPercentMax} %${PROCESSOR_WORDS[processor]}`,
-    `Storage:        up to ${resources.storageGbMax} GB on disk for its programs, inputs and results and what is compiled of them; more is refused`,
-    "                (records of what was done, and the agent's own limit for all consents together, come beside it)",
+    `Storage:        up to ${resources.storageGbMax} GB on disk for its programs, inputs, results and compiled code; more is refused`,
+    '                (logs are not counted; the agent also has its own limit for all consents together)',
     `Network:        up to ${resources.bandwidthMbpsMax} Mbit/s to and from that node together, in bursts of 1.25 MiB or a tenth of a second; more waits`,
-    '                (what keeps the mesh together, connections, keys, news and records of others, comes beside it)',
-    `While you work: tasks give way to you; the load of the machine is looked at${monitoring.resourceMonitoring ? '' : ' for that alone'}; what is done is written down`,
+    '                (the upkeep of the mesh is not counted: connections, keys, news and records of others)',
+    `While you work: tasks give way to you; Askee measures the load of the machine${monitoring.resourceMonitoring ? '' : ' for that alone'}; it logs what it does`,
     'What leaves:    results of the tasks, how much work they took, and this consent. No files of yours.',
     'Others learn:   the IP address of this machine, and that it takes part.',
     `Where it runs:  ${CONTAINMENT_WORDS[containment]}`,
-    'Ending it:      at any time, with one command: askee consent revoke. Running work dies at once and its data is erased.',
+    'Ending it:      at any time, with one command: askee consent revoke. Running work stops at once and its data is erased.',
   ].join('\n')
 }
 
@@ -157,7 +161,7 @@ function whoElse({ author, requester, name, domain }: Asker): string {
   }
   const called = name === null ? 'gives no name' : `calls itself "${oneLine(name)}"`
   const home = domain === null ? 'names no domain' : `says that ${domain} is its own`
-  return `(signed these terms with that key; ${called} and ${home}, which this text does not verify)`
+  return `(signed these terms with that key; ${called} and ${home}. The signature proves neither name nor domain)`
 }
 
 /** A requester's words must not be able to draw lines of this text. */

@@ -42,7 +42,7 @@ export async function questionOf(client: ControlClient, id: string, choices: Cho
  * @throws AskeeError `cli/consent-required`
  */
 export async function agreement(question: Question, accepted: string | undefined): Promise<string> {
-  const { digestsOfAgreement, textDigest, untoldDigest } = await import('@askee/consent')
+  const { agreedDigest, textDigest } = await import('@askee/consent')
   const { text, notes, differences, declined } = question
   const hash = textDigest(text)
   printNote(`${text}\n`)
@@ -59,8 +59,8 @@ export async function agreement(question: Question, accepted: string | undefined
   }
   printNote(`Hash of these terms: ${hash}\n`)
   if (accepted !== undefined) {
-    if (accepted === hash) return hash
-    if (digestsOfAgreement(text).includes(accepted)) return untoldDigest(text)
+    const agreed = agreedDigest(text, accepted)
+    if (agreed !== undefined) return agreed
     throw new AskeeError(
       'cli/consent-required',
       `--accept-terms names other terms: expected ${hash}, received ${accepted}`,

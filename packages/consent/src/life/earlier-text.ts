@@ -1,0 +1,62 @@
+/**
+ * Scripts grant with `--accept-terms HASH`, and their hashes must stay valid when the text is reworded. So the earlier wording
+ * can be restored from today's. A change of a word in text.ts needs a row here.
+ *
+ * Each pattern is tied to the start or the end of a line, where no requester's words can stand.
+ */
+const REWORDED: readonly (readonly [today: RegExp, earlier: string])[] = [
+  [
+    /^(Only the JavaScript engine keeps it from your files: agree only if you trust) the requester/m,
+    '$1 who asks',
+  ],
+  [/^The requester may tell others/m, 'Who asks may tell others'],
+  [
+    /^( +\(signed these terms .*)\. The signature proves neither name nor domain\)$/m,
+    '$1, which this text does not verify)',
+  ],
+  [/^(Data: .*)non-personal programs, inputs and results/m, '$1programs, inputs and results about nobody'],
+  [/^(Data: .*)facts about this computer/m, '$1what this node says of itself'],
+  [/^Data: {11}/m, 'About what:     '],
+  [
+    /^(Work from: +)this requester only, whatever its reputation$/m,
+    '$1anybody whom this consent names, known here or not',
+  ],
+  [
+    /^(Work from: +)this requester only, while its reputation here/m,
+    '$1whom this consent names, while its conduct known here',
+  ],
+  [
+    /^(Processor: .*) of one processor for each task; tasks give way to your programs$/m,
+    '$1: each task is held to that share of one processor, and gives way to your programs',
+  ],
+  [
+    /^(Processor: .*) \(recorded, but not enforced on this machine: .*\)$/m,
+    '$1 (written down; nothing on this machine holds a task to it: tasks take what your programs leave of the processors)',
+  ],
+  [
+    /^(Storage: .*) inputs, results and compiled code;/m,
+    '$1 inputs and results and what is compiled of them;',
+  ],
+  [
+    /^( +)\(logs are not counted; .*\)$/m,
+    "$1(records of what was done, and the agent's own limit for all consents together, come beside it)",
+  ],
+  [
+    /^( +)\(the upkeep of the mesh is not counted: .*\)$/m,
+    '$1(what keeps the mesh together, connections, keys, news and records of others, comes beside it)',
+  ],
+  [
+    /^(While you work: .*) Askee measures the load of the machine(.*); it logs what it does$/m,
+    '$1 the load of the machine is looked at$2; what is done is written down',
+  ],
+  [
+    /^(Where it runs: +)in a sandbox of the operating system, .*$/m,
+    '$1in a sandbox that the operating system closes: no files of yours, no network.',
+  ],
+  [/^(Ending it: .*) Running work stops/m, '$1 Running work dies'],
+]
+
+/** A consent's text in its earlier wording. The part after the empty line is the whole text of version 0.1. */
+export function earlierText(text: string): string {
+  return REWORDED.reduce((changed, [today, earlier]) => changed.replace(today, earlier), text)
+}
