@@ -72,6 +72,8 @@ export const preparedProgramSchema = z.object({
   kind: z.enum(['program', 'task']),
   /** What it would use of a network, if a task had one. */
   networkFunctions: z.array(z.string()),
+  /** Ways in which its tasks may give wrong results, each with its remedy. Older agents give none. */
+  warnings: z.array(z.string()).optional(),
 })
 
 export const taskSchema = z.object({

@@ -1,6 +1,12 @@
 import { readFile } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
-import { linkLibrary, withJoinedData, withoutCustomSections, withStackAbove } from '@askee/wasm'
+import {
+  hasExposedStack,
+  linkLibrary,
+  withJoinedData,
+  withoutCustomSections,
+  withStackAbove,
+} from '@askee/wasm'
 
 export const WASI_MODULE = 'wasi_snapshot_preview1'
 const PAGE_BYTES = 65_536
@@ -15,12 +21,16 @@ const LARGEST_PART = 4
  */
 export type InputForm = 'plain' | 'described'
 
-/** The program with the adapter under it. @throws AskeeError `wasm/*`; `wasi/not-built` */
+const STACK_WARNING =
+  'The stack of this program may have only 64 KiB. Larger local variables or deep recursion would overwrite its other data and give wrong ' +
+  'results without an error. Link it with -Wl,--stack-first,-z,stack-size=8388608.'
+
+/** The program with the adapter under it, and what may go wrong when it runs. @throws AskeeError `wasm/*`; `wasi/not-built` */
 export async function linkAdapter(
   program: Uint8Array,
   memoryBytes: number,
   input: InputForm,
-): Promise<Uint8Array> {
+): Promise<{ module: Uint8Array; warnings: readonly string[] }> {
   const maxPages = Math.floor(memoryBytes / PAGE_BYTES)
   const hasRoom = STACK_PAGES <= maxPages / LARGEST_PART
   const moved = hasRoom ? withStackAbove(program, STACK_PAGES) : undefined
@@ -29,7 +39,7 @@ export async function linkAdapter(
       ? { size: 'memory_size', grow: 'memory_grow' }
       : { size: 'memory_size_below_stack', grow: 'memory_grow_above_stack' }
   const bare = withJoinedData(withoutCustomSections(moved ?? program))
-  return linkLibrary(bare, await loadAdapter(), {
+  const module = linkLibrary(bare, await loadAdapter(), {
     provides: WASI_MODULE,
     start: '_start',
     run: `run_${input}`,
@@ -38,6 +48,7 @@ export async function linkAdapter(
     memory,
     maxPages,
   })
+  return { module, warnings: moved === undefined && hasExposedStack(program) ? [STACK_WARNING] : [] }
 }
 
 async function loadAdapter(): Promise<Uint8Array> {

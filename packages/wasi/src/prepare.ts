@@ -29,6 +29,8 @@ export interface PreparedTask {
   readonly kind: 'program' | 'task'
   /** Functions for a network that a program imports: they answer that there is none. */
   readonly networkFunctions: readonly string[]
+  /** Ways in which the task may give wrong results, each with its remedy. Show them to the person. */
+  readonly warnings: readonly string[]
 }
 
 /**
@@ -44,9 +46,8 @@ export async function prepareTask(
   const isProgram = survey.imports.some(({ module }) => module === WASI_MODULE)
   try {
     const limits = { maxMemoryBytes: memoryBytes }
-    let module = isProgram
-      ? await linkAdapter(bytes, memoryBytes, input)
-      : withMemoryMaximum(bytes, memoryBytes)
+    const linked = isProgram ? await linkAdapter(bytes, memoryBytes, input) : undefined
+    let module = linked?.module ?? withMemoryMaximum(bytes, memoryBytes)
     let admission = check(module, limits)
     if (stack === 'deep' && !admission.deepStack) {
       module = withDeepStack(module)
@@ -54,7 +55,14 @@ export async function prepareTask(
     }
     const networkFunctions = survey.imports.map(({ name }) => name).filter((name) => /^sock_/.test(name))
     const kind = isProgram ? 'program' : 'task'
-    return { module, source: digestOf(bytes), admission, kind, networkFunctions }
+    return {
+      module,
+      source: digestOf(bytes),
+      admission,
+      kind,
+      networkFunctions,
+      warnings: linked?.warnings ?? [],
+    }
   } catch (error) {
     throw explained(error, reasons)
   }

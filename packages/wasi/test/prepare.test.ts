@@ -65,11 +65,28 @@ describe('what compilers make', () => {
     const { code, message } = await refusal(threads.bytes())
     expect(code).toBe('wasm/threads')
     expect(message).toContain('built for threads')
-    expect(message).toContain('defined nowhere. Link the library that has them (it imports env.sqlite3_open)')
+    expect(message).toContain('not defined. Link the library that has them (it imports env.sqlite3_open)')
     expect(message).toContain('GOOS=wasip1')
     const large = new ModuleBuilder().memory(9, null).exportMemory()
     const wide = large.exportFunction('run', large.func([], [], [], [])).bytes()
     expect((await refusal(wide)).message).toContain('--memory-mb')
+  })
+
+  it('WSM-2 warns of a stack that can overwrite data and was not moved, and of no other', async () => {
+    const MIB = 1_048_576
+    const warningsOf = async (top: number, dataAt: number, memoryBytes: number) => {
+      const bytes = program((builder) => {
+        builder.importFunction(WASI, 'proc_exit', [type.i32], [])
+        builder.data(dataAt, [7]).global(type.i32, 'mutable', i32(top))
+        return [0x23, 0, i32(16), 0x6b, 0x22, 0, 0x24, 0]
+      })
+      return (await prepareTask(bytes, { memoryBytes })).warnings
+    }
+    const warned = [expect.stringContaining('--stack-first')]
+    expect(await warningsOf(60_000, 1024, 32 * MIB), 'moved').toEqual([])
+    expect(await warningsOf(1024, 1024, 16 * MIB), 'below the data').toEqual([])
+    expect(await warningsOf(60_000, 1024, 16 * MIB), 'no room to move it').toEqual(warned)
+    expect(await warningsOf(9 * MIB, 1024, 32 * MIB), 'large static variables').toEqual(warned)
   })
 
   it('WSM-2 refuses a function of WASI that there is not, by its name', async () => {

@@ -10,7 +10,10 @@ export function programRoutes(server: FastifyInstance, { blocks }: { readonly bl
     if (!Buffer.isBuffer(body))
       throw new AskeeError('control/bad-request', 'expected application/octet-stream')
     const options = parse(query, prepareProgramSchema)
-    const { module, kind, networkFunctions } = await prepareTask(body, { ...options, input: 'described' })
-    return { module: await blocks.put(module), kind, networkFunctions }
+    const { module, kind, networkFunctions, warnings } = await prepareTask(body, {
+      ...options,
+      input: 'described',
+    })
+    return { module: await blocks.put(module), kind, networkFunctions, warnings }
   })
 }

@@ -10,7 +10,7 @@ const MEANING: Readonly<Record<TrapCode, string>> = {
     'its call stack grew too deep. --deep-stack allows eight times the depth, and askee run always does. If that is not enough, use a loop.',
   unreachable:
     'it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left (--memory-mb).',
-  'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,-z,stack-size=8388608.`,
+  'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608.`,
   'table-out-of-bounds': `it called a function that does not exist. ${CRASHED}`,
   'indirect-call-mismatch': `it called a function of the wrong type through a pointer. ${CRASHED}`,
   'divide-by-zero': `it divided an integer by zero. ${CRASHED}`,

@@ -57,6 +57,8 @@ def map(
     work = _invited_work(agent, invitation, purpose, kind)
     module, name = _read_program(program)
     prepared = agent.ask("POST", f"/v1/programs?memoryBytes={memory_mb * _MIB}", module)
+    for text in prepared.get("warnings", []):
+        warnings.warn(f"{name}: {text}", stacklevel=2)
     is_program = prepared["kind"] == "program"
     common = _read_common(files)
     if (args or common) and not is_program:

@@ -13,13 +13,46 @@ const PROLOGUE = /\x23\x80*\0\x41[\x80-\xff]*[\0-\x7f]\x6b\x22[\x80-\xff]*[\0-\x
 /** How an i32 variable begins that has a constant value at first. */
 const VARIABLE = [0x7f, 1, 0x41]
 
+/** A stack that lies above the program's data and grows down towards it. */
+interface ExposedStack {
+  readonly memory: SectionPlace
+  readonly globals: SectionPlace
+  readonly globalCount: number
+  /** Offset of the global after the stack pointer. */
+  readonly otherGlobals: number
+  /** Bytes between the data and the top of the stack. Static variables that start as zero lie there too, so the stack may be smaller. */
+  readonly gap: number
+}
+
+/**
+ * Whether an overflow of the program's stack would overwrite its data instead of trapping. clang puts 64 KiB between data and heap.
+ * @throws AskeeError `wasm/malformed`
+ */
+export function hasExposedStack(program: Uint8Array): boolean {
+  return exposedStackOf(program) !== undefined
+}
+
 /**
  * The program with its stack in `pages` pages above the memory that it begins with, which it must not use for anything else.
- * clang gives 64 KiB between data and heap; a function with more local variables writes over the data, and goes on with it.
- * @returns undefined where the stack cannot reach data, is as large already, or is not known
+ * @returns undefined where the stack cannot reach data, may be as large already, or is not known
  * @throws AskeeError `wasm/malformed`
  */
 export function withStackAbove(program: Uint8Array, pages: number): Uint8Array | undefined {
+  const stack = exposedStackOf(program)
+  if (stack === undefined || stack.gap >= pages * PAGE_BYTES) return undefined
+  const { memory, globals, globalCount, otherGlobals } = stack
+
+  const limits = new ByteReader(program, memory.start + 2, memory.end)
+  const end = limits.u32() + pages
+  const variables = new ByteWriter(globals.end - globals.start + 16).u32(globalCount).bytes(VARIABLE)
+  variables.s32(end * PAGE_BYTES).range(program, otherGlobals, globals.end)
+  const out = new ByteWriter(program.byteLength + 32).range(program, 0, memory.offset)
+  out.section(SECTION.memory, new ByteWriter().u32(1).u8(0).u32(end).view())
+  out.range(program, memory.end, globals.offset).section(SECTION.global, variables.view())
+  return out.range(program, globals.end, program.byteLength).view().slice()
+}
+
+function exposedStackOf(program: Uint8Array): ExposedStack | undefined {
   const sections = [...sectionsOf(program)]
   const places = [SECTION.memory, SECTION.global, SECTION.code, SECTION.data].map((wanted) =>
     sections.find(({ id }) => id === wanted),
@@ -28,19 +61,11 @@ export function withStackAbove(program: Uint8Array, pages: number): Uint8Array |
   const [memory, globals, code, data] = places as [SectionPlace, SectionPlace, SectionPlace, SectionPlace]
 
   const reader = new ByteReader(program, globals.start, globals.end)
-  const count = reader.u32()
+  const globalCount = reader.u32()
   if (VARIABLE.some((byte) => reader.u8() !== byte)) return undefined
   const top = reader.s32()
   const last = readApart(program, data).at(-1)
-  if (last === undefined || last.to > top || top - last.to >= pages * PAGE_BYTES) return undefined
+  if (last === undefined || last.to > top) return undefined
   if (!PROLOGUE.test(Buffer.from(program.subarray(code.start, code.end)).toString('latin1'))) return undefined
-
-  const limits = new ByteReader(program, memory.start + 2, memory.end)
-  const end = limits.u32() + pages
-  const variables = new ByteWriter(globals.end - globals.start + 16).u32(count).bytes(VARIABLE)
-  variables.s32(end * PAGE_BYTES).range(program, reader.pos, globals.end)
-  const out = new ByteWriter(program.byteLength + 32).range(program, 0, memory.offset)
-  out.section(SECTION.memory, new ByteWriter().u32(1).u8(0).u32(end).view())
-  out.range(program, memory.end, globals.offset).section(SECTION.global, variables.view())
-  return out.range(program, globals.end, program.byteLength).view().slice()
+  return { memory, globals, globalCount, otherGlobals: reader.pos, gap: top - last.to }
 }
