@@ -2,7 +2,7 @@ import { errorCode } from '@askee/core'
 import { FAULT_KINDS } from '@askee/simulator/faults'
 import { describe, expect, it } from 'vitest'
 import { limitsOf } from '../src/commands/limits.ts'
-import { executorOfNode, faultsByNode, simulationOptions } from '../src/simulate/options.ts'
+import { executorOfNode, faultsByNode, shortageOf, simulationOptions } from '../src/simulate/options.ts'
 import { meshInit } from '../src/simulate/virtual/options.ts'
 
 const limits = limitsOf({ fuel: 1, memoryMb: 1, outputKb: 1, wallSeconds: 1 })
@@ -74,4 +74,10 @@ describe('options of the simulation', () => {
     expect(faultsByNode({ faulty: 2, faults: ['liar'] })).toEqual([['liar'], ['liar']])
     expect(faultsByNode({ faulty: 0, faults: FAULT_KINDS })).toEqual([])
   })
+})
+
+it('SIM-1 warns when the honest nodes are too few to decide a task, and names enough nodes', () => {
+  expect(shortageOf({ nodes: 7, faulty: 4, f: 4 })).toMatch(/5 equal answers, but only 3 of 7 .* --nodes 9/)
+  expect(shortageOf({ nodes: 8, faulty: 4, f: 4 })).not.toBeNull()
+  expect(shortageOf({ nodes: 9, faulty: 4, f: 4 })).toBeNull()
 })

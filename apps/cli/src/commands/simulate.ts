@@ -4,8 +4,8 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT, usageError } from '../exit.ts'
-import { type Faulty, simulationOptions } from '../simulate/options.ts'
-import { printData, printJson } from '../terminal/output.ts'
+import { type Faulty, shortageOf, simulationOptions } from '../simulate/options.ts'
+import { printData, printJson, printNote } from '../terminal/output.ts'
 import { type LimitOptions, limitOptions, limitsOf } from './limits.ts'
 import {
   assuranceOption,
@@ -149,6 +149,8 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
     [...WORKLOADS.keys()],
     limitsOf(isShortened ? { ...given, wallSeconds: FAULTY_WALL_SECONDS } : given),
   )
+  const shortage = shortageOf(options)
+  if (shortage !== null) printNote(shortage)
   const [{ simulate }, { formatReport }, { isSound }] = await Promise.all([
     import('../simulate/simulate.ts'),
     import('../simulate/report.ts'),

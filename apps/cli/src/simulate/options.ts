@@ -117,6 +117,19 @@ export function simulationOptions(
   }
 }
 
+/** A warning where the honest nodes alone cannot decide a task. Some faulty ones are right at times, so the run is not refused. */
+export function shortageOf({
+  nodes,
+  faulty,
+  f,
+}: Pick<SimulationOptions, 'nodes' | 'faulty' | 'f'>): string | null {
+  if (nodes - faulty > f) return null
+  return (
+    `warning: f = ${f} needs ${f + 1} equal answers, but only ${nodes - faulty} of ${nodes} nodes are honest. ` +
+    `Tasks may stay undecided until their deadline. Use --nodes ${faulty + f + 1}, or a smaller --faulty.`
+  )
+}
+
 /** What a node runs its tasks on: wasmtime and V8 in turn where engines must differ. */
 export function executorOfNode(
   { engines, executor }: Pick<SimulationOptions, 'engines' | 'executor'>,
