@@ -79,7 +79,7 @@ describe('askee doctor', () => {
       /^protection {2}only the JavaScript engine keeps tasks from your files/m,
       /^executor {4}portable: v8 \d/m,
       /^tier {8}process$/m,
-      /^engines {5}no wasmtime: expected native containment/m,
+      /^engines {5}no wasmtime: ASKEE_NATIVE_DIR is/m,
       /^ {12}v8 \d.*, process: askee agent --executor v8$/m,
       /^why {9}native containment is missing/m,
       /^agent {7}not running$/m,

@@ -197,7 +197,7 @@ function engineLines(engines: readonly EngineFound[]): string[] {
     const what =
       problem === null
         ? `${engine} ${version}, ${tier}: askee agent --executor ${policy}`
-        : `no ${engine}: ${problem.replace(/^[a-z-]+\/[a-z-]+: /, '')}`
+        : `no ${engine}: ${problem.replace(/^[a-z-]+\/[a-z-]+: (expected native containment: )?/, '')}`
     return `${head.padEnd(12)}${what}`
   })
 }

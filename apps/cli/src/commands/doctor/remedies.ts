@@ -1,11 +1,12 @@
 /** Of V8 under the warden. */
-const BY_WASMTIME = 'not possible with V8; wasmtime has this layer if it is built (--executor native)'
+const BY_WASMTIME =
+  'not possible with V8; wasmtime has this layer: npm run build:native in the checkout builds it'
 
 /** What would bring a missing layer, by the beginning of its name. The words are those of docs/containment.md. */
 const REMEDIES: readonly (readonly [string, string])[] = [
   [
     'kernel isolation',
-    'build the native containment (node scripts/build-native.ts) and start with --executor best or native',
+    'build the native containment: install Rust (https://rustup.rs), then run npm run build in the checkout. If you installed the command, pack and install it again',
   ],
   [
     'cgroup-idle',
