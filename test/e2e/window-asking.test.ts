@@ -122,7 +122,7 @@ describe.skipIf(!isChromiumHere)('the window of who asks (needs Chromium at /usr
     const other = await windowOf(volunteer, browser, 'impact')
     expect(await heading(other)).toMatch(/^Worked [\d.]+ s\.$/)
     await other.waitForSelector('li:has-text("Whale <i>Watch</i>")')
-    expect(await other.textContent('main')).toMatch(/Less than 1 Wh\..*5 to 15 W/)
+    expect(await other.textContent('main')).toMatch(/Less than 1 Wh\..*5 W .* to 15 W/)
     expect(await hindrances(other)).toEqual([])
     await picture(other, 'impact-worked')
     expect(complaints).toEqual([])

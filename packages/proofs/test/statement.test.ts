@@ -58,7 +58,7 @@ describe('a proof as an answer', () => {
     expect(claimOf(answer)).toEqual({ ...CLAIM, input: utf8(String(NUMBER)) })
     for (const [other, why] of OTHERS) expect(() => decodeProof({ ...CLAIM, ...other }, answer)).toThrow(why)
     expect(() => decodeProof(CLAIM, new Uint8Array())).toThrow('the module found no factor')
-    expect(() => decodeProof(CLAIM, utf8('549755813881'))).toThrow('it is no proof')
+    expect(() => decodeProof(CLAIM, utf8('549755813881'))).toThrow('it is not a proof')
     expect(() => decodeProof(CLAIM, new Uint8Array(100_000))).toThrow('expected at most 65536 bytes')
     const older = utf8(Buffer.from(answer).toString().replace('factors-proof-', 'factors-proof-0'))
     expect(() => decodeProof(CLAIM, older)).toThrow('one side has another version')
