@@ -26,8 +26,10 @@ if (packed !== undefined && isGlobal === 'true' && !existsSync(TARBALL)) {
 
 /** @param {string[]} args */
 function run(args) {
-  // What npm says of this package is not meant for the npm that is called here.
-  const own = Object.entries(process.env).filter(([name]) => !name.startsWith('npm_package_'))
+  // What npm says of this package is not meant for the npm that is called here, which refuses --allow-scripts in a project.
+  const own = Object.entries(process.env).filter(
+    ([name]) => !/^npm_(package_|config_allow_scripts$)/.test(name),
+  )
   const { status } = spawnSync(process.execPath, [npm, ...args], {
     stdio: 'inherit',
     env: Object.fromEntries(own),
