@@ -36,7 +36,7 @@ const MAKERS: readonly {
   },
   {
     fits: (module, name) => module === 'env' && (name === 'abort' || name === 'seed'),
-    says: 'It needs functions of a web page, as AssemblyScript does by default. Build that with asc --use abort= and without Math.random; link C or C++ with its library',
+    says: 'It needs functions of a web page, as AssemblyScript does by default. Build that with asc --use abort= and without JavaScript random numbers; link C or C++ with its library',
   },
   {
     fits: (module) => module === 'env',
