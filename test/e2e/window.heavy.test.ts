@@ -66,7 +66,7 @@ describe.skipIf(!isChromiumHere)('the window, at length (needs Chromium at /usr/
     const page = await windowOf(await mesh.start('simulating'), browser, 'simulation')
     await page.click('button:text-is("Start")')
     await page.waitForSelector('.votes tbody tr', { timeout: 300_000 })
-    await page.waitForSelector('h1:has-text("1 computer lied and was found.")', { timeout: 300_000 })
+    await page.waitForSelector('h1:has-text("1 computer lied and was caught.")', { timeout: 300_000 })
     expect(await page.textContent('main')).toContain('Every accepted result is right')
     expect(await page.locator('.votes tbody tr:has-text("confirmed")').count()).toBe(16)
   })
