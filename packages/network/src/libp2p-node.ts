@@ -44,7 +44,7 @@ import { gossipService } from './gossip-service.ts'
 import type { Libp2pMeshInit } from './init.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { dialOrder, isRelayed, leadsNowhere } from './reach/addresses.ts'
-import { withOwnDials, withoutPings, withRealAddresses } from './reach/calm-components.ts'
+import { withDirectFirst, withOwnDials, withoutPings, withRealAddresses } from './reach/calm-components.ts'
 import { recordRules } from './records/validator.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
@@ -117,7 +117,7 @@ export async function nodeOptions(
     transports: [
       tcp(),
       ...(relayClient || on(init.relayServer, false)
-        ? [withRealAddresses(circuitRelayTransport({ discoveryFilter: NO_DISCOVERY }))]
+        ? [withDirectFirst(withRealAddresses(circuitRelayTransport({ discoveryFilter: NO_DISCOVERY })))]
         : []),
       ...(direct === undefined ? [] : [direct]),
     ],
@@ -175,13 +175,15 @@ export async function nodeOptions(
       ...(upnp === undefined ? {} : { upnp }),
       ...(on(init.relayServer, false)
         ? {
-            relay: circuitRelayServer({
-              reservations: {
-                maxReservations: MAX_RELAY_RESERVATIONS,
-                defaultDataLimit: BigInt(RELAYED_BYTES),
-                defaultDurationLimit: RELAYED_MS,
-              },
-            }),
+            relay: withDirectFirst(
+              circuitRelayServer({
+                reservations: {
+                  maxReservations: MAX_RELAY_RESERVATIONS,
+                  defaultDataLimit: BigInt(RELAYED_BYTES),
+                  defaultDurationLimit: RELAYED_MS,
+                },
+              }),
+            ),
           }
         : {}),
     } as NonNullable<Libp2pOptions<AskeeServices>['services']>,

@@ -29,7 +29,7 @@ import { hearOfPeers, limitNames } from './more-peers.ts'
 import type { Offences } from './offences.ts'
 import { PeerMemory } from './peer-memory.ts'
 import { PeerKeeping } from './peers.ts'
-import { chooseUsed, stunServersIn } from './reach/addresses.ts'
+import { chooseUsed, isDirect, stunServersIn } from './reach/addresses.ts'
 import { AuthorAddresses } from './reach/author-addresses.ts'
 import { DirectConnections } from './reach/direct.ts'
 import { DirectTraffic } from './reach/direct-traffic.ts'
@@ -214,7 +214,7 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
         void direct.identified(connection, protocols)
       }
       // Whoever has hung up is not dialled for it, at whatever address it named.
-      const isOpen = connection.direct && connection.status === 'open'
+      const isOpen = isDirect(connection) && connection.status === 'open'
       if (isOpen && protocols.includes(REQUEST_PROTOCOL)) {
         requests.prepare(peerId.toString() as NodeId)
       }

@@ -23,7 +23,10 @@ async function ask(dials: readonly (Error | Partial<Connection>)[]): Promise<[st
     if (said instanceof Error) throw said
     return said
   }
-  const paths = { best: () => undefined } as unknown as RelayPaths
+  const paths = {
+    best: () => undefined,
+    unlessReplaced: (_: Connection, opening: unknown) => opening,
+  } as unknown as RelayPaths
   const requests = new Requests(
     self,
     { dial } as unknown as Libp2p,

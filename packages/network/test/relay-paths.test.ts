@@ -108,6 +108,13 @@ describe('a node behind two relays of which one keeps everything back', () => {
     expect(await node.request(hidden.self, ECHO, utf8('after'))).toEqual(utf8('after'))
   })
 
+  it('RTE-3 is asked over the other one when no stream opens over this one', async () => {
+    const node = await asker()
+    await dialOver(node)
+    line.hold(true)
+    expect(await node.request(hidden.self, ECHO, utf8('x'), { timeout: 20_000 })).toEqual(utf8('x'))
+  })
+
   it('RTE-3 is found over the other one by who hears of it', async () => {
     const node = await asker()
     await node.dial(good.addresses()[0] as string)

@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import type { Address } from '@libp2p/interface'
+import type { Address, Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pMeshInit, RelayPath } from '../init.ts'
 import { mayBePrivate } from '../special-addresses.ts'
@@ -14,9 +14,15 @@ export const chooseUsed: ChooseRelays = (known, count) =>
     .map(({ node }) => node)
 
 const RELAY = /\/p2p\/([^/]+)\/p2p-circuit/
+const OVER_RELAY = /\/p2p-circuit(\/p2p\/[^/]+)?$/
 
 export function isRelayed(address: Multiaddr): boolean {
   return address.toString().includes('/p2p-circuit')
+}
+
+/** Whether no relay carries the connection. libp2p's own `direct` is also true of one over a relay that is connected by WebRTC. */
+export function isDirect({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolean {
+  return !OVER_RELAY.test(remoteAddr.toString())
 }
 
 /** Whether a relayed address lacks that of the relay: libp2p makes one where the relay is connected by WebRTC. */

@@ -1,5 +1,6 @@
+import type { Connection, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { leadsNowhere } from './addresses.ts'
+import { isDirect, leadsNowhere } from './addresses.ts'
 
 /** An object with some members replaced; everything else is the original's. */
 function withMembers<T extends object>(original: T, members: Partial<Record<keyof T, unknown>>): T {
@@ -77,4 +78,48 @@ export function withOwnDials<T extends Components, S>(service: (components: T) =
       withMembers(components, { connectionManager: withMembers(manager, { openConnection }) } as never),
     )
   })
+}
+
+interface ConnectedComponents {
+  readonly connectionManager: { getConnections(peer?: PeerId): Connection[] }
+}
+
+/** The parts of libp2p for relaying. It takes the first connection to a peer, and fails if that one goes over a relay itself. */
+export function withDirectFirst<T extends ConnectedComponents, S>(
+  service: (components: T) => S,
+): (components: T) => S {
+  return (components) => {
+    const manager = components.connectionManager
+    const getConnections = (peer?: PeerId) =>
+      manager.getConnections(peer).toSorted((a, b) => Number(isDirect(b)) - Number(isDirect(a)))
+    return service(
+      withMembers(components, { connectionManager: withMembers(manager, { getConnections }) } as never),
+    )
+  }
+}
+
+interface WebRTCComponents {
+  readonly upgrader: { upgradeInbound(connection: never, options: never): Promise<void> }
+}
+
+/**
+ * The parts of libp2p for WebRTC. When the dialer gives up, @libp2p/webrtc on the other side takes the end of the signaling for
+ * success. libp2p would then have a direct connection that carries nothing, and it would be preferred to the relay.
+ */
+export function withConnectedPeers<T extends WebRTCComponents, S>(
+  service: (components: T) => S,
+): (components: T) => S {
+  return (components) => {
+    const { upgrader } = components
+    const upgradeInbound = async (
+      connection: { peerConnection: { connectionState: string } },
+      options: never,
+    ) => {
+      const { connectionState } = connection.peerConnection
+      if (connectionState !== 'connected')
+        throw new Error(`expected a WebRTC connection, but it is ${connectionState}`)
+      await upgrader.upgradeInbound(connection as never, options)
+    }
+    return service(withMembers(components, { upgrader: withMembers(upgrader, { upgradeInbound }) } as never))
+  }
 }

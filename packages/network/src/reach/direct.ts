@@ -3,6 +3,7 @@ import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { DIRECT_DIAL_MS } from '../defaults.ts'
+import { isDirect } from './addresses.ts'
 
 /** Over which two peers arrange a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
@@ -43,8 +44,8 @@ export class DirectConnections {
     const { libp2p, onDirect } = this.#components
     const peer = connection.remotePeer
     const others = libp2p.getConnections(peer).filter((other) => other !== connection)
-    if (connection.direct) {
-      if (others.some(({ direct }) => !direct)) onDirect(peer)
+    if (isDirect(connection)) {
+      if (!others.every(isDirect)) onDirect(peer)
       return
     }
     if (connection.direction !== 'outbound' || !protocols.includes(SIGNALING_PROTOCOL)) return
@@ -62,14 +63,21 @@ export class DirectConnections {
     const { libp2p, clock, timers, logger } = this.#components
     const peer = connection.remotePeer
     const next = this.#tries.get(connection)
-    if (next === undefined || clock.monotonic() < next.after || libp2p.getConnections(peer).some(isDirect))
+    if (
+      next === undefined ||
+      clock.monotonic() < next.after ||
+      libp2p.getConnections(peer).some(isOpenDirect)
+    )
       return
     this.#tries.set(connection, { after: clock.monotonic() + next.wait, wait: 2 * next.wait })
     const address = connection.remoteAddr.toString().replace(/\/p2p-circuit(\/p2p\/[^/]+)?$/, '')
     try {
       const around = multiaddr(`${address}/p2p-circuit/webrtc/p2p/${peer}`)
-      await withDeadline(timers, DIRECT_DIAL_MS, undefined, (signal) => libp2p.dial(around, { signal }))
-      logger.info({ peer: peer.toString() }, 'connected directly')
+      const made = await withDeadline(timers, DIRECT_DIAL_MS, undefined, (signal) =>
+        libp2p.dial(around, { signal }),
+      )
+      // libp2p joins all dials to one peer: this may be the result of another one.
+      if (isDirect(made)) logger.info({ peer: peer.toString() }, 'connected directly')
     } catch (error) {
       const details = { peer: peer.toString(), error: errorText(error) }
       logger.debug(details, 'no direct connection; staying on the relay')
@@ -83,17 +91,17 @@ export class DirectConnections {
     const settled = clock.now() - SETTLED_MS
     const direct = new Set(
       connections
-        .filter((connection) => isDirect(connection) && connection.timeline.open < settled)
+        .filter((connection) => isOpenDirect(connection) && connection.timeline.open < settled)
         .map(({ remotePeer }) => remotePeer.toString()),
     )
     for (const connection of connections) {
-      if (isDirect(connection) || !direct.has(connection.remotePeer.toString()) || isUsed(connection))
+      if (isOpenDirect(connection) || !direct.has(connection.remotePeer.toString()) || isUsed(connection))
         continue
       void connection.close().catch((error: unknown) => connection.abort(error as Error))
     }
   }
 }
 
-function isDirect({ direct, status }: Connection): boolean {
-  return direct && status === 'open'
+function isOpenDirect(connection: Connection): boolean {
+  return connection.status === 'open' && isDirect(connection)
 }

@@ -4,7 +4,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { RELAYS_LISTENED_AT } from '../defaults.ts'
 import { mayBePrivate } from '../special-addresses.ts'
-import { type ChooseRelays, isRelayed, networkOf, relayIn } from './addresses.ts'
+import { type ChooseRelays, isDirect, isRelayed, networkOf, relayIn } from './addresses.ts'
 
 /** Spoken by relays (circuit relay v2). */
 const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
@@ -78,7 +78,7 @@ export class RelayListening {
     const relays = new Map<NodeId, Connection>()
     for (const connection of this.#components.libp2p.getConnections()) {
       const relay = connection.remotePeer.toString() as NodeId
-      if (connection.direct && (this.#listensAt(relay) || (await this.#relaysOthers(connection))))
+      if (isDirect(connection) && (this.#listensAt(relay) || (await this.#relaysOthers(connection))))
         relays.set(relay, connection)
     }
     return relays

@@ -4,7 +4,7 @@ import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { DIAL_TIMEOUT_MS, RELAY_ANSWER_MS, RELAY_PATIENCE_MS } from '../defaults.ts'
 import type { RelayPath } from '../init.ts'
-import { type ChooseRelays, relayPathIn } from './addresses.ts'
+import { type ChooseRelays, isDirect, relayPathIn } from './addresses.ts'
 
 /** Longest wait between two looks at a connection whose peer has not answered yet, in patiences. */
 const RAREST = 8
@@ -30,7 +30,7 @@ export class RelayPaths {
   readonly #components: RelayPathsComponents
   /** How often something moved on a connection: on a slow line a ping may wait behind much else. */
   readonly #moves = new WeakMap<Connection, number>()
-  /** Where nothing moved while something should have. */
+  /** Where nothing moved while something should have, until a ping is answered. */
   readonly #silent = new WeakSet<Connection>()
   /** One search for each connection, however many requests wait. */
   readonly #searches = new WeakMap<Connection, Promise<boolean>>()
@@ -42,12 +42,12 @@ export class RelayPaths {
   /** The open connection to use: a direct one before one over a relay, and a silent one last. */
   best(peer: PeerId): Connection | undefined {
     const open = this.#components.libp2p.getConnections(peer).filter(({ status }) => status === 'open')
-    return open.find(({ direct }) => direct) ?? open.find((one) => !this.#silent.has(one)) ?? open[0]
+    return open.find(isDirect) ?? open.find((one) => !this.#silent.has(one)) ?? open[0]
   }
 
   /** To be called with every stream of a connection over a relay: what comes or goes on it shows that the relay passes it on. */
   follow(connection: Connection, stream: Stream): void {
-    if (connection.direct) return
+    if (isDirect(connection)) return
     const moved = (): void => void this.#moves.set(connection, (this.#moves.get(connection) ?? 0) + 1)
     stream.addEventListener('message', moved)
     stream.addEventListener('drain', moved)
@@ -68,6 +68,18 @@ export class RelayPaths {
     }
   }
 
+  /** The stream that is being opened on the connection; undefined when its relay is silent and there is another connection now. */
+  async unlessReplaced(connection: Connection, opening: Promise<Stream>): Promise<Stream | undefined> {
+    if (isDirect(connection)) return opening
+    const end = new AbortController()
+    const stream = await Promise.race([opening, this.replaced(connection, end.signal)]).finally(() =>
+      end.abort(),
+    )
+    if (stream !== undefined) return stream
+    void opening.then((late) => late.close()).catch(() => undefined)
+    return undefined
+  }
+
   /** Leaves relays that are not to be used any more where the peer has another one. */
   async reroute(): Promise<void> {
     const { libp2p, choose } = this.#components
@@ -77,6 +89,7 @@ export class RelayPaths {
       const relays = await this.#relaysOf(connection.remotePeer)
       relays.delete(relay.node)
       if (choose([relay, ...pathsOf(relays)], 1)[0] === relay.node) continue
+      this.#silent.add(connection)
       if (await this.#openOther(connection)) await connection.close().catch(() => undefined)
     }
   }
@@ -86,14 +99,26 @@ export class RelayPaths {
     const { answers, timers } = this.#components
     const before = this.#moves.get(connection)
     const lives = await Promise.race([answers(connection), timers.sleep(RELAY_ANSWER_MS).then(() => false)])
-    return !lives && this.#moves.get(connection) === before && this.#openOther(connection)
+    if (lives || this.#moves.get(connection) !== before) return false
+    this.#suspect(connection)
+    return this.#openOther(connection)
+  }
+
+  /** Two peers that dialed each other have two connections over one relay. Each counts as silent until it answers. */
+  #suspect(connection: Connection): void {
+    const { libp2p, answers } = this.#components
+    const relay = relayOf(connection)?.node
+    for (const one of libp2p.getConnections(connection.remotePeer)) {
+      if (relayOf(one)?.node !== relay) continue
+      this.#silent.add(one)
+      void answers(one).then((lives) => lives && this.#silent.delete(one))
+    }
   }
 
   /** Over the relay that has the least in common with that of the connection. */
   async #openOther(connection: Connection): Promise<boolean> {
     const { libp2p, choose, timers, logger, onOther } = this.#components
     const peer = connection.remotePeer
-    this.#silent.add(connection)
     const best = this.best(peer)
     if (best === undefined || this.#silent.has(best)) {
       const relays = await this.#relaysOf(peer)
@@ -137,6 +162,6 @@ function pathsOf(relays: ReadonlyMap<NodeId, Relay>): RelayPath[] {
   return [...relays.values()].map(({ path }) => path)
 }
 
-function relayOf({ direct, remoteAddr }: Connection): RelayPath | undefined {
-  return direct ? undefined : relayPathIn(remoteAddr, true)
+function relayOf(connection: Connection): RelayPath | undefined {
+  return isDirect(connection) ? undefined : relayPathIn(connection.remoteAddr, true)
 }

@@ -1,6 +1,7 @@
 import { errorText, type Logger } from '@askee/core'
 import type { WebRTCTransportInit } from '@libp2p/webrtc'
 import type { PeerConnection as PeerConnectionType } from 'node-datachannel'
+import { withConnectedPeers } from './calm-components.ts'
 import { publicCandidate, withPublicCandidates } from './candidates.ts'
 import type { DirectTraffic } from './direct-traffic.ts'
 
@@ -63,5 +64,5 @@ export async function webRTCTransport(
     // `peerConnection` is read by the WebRTC of Node alone, whose types libp2p does not know.
     return { iceServers: [], peerConnection: new PublicPeerConnection('askee', { iceServers }) }
   }
-  return webRTC({ rtcConfiguration } satisfies WebRTCTransportInit)
+  return withConnectedPeers(webRTC({ rtcConfiguration } satisfies WebRTCTransportInit))
 }

@@ -13,6 +13,7 @@ import {
 } from '../defaults.ts'
 import { dialError, refusedError } from '../errors.ts'
 import type { Offences } from '../offences.ts'
+import { isDirect } from '../reach/addresses.ts'
 import type { RelayPaths } from '../reach/relay-paths.ts'
 import { RequestChannel } from './channel.ts'
 import { InboundRequests } from './inbound.ts'
@@ -223,7 +224,7 @@ export class Requests {
       stream.addEventListener('close', forget)
       this.#paths.follow(connection, stream)
       const channel = new RequestChannel(to, stream, this.#offences, this.#timers)
-      if (!connection.direct) this.#relayed.set(channel, connection)
+      if (!isDirect(connection)) this.#relayed.set(channel, connection)
       return channel
     } catch (error) {
       throw dialError(to, error)
@@ -243,12 +244,13 @@ export class Requests {
     try {
       // Without a look at what is open, libp2p would dial again whoever is connected over a relay.
       connection = this.#paths.best(peer) ?? (await this.#libp2p.dial(peer, { signal }))
-      const stream = await connection.newStream(kind, {
+      const opening = connection.newStream(kind, {
         signal,
         runOnLimitedConnection: true,
         maxOutboundStreams: MAX_REQUEST_STREAMS,
       })
-      return { connection, stream }
+      const stream = await this.#paths.unlessReplaced(connection, opening)
+      return stream === undefined ? this.#connect(peer, kind, signal, mayTryAgain) : { connection, stream }
     } catch (error) {
       const isClosed =
         connection === undefined ? errorName(error) === 'ConnectionClosedError' : connection.status !== 'open'

@@ -1,0 +1,101 @@
+import { silentLogger, systemClock, systemRandom } from '@askee/core'
+import { eventually } from '@askee/core/testing'
+import { createIdentity } from '@askee/keys'
+import { multiaddr } from '@multiformats/multiaddr'
+import { MemoryDatastore } from 'datastore-core'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import type { Libp2pMeshInit } from '../src/init.ts'
+import { type AskeeNode, createNode, type NodeComponents } from '../src/libp2p-node.ts'
+import { isDirect } from '../src/reach/addresses.ts'
+import { DirectTraffic } from '../src/reach/direct-traffic.ts'
+import { webRTCTransport } from '../src/reach/webrtc.ts'
+import { strangerId } from './nodes.ts'
+
+const RELAY = {
+  relayServer: 'on',
+  listen: ['/ip4/127.0.0.1/tcp/0'],
+  allowInbound: ['/ip4/127.0.0.1'],
+} as const
+
+/** libp2p as the mesh sets it up, without the parts that choose and close connections. */
+async function started(
+  init: Partial<Libp2pMeshInit> = {},
+  direct?: NodeComponents['direct'],
+): Promise<AskeeNode> {
+  const node = await createNode(
+    {
+      ...{ identity: createIdentity(systemRandom), clock: systemClock, datastore: new MemoryDatastore() },
+      ...{ gater: {}, topics: new Map(), direct, onMulticast: () => {} },
+    },
+    {
+      network: 'local',
+      listen: [],
+      mdns: 'off',
+      relayClient: 'on',
+      dht: 'client',
+      topics: new Map(),
+      ...init,
+    },
+  )
+  await node.start()
+  onTestFinished(() => node.stop())
+  return node
+}
+
+const addressOf = (relay: AskeeNode) => multiaddr(`${relay.getMultiaddrs()[0]}`)
+const over = (relay: AskeeNode, to: AskeeNode, how = '') =>
+  multiaddr(`${addressOf(relay)}/p2p-circuit${how}/p2p/${to.peerId}`)
+const listenAt = (node: AskeeNode, relay: AskeeNode) =>
+  node.services.listening.listen(multiaddr(`${addressOf(relay)}/p2p-circuit`))
+
+describe('a connection', () => {
+  it('RTE-3 is direct unless a relay carries it, however that relay is connected', () => {
+    const [relay, peer] = [strangerId(), strangerId()]
+    const circuit = `/ip4/8.8.8.8/tcp/1/p2p/${relay}/p2p-circuit`
+    const direct = [`/ip4/8.8.8.8/tcp/1/p2p/${peer}`, `/webrtc/p2p/${peer}`, `${circuit}/webrtc/p2p/${peer}`]
+    const relayed = [circuit, `${circuit}/p2p/${peer}`, `/webrtc/p2p/${relay}/p2p-circuit/p2p/${peer}`]
+    expect([...direct, ...relayed].filter((at) => isDirect({ remoteAddr: multiaddr(at) }))).toEqual(direct)
+  })
+
+  it('NET-1 RTE-3 is not left behind by a WebRTC attempt that the dialer gave up', async ({ skip }) => {
+    // Private candidates are neither sent nor accepted, and nobody answers STUN: the attempt cannot succeed.
+    const transport = () => webRTCTransport(() => [], new DirectTraffic(), silentLogger)
+    const [one, other] = [await transport(), await transport()]
+    if (one === undefined) skip('no WebRTC on this system')
+    const [relay, dialer, dialed] = [await started(RELAY), await started({}, one), await started({}, other)]
+    await listenAt(dialed, relay)
+    const relayed = await dialer.dial(over(relay, dialed))
+    const giveUp = new AbortController()
+    const attempt = dialer.dial(over(relay, dialed, '/webrtc'), {
+      signal: giveUp.signal,
+      onProgress: ({ type }: { type: string }) => type === 'webrtc:read-ice-candidates' && giveUp.abort(),
+    })
+    await expect(attempt).rejects.toThrow()
+    const connections = () => dialed.getConnections(dialer.peerId)
+    const streams = () => [relayed, ...connections()].flatMap((connection) => connection.streams)
+    await eventually(() => !streams().some(({ protocol }) => protocol.includes('webrtc')))
+    // One more round trip: the other side has then handled the end of the signaling.
+    await relayed.newStream('/ipfs/ping/1.0.0', { runOnLimitedConnection: true })
+    expect(connections().map(isDirect)).toEqual([false])
+  })
+
+  it('RTE-3 is made over a relay that first reached both ends over another relay', async () => {
+    const [relay, other, dialer, dialed] = [
+      await started(RELAY),
+      await started(RELAY),
+      await started(),
+      await started(),
+    ]
+    for (const node of [dialer, dialed]) {
+      await listenAt(node, other)
+      await relay.dial(over(other, node))
+      await listenAt(node, relay)
+      expect(relay.getConnections(node.peerId).map(isDirect)).toEqual([false, true])
+    }
+    expect((await dialer.dial(over(relay, dialed))).remoteAddr).toEqual(over(relay, dialed))
+    const carrying = relay
+      .getConnections(dialed.peerId)
+      .filter(({ streams }) => streams.some(({ protocol }) => protocol.endsWith('/stop')))
+    expect(carrying.map(isDirect)).toEqual([true])
+  })
+})
