@@ -11,7 +11,7 @@ import { strangerId } from './nodes.ts'
 
 const NOTICED_MS = RELAY_PATIENCE_MS + RELAY_ANSWER_MS
 
-/** A peer that is reached over two relays. The first one is silent until `wake`. */
+/** A peer that is reached over two relays. The first one answers pings after `wake`, the other one never. */
 function peerOfTwoRelays() {
   const time = new VirtualTime()
   const peer = peerIdFromString(strangerId())
@@ -34,7 +34,8 @@ function peerOfTwoRelays() {
     choose: chooseUsed,
     timers: time,
     logger: silentLogger,
-    answers: async ({ remoteAddr }) => remoteAddr !== silent || awake.promise,
+    answers: async ({ remoteAddr }) =>
+      remoteAddr === silent ? awake.promise : new Promise<boolean>(() => {}),
     onOther: () => {},
   })
   return {
@@ -49,7 +50,7 @@ function peerOfTwoRelays() {
 }
 
 describe('a silent relay', () => {
-  it('RTE-3 is left with all its connections to the peer, until it answers again', async () => {
+  it('RTE-3 is left with all its connections to the peer, and is the second choice once it answers again', async () => {
     const { time, paths, connect, silent, other, best, wake } = peerOfTwoRelays()
     const [first] = [connect(silent), connect(silent)]
     const replaced = paths.replaced(first, new AbortController().signal)
@@ -58,6 +59,10 @@ describe('a silent relay', () => {
     expect(best()?.remoteAddr).toBe(other)
     wake()
     await time.advance(1)
+    expect(best()?.remoteAddr).toBe(other)
+    const back = paths.replaced(best() as Connection, new AbortController().signal)
+    await time.advance(NOTICED_MS)
+    await back
     expect(best()).toBe(first)
   })
 

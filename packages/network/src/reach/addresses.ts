@@ -13,7 +13,7 @@ export const chooseUsed: ChooseRelays = (known, count) =>
     .slice(0, count)
     .map(({ node }) => node)
 
-const RELAY = /\/p2p\/([^/]+)\/p2p-circuit/
+const RELAY = /^.*\/p2p\/([^/]+)\/p2p-circuit/
 const OVER_RELAY = /\/p2p-circuit(\/p2p\/[^/]+)?$/
 
 export function isRelayed(address: Multiaddr): boolean {
@@ -30,7 +30,7 @@ export function leadsNowhere(address: Multiaddr): boolean {
   return address.toString().startsWith('/webrtc/')
 }
 
-/** The relay of a relayed address. */
+/** The relay of a relayed address. Of two it is the last: the first one only arranged the connection to it. */
 export function relayIn(address: Multiaddr): string | undefined {
   return RELAY.exec(address.toString())?.[1]
 }

@@ -32,6 +32,8 @@ export class RelayPaths {
   readonly #moves = new WeakMap<Connection, number>()
   /** Where nothing moved while something should have, until a ping is answered. */
   readonly #silent = new WeakSet<Connection>()
+  /** Those that were ever silent: a relay that answers each ping late must not become the first choice again. */
+  readonly #suspected = new WeakSet<Connection>()
   /** One search for each connection, however many requests wait. */
   readonly #searches = new WeakMap<Connection, Promise<boolean>>()
 
@@ -42,7 +44,8 @@ export class RelayPaths {
   /** The open connection to use: a direct one before one over a relay, and a silent one last. */
   best(peer: PeerId): Connection | undefined {
     const open = this.#components.libp2p.getConnections(peer).filter(({ status }) => status === 'open')
-    return open.find(isDirect) ?? open.find((one) => !this.#silent.has(one)) ?? open[0]
+    const usable = open.filter((one) => !this.#silent.has(one))
+    return open.find(isDirect) ?? usable.find((one) => !this.#suspected.has(one)) ?? usable[0] ?? open[0]
   }
 
   /** To be called with every stream of a connection over a relay: what comes or goes on it shows that the relay passes it on. */
@@ -111,6 +114,7 @@ export class RelayPaths {
     for (const one of libp2p.getConnections(connection.remotePeer)) {
       if (relayOf(one)?.node !== relay) continue
       this.#silent.add(one)
+      this.#suspected.add(one)
       void answers(one).then((lives) => lives && this.#silent.delete(one))
     }
   }

@@ -244,13 +244,16 @@ export class Requests {
     try {
       // Without a look at what is open, libp2p would dial again whoever is connected over a relay.
       connection = this.#paths.best(peer) ?? (await this.#libp2p.dial(peer, { signal }))
+      const replaced = new AbortController()
       const opening = connection.newStream(kind, {
-        signal,
+        signal: AbortSignal.any([signal, replaced.signal]),
         runOnLimitedConnection: true,
         maxOutboundStreams: MAX_REQUEST_STREAMS,
       })
       const stream = await this.#paths.unlessReplaced(connection, opening)
-      return stream === undefined ? this.#connect(peer, kind, signal, mayTryAgain) : { connection, stream }
+      if (stream !== undefined) return { connection, stream }
+      replaced.abort()
+      return this.#connect(peer, kind, signal, mayTryAgain)
     } catch (error) {
       const isClosed =
         connection === undefined ? errorName(error) === 'ConnectionClosedError' : connection.status !== 'open'
