@@ -187,5 +187,5 @@ export const RELAYED_BYTES = 1024 * MIB
 export const RELAYED_MS = 12 * HOUR_MS
 /** STUN requests answered a second and at once, all askers together: a connection attempt needs a few. */
 export const STUN_ANSWERS = { perSecond: 200, burst: 1000 }
-/** A direct connection between two routers is there within a second, or not at all; a busy relay may take longer to arrange it. */
+/** One attempt at a direct connection, with its wait in the dial queue. The handshake itself gets a third of `DIAL_TIMEOUT_MS`. */
 export const DIRECT_DIAL_MS = 20 * SECOND_MS

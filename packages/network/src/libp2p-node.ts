@@ -44,7 +44,7 @@ import { gossipService } from './gossip-service.ts'
 import type { Libp2pMeshInit } from './init.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { dialOrder, isRelayed, leadsNowhere } from './reach/addresses.ts'
-import { withDirectFirst, withOwnDials, withoutPings, withRealAddresses } from './reach/calm-components.ts'
+import { withDirectFirst, withOwnDials, withoutPings, withRealAddresses } from './reach/libp2p-workarounds.ts'
 import { recordRules } from './records/validator.ts'
 import { mayBePrivate } from './special-addresses.ts'
 

@@ -14,7 +14,8 @@ export const chooseUsed: ChooseRelays = (known, count) =>
     .map(({ node }) => node)
 
 const RELAY = /^.*\/p2p\/([^/]+)\/p2p-circuit/
-const OVER_RELAY = /\/p2p-circuit(\/p2p\/[^/]+)?$/
+/** The end of an address whose last hop is a relay. */
+export const OVER_RELAY = /\/p2p-circuit(\/p2p\/[^/]+)?$/
 
 export function isRelayed(address: Multiaddr): boolean {
   return address.toString().includes('/p2p-circuit')

@@ -3,7 +3,7 @@ import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { DIRECT_DIAL_MS } from '../defaults.ts'
-import { isDirect } from './addresses.ts'
+import { isDirect, OVER_RELAY } from './addresses.ts'
 
 /** Over which two peers arrange a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
@@ -70,7 +70,7 @@ export class DirectConnections {
     )
       return
     this.#tries.set(connection, { after: clock.monotonic() + next.wait, wait: 2 * next.wait })
-    const address = connection.remoteAddr.toString().replace(/\/p2p-circuit(\/p2p\/[^/]+)?$/, '')
+    const address = connection.remoteAddr.toString().replace(OVER_RELAY, '')
     try {
       const around = multiaddr(`${address}/p2p-circuit/webrtc/p2p/${peer}`)
       const made = await withDeadline(timers, DIRECT_DIAL_MS, undefined, (signal) =>

@@ -1,9 +1,9 @@
 import { errorText, type Logger } from '@askee/core'
 import type { WebRTCTransportInit } from '@libp2p/webrtc'
 import type { PeerConnection as PeerConnectionType } from 'node-datachannel'
-import { withConnectedPeers } from './calm-components.ts'
 import { publicCandidate, withPublicCandidates } from './candidates.ts'
 import type { DirectTraffic } from './direct-traffic.ts'
+import { withConnectedPeers } from './libp2p-workarounds.ts'
 
 /**
  * Direct connections between nodes behind address translation, arranged over a relay: over TCP JavaScript cannot open a way

@@ -18,8 +18,8 @@ interface Components {
 }
 
 /**
- * The parts of libp2p for the DHT. It pings whoever is to enter its table, over a stream that it opens for that. A connection says
- * as much, and mostly there is one.
+ * The DHT opens a stream to ping each peer before it adds the peer to its table. An open connection proves the same, and there
+ * usually is one.
  */
 export function withoutPings<T extends Components, S>(service: (components: T) => S): (components: T) => S {
   return (components) => {
@@ -34,7 +34,7 @@ export function withoutPings<T extends Components, S>(service: (components: T) =
  */
 const noWalk = { walk: async function* () {} }
 
-/** The parts of libp2p for a service that would walk the network at random. */
+/** Keeps a service from walking the network at random. */
 export function withoutWalk<T extends object, S>(service: (components: T) => S): (components: T) => S {
   return (components) => service(withMembers(components, { randomWalk: noWalk } as never))
 }
@@ -47,8 +47,8 @@ interface RelayComponents {
 }
 
 /**
- * The parts of libp2p for reservations at relays. One over a WebRTC connection brings an address without a host. libp2p cannot keep
- * such a one, and the error would end the process.
+ * A relay reservation over a WebRTC connection yields an address without a host. libp2p cannot store it, and the error would end
+ * the process.
  */
 export function withRealAddresses<T extends RelayComponents, S>(
   service: (components: T) => S,
@@ -66,8 +66,8 @@ export function withRealAddresses<T extends RelayComponents, S>(
 }
 
 /**
- * The parts of libp2p for AutoNAT. To see whether a peer can be reached it dials it and hangs up. Without `force` it would get
- * the connection that is there already, and close that one.
+ * AutoNAT dials a peer and hangs up to see whether the peer is reachable. Without `force` it would get the existing connection
+ * and close it.
  */
 export function withOwnDials<T extends Components, S>(service: (components: T) => S): (components: T) => S {
   return withoutWalk((components) => {
@@ -84,7 +84,7 @@ interface ConnectedComponents {
   readonly connectionManager: { getConnections(peer?: PeerId): Connection[] }
 }
 
-/** The parts of libp2p for relaying. It takes the first connection to a peer, and fails if that one goes over a relay itself. */
+/** Circuit relay uses the first connection to a peer, and can fail if that one is relayed itself. This lists direct ones first. */
 export function withDirectFirst<T extends ConnectedComponents, S>(
   service: (components: T) => S,
 ): (components: T) => S {
@@ -103,8 +103,8 @@ interface WebRTCComponents {
 }
 
 /**
- * The parts of libp2p for WebRTC. When the dialer gives up, @libp2p/webrtc on the other side takes the end of the signaling for
- * success. libp2p would then have a direct connection that carries nothing, and it would be preferred to the relay.
+ * When the dialer gives up, @libp2p/webrtc on the other side mistakes the end of the signaling for success. The resulting direct
+ * connection carries nothing and would be preferred to the relay. This refuses it.
  */
 export function withConnectedPeers<T extends WebRTCComponents, S>(
   service: (components: T) => S,
