@@ -5,6 +5,7 @@ use crate::sys;
 use crate::warden::Warden;
 use std::fs;
 use std::thread::sleep;
+use std::time::{Duration, Instant};
 
 const SYSTEMD: &str = "/run/systemd/system";
 
@@ -26,6 +27,15 @@ fn start(group: &str) -> Warden {
 
 fn is_held(warden: &Warden) -> bool {
     ["cgroup-cpu", "cgroup-memory", "cgroup-pids", "cgroup-kill"].iter().all(|name| warden.has_layer(name))
+}
+
+/// The children of a killed warden outlive it for a moment. The next warden would take them for another program's.
+fn wait_until_alone(group: &str) {
+    let members = || fs::read_to_string(format!("{group}/cgroup.procs")).unwrap_or_default().lines().count();
+    let start = Instant::now();
+    while members() > 1 && start.elapsed() < seconds(30) {
+        sleep(Duration::from_millis(5));
+    }
 }
 
 /// Two wardens: the first makes room, the second finds it made.
@@ -82,10 +92,12 @@ pub fn asks_systemd() {
         let warden = start(GROUP);
         let why = warden.detail_of("cgroup-cpu").to_owned();
         drop(warden);
+        wait_until_alone(GROUP);
         let is_set = sys::set_attribute(GROUP, "user.delegate", "1");
         let delegated = start(GROUP);
         let holds = why.contains("Delegate=yes") && is_set && is_held(&delegated);
-        let measured = format!("{why}; marked as delegated {is_set}, then held {}", is_held(&delegated));
+        let (held, detail) = (is_held(&delegated), delegated.detail_of("cgroup-cpu"));
+        let measured = format!("{why}; marked as delegated {is_set}, then held {held}: {detail}");
         tell("cgroup own under systemd", "refused unless delegated", &measured, holds);
     });
     let _ = fs::remove_dir_all(SYSTEMD);
