@@ -72,6 +72,11 @@ export interface ExecutionRequest {
   readonly engine?: 'described'
   /** Go on from here instead of from the start. */
   readonly resumeFrom?: Checkpoint
+  /**
+   * Stop with a checkpoint at the end of the first step by which this much fuel has been used. At least one step runs. Ignored for a
+   * module with `run`.
+   */
+  readonly stopAt?: Fuel
   /** Called at most ten times a second. */
   onProgress?(progress: { fuel: Fuel }): void
   /** Lines the task logged, control characters escaped, capped. Not part of the result. */

@@ -19,6 +19,11 @@ export interface PassOptions {
    * refused alike on every node; a module that begins with more is refused (`wasm/memory-limit`).
    */
   readonly maxMemoryBytes?: number
+  /**
+   * Converts a task with `run` into one with `step`, which an executor can stop and resume. Output, trap and fuel stay the same.
+   * A module that cannot be converted keeps `run`.
+   */
+  readonly checkpoints?: boolean
 }
 
 export interface Instrumented {
