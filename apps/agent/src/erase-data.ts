@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { errorCode } from '@askee/core'
 import { lockDirectory } from '@askee/store'
 import { agentPaths } from './paths.ts'
@@ -30,10 +30,8 @@ export function isInUse(directory: string): boolean {
  */
 export function eraseData(directory: string): string[] {
   const own = new Set([
-    // A path of its own may be too long for a socket, which then stood elsewhere.
-    ...Object.values(agentPaths(directory, SOCKET))
-      .filter((path) => dirname(path) === directory)
-      .map((path) => basename(path)),
+    // Names relative to the directory, so that its spelling does not matter.
+    ...Object.values(agentPaths('.', SOCKET)).filter((path) => dirname(path) === '.'),
     ...MORE,
   ])
   const isOwn = (name: string): boolean => own.has(name.replace(COMPANIONS, ''))

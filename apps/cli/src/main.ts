@@ -1,98 +1,15 @@
 import { existsSync } from 'node:fs'
-import { VERSION } from '@askee/agent/version'
 import { AskeeError, errorText, fileError } from '@askee/core'
-import { Command, CommanderError } from 'commander'
+import { CommanderError } from 'commander'
 import { understood, wantsJson } from './arguments.ts'
-import { agentCommand } from './commands/agent.ts'
-import { announceCommand } from './commands/announce.ts'
-import { auditCommand } from './commands/audit/index.ts'
-import { authorityCommand } from './commands/authority/index.ts'
-import { campaignsCommand } from './commands/campaigns.ts'
-import { consentCommand } from './commands/consent/index.ts'
-import { dataCommand } from './commands/data/index.ts'
-import { discoverCommand } from './commands/discover.ts'
-import { doctorCommand } from './commands/doctor.ts'
-import { fleetCommand } from './commands/fleet/index.ts'
-import { interferenceCommand } from './commands/interference.ts'
-import { inviteCommand } from './commands/invite.ts'
-import { joinCommand } from './commands/join.ts'
-import { keysCommand } from './commands/keys/index.ts'
-import { leaveCommand } from './commands/leave.ts'
-import { monitorCommand } from './commands/monitor/index.ts'
-import { newCommand } from './commands/new.ts'
-import { finishCommand, pauseCommand, resumeCommand } from './commands/pause.ts'
-import { personalityCommand } from './commands/personality/index.ts'
-import { profileCommand } from './commands/profile.ts'
-import { recoveryCommand } from './commands/recovery/index.ts'
-import { resultsCommand } from './commands/results.ts'
-import { rulesCommand } from './commands/rules.ts'
-import { runCommand } from './commands/run/index.ts'
-import { simulateCommand } from './commands/simulate.ts'
-import { statusCommand } from './commands/status.ts'
-import { submitCommand } from './commands/submit.ts'
-import { trustCommand } from './commands/trust.ts'
-import { uiCommand } from './commands/ui.ts'
-import { updateCommand } from './commands/update.ts'
-import { wasmCommand } from './commands/wasm.ts'
-import { whyCommand } from './commands/why.ts'
 import { EXIT, exitCodeOf } from './exit.ts'
-import { asStarted, asTyped } from './terminal/hints.ts'
+import { createProgram } from './program.ts'
+import { asTyped } from './terminal/hints.ts'
 import { printable, printJson, printNote } from './terminal/output.ts'
-
-/** The `askee` command. Heavy packages are loaded by the command that needs them. */
-function askee(): Command {
-  const program = new Command('askee').description('volunteer computing that asks first').version(VERSION)
-  for (const command of [
-    agentCommand(),
-    joinCommand(),
-    whyCommand(),
-    pauseCommand(),
-    resumeCommand(),
-    finishCommand(),
-    rulesCommand(),
-    profileCommand(),
-    interferenceCommand(),
-    discoverCommand(),
-    inviteCommand(),
-    announceCommand(),
-    newCommand(),
-    runCommand(),
-    submitCommand(),
-    campaignsCommand(),
-    resultsCommand(),
-    simulateCommand(),
-    statusCommand(),
-    trustCommand(),
-    personalityCommand(),
-    monitorCommand(),
-    uiCommand(),
-    doctorCommand(),
-    updateCommand(),
-    consentCommand(),
-    dataCommand(),
-    recoveryCommand(),
-    keysCommand(),
-    authorityCommand(),
-    fleetCommand(),
-    auditCommand(),
-    wasmCommand(),
-    leaveCommand(),
-  ]) {
-    program.addCommand(command)
-  }
-  prepare(program, 'askee')
-  return program
-}
-
-/** Has a command and those below it throw instead of ending the process, and say after a wrong call where to read on. */
-function prepare(command: Command, path: string): void {
-  command.exitOverride().showHelpAfterError(asStarted(`(${path} --help shows how it is used)`))
-  for (const inner of command.commands) prepare(inner, `${path} ${inner.name()}`)
-}
 
 async function main(argv: string[]): Promise<void> {
   try {
-    await askee().parseAsync(understood(argv))
+    await createProgram().parseAsync(understood(argv))
   } catch (thrown) {
     const error = fileError(thrown) ?? thrown
     if (error instanceof CommanderError) {

@@ -5,6 +5,7 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import { InvalidArgumentError, Option } from 'commander'
 import envPaths from 'env-paths'
 import type { ZodNumber } from 'zod'
+import { normalizePath } from '../paths.ts'
 
 /** Where an agent keeps its things when nothing else is said. */
 export function defaultDataDirectory(): string {
@@ -13,7 +14,9 @@ export function defaultDataDirectory(): string {
 
 /** The control socket named by the options of a command, or the default agent's. */
 export function controlClient(options: { control?: string; data?: string }): ControlClient {
-  return createControlClient(options.control ?? join(options.data ?? defaultDataDirectory(), 'control.sock'))
+  return createControlClient(
+    options.control ?? join(options.data ?? normalizePath(defaultDataDirectory()), 'control.sock'),
+  )
 }
 
 /** Parser of a whole number in a range, for option arguments. */

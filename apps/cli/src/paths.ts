@@ -1,0 +1,93 @@
+import { existsSync, readFileSync, realpathSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { normalize, parse, resolve, sep } from 'node:path'
+import type { Command } from 'commander'
+import { usageError } from './exit.ts'
+import { printable, printNote } from './terminal/output.ts'
+
+/** How the value of an option or argument is read. A `file-or-text` may also be a link, an address or an id. */
+export type PathKind = 'directory' | 'file' | 'file-or-text'
+
+const PLACEHOLDERS: Readonly<Record<PathKind, readonly string[]>> = {
+  directory: ['directory', 'folder', 'copy'],
+  file: ['file', 'path', 'socket', 'module', 'program', 'input', 'output', 'request', 'certificate'],
+  'file-or-text': ['place', 'invitation', 'link', 'code', 'what'],
+}
+
+const SEPARATOR = sep === '/' ? '/' : String.raw`[/\\]`
+const HOME_PREFIX = new RegExp(String.raw`^~([\w.-]*)(?=$|${SEPARATOR})`)
+const UP_TO_LAST_PARENT = new RegExp(String.raw`^.+${SEPARATOR}\.\.(?=$|${SEPARATOR})`, 's')
+
+/** The kind of path that a placeholder such as `directory` in `--data <directory>` declares, if any. */
+export function pathKindOf(placeholder: string): PathKind | undefined {
+  return (Object.keys(PLACEHOLDERS) as PathKind[]).find((kind) => PLACEHOLDERS[kind].includes(placeholder))
+}
+
+/** The name of an option's value: `file` for `--each <file...>`, and empty for a switch. */
+export function placeholderOf(flags: string): string {
+  return /[<[](.+?)(?:\.\.\.)?[>\]]/.exec(flags)?.[1] ?? ''
+}
+
+/**
+ * Applies {@link normalizePath} to every parsed option and argument of `command` whose placeholder declares a path.
+ * The program calls this before each action, so actions never see `~`.
+ * @throws AskeeError `cli/usage` for an empty path, which is usually an unset shell variable
+ */
+export function normalizePathArguments(command: Command): void {
+  const normalized = (value: unknown, kind: PathKind, name: string): unknown => {
+    if (Array.isArray(value)) return value.map((item) => normalized(item, kind, name))
+    if (value === '' && kind !== 'file-or-text') throw usageError(`${name} is empty; expected a path`)
+    return typeof value === 'string' ? normalizePath(value, kind) : value
+  }
+  for (const option of command.options) {
+    const kind = pathKindOf(placeholderOf(option.flags))
+    const key = option.attributeName()
+    const source = command.getOptionValueSource(key)
+    if (kind === undefined || source === undefined) continue
+    command.setOptionValueWithSource(key, normalized(command.getOptionValue(key), kind, option.flags), source)
+  }
+  command.registeredArguments.forEach((argument, index) => {
+    const kind = pathKindOf(argument.name())
+    if (kind === undefined) return
+    command.processedArgs[index] = normalized(command.processedArgs[index], kind, `<${argument.name()}>`)
+  })
+}
+
+/**
+ * Rewrites a path that a user typed so that `path.join` and the operating system agree on its meaning.
+ * It expands `~` and `~user`, which shells leave alone in `--option=~/x` and in quotes, and resolves `..` after a
+ * symbolic link. A directory also loses `./` and its trailing separator. A relative path stays relative.
+ */
+export function normalizePath(typed: string, kind: PathKind = 'file'): string {
+  const path = resolveParentOfLink(expandHome(typed))
+  if (kind !== 'directory') return path
+  const plain = normalize(path)
+  const trimmed = plain.endsWith(sep) && plain !== parse(plain).root ? plain.slice(0, -1) : plain
+  // Without `./`, these would read as an option or a home directory when they are printed or passed on.
+  return /^[-~]/.test(trimmed) ? `.${sep}${trimmed}` : trimmed
+}
+
+function expandHome(path: string): string {
+  const [prefix, user] = HOME_PREFIX.exec(path) ?? []
+  const home = user ? homeOf(user) : user === '' ? homedir() : undefined
+  if (prefix === undefined || home === undefined) return path
+  const expanded = home + path.slice(prefix.length)
+  if (existsSync(expanded) || !existsSync(path)) return expanded
+  // Earlier versions created a folder named `~`, which may hold keys or results.
+  printNote(`warning: using ${printable(resolve(path))}, because ${printable(expanded)} does not exist`)
+  return `.${sep}${path}`
+}
+
+function homeOf(user: string): string | undefined {
+  if (!existsSync('/etc/passwd')) return undefined
+  const accounts = readFileSync('/etc/passwd', 'utf8').split('\n')
+  return accounts.find((line) => line.startsWith(`${user}:`))?.split(':')[5]
+}
+
+/** The system reads `link/..` as the parent of the link's target, whereas `path.join` would drop both segments. */
+function resolveParentOfLink(path: string): string {
+  const [prefix] = UP_TO_LAST_PARENT.exec(path) ?? []
+  if (prefix === undefined || !existsSync(prefix)) return path
+  const actual = realpathSync.native(prefix)
+  return actual === resolve(prefix) ? path : actual + path.slice(prefix.length)
+}

@@ -1,0 +1,88 @@
+import { VERSION } from '@askee/agent/version'
+import { Command } from 'commander'
+import { agentCommand } from './commands/agent.ts'
+import { announceCommand } from './commands/announce.ts'
+import { auditCommand } from './commands/audit/index.ts'
+import { authorityCommand } from './commands/authority/index.ts'
+import { campaignsCommand } from './commands/campaigns.ts'
+import { consentCommand } from './commands/consent/index.ts'
+import { dataCommand } from './commands/data/index.ts'
+import { discoverCommand } from './commands/discover.ts'
+import { doctorCommand } from './commands/doctor.ts'
+import { fleetCommand } from './commands/fleet/index.ts'
+import { interferenceCommand } from './commands/interference.ts'
+import { inviteCommand } from './commands/invite.ts'
+import { joinCommand } from './commands/join.ts'
+import { keysCommand } from './commands/keys/index.ts'
+import { leaveCommand } from './commands/leave.ts'
+import { monitorCommand } from './commands/monitor/index.ts'
+import { newCommand } from './commands/new.ts'
+import { finishCommand, pauseCommand, resumeCommand } from './commands/pause.ts'
+import { personalityCommand } from './commands/personality/index.ts'
+import { profileCommand } from './commands/profile.ts'
+import { recoveryCommand } from './commands/recovery/index.ts'
+import { resultsCommand } from './commands/results.ts'
+import { rulesCommand } from './commands/rules.ts'
+import { runCommand } from './commands/run/index.ts'
+import { simulateCommand } from './commands/simulate.ts'
+import { statusCommand } from './commands/status.ts'
+import { submitCommand } from './commands/submit.ts'
+import { trustCommand } from './commands/trust.ts'
+import { uiCommand } from './commands/ui.ts'
+import { updateCommand } from './commands/update.ts'
+import { wasmCommand } from './commands/wasm.ts'
+import { whyCommand } from './commands/why.ts'
+import { normalizePathArguments } from './paths.ts'
+import { asStarted } from './terminal/hints.ts'
+
+/** The `askee` command. Heavy packages are loaded by the command that needs them. */
+export function createProgram(): Command {
+  const program = new Command('askee').description('volunteer computing that asks first').version(VERSION)
+  for (const command of [
+    agentCommand(),
+    joinCommand(),
+    whyCommand(),
+    pauseCommand(),
+    resumeCommand(),
+    finishCommand(),
+    rulesCommand(),
+    profileCommand(),
+    interferenceCommand(),
+    discoverCommand(),
+    inviteCommand(),
+    announceCommand(),
+    newCommand(),
+    runCommand(),
+    submitCommand(),
+    campaignsCommand(),
+    resultsCommand(),
+    simulateCommand(),
+    statusCommand(),
+    trustCommand(),
+    personalityCommand(),
+    monitorCommand(),
+    uiCommand(),
+    doctorCommand(),
+    updateCommand(),
+    consentCommand(),
+    dataCommand(),
+    recoveryCommand(),
+    keysCommand(),
+    authorityCommand(),
+    fleetCommand(),
+    auditCommand(),
+    wasmCommand(),
+    leaveCommand(),
+  ]) {
+    program.addCommand(command)
+  }
+  prepare(program, 'askee')
+  program.hook('preAction', (_program, command) => normalizePathArguments(command))
+  return program
+}
+
+/** Makes a command and its subcommands throw instead of exiting, and point to `--help` after a usage error. */
+function prepare(command: Command, path: string): void {
+  command.exitOverride().showHelpAfterError(asStarted(`(${path} --help shows how it is used)`))
+  for (const inner of command.commands) prepare(inner, `${path} ${inner.name()}`)
+}

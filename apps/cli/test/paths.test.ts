@@ -1,0 +1,104 @@
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Command } from 'commander'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { normalizePath, pathKindOf, placeholderOf } from '../src/paths.ts'
+import { createProgram } from '../src/program.ts'
+
+const root = realpathSync(mkdtempSync(join(tmpdir(), 'askee-paths-')))
+const home = join(root, 'home')
+const before = process.cwd()
+
+beforeAll(() => {
+  mkdirSync(join(home, 'deep'), { recursive: true })
+  mkdirSync(join(root, '~/old'), { recursive: true })
+  symlinkSync(join(home, 'deep'), join(root, 'link'))
+  vi.stubEnv('HOME', home)
+  process.chdir(root)
+})
+
+afterAll(() => {
+  process.chdir(before)
+  vi.unstubAllEnvs()
+  rmSync(root, { recursive: true })
+})
+
+/** The arguments and options that the action of a command receives. */
+async function received(name: string, ...args: string[]): Promise<[unknown[], Record<string, unknown>]> {
+  const program = createProgram()
+  const command = program.commands.find((each) => each.name() === name) as Command
+  let seen: unknown[] = []
+  command.action((...values) => {
+    seen = values
+  })
+  await program.parseAsync([name, ...args], { from: 'user' })
+  return [seen.slice(0, -2), seen.at(-2) as Record<string, unknown>]
+}
+
+test.each([
+  ['~', home],
+  ['~/new/', join(home, 'new')],
+  ['./v/', 'v'],
+  ['home/../v', 'v'],
+  ['../v', '../v'],
+  ['link/../v', join(home, 'v')],
+  ['./~/new', './~/new'],
+  ['~no-such-user/v', './~no-such-user/v'],
+  ['./-v', './-v'],
+  ['/', '/'],
+])('CLI-1 the directory %s is normalized', (typed, expected) => {
+  expect(normalizePath(typed, 'directory')).toBe(expected)
+})
+
+test('CLI-1 a folder that an earlier version created under a literal ~ is still used', () => {
+  expect(normalizePath('~/old', 'directory')).toBe('./~/old')
+})
+
+test.each(['-', './-', 'data/*.csv', '~$report.docx', 'a~/b', 'https://example.org/a/../b/'])(
+  'CLI-1 %s is passed on as typed',
+  (typed) => {
+    expect(normalizePath(typed)).toBe(typed)
+  },
+)
+
+test("CLI-1 run expands its own paths and leaves the program's arguments unchanged", async () => {
+  const own = ['~/p.wasm', '--output-dir=~/res/', '--each', '~/a', 'b', '--purpose', '~/why']
+  const [args, options] = await received('run', ...own, '--', '~/x', '--data=~/y', '', 'link/../z')
+  expect(args).toEqual([join(home, 'p.wasm'), ['~/x', '--data=~/y', '', 'link/../z']])
+  expect(options).toMatchObject({ outputDir: join(home, 'res'), each: [join(home, 'a'), 'b'] })
+  expect(options.purpose).toBe('~/why')
+})
+
+test('CLI-1 a ~ in XDG_DATA_HOME is expanded in the default data directory', async () => {
+  vi.stubEnv('XDG_DATA_HOME', '~/share')
+  const [, options] = await received('leave')
+  expect(options.data).toBe(join(home, 'share/askee'))
+})
+
+test('CLI-1 an empty path is a usage error instead of the current directory', async () => {
+  await expect(received('leave', '--erase', '--data', '')).rejects.toThrow('--data <directory> is empty')
+})
+
+/** Placeholders of values that are never paths. A new placeholder belongs either here or in `src/paths.ts`. */
+const NOT_PATHS =
+  `action address arguments campaign capabilities consent continent count domain hash host:port hours id
+  index key kind label language level list minutes multiaddr n name names node number policy provider reason region
+  seconds serial setting size subject text time units use MiB KiB GB % h`.split(/\s+/)
+
+test('CLI-1 every option and argument declares whether it is a path', () => {
+  const undeclared = (command: Command): string[] => [
+    ...[
+      ...command.options.map(({ flags }) => [flags, placeholderOf(flags)] as const),
+      ...command.registeredArguments.map((argument) => [argument.name(), argument.name()] as const),
+    ]
+      .filter(([, placeholder]) => placeholder !== '' && pathKindOf(placeholder) === undefined)
+      .filter(
+        ([name, placeholder]) =>
+          /-(file|dir|folder|path) /.test(name) || !NOT_PATHS.includes(placeholder.split(' ')[0] ?? ''),
+      )
+      .map(([name]) => `${command.name()} ${name}`),
+    ...command.commands.flatMap(undeclared),
+  ]
+  expect(undeclared(createProgram())).toEqual([])
+})
