@@ -13,6 +13,7 @@ import type {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { PaceServing } from './blocks/serving.ts'
+import type { ListenFailure } from './listen-failures.ts'
 import type { MeshMemory } from './memory-file.ts'
 
 /** What the mesh needs. */
@@ -104,6 +105,11 @@ export interface Libp2pMesh extends Mesh {
   /** Chooses relays anew at once: something has changed for `chooseRelays`. */
   reroute(): void
   exchanged(): Exchanged
+  /**
+   * The configured addresses on which the running node does not listen. It still dials out. An IP address with a fixed
+   * port makes `start` throw `mesh/cannot-listen` instead.
+   */
+  listenFailures?(): readonly ListenFailure[]
 }
 
 /** Requests that a node sent since its start, the answers to them, and the bytes in both: each message counts at one node. */

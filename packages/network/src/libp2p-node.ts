@@ -56,6 +56,8 @@ export type AskeeServices = { dht: KadDHT; pubsub: GossipSub; ping: Ping; listen
 export interface Listening {
   addresses(): string[]
   listeners(): Listener[]
+  /** Whether an enabled transport can listen on this kind of address. */
+  supports(address: Multiaddr): boolean
   listen(address: Multiaddr): Promise<void>
   /** Announces the public addresses among them at once, without waiting until four peers have reached them. */
   announcePublic(): void
@@ -72,6 +74,8 @@ export interface NodeComponents {
   readonly direct?: TransportFactory | undefined
   /** Called with every peer that multicast finds. */
   readonly onMulticast: (peer: PeerInfo) => void
+  /** Called when a TCP address cannot be bound. */
+  readonly onListenError?: (address: Multiaddr, error: unknown) => void
 }
 
 /**
@@ -115,7 +119,7 @@ export async function nodeOptions(
       appendAnnounce: [...(init.announce ?? [])],
     },
     transports: [
-      tcp(),
+      reportingTcp(components.onListenError),
       ...(relayClient || on(init.relayServer, false)
         ? [withDirectFirst(withRealAddresses(circuitRelayTransport({ discoveryFilter: NO_DISCOVERY })))]
         : []),
@@ -149,6 +153,7 @@ export async function nodeOptions(
       listening: ({ transportManager, addressManager }) => ({
         addresses: () => transportManager.getAddrs().map(String),
         listeners: () => transportManager.getListeners(),
+        supports: (address) => transportManager.listenTransportForMultiaddr(address) !== undefined,
         listen: (address) => transportManager.listen([address]),
         announcePublic() {
           for (const address of transportManager.getAddrs()) {
@@ -193,6 +198,25 @@ export async function nodeOptions(
 /** A node that is not started. */
 export async function createNode(components: NodeComponents, init: Libp2pMeshInit): Promise<AskeeNode> {
   return createLibp2p({ ...(await nodeOptions(components, init)), start: false })
+}
+
+/** The TCP transport, reporting failed binds. libp2p discards those errors when it is allowed to start anyway. */
+function reportingTcp(onError: NodeComponents['onListenError']): TransportFactory {
+  return (components) => {
+    const transport = tcp()(components)
+    const createListener = transport.createListener.bind(transport)
+    transport.createListener = (options) => {
+      const listener = createListener(options)
+      const listen = listener.listen.bind(listener)
+      listener.listen = (address) =>
+        listen(address).catch((error: unknown) => {
+          onError?.(address, error)
+          throw error
+        })
+      return listener
+    }
+    return transport
+  }
 }
 
 type DiscoveryFactory = NonNullable<Libp2pOptions['peerDiscovery']>[number]

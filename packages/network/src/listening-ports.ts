@@ -1,6 +1,6 @@
-import { createServer } from 'node:net'
-import { AskeeError, decode, encode, errorText, type Logger, type Random } from '@askee/core'
+import { decode, encode, errorText, type Logger, type Random } from '@askee/core'
 import { z } from 'zod'
+import { probePort, TCP_ADDRESS } from './listen-failures.ts'
 import { MemoryFile, type MeshMemory } from './memory-file.ts'
 
 const port = z.number().int().min(1).max(65_535)
@@ -12,7 +12,6 @@ const MAX_FILE_BYTES = 1024
 
 /** An address that leaves the port open: its family and host. */
 const OPEN_PORT = /^\/(ip4|ip6)\/([^/]+)\/tcp\/0$/
-const TCP = /^\/(ip4|ip6)\/([^/]+)\/tcp\/(\d+)$/
 
 /**
  * `<directory>/ports.sealed`: where "any port" was last time. A node that comes back is found by those who remember it,
@@ -31,13 +30,13 @@ export class ListeningPorts {
   async restore(listen: readonly string[]): Promise<string[]> {
     const left = await this.#read()
     // Another address of this node takes that port itself; it is free only until then.
-    const taken = listen.map((address) => Number(TCP.exec(address)?.[3] ?? 0))
+    const taken = listen.map((address) => Number(TCP_ADDRESS.exec(address)?.[3] ?? 0))
     const addresses: string[] = []
     for (const address of listen) {
       const [, family, host = ''] = OPEN_PORT.exec(address) ?? []
       const last = left[family as Family]
       delete left[family as Family]
-      const again = last !== undefined && !taken.includes(last) && (await isFree(last, host))
+      const again = last !== undefined && !taken.includes(last) && (await probePort(last, host)) === undefined
       addresses.push(again ? address.replace(/0$/, String(last)) : address)
     }
     return addresses
@@ -47,7 +46,7 @@ export class ListeningPorts {
   async save(listening: readonly string[]): Promise<void> {
     const ports: Ports = {}
     for (const address of listening) {
-      const [, family, , number] = TCP.exec(address) ?? []
+      const [, family, , number] = TCP_ADDRESS.exec(address) ?? []
       if (family !== undefined) ports[family as Family] ??= Number(number)
     }
     try {
@@ -61,43 +60,5 @@ export class ListeningPorts {
     const file = await this.#file.read(MAX_FILE_BYTES, (bytes) => decode(bytes, fileSchema, MAX_FILE_BYTES))
     const { version: _, ...ports } = file ?? { version: 1 }
     return ports
-  }
-}
-
-async function isFree(number: number, host: string): Promise<boolean> {
-  return (await refusalOf(number, host)) === undefined
-}
-
-/** Why nobody can listen there: the system's code. */
-function refusalOf(number: number, host: string): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const probe = createServer()
-    probe.once('error', (error: NodeJS.ErrnoException) => resolve(error.code))
-    probe.listen({ port: number, host, ipv6Only: true, exclusive: true }, () =>
-      probe.close(() => resolve(undefined)),
-    )
-  })
-}
-
-const REFUSALS: Readonly<Record<string, (port: string, host: string) => string>> = {
-  EADDRINUSE: (port) =>
-    `another program uses port ${port}. Stop it, or listen on another port; 0 picks a free one`,
-  EADDRNOTAVAIL: (_, host) => `this machine has no address ${host}. 0.0.0.0 listens on all of its addresses`,
-  EACCES: (port) => `this user may not use port ${port}. Any user may use ports from 1024 up`,
-}
-
-/**
- * libp2p starts a node whose port is taken, and nobody finds it there.
- * @throws AskeeError `mesh/cannot-listen` for the first address with a port of its own that cannot be had
- */
-export async function assertFree(listen: readonly string[]): Promise<void> {
-  for (const address of listen) {
-    const [, , host = '', port = '0'] = TCP.exec(address) ?? []
-    const code = port === '0' ? undefined : await refusalOf(Number(port), host)
-    if (code === undefined) continue
-    // A machine without IPv6 listens at what else is named.
-    if (host === '::' && (code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT')) continue
-    const why = REFUSALS[code]?.(port, host) ?? `the system refuses it (${code})`
-    throw new AskeeError('mesh/cannot-listen', `cannot listen at ${address}: ${why}.`, { address })
   }
 }

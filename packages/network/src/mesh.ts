@@ -14,6 +14,7 @@ import {
 } from '@askee/core'
 import { Gossip } from './gossip.ts'
 import type { Exchanged, Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
+import type { ListenFailure } from './listen-failures.ts'
 import { Offences } from './offences.ts'
 import { ADDRESSES_TOPIC, addressesRules } from './reach/addresses-topic.ts'
 import { Serving } from './requests/serving.ts'
@@ -74,6 +75,10 @@ class MeshOverLibp2p implements Libp2pMesh {
 
   addresses(): string[] {
     return this.#running?.node.getMultiaddrs().map(String) ?? []
+  }
+
+  listenFailures(): readonly ListenFailure[] {
+    return this.#running?.listenFailures ?? []
   }
 
   peers(): NodeId[] {

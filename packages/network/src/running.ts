@@ -23,7 +23,13 @@ import { gossipStreams } from './gossip-streams.ts'
 import type { Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
 import { KnownPeers } from './known-peers.ts'
 import { type AskeeNode, createNode, usesRelays } from './libp2p-node.ts'
-import { assertFree, ListeningPorts } from './listening-ports.ts'
+import {
+  assertFixedPortsFree,
+  bindFailure,
+  type ListenFailure,
+  unsupportedAddress,
+} from './listen-failures.ts'
+import { ListeningPorts } from './listening-ports.ts'
 import { clearUp } from './memory-file.ts'
 import { hearOfPeers, limitNames } from './more-peers.ts'
 import type { Offences } from './offences.ts'
@@ -64,6 +70,7 @@ export interface RunningMesh {
   readonly blocks: Blocks
   readonly upkeep: RecordUpkeep
   readonly traffic: Pick<DirectTraffic, 'bytes'>
+  readonly listenFailures: readonly ListenFailure[]
   closestKnown(key: Uint8Array, count: number): NodeId[]
   closestPeers(key: Uint8Array, count: number, signal: AbortSignal | undefined): Promise<NodeId[]>
   dial(address: string, signal: AbortSignal | undefined): Promise<NodeId>
@@ -97,7 +104,8 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
     const ownRecords = (await memory?.load(datastore)) ?? []
     const ports = init.memory === undefined ? undefined : new ListeningPorts(init.memory, random, logger)
     const listen = init.listen ?? DEFAULT_LISTEN
-    await assertFree(listen)
+    await assertFixedPortsFree(listen)
+    const listenFailures: ListenFailure[] = []
     let multicastFound: (peer: PeerInfo) => void = () => {}
     const arranged = usesRelays(init) && init.network === 'public'
     const traffic = new DirectTraffic()
@@ -112,6 +120,10 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
         gater: connectionGater(init.network, offences, trusted),
         topics: init.topics,
         direct: webRTC,
+        onListenError: (address, error) => {
+          const failure = bindFailure(address.toString(), error)
+          if (failure !== undefined) listenFailures.push(failure)
+        },
         onMulticast: (peer) => {
           trusted.addPeer(peer.id)
           multicastFound(peer)
@@ -223,6 +235,11 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
     signal?.throwIfAborted()
     stops.push(() => node.stop())
     await node.start()
+    for (const address of listen) {
+      if (!node.services.listening.supports(multiaddr(address)))
+        listenFailures.push(unsupportedAddress(address))
+    }
+    for (const { address, cause, message } of listenFailures) logger.warn({ address, cause }, message)
     // Its owner said that others reach it: they are told where from the start.
     if (init.relayServer === 'on') node.services.listening.announcePublic()
     await ports?.save(node.services.listening.addresses())
@@ -264,6 +281,7 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
       blocks,
       upkeep,
       traffic,
+      listenFailures,
       reroute() {
         if (!usesRelays(init)) return
         void relays.look()

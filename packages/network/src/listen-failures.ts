@@ -1,0 +1,80 @@
+import { createServer } from 'node:net'
+import { AskeeError, errorText } from '@askee/core'
+
+/** A configured address on which the node could not listen. */
+export interface ListenFailure {
+  /** The multiaddr. */
+  readonly address: string
+  readonly cause: 'address-not-local' | 'port-in-use' | 'permission-denied' | 'unsupported' | 'other'
+  /** A sentence for the user with the address, the cause and the next step. */
+  readonly message: string
+}
+
+/** Matches a TCP multiaddr and captures its family, host and port. */
+export const TCP_ADDRESS = /^\/(ip4|ip6)\/([^/]+)\/tcp\/(\d+)$/
+
+function failure(address: string, cause: ListenFailure['cause'], reason: string): ListenFailure {
+  return { address, cause, message: `cannot listen at ${address}: ${reason}.` }
+}
+
+/** Explains a failed bind. Returns undefined for `::` on a machine without IPv6: that address is a default. */
+export function bindFailure(address: string, error: unknown): ListenFailure | undefined {
+  const [, , host = '', , port = ''] = address.split('/')
+  const { code } = error as NodeJS.ErrnoException
+  switch (code) {
+    case 'EADDRINUSE':
+      return failure(
+        address,
+        'port-in-use',
+        `another program uses port ${port}. Stop it, or listen on another port; 0 picks a free one`,
+      )
+    case 'EADDRNOTAVAIL':
+    case 'EAFNOSUPPORT':
+      if (host === '::') return undefined
+      return failure(
+        address,
+        'address-not-local',
+        `this machine has no address ${host}. 0.0.0.0 listens on all of its addresses`,
+      )
+    case 'EACCES':
+      return failure(
+        address,
+        'permission-denied',
+        `this user may not use port ${port}. Any user may use ports from 1024 up`,
+      )
+    default:
+      return failure(address, 'other', `the system refuses it (${code ?? errorText(error)})`)
+  }
+}
+
+/** The failure for an address that no enabled transport can listen on. */
+export function unsupportedAddress(address: string): ListenFailure {
+  return failure(address, 'unsupported', 'expected a TCP address such as /ip4/0.0.0.0/tcp/4001')
+}
+
+/** Binds the port and releases it again. Returns the error if the bind fails. */
+export function probePort(port: number, host: string): Promise<Error | undefined> {
+  return new Promise((resolve) => {
+    const probe = createServer()
+    probe.once('error', resolve)
+    probe.listen({ port, host, ipv6Only: true, exclusive: true }, () => probe.close(() => resolve(undefined)))
+  })
+}
+
+/**
+ * Checks the addresses that have a fixed port. Peers expect the node there, and libp2p would start without them.
+ * @throws AskeeError `mesh/cannot-listen` that names every such address that cannot be bound
+ */
+export async function assertFixedPortsFree(listen: readonly string[]): Promise<void> {
+  const failures: ListenFailure[] = []
+  for (const address of listen) {
+    const [, , host = '', port = '0'] = TCP_ADDRESS.exec(address) ?? []
+    const error = port === '0' ? undefined : await probePort(Number(port), host)
+    const failed = error && bindFailure(address, error)
+    if (failed !== undefined) failures.push(failed)
+  }
+  const [first] = failures
+  if (first === undefined) return
+  const message = failures.map(({ message }) => message).join('\n')
+  throw new AskeeError('mesh/cannot-listen', message, { address: first.address, failures })
+}

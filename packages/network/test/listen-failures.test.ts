@@ -1,0 +1,66 @@
+import { createServer } from 'node:net'
+import { describe, expect, it } from 'vitest'
+import { bindFailure } from '../src/listen-failures.ts'
+import { loopbackNode } from './nodes.ts'
+
+describe('listen addresses', () => {
+  it('NET-1 fails to start and names every fixed port that cannot be bound', async () => {
+    const other = createServer()
+    const port = await new Promise<number>((resolve) =>
+      other.listen(0, '127.0.0.1', () => resolve((other.address() as { port: number }).port)),
+    )
+    const taken = `/ip4/127.0.0.1/tcp/${port}`
+    const foreign = '/ip4/192.0.2.1/tcp/4001'
+    await expect(loopbackNode({ listen: [taken, foreign] }).start()).rejects.toMatchObject({
+      code: 'mesh/cannot-listen',
+      message: expect.stringMatching(`another program uses port ${port}.*\n.*no address 192.0.2.1`),
+      details: {
+        failures: [
+          { address: taken, cause: 'port-in-use' },
+          { address: foreign, cause: 'address-not-local' },
+        ],
+      },
+    })
+
+    const node = loopbackNode({ listen: ['/ip4/127.0.0.1/tcp/0', taken] })
+    await expect(node.start()).rejects.toMatchObject({ code: 'mesh/cannot-listen' })
+    await new Promise((resolve) => other.close(resolve))
+    // The same node starts once the port is free, and restarts on the port that it just used.
+    for (let time = 0; time < 2; time++) {
+      await node.start()
+      expect(node.addresses().join()).toContain(`/tcp/${port}/`)
+      expect(node.listenFailures?.()).toEqual([])
+      await node.stop()
+    }
+  })
+
+  it('NET-1 starts and reports the other addresses on which it cannot listen', async () => {
+    const foreign = '/ip4/192.0.2.1/tcp/0'
+    const quic = '/ip4/127.0.0.1/udp/0/quic-v1'
+    const node = loopbackNode({ listen: [foreign, '/ip4/127.0.0.1/tcp/0', quic] })
+    await node.start()
+    const [addresses, failures] = [node.addresses(), node.listenFailures?.()]
+    await node.stop()
+    expect(addresses).toHaveLength(1)
+    expect(failures).toEqual([
+      {
+        address: foreign,
+        cause: 'address-not-local',
+        message: expect.stringContaining('no address 192.0.2.1'),
+      },
+      { address: quic, cause: 'unsupported', message: expect.stringContaining('expected a TCP address') },
+    ])
+  })
+
+  it('NET-1 reports a privileged port as a permission problem', () => {
+    expect(bindFailure('/ip4/0.0.0.0/tcp/80', { code: 'EACCES' })).toMatchObject({
+      cause: 'permission-denied',
+      message: expect.stringContaining('may not use port 80'),
+    })
+  })
+
+  it('NET-1 does not report the IPv6 wildcard on a machine without IPv6', () => {
+    expect(bindFailure('/ip6/::/tcp/0', { code: 'EAFNOSUPPORT' })).toBeUndefined()
+    expect(bindFailure('/ip6/::1/tcp/0', { code: 'EAFNOSUPPORT' })?.cause).toBe('address-not-local')
+  })
+})
