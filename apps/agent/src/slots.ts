@@ -1,7 +1,8 @@
 import { totalmem } from 'node:os'
 
-/** What is reckoned for a task where no consent allows it more. Bytes. */
-const USUAL_TASK = 1024 ** 3
+const GIB = 1024 ** 3
+/** Bytes budgeted for a task unless a consent allows more. */
+const USUAL_TASK = GIB
 
 /**
  * How many tasks run at once, so that they can take the share of all processors that the rules allow. Each keeps one busy. Half of the
@@ -16,7 +17,9 @@ export function slotsFor(
   taskBytes = USUAL_TASK,
 ): number {
   const wanted = Math.ceil((percent / 100) * processors)
-  return Math.max(1, Math.min(wanted, Math.floor(memoryBytes / 2 / Math.max(USUAL_TASK, taskBytes))))
+  // Firmware and graphics reserve some memory: a laptop with 8 GiB reports about 7.6.
+  const installed = Math.ceil(memoryBytes / GIB) * GIB
+  return Math.max(1, Math.min(wanted, Math.floor(installed / 2 / Math.max(USUAL_TASK, taskBytes))))
 }
 
 /** What this program and its tasks may have: a container or a service can be given less than the machine has. Bytes. */

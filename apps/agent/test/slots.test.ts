@@ -16,6 +16,9 @@ describe('how many tasks run at once', () => {
     { percent: 100, processors: 4, memory: 1, slots: 1 },
     { percent: 100, processors: 8, memory: 16, task: 4, slots: 2 },
     { percent: 100, processors: 8, memory: 16, task: 0.25, slots: 8 },
+    // Laptops with 4 and 8 GiB under a default invitation.
+    { percent: 50, processors: 4, memory: 3.7, task: 2, slots: 1 },
+    { percent: 50, processors: 8, memory: 7.6, task: 2, slots: 2 },
   ])(
     'GOV-3 is $slots of $processors processors and $memory GiB at $percent %',
     ({ percent, processors, memory, task, slots }) => {

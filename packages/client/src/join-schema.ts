@@ -1,4 +1,4 @@
-import { eachLimit, LIMITS } from '@askee/consent/terms'
+import { eachLimit, INVITATION_LIFETIME_MS, INVITATION_LIMITS, LIMITS } from '@askee/consent/terms'
 import { z } from 'zod'
 import { consentSchema, manifestRequestSchema } from './consent-schema.ts'
 
@@ -9,11 +9,11 @@ export const MAX_LINK_LENGTH = 16_384
 
 const HOUR_MS = 3_600_000
 
-/** What a requester asks for. Limits that are not named are modest ones. */
+/** What a requester asks for. Omitted limits take the defaults of a new invitation. */
 export const inviteSchema = manifestRequestSchema.extend({
-  lifetimeMs: manifestRequestSchema.shape.lifetimeMs.default(7 * 24 * HOUR_MS),
+  lifetimeMs: manifestRequestSchema.shape.lifetimeMs.default(INVITATION_LIFETIME_MS),
   maxRenewals: manifestRequestSchema.shape.maxRenewals.unwrap().default(3),
-  ...eachLimit((name) => LIMITS[name].schema.default(LIMITS[name].usual)),
+  ...eachLimit((name) => LIMITS[name].schema.default(INVITATION_LIMITS[name])),
   validForMs: manifestRequestSchema.shape.validForMs.default(30 * 24 * HOUR_MS),
 })
 export type InviteRequest = z.input<typeof inviteSchema>
@@ -31,6 +31,8 @@ export const ownInvitationSchema = z.object({
   expires: z.number(),
   purpose: z.string(),
   kinds: consentSchema.shape.kinds,
+  /** The limits that it asks for. Older agents omit them. */
+  limits: consentSchema.shape.limits.optional(),
   name: z.string().nullable(),
   domain: z.string().nullable(),
   created: z.number(),

@@ -33,7 +33,7 @@ interface Limit {
   readonly schema: z.ZodNumber
   /** `most`: a higher number allows more. `least`: a lower one does. */
   readonly bound: 'most' | 'least'
-  /** What is asked for where nobody says a number. */
+  /** Default of `consent grant` and `consent offer`. Invitations default to {@link INVITATION_LIMITS}. */
   readonly usual: number
   readonly unit: string
   readonly what: string
@@ -102,7 +102,7 @@ export const LIMITS = {
     bound: 'most',
     usual: 1,
     unit: 'h',
-    what: 'longest task',
+    what: 'processor time of a task',
     option: 'task-hours',
   },
 } as const satisfies Record<string, Limit>
@@ -111,6 +111,17 @@ export type LimitName = keyof typeof LIMITS
 /** A number for each limit. */
 export type Limits = { readonly [Name in LimitName]: number }
 export const LIMIT_NAMES = Object.keys(LIMITS) as readonly LimitName[]
+
+/** What a new invitation asks for by default. These are ceilings sized for real programs, not reservations. */
+export const INVITATION_LIMITS: Limits = {
+  ...eachLimit((name) => LIMITS[name].usual),
+  cpuPercentMax: 50,
+  ramMbMax: 2048,
+  storageGbMax: 10,
+  maxDurationHours: 8,
+}
+/** How long a consent to a new invitation lasts by default. */
+export const INVITATION_LIFETIME_MS: Milliseconds = 90 * 24 * 3600_000
 
 /**
  * What may be done beside the work. Each grant has every protection, also where a manifest wishes otherwise; a permission can be declined.

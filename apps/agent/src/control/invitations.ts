@@ -1,5 +1,6 @@
 import { inviteSchema, type JoinedView, joinSchema, type OwnInvitationView } from '@askee/client'
 import { type ConsentRegistry, signConsentManifest, verifyConsentManifest } from '@askee/consent'
+import { limitsOf } from '@askee/consent/terms'
 import { AskeeError, type Clock, parse, type Random, toHex } from '@askee/core'
 import {
   type Domains,
@@ -62,8 +63,12 @@ export function invitationRoutes(server: FastifyInstance, parts: InvitationRoute
 function invitationView({ manifest, until, ...invitation }: OwnInvitation): OwnInvitationView {
   const { id, link, code, reach, created } = invitation
   const { name, domain, terms } = verifyConsentManifest(manifest).manifest
-  const [purposes, kinds] = [terms.purposes, [...terms.permissions.tasks.kinds]]
-  return { id, link, code, reach, created, expires: until, purpose: purposes.join('; '), kinds, name, domain }
+  const asked = {
+    purpose: terms.purposes.join('; '),
+    kinds: [...terms.permissions.tasks.kinds],
+    limits: limitsOf(terms.permissions),
+  }
+  return { id, link, code, reach, created, expires: until, ...asked, name, domain }
 }
 
 /** What is wrong with a manifest, in the words of somebody who was given a code. */
