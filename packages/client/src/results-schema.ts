@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { campaignSchema, campaignStateSchema, digest, taskSchema } from './schema.ts'
+import { campaignSchema, campaignStateSchema, digest, taskFailureSchema, taskSchema } from './schema.ts'
 
 /** A task whose result names its output instead of holding it. */
 const taskOverviewSchema = taskSchema.extend({
@@ -20,8 +20,16 @@ export const resultSchema = z.discriminatedUnion('type', [
     digest,
     /** Base64; null when it is large: read it by its digest. */
     output: z.string().nullable(),
+    /** Decimal. Older agents omit it. */
+    fuel: z.string().optional(),
+    cpuTimeMs: taskSchema.shape.cpuTimeMs,
   }),
-  z.object({ type: z.literal('undecidable'), index: z.number().int(), reason: z.string() }),
+  z.object({
+    type: z.literal('undecidable'),
+    index: z.number().int(),
+    reason: z.string(),
+    failure: taskFailureSchema.optional(),
+  }),
   z.object({ type: z.literal('over'), state: campaignStateSchema }),
 ])
 export type ResultView = z.output<typeof resultSchema>

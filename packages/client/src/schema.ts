@@ -57,7 +57,12 @@ export const submitSchema = z.strictObject({
   prove: z.enum(['factors']).optional(),
   /** Only volunteers that sign that they contain tasks, in this version or a newer one. */
   claims: z.boolean().default(false),
+  /** At most 90 days. */
   deadlineMs: z.number().int().positive(),
+  /** `progress`: `deadlineMs` starts again whenever a task advances, for at most 90 days in all. Default: `submission`. */
+  deadlineFrom: z.enum(['submission', 'progress']).optional(),
+  /** `ceilings`: volunteers who allow less memory or time than `resources` still get the tasks that fit. Default: `required`. */
+  limits: z.enum(['required', 'ceilings']).optional(),
   minReputation: z.number().min(0).max(1),
 })
 export type SubmitRequest = z.input<typeof submitSchema>
@@ -76,6 +81,31 @@ export const preparedProgramSchema = z.object({
   warnings: z.array(z.string()).optional(),
 })
 
+/** Why volunteers could not compute a task. */
+export const taskFailureSchema = z.object({
+  /** `time` and `memory`: the campaign's limit. `volunteer-time` and `volunteer-memory`: a volunteer's lower one. */
+  cause: z.enum(['time', 'memory', 'volunteer-time', 'volunteer-memory', 'module', 'engine']),
+  /** The error code that a volunteer reported, such as `fault/wall-time`. */
+  code: z.string(),
+  /** The cause as a phrase for people. */
+  message: z.string(),
+  /** CPU time of the failed attempt, as its volunteer reported it; missing below a second and from older volunteers. */
+  cpuTimeMs: z.number().optional(),
+  /** How many volunteers failed. */
+  volunteers: z.number().int(),
+})
+export type TaskFailureView = z.output<typeof taskFailureSchema>
+
+/** How far the most advanced replica of an undecided task is, as volunteers report it. */
+const taskProgressSchema = z.object({
+  cpuTimeMs: z.number(),
+  fuel: decimal,
+  /** Replicas whose volunteers are connected and not frozen. */
+  running: z.number().int(),
+  /** The checkpoint from which another volunteer would resume. */
+  checkpoint: z.object({ cpuTimeMs: z.number(), fuel: decimal, bytes: z.number() }).optional(),
+})
+
 export const taskSchema = z.object({
   id: z.string(),
   index: z.number().int(),
@@ -89,6 +119,12 @@ export const taskSchema = z.object({
   /** Votes for the accepted result by the engine that their nodes say they have. */
   engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()).default({}),
   reason: z.string().nullable(),
+  /** Present while a task without a result has failed somewhere. The failure is final once the task is `undecidable`. */
+  failure: taskFailureSchema.optional(),
+  /** Present once an undecided task has run for some seconds. */
+  progress: taskProgressSchema.optional(),
+  /** CPU time of the accepted result, as a volunteer reported it; missing below a second and from older volunteers. */
+  cpuTimeMs: z.number().optional(),
 })
 
 export const campaignStateSchema = z.enum(['running', 'finished', 'expired', 'cancelled'])
@@ -106,6 +142,12 @@ const volunteers = z.object({
   disreputable: z.number().int(),
   /** Who do not claim the software that the campaign asks for. */
   unattested: z.number().int().default(0),
+  /** Of those that are `gone`: paused by their owners or rules. Missing when 0, like the next two. */
+  paused: z.number().int().optional(),
+  /** Of those that are `ready`: their tasks are frozen while a person uses the machine. */
+  frozen: z.number().int().optional(),
+  /** Of those that are `ready`: an undecided task needs more memory or time than they allow. */
+  limited: z.number().int().optional(),
 })
 export type VolunteersView = z.output<typeof volunteers>
 
@@ -148,6 +190,12 @@ const campaignSummarySchema = z.object({
   /** Answers that its checker did not find right, of tasks without a result. */
   refused: z.number().int().default(0),
   undecided: z.number().int(),
+  /** Of the `undecided` tasks: those that ended with a failure. Missing when 0. */
+  failed: z.number().int().optional(),
+  /** The failure of the first task that has one, final or not. */
+  failure: taskFailureSchema.optional(),
+  /** Progress of the most advanced undecided task. */
+  progress: taskProgressSchema.optional(),
 })
 export type CampaignSummaryView = z.output<typeof campaignSummarySchema>
 export const campaignListSchema = z.array(campaignSummarySchema)
