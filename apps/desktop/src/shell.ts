@@ -86,6 +86,8 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   icon.on('click', () => openApp(null))
   let drawn = ''
   const draw = (sight: Sight): void => {
+    // Any change to TZ, even a deletion, makes Node detect the system's time zone again.
+    if (process.env.TZ === undefined) delete process.env.TZ
     const model = trayModel(sight, { words, startsAtLogin: atLogin?.isSet() ?? null })
     // A new menu closes one that is open.
     if (JSON.stringify(model) === drawn) return

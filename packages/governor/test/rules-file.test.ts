@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
+  contradictionsOf,
   DAY,
   DEFAULT_RULES,
   joined,
@@ -80,6 +81,15 @@ describe('a file of rules', () => {
     ['Mo-Fr: 22:00-6:00; Sa, So: ganztägig', 'line 1: "So" begins another rule'],
     ['Mon: 8-10pm', 'line 1: "8-10pm" can be read in two ways'],
     ['Mon: 10pm-6', 'line 1: "10pm-6" can be read in two ways'],
+    ['Mon: 9-5', 'line 1: "9-5" can be read in two ways'],
+    ['weekdays 12 to 6', 'line 1: "12 to 6" can be read in two ways'],
+    ['Mon: 9-12, 1-5', 'line 1: "1-5" can be read in two ways'],
+    ['battery: 0.5', 'line 1: "0.5" can be read in two ways. Write 50 % or 0.5 %.'],
+    ['memory: 0,8', 'Write 80 % or 0.8 %.'],
+    ['away: 1.0', 'Write 100 % or 1 %.'],
+    ['here: 0.07', 'Write 7 % or 0.07 %.'],
+    ['cpu: 0.2 for 5 min', 'Write 20 % or 0.2 %.'],
+    ['battery: never', 'Write 100 % to work only on mains power, or off'],
     ['Mon: 13pm-14pm', 'line 1: "13pm-14pm" is not a time of day'],
     ['Mo, Xy: 1-2', 'line 1: "xy" is not a day'],
     ['Mon-Wed: 1-2\r\nTuesday: 3-4', 'line 2: Line 1 already covers the same'],
@@ -90,6 +100,32 @@ describe('a file of rules', () => {
     ['temperature: 20 °C', 'line 1: "20 °C" cannot be understood. Write a number from 30 to 110 °C'],
   ])('GOV-3 is refused with the line and the reason: %j', (file, reason) => {
     expect(refusal(file)).toContain(reason)
+  })
+
+  it.each([
+    ['Mon: 9:00-5:00', ['unclear/hours']],
+    ['Sun: 10am-6am', ['unclear/hours']],
+    ['battery: 0.5 %', ['unclear/fraction']],
+    ['network: 0', ['never/low-threshold']],
+    ['memory: 8', ['never/low-threshold']],
+    ['not beside: steam*', ['unmatched/wildcard']],
+    ['not beside: /usr/bin/node', ['fights/own-programs']],
+    ['Mon: 22-6\nTue: 9-17\nWed: 1-5, 9-12\nThu: 9-0\nSat: 13-5\nnetwork: 0.5', []],
+  ])('GOV-3 accepts %j with the warnings %j', (file, warnings) => {
+    expect(contradictionsOf(readRules(file))).toEqual(warnings)
+  })
+
+  it('GOV-3 warns about listed programs where the agent cannot see any', () => {
+    const past = { temperature: null, worked: null, seesPrograms: false }
+    expect(contradictionsOf(readRules('not beside: steam'), past)).toEqual(['unmatched/unsupported'])
+    expect(contradictionsOf(DEFAULT_RULES, past)).toEqual([])
+  })
+
+  it('GOV-3 reads ambiguous lines literally on request, as earlier releases did', () => {
+    expect(readRules('Mon: 9-5\nbattery: 0.5', 'read-literally')).toMatchObject({
+      hours: [{ from: 9 * 60, to: DAY + 5 * 60 }],
+      battery: 0.5,
+    })
   })
 
   it('GOV-3 names every line that cannot be understood', () => {

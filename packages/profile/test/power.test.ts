@@ -33,8 +33,32 @@ describe('power and heat', () => {
     expect(batteryOf(sys(battery('BAT0', 'Charging', 40)))).toBe('mains')
     expect(batteryOf(sys(battery('BAT0', 'Discharging', 40)))).toBe(40)
     expect(batteryOf(sys(battery('mouse', 'Discharging', 5, 'Device')))).toBe('mains')
+  })
+
+  it('GOV-1 combines several batteries by their size, and ignores an empty bay', () => {
     const two = { ...battery('BAT0', 'Discharging', 10), ...battery('BAT1', 'Not charging', 80) }
-    expect(batteryOf(sys(two))).toBe(80)
+    expect(batteryOf(sys(two))).toBe(45)
+    const sizes = {
+      'class/power_supply/BAT0/energy_full': '72000000',
+      'class/power_supply/BAT1/charge_full': '2000000',
+      'class/power_supply/BAT1/voltage_min_design': '12000000',
+    }
+    expect(batteryOf(sys({ ...two, ...sizes }))).toBe(28)
+    expect(batteryOf(sys({ ...two, 'class/power_supply/BAT1/present': '0' }))).toBe(10)
+  })
+
+  it('GOV-1 computes the charge when the driver reports no percentage', () => {
+    const unknown = { ...battery('BAT0', 'Discharging', 0), 'class/power_supply/BAT0/capacity': '' }
+    expect(batteryOf(sys(unknown))).toBeNull()
+    const charge = { 'class/power_supply/BAT0/charge_now': '1', 'class/power_supply/BAT0/charge_full': '4' }
+    expect(batteryOf(sys({ ...unknown, ...charge }))).toBe(25)
+  })
+
+  it('GOV-1 treats a discharging UPS as a battery', () => {
+    const ups = (status: string) => ({ ...battery('ups', status, 20), 'class/power_supply/ups/type': 'UPS' })
+    expect(batteryOf(sys(ups('Full')))).toBe('mains')
+    expect(batteryOf(sys(ups('Discharging')))).toBe(20)
+    expect(batteryOf(sys({ ...ups('Discharging'), ...battery('BAT0', 'Full', 100) }))).toBe(20)
   })
 
   it('GOV-1 GOV-2 takes the hottest processor, no other sensor, and says when there is none', () => {

@@ -11,7 +11,12 @@ const WEEK = 7 * DAY
 const ENOUGH = DAY
 
 /** These rules, and what they would have made of the last seven days. @param past oldest first */
-export function rulesView(rules: Rules, origin: RulesView['origin'], past: readonly Signals[]): RulesView {
+export function rulesView(
+  rules: Rules,
+  origin: RulesView['origin'],
+  past: readonly Signals[],
+  seesPrograms = true,
+): RulesView {
   const last = past.at(-1)?.at ?? 0
   const week = past.filter(({ at }) => at > last - WEEK)
   const allowed = allowedTime(replay(week, rules))
@@ -22,6 +27,7 @@ export function rulesView(rules: Rules, origin: RulesView['origin'], past: reado
   const contradictions = contradictionsOf(rules, {
     temperature: heats[Math.floor(heats.length / 2)] ?? null,
     worked: recorded < ENOUGH ? null : allowed / 60_000,
+    seesPrograms,
   })
   return {
     rules,

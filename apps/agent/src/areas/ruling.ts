@@ -9,7 +9,13 @@ import {
   rulesSchema,
   UNATTENDED_RULES,
 } from '@askee/governor/rules'
-import { createSignalWatch, type Signals, type SignalWatch, unattendedSignals } from '@askee/profile'
+import {
+  createSignalWatch,
+  refreshTimeZone,
+  type Signals,
+  type SignalWatch,
+  unattendedSignals,
+} from '@askee/profile'
 import { rememberedFile } from '../remembered.ts'
 import type { AgentBase } from './base.ts'
 import { lastInput } from './last-input.ts'
@@ -50,6 +56,7 @@ export function createRuling(base: AgentBase, { onJudgement, datagrams }: Ruling
   const file = rememberedFile(base, 'rules', rulesSchema)
   const history = createSignalHistory(base)
   const watch = init.signals === 'watch' ? createSignalWatch({ clock, timers, datagrams }) : null
+  const seesPrograms = watch !== null && process.platform === 'linux'
   let own: Rules | undefined
   let signals = unattendedSignals(clock.now())
   let observed: Observed | undefined
@@ -71,6 +78,7 @@ export function createRuling(base: AgentBase, { onJudgement, datagrams }: Ruling
     if (isLooking) return
     isLooking = true
     try {
+      refreshTimeZone()
       if (watch === null) return judge(unattendedSignals(clock.now()))
       const seen = await watch.read(rules().programs)
       const next = { ...seen, input: lastInput(heard, seen) }
@@ -89,11 +97,15 @@ export function createRuling(base: AgentBase, { onJudgement, datagrams }: Ruling
       const [now, past] = [rules(), history.past()]
       // A window asks at every event, and a week takes a while to go through.
       if (shown?.rules !== now || shown.past !== past) {
-        shown = { rules: now, past, view: rulesView(now, own === undefined ? 'default' : 'person', past) }
+        shown = {
+          rules: now,
+          past,
+          view: rulesView(now, own === undefined ? 'default' : 'person', past, seesPrograms),
+        }
       }
       return shown.view
     },
-    test: (others) => rulesView(others, 'person', history.past()),
+    test: (others) => rulesView(others, 'person', history.past(), seesPrograms),
     set(next) {
       own = next
       observed = undefined

@@ -1,5 +1,5 @@
 import type { RulesView } from '@askee/client'
-import { lengthOf } from '@askee/governor/rules'
+import { contradictionsOf, lengthOf, type Rules } from '@askee/governor/rules'
 
 const HOUR_MS = 3_600_000
 
@@ -12,6 +12,19 @@ const CONTRADICTIONS: Readonly<Record<string, string>> = {
   'fights/heat': 'The processor is usually as hot as this limit: it would stop all the time.',
   'felt/while-here': 'It works while you are here: your other programs may get slower.',
   'fights/own-programs': 'You name a program that Askee itself runs as: it would wait for itself.',
+  'never/low-threshold':
+    'The processor, network or memory limit is so low that it would always wait. For no limit, write off.',
+  'unclear/hours':
+    'Some hours run from one morning into the next. Times use the 24-hour clock: five in the afternoon is 17:00.',
+  'unclear/fraction': 'A percentage is below 1 %. For half, write 50 %.',
+  'unmatched/wildcard':
+    'Wildcards in "not beside" match nothing. Write the name, path or folder of the program.',
+  'unmatched/unsupported': 'This agent cannot see which programs run, so "not beside" has no effect.',
+}
+
+/** Warnings about rules that are meant for other machines, as in a fleet policy. */
+export function rulesWarnings(rules: Rules): string[] {
+  return contradictionsOf(rules).map((code) => `CAREFUL: ${CONTRADICTIONS[code] ?? code}`)
 }
 
 /** The file, with what is to be said about it as comments. */

@@ -13,9 +13,9 @@ const UNITS = [
 /** Numbers, times and sizes as a language writes them. */
 export function formatsIn(language: Language) {
   const number = new Intl.NumberFormat(language, { maximumFractionDigits: 2 })
-  const clock = new Intl.DateTimeFormat(language, { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' })
-  const date = new Intl.DateTimeFormat(language, { day: 'numeric', month: 'long' })
-  const dateOfYear = new Intl.DateTimeFormat(language, { day: 'numeric', month: 'long', year: 'numeric' })
+  const clock = dateFormat(language, { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' })
+  const date = dateFormat(language, { day: 'numeric', month: 'long' })
+  const dateOfYear = dateFormat(language, { day: 'numeric', month: 'long', year: 'numeric' })
 
   function count(value: number): string {
     return number.format(value)
@@ -115,6 +115,18 @@ export function formatsIn(language: Language) {
     return large.format(Number(fuel))
   }
   return { count, several, moment, clockTime, day, span, duration, hours, delay, energy, megabytes, work }
+}
+
+/** An `Intl.DateTimeFormat` keeps the time zone of its creation, so this one is replaced when the zone changes. */
+function dateFormat(language: Language, options: Intl.DateTimeFormatOptions): { format(at: number): string } {
+  let cached: { readonly offset: number; readonly format: Intl.DateTimeFormat } | undefined
+  return {
+    format(at) {
+      const offset = new Date(at).getTimezoneOffset()
+      if (cached?.offset !== offset) cached = { offset, format: new Intl.DateTimeFormat(language, options) }
+      return cached.format.format(at)
+    },
+  }
 }
 
 function isSameDay(a: number, b: number): boolean {

@@ -1,4 +1,5 @@
-import { DAY, HOUR, type Span, WEEK } from './hours.ts'
+import { DAY, HOUR, isTwelveHourRange, type Span, WEEK } from './hours.ts'
+import type { Ambiguity } from './settings.ts'
 
 /** Spellings of days in English and German, Monday first; a trailing `s` or full stop makes no difference. */
 const SPELLINGS: readonly (readonly string[])[] = [
@@ -76,13 +77,14 @@ function named(text: string): readonly number[] | undefined {
 const WHOLE = /^(?:all day|all|always|whole day|24 ?h|ganztägig|ganztaegig|ganztags|immer|den ganzen tag)$/
 const NEVER = /^(?:never|none|no|nothing|off|nie|aus|nichts|-|)$/
 const HALF = /[ap]\.?m\.?\s*$/
+const BARE_HOUR = /^\s*[1-9]\d?\s*$/
 const CLOCK = /^(\d{1,2})(?:[:.h](\d{2}))?\s*(?:(am|pm|a\.m\.?|p\.m\.?)|uhr|h|o'clock)?$/
 
 /**
  * Minutes of a day, such as `22:00-6:00, 12-13`, which may go on into the next one.
  * @returns a string that says what is wrong
  */
-export function timesOf(text: string): readonly Span[] | string {
+export function timesOf(text: string, ambiguity: Ambiguity): readonly Span[] | string {
   const plain = text.toLowerCase().trim()
   if (WHOLE.test(plain)) return [{ from: 0, to: DAY }]
   if (NEVER.test(plain)) return []
@@ -97,7 +99,16 @@ export function timesOf(text: string): readonly Span[] | string {
       return `"${part}" can be read in two ways. Write am or pm at both times, or for instance 20:00-22:00.`
     }
     if (from === to) return `"${part}" ends when it begins. For the whole day write: all day.`
-    spans.push({ from, to: to > from ? to : to + DAY })
+    const span = { from, to: to > from ? to : to + DAY }
+    const previous = spans.at(-1)
+    // The second range of `9-12, 1-5` is probably the afternoon.
+    const isAfterLunch =
+      previous !== undefined && previous.to <= 13 * HOUR && from >= HOUR && to <= previous.from
+    const isBare = BARE_HOUR.test(first) && BARE_HOUR.test(last)
+    if (ambiguity === 'refuse' && isBare && (isTwelveHourRange(span) || (isAfterLunch && from < to))) {
+      return `"${part}" can be read in two ways. Write am or pm at both times, or use the 24-hour clock, as in 9:00-17:00.`
+    }
+    spans.push(span)
   }
   return spans
 }

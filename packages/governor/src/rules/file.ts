@@ -2,7 +2,7 @@ import { AskeeError } from '@askee/core'
 import { daysOf, onDays, timesOf } from './days.ts'
 import { DAY, joined, type Span, WEEK } from './hours.ts'
 import { DEFAULT_RULES, type Rules } from './rules.ts'
-import { SETTINGS } from './settings.ts'
+import { type Ambiguity, SETTINGS } from './settings.ts'
 
 /** The longest file of rules, in characters. */
 export const MAX_RULES_LENGTH = 100_000
@@ -27,9 +27,10 @@ export function rulesText(bytes: Uint8Array): string {
 /**
  * The rules that a person wrote down, `Mon-Fri: 22:00-6:00` or `battery: 30 %` a line. What is not said stays as it is by default;
  * when any day is named, the others have no hours.
+ * @param ambiguity `read-literally` is for text whose author cannot be asked, such as a fleet policy that is already signed
  * @throws AskeeError `rules/lines` with every line that cannot be understood, and why
  */
-export function readRules(text: string): Rules {
+export function readRules(text: string, ambiguity: Ambiguity = 'refuse'): Rules {
   if (text.length > MAX_RULES_LENGTH) {
     throw new AskeeError('rules/lines', `a rules file has at most ${MAX_RULES_LENGTH} characters`)
   }
@@ -44,7 +45,7 @@ export function readRules(text: string): Rules {
     const line = index + 1
     const content = contentOf(raw)
     if (content === '') continue
-    const read = lineOf(content)
+    const read = lineOf(content, ambiguity)
     if (typeof read === 'string') {
       wrong.push({ line, text: read })
       continue
@@ -89,7 +90,7 @@ interface ReadLine {
   readonly hours?: readonly Span[]
 }
 
-function lineOf(content: string): ReadLine | string {
+function lineOf(content: string, ambiguity: Ambiguity): ReadLine | string {
   // Hours may follow their days without a sign between them, and a table separates by semicolons or commas.
   const [, left = content, right = ''] =
     /^([^:=]*?[^\d:=\s])\s*[:=]\s*(.*)$/.exec(content) ??
@@ -104,6 +105,8 @@ function lineOf(content: string): ReadLine | string {
   const setting = settingOf(left)
   if (setting !== undefined) {
     const value = setting.name === 'not beside' ? right.trim() : right.toLowerCase().trim()
+    const advice = ambiguity === 'refuse' ? setting.ambiguity?.(value) : undefined
+    if (advice !== undefined) return `"${right}" can be read in two ways. ${advice}`
     const rules = setting.read(value)
     return typeof rules === 'string'
       ? `"${right}" cannot be understood. ${rules}`
@@ -115,7 +118,7 @@ function lineOf(content: string): ReadLine | string {
     return `"${left}" is neither a day nor a rule. Rules are: ${known}.`
   }
   if (typeof days === 'string') return `"${days}" is not a day. Write for instance Monday or Mon.`
-  const times = timesOf(right)
+  const times = timesOf(right, ambiguity)
   if (typeof times === 'string') return times
   return { names: days.map((day) => `day ${day}`), hours: onDays(days, times) }
 }
@@ -149,7 +152,7 @@ function hoursLines(hours: readonly Span[]): string[] {
 }
 
 /** As people say them: a night belongs to the evening on which it begins. What takes a day or more is cut at midnight. */
-function eveningsOf(hours: readonly Span[]): readonly Span[] {
+export function eveningsOf(hours: readonly Span[]): readonly Span[] {
   const spans = joined(hours)
   const [first, last] = [spans[0], spans.at(-1)]
   if (first !== undefined && last !== undefined && first !== last && first.from === 0 && last.to === WEEK) {

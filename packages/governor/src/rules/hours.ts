@@ -34,6 +34,12 @@ export function lengthOf(spans: readonly Span[]): number {
   return spans.reduce((sum, { from, to }) => sum + to - from, 0)
 }
 
+/** Whether a span runs from one morning into the next, as `9-5` does when it is read on the 24-hour clock. */
+export function isTwelveHourRange({ from, to }: Span): boolean {
+  const [start, end] = [from % DAY, to % DAY]
+  return to - from < DAY && HOUR <= end && end < start && start < 13 * HOUR
+}
+
 export function isOpen(hours: readonly Span[], at: Timestamp): boolean {
   const minute = minuteOfWeek(at)
   return hours.some(({ from, to }) => from <= minute && minute < to)

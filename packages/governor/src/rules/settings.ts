@@ -1,5 +1,8 @@
 import { PROFILES, type Profile, type Rules } from './rules.ts'
 
+/** What to do with text that probably does not mean what it literally says, such as `Mon: 9-5` or `battery: 0.5`. */
+export type Ambiguity = 'refuse' | 'read-literally'
+
 /** One line of the file that is not about hours. */
 export interface Setting {
   readonly name: string
@@ -8,6 +11,8 @@ export interface Setting {
   /** What its rules become, or what is wrong with the text. */
   read(text: string): Partial<Rules> | string
   write(rules: Rules): string
+  /** Advice for a value that can be read in two ways; undefined when the value is clear. */
+  ambiguity?(text: string): string | undefined
 }
 
 const OFF = /^(?:off|none|no|never|aus|nie|nein|-)$/
@@ -32,12 +37,27 @@ function inRange(value: number | undefined, most: number, least = 0): value is n
 }
 
 const PERCENT = /^(?:%|percent|per cent|prozent)?$/
+const FOR = /\s+(?:for|für)\s+/
 const LONGEST = 24 * 60
+
+/** `0.5` or `1.0` without a percent sign may be a fraction. */
+function fractionAdvice(text: string): string | undefined {
+  const value = /[.,]/.test(text) ? numberOf(text, /^$/) : undefined
+  if (value === undefined || value === 0 || value > 1) return undefined
+  return `Write ${Number((value * 100).toFixed(4))} % or ${value} %.`
+}
+
+/** `battery: never` may forbid work on battery, or switch the limit off. */
+function batteryAdvice(text: string): string | undefined {
+  if (!/^(?:no|never|nie|nein)$/.test(text)) return fractionAdvice(text)
+  return 'Write 100 % to work only on mains power, or off to ignore the battery.'
+}
 
 function share(field: 'away' | 'here', also: readonly string[]): Setting {
   return {
     name: field,
     also,
+    ambiguity: fractionAdvice,
     read(text) {
       if (OFF.test(text) || text === 'nothing' || text === 'nichts') return { [field]: 0 }
       const value = text in PROFILES ? PROFILES[text as Profile] : numberOf(text, PERCENT)
@@ -87,7 +107,7 @@ function activity(field: 'processor' | 'network', unit: RegExp, sign: string, mo
     also: field === 'processor' ? ['cpu', 'prozessor'] : ['netz', 'netzwerk'],
     read(text) {
       if (OFF.test(text)) return { [field]: null }
-      const [value = '', length, ...more] = text.split(/\s+(?:for|für)\s+/)
+      const [value = '', length, ...more] = text.split(FOR)
       const number = numberOf(value, unit)
       const minutes = length === undefined ? undefined : minutesOf(length)
       if (!inRange(number, most) || more.length > 0 || (length !== undefined && !inRange(minutes, LONGEST))) {
@@ -114,10 +134,16 @@ export const SETTINGS: readonly Setting[] = [
     },
     write: ({ awayAfter }) => `${awayAfter} min`,
   },
-  activity('processor', PERCENT, '%', 100),
+  {
+    ...activity('processor', PERCENT, '%', 100),
+    ambiguity: (text) => fractionAdvice(text.split(FOR)[0] ?? ''),
+  },
   activity('network', /^(?:mbit\/s|mbps|mbit)?$/, 'Mbit/s', 1_000_000),
-  limit('memory', ['ram', 'speicher', 'arbeitsspeicher'], PERCENT, '%', [0, 100]),
-  limit('battery', ['akku', 'batterie'], PERCENT, '%', [0, 100]),
+  {
+    ...limit('memory', ['ram', 'speicher', 'arbeitsspeicher'], PERCENT, '%', [0, 100]),
+    ambiguity: fractionAdvice,
+  },
+  { ...limit('battery', ['akku', 'batterie'], PERCENT, '%', [0, 100]), ambiguity: batteryAdvice },
   limit('temperature', ['temperatur'], /^(?:°\s?c|c|°|grad|degrees|celsius|° celsius)?$/, '°C', [30, 110]),
   {
     name: 'metered',

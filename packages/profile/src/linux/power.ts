@@ -1,18 +1,58 @@
 import { join } from 'node:path'
 import { namesIn, textOf } from './files.ts'
 
-/** Per cent left in the fullest battery; `mains` while plugged in or without one. @param root of sysfs */
+interface PowerSupply {
+  readonly type: string | null
+  readonly isDischarging: boolean
+  /** Remaining charge in percent. */
+  readonly percent: number | null
+  /** Energy when full, in µWh. */
+  readonly size: number | null
+}
+
+/**
+ * Remaining charge in percent while the machine runs on its batteries or on a UPS; otherwise `mains`. Null when the charge is unknown.
+ * @param root mount point of sysfs
+ */
 export function batteryOf(root = '/sys'): number | 'mains' | null {
   const folder = join(root, 'class/power_supply')
-  const supplies = namesIn(folder).map((name) => {
-    const read = (file: string): string | null => textOf(join(folder, name, file))
-    return { type: read('type'), scope: read('scope'), status: read('status'), capacity: read('capacity') }
-  })
-  // A mouse has a battery too.
-  const batteries = supplies.filter(({ type, scope }) => type === 'Battery' && scope !== 'Device')
-  if (batteries.length === 0 || !batteries.some(({ status }) => status === 'Discharging')) return 'mains'
-  const left = batteries.flatMap(({ capacity }) => (capacity === null ? [] : [Number(capacity)]))
-  return left.length === 0 ? null : Math.max(...left)
+  const supplies = namesIn(folder).flatMap((name) => readSupply(join(folder, name)) ?? [])
+  const sources = ['Battery', 'UPS']
+    .map((kind) => supplies.filter(({ type }) => type === kind))
+    .filter((group) => group.some(({ isDischarging }) => isDischarging))
+  if (sources.length === 0) return 'mains'
+  const charges = sources.flatMap((group) => combinedCharge(group) ?? [])
+  return charges.length === 0 ? null : Math.min(...charges)
+}
+
+/** Null for an empty battery bay, and for the battery of a peripheral such as a mouse. */
+function readSupply(folder: string): PowerSupply | null {
+  const text = (file: string): string | null => textOf(join(folder, file))
+  const number = (file: string): number | null => (/^\d+$/.test(text(file) ?? '') ? Number(text(file)) : null)
+  const type = text('type')
+  if (text('present') === '0' || (type === 'Battery' && text('scope') === 'Device')) return null
+  // Drivers report either energy (µWh) or charge (µAh).
+  const [now, full] = ['now', 'full'].map((level) => number(`energy_${level}`) ?? number(`charge_${level}`))
+  const [charge, voltage] = [number('charge_full'), number('voltage_min_design')]
+  return {
+    type,
+    isDischarging: text('status') === 'Discharging',
+    percent: number('capacity') ?? (typeof now === 'number' && full ? (100 * now) / full : null),
+    size: number('energy_full') ?? (charge && voltage ? (charge * voltage) / 1e6 : null),
+  }
+}
+
+/** The average weighted by size, as desktops show it; unweighted when a size is unknown. */
+function combinedCharge(supplies: readonly PowerSupply[]): number | null {
+  const isWeighted = supplies.every(({ size }) => size !== null && size > 0)
+  let [left, total] = [0, 0]
+  for (const { percent, size } of supplies) {
+    if (percent === null) continue
+    const weight = isWeighted ? (size ?? 1) : 1
+    left += percent * weight
+    total += weight
+  }
+  return total === 0 ? null : Math.min(100, Math.round(left / total))
 }
 
 /** Drivers of processors' own sensors. */

@@ -87,11 +87,19 @@ export const rules: typeof english = {
     metered: 'In einem Netz, das nach Verbrauch kostet',
     meteredChoices: { wait: 'wartet er', work: 'rechnet er' },
     programs: 'Er wartet, während eines dieser Programme läuft',
-    programsNote: 'wie das System sie nennt, mit Kommas dazwischen',
+    programsNote: 'Namen, Pfade oder Ordner, durch Kommas getrennt',
     save: 'Speichern',
     discard: 'Änderungen verwerfen',
     saved: 'Diese Regeln gelten jetzt.',
     contradictions: {
+      'never/low-threshold':
+        'Die Grenze für Prozessor, Netz oder Speicher ist so niedrig, dass er immer warten würde.',
+      'unclear/hours': 'Manche Zeiten reichen von einem Vormittag bis zum nächsten. Ist das so gemeint?',
+      'unclear/fraction': 'Ein Prozentwert liegt unter 1 %. Ist das so gemeint?',
+      'unmatched/wildcard':
+        'Ein Name mit * oder ? trifft kein Programm. Geben Sie Namen, Pfad oder Ordner an.',
+      'unmatched/unsupported':
+        'Askee sieht hier nicht, welche Programme laufen. Die Liste hat keine Wirkung.',
       'never/hours': 'Keine Stunde ist erlaubt, also wird er nie rechnen.',
       'never/processor': 'Er darf vom Prozessor nichts nutzen, also wird er nie rechnen.',
       'never/short-hours': 'Seine Zeiten sind vorbei, bevor Sie als abwesend gelten. Er wird nie rechnen.',
