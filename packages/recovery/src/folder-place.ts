@@ -11,8 +11,10 @@ export function keyOfFolder(name: string): NodeId {
 }
 
 export interface FolderPlace extends Place {
-  /** Bytes of an object; 0 when it is not there. */
+  /** The length of an object, or 0 if it does not exist. */
   sizeOf(name: string): Promise<number>
+  /** The file of an object. */
+  pathOf(name: string): string
 }
 
 /**
@@ -39,6 +41,7 @@ export function folderPlace(folder: string, owner: string): FolderPlace {
   }
   return {
     name: folder,
+    pathOf,
     list: () => within(() => names(true)),
     generations: () => within(() => names(false)),
     get: async (name) => {
@@ -72,6 +75,10 @@ async function write(path: string, bytes: Uint8Array): Promise<void> {
   try {
     await file.writeFile(bytes)
     await file.sync()
+  } catch (error) {
+    // On a full disk the partial file would take space that no limit counts.
+    await unlink(temporary).catch(() => undefined)
+    throw error
   } finally {
     await file.close()
   }

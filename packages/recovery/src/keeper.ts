@@ -1,7 +1,8 @@
 import { mkdir, readdir, rm, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { AskeeError, decode, encode, type Mesh, type MeshRequest, type NodeId } from '@askee/core'
 import { signerOf } from '@askee/keys'
+import { fileDiskBytes, measureAllocationUnit } from '@askee/store'
 import { folderPlace, keyOfFolder } from './folder-place.ts'
 import { isNote } from './place.ts'
 import {
@@ -50,6 +51,9 @@ interface Room {
   bytes: number
   /** Recovery keys that the node used. */
   readonly keys: Set<NodeId>
+  /** The node's folder and the subdirectories that `bytes` includes. */
+  readonly directories: Set<string>
+  readonly allocationUnit: number
 }
 
 export function createKeeper({ mesh, folder }: KeeperComponents): Keeper {
@@ -99,10 +103,9 @@ export function createKeeper({ mesh, folder }: KeeperComponents): Keeper {
         return
       }
       await mkdir(folderOf(node), { recursive: true, mode: 0o700 })
-      const room = rooms.get(node)
-      // The same one: what is being written counts there.
-      if (room !== undefined) room.maxBytes = maxBytes
-      else rooms.set(node, { maxBytes, bytes: 0, keys: new Set() })
+      const contents = rooms.get(node) ?? (await contentsOf(folderOf(node)))
+      // An existing object is kept, because writes in progress update it.
+      rooms.set(node, Object.assign(rooms.get(node) ?? contents, { maxBytes }))
     },
     list: () => [...rooms].map(([node, { bytes, maxBytes }]) => ({ node, bytes, maxBytes })),
     stop: () => end(),
@@ -124,14 +127,20 @@ async function carryOut(
     case 'get':
       return (await place.get(act.name)) ?? nothing
     case 'put': {
-      const more = act.bytes.byteLength - (await place.sizeOf(act.name))
+      const path = place.pathOf(act.name)
+      const replaced = await diskBytesOf(path, room.allocationUnit)
+      // A note never creates a directory.
+      const directories = isNote(act.name) ? [] : missingDirectories(path, room.directories)
+      const directoryBytes = directories.length * fileDiskBytes(1, room.allocationUnit)
+      const more = fileDiskBytes(act.bytes.byteLength, room.allocationUnit) - replaced
       // A node ends that cannot renew its word, and no standby takes over: not for want of some bytes.
       const isSmallNote = isNote(act.name) && act.bytes.byteLength <= SMALL_NOTE_BYTES
-      if (!isSmallNote && room.bytes + more > room.maxBytes) {
+      if (!isSmallNote && room.bytes + more + directoryBytes > room.maxBytes) {
         throw new AskeeError('recovery/full', `expected at most ${room.maxBytes} bytes in all`)
       }
       // Before it is written: several may come at once.
-      room.bytes += more
+      room.bytes += more + directoryBytes
+      for (const directory of directories) room.directories.add(directory)
       await place.put(act.name, act.bytes).catch((error: unknown) => {
         room.bytes -= more
         throw error
@@ -140,7 +149,7 @@ async function carryOut(
     }
     case 'remove':
       for (const name of act.names) {
-        const bytes = await place.sizeOf(name)
+        const bytes = await diskBytesOf(place.pathOf(name), room.allocationUnit)
         await place.remove([name])
         room.bytes -= bytes
       }
@@ -148,12 +157,29 @@ async function carryOut(
   }
 }
 
+/** Measures what a node already stores in its folder. */
 async function contentsOf(folder: string): Promise<Omit<Room, 'maxBytes'>> {
+  const allocationUnit = await measureAllocationUnit(folder)
+  const directories = new Set([folder])
   let bytes = 0
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
-    if (entry.isFile()) bytes += (await stat(join(entry.parentPath, entry.name))).size
+    const path = join(entry.parentPath, entry.name)
+    if (entry.isDirectory()) directories.add(path)
+    bytes += entry.isDirectory() ? fileDiskBytes(1, allocationUnit) : await diskBytesOf(path, allocationUnit)
   }
-  return { bytes, keys: new Set((await readdir(folder)).map(keyOfFolder)) }
+  return { bytes, keys: new Set((await readdir(folder)).map(keyOfFolder)), directories, allocationUnit }
+}
+
+/** The disk space of a file, or 0 if it does not exist. */
+async function diskBytesOf(path: string, allocationUnit: number): Promise<number> {
+  const found = await stat(path).catch(() => undefined)
+  return found === undefined ? 0 : fileDiskBytes(found.size, allocationUnit)
+}
+
+/** The directories above `path` that writing it would create. One of its ancestors must be in `existing`. */
+function missingDirectories(path: string, existing: ReadonlySet<string>): string[] {
+  const parent = dirname(path)
+  return existing.has(parent) ? [] : [parent, ...missingDirectories(parent, existing)]
 }
 
 function notKept(): AskeeError {

@@ -1,9 +1,10 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Clock, type Mesh, systemRandom, systemTimers, toHex } from '@askee/core'
 import { createMemoryMeshNetwork, decorate } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
+import { fileDiskBytes } from '@askee/store'
 import { afterAll, expect, it } from 'vitest'
 import {
   backupSealing,
@@ -29,6 +30,12 @@ async function newNode(): Promise<Mesh> {
 const key = createIdentity(systemRandom)
 const sealing = backupSealing(key, systemRandom)
 const clock: Clock = { now: () => 1_800_000_000_000, monotonic: () => 0 }
+
+/** What `du` reports for the contents of a directory. */
+function allocatedBytes(directory: string): number {
+  const names = readdirSync(directory, { recursive: true, encoding: 'utf8' })
+  return names.reduce((sum, name) => sum + statSync(join(directory, name)).blocks * 512, 0)
+}
 
 async function write(owner: Mesh, place: Place, bytes: Uint8Array) {
   const source = {
@@ -61,8 +68,8 @@ it('REC-1 keeps backups for whom its person named, within the room given, and gi
   await keeper.allow(owner.self, 400_000)
   await write(owner, place, bytes)
   const held = keeper.list()[0]?.bytes ?? 0
-  expect(held).toBeGreaterThan(300_000)
-  expect(held).toBeLessThan(302_000)
+  expect(held).toBeGreaterThanOrEqual(allocatedBytes(join(folder, owner.self)))
+  expect(held).toBeLessThan(350_000)
   expect(await place.seesOwner()).toBe(false)
 
   expect([...(await place.generations())]).toEqual([expect.stringMatching(/^generation-/)])
@@ -98,7 +105,8 @@ it('REC-1 keeps backups for whom its person named, within the room given, and gi
   expect(again.list()).toEqual([{ node: owner.self, bytes: held, maxBytes: 400_000 }])
   expect(await visitor.list()).toEqual(await place.list())
   await place.remove([...(await place.list())])
-  expect(again.list()).toMatchObject([{ bytes: 0 }])
+  // Only empty directories remain.
+  expect(again.list()[0]?.bytes).toBeLessThan(held - 300_000)
   // But it may leave a note, as a standby does.
   await visitor.put('word', bytes.subarray(0, 9))
   expect(await place.get('word')).toEqual(bytes.subarray(0, 9))
@@ -134,7 +142,9 @@ it('REC-1 counts what comes while more room is given, and erases what comes whil
   const first = await putMany()
   for (let more = 1; more <= 50; more++) await keeper.allow(owner.self, 1e9 + more)
   await first.all
-  const bytes = 10 * KEEPING_LIMITS.concurrency * 100_000
+  const entries = readdirSync(join(folder, owner.self), { recursive: true }).length
+  const files = 10 * KEEPING_LIMITS.concurrency
+  const bytes = files * fileDiskBytes(100_000) + (entries - files) * fileDiskBytes(1)
   expect(keeper.list()).toEqual([{ node: owner.self, bytes, maxBytes: 1e9 + 50 }])
   for (let round = 0; round < 10; round++) {
     await keeper.allow(owner.self, 1e9)
@@ -143,4 +153,17 @@ it('REC-1 counts what comes while more room is given, and erases what comes whil
     await all
     expect(existsSync(join(folder, owner.self))).toBe(false)
   }
+})
+
+it.each([0, 1])('REC-1 limits hosted objects of %i bytes by the disk space that they use', async (length) => {
+  const [holder, owner] = [await newNode(), await newNode()]
+  const keeper = createKeeper({ mesh: holder, folder })
+  await keeper.start(new Map([[owner.self, 100_000]]))
+  const place = peerPlace({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const fill = async (): Promise<void> => {
+    for (let i = 0; i < 100; i++) await place.put(toHex(systemRandom.bytes(32)), new Uint8Array(length))
+  }
+  await expect(fill()).rejects.toThrow('no more room')
+  expect(allocatedBytes(join(folder, owner.self))).toBeLessThanOrEqual(100_000)
+  expect(keeper.list()[0]?.bytes).toBeGreaterThan(85_000)
 })

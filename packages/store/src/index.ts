@@ -16,6 +16,7 @@ export {
   openDatabase,
 } from './database.ts'
 export { deriveKey, KEY_BYTES } from './derive-key.ts'
+export { fileDiskBytes, measureAllocationUnit } from './disk-usage.ts'
 export { writeDurably } from './durable-file.ts'
 export type { Sealing } from './encryption/sealed-database.ts'
 export { type FileSealing, fileSealing } from './file-sealing.ts'

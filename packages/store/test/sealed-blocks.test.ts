@@ -1,11 +1,11 @@
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { type AskeeError, digestOf, errorCode, systemRandom, utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { createBlockStore } from '../src/index.ts'
-import { allBytes, temporaryFolder } from './support/folder.ts'
+import { createBlockStore, fileDiskBytes } from '../src/index.ts'
+import { allBytes, allocatedBytes, temporaryFolder } from './support/folder.ts'
 
 const folder = temporaryFolder()
 const clock = new VirtualTime()
@@ -33,7 +33,27 @@ const files = (directory: string): string[] =>
     .filter((one) => one.name.endsWith('.sealed'))
     .map((one) => join(one.parentPath, one.name))
 
+/** Disk space of a small block that is alone in its subdirectory. */
+const SMALL_BLOCK = fileDiskBytes(1) + 4096
+
 describe('sealed blocks', () => {
+  it('CMP-9 keeps the real disk usage of many small blocks within the limit', async () => {
+    const directory = place()
+    const store = await open(directory, 1_500_000)
+    await Promise.all(Array.from({ length: 400 }, (_, i) => store.put(utf8(`${i}`))))
+    expect(store.size()).toBeLessThanOrEqual(1_500_000)
+    expect(allocatedBytes(directory)).toBeLessThanOrEqual(store.size())
+    expect(store.size()).toBeGreaterThan(1_400_000)
+    expect((await open(directory)).size()).toBe(store.size())
+    await store.removeAllBut(() => [])
+    expect([store.size(), readdirSync(directory)]).toEqual([0, ['key-check']])
+  })
+
+  it('CMP-9 counts the encryption overhead of a block', async () => {
+    const store = await open(place())
+    expect(store.diskBytes(4096)).toBe(fileDiskBytes(2 * 4096))
+  })
+
   it('STO-1 leaves neither content nor digest on disk', async () => {
     const directory = place()
     const text = utf8('The quick brown fox of the clinic in Altdorf. '.repeat(1000))
@@ -43,7 +63,7 @@ describe('sealed blocks', () => {
     const store = await open(directory)
     expect(await store.get(digest)).toEqual(text)
     expect(await store.sizeOf(digest)).toBe(text.byteLength)
-    expect(store.size()).toBe(text.byteLength)
+    expect(store.size()).toBe(store.diskBytes(text.byteLength) + 4096)
   })
 
   it('STO-1 keeps a block that comes in pieces of any size as if it came whole', async () => {
@@ -59,7 +79,8 @@ describe('sealed blocks', () => {
           const isNew = !(await store.has(digestOf(whole)))
           await store.receive(digestOf(whole), whole.byteLength, pieces)
           expect(Buffer.from((await store.get(digestOf(whole)))!).equals(whole)).toBe(true)
-          expect(store.size() - before).toBe(isNew ? whole.byteLength : 0)
+          const added = store.size() - before - (isNew ? store.diskBytes(whole.byteLength) : 0)
+          expect(isNew ? [0, 4096] : [0]).toContain(added)
         },
       ),
       { numRuns: 25, seed: 8 },
@@ -87,7 +108,7 @@ describe('sealed blocks', () => {
   })
 
   it('STO-2 counts a block that is on its way, and lets others be kept meanwhile', async () => {
-    const store = await open(place(), 1000)
+    const store = await open(place(), 2 * SMALL_BLOCK)
     const { promise: rest, resolve: goOn } = Promise.withResolvers<void>()
     const slow = async function* () {
       yield block(1, 300)
@@ -96,10 +117,10 @@ describe('sealed blocks', () => {
     }
     const arriving = store.receive(digestOf(block(1, 600)), 600, slow())
     await store.put(block(2, 300))
-    await expect(store.put(block(3, 500))).rejects.toMatchObject({ code: 'blocks/full' })
+    await expect(store.put(block(3, 9000))).rejects.toMatchObject({ code: 'blocks/full' })
     goOn()
     await arriving
-    expect([await store.has(digestOf(block(1, 600))), store.size()]).toEqual([true, 900])
+    expect([await store.has(digestOf(block(1, 600))), store.size()]).toEqual([true, SMALL_BLOCK])
   })
 
   it('CON-5 drops every block that is neither pinned nor named, of those that a start found too', async () => {
@@ -114,7 +135,7 @@ describe('sealed blocks', () => {
     expect(await store.removeAllBut(kept)).toBe(1)
     const all = [named!, pinned!, rest!, await put]
     expect(await Promise.all(all.map((digest) => store.has(digest)))).toEqual([true, true, false, true])
-    expect([files(directory).length, store.size()]).toEqual([3, 900])
+    expect([files(directory).length, store.size()]).toEqual([3, 3 * SMALL_BLOCK])
   })
 
   it('STO-1 gives every range of a block of any length', async () => {
@@ -156,6 +177,7 @@ describe('sealed blocks', () => {
       return [flipped, whole.subarray(0, at)]
     })
     for (const [i, contents] of broken.entries()) {
+      mkdirSync(dirname(path), { recursive: true })
       writeFileSync(path, contents)
       reports.length = 0
       const store = await open(directory)
@@ -193,9 +215,11 @@ describe('sealed blocks', () => {
       otherWhole,
     ]
     for (const contents of forged) {
+      mkdirSync(dirname(path), { recursive: true })
       writeFileSync(path, contents)
       expect(await (await open(directory)).get(digest)).toBeUndefined()
     }
+    mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, whole)
     renameSync(path, `${path}.x`)
     renameSync(otherPath, path)
@@ -226,7 +250,7 @@ describe('sealed blocks', () => {
     const store = await open(directory)
     expect(await store.put(block(1))).toBe(digest)
     expect(await store.get(digest)).toEqual(block(1))
-    expect(store.size()).toBe(300)
+    expect(store.size()).toBe(SMALL_BLOCK)
   })
 
   it('STO-1 names a wrong key and a missing one, and leaves the blocks', async () => {
@@ -253,25 +277,24 @@ describe('sealed blocks', () => {
     expect(await store.get(digests[1]!)).toEqual(block(5, CHUNK + 1))
     expect(await store.has(digests[2]!)).toBe(false)
     expect(files(directory)).toHaveLength(2)
-    expect(store.size()).toBe(text.byteLength + CHUNK + 1)
+    expect(store.size()).toBe(SMALL_BLOCK + store.diskBytes(CHUNK + 1) + 4096)
   })
 
   it('CMP-9 stays within its limit, and removes what a crash left half written', async () => {
     const directory = place()
-    const store = await open(directory, 1000)
+    const store = await open(directory, 3 * SMALL_BLOCK)
     const first = await store.put(block(1))
     store.pin(first)
     for (let i = 2; i < 9; i++) {
       await clock.advance(10)
       await store.put(block(i))
     }
-    expect(store.size()).toBe(900)
+    expect(store.size()).toBe(3 * SMALL_BLOCK)
     expect(await store.has(first)).toBe(true)
-    await expect(store.put(block(99, 900))).rejects.toMatchObject({ code: 'blocks/full' })
+    await expect(store.put(block(99, 22_000))).rejects.toMatchObject({ code: 'blocks/full' })
     mkdirSync(join(directory, 'aa'), { recursive: true })
     writeFileSync(join(directory, 'aa', `${'a'.repeat(64)}.sealed.0.tmp`), 'half')
-    expect((await open(directory)).size()).toBe(900)
-    expect(readdirSync(join(directory, 'aa')).filter((name) => name.endsWith('.tmp'))).toEqual([])
-    rmSync(files(directory)[0]!)
+    expect((await open(directory)).size()).toBe(3 * SMALL_BLOCK)
+    expect(readdirSync(directory, { recursive: true }).join()).not.toContain('.tmp')
   })
 })

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { digestOf, errorCode } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { afterAll, describe, expect, it } from 'vitest'
-import { createBlockStore, lockDirectory, openDatabase } from '../src/index.ts'
+import { createBlockStore, fileDiskBytes, lockDirectory, openDatabase } from '../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-store-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -84,10 +84,13 @@ describe('lock of a directory', () => {
   })
 })
 
+/** Disk space of a small block that is alone in its subdirectory. */
+const SMALL_BLOCK = fileDiskBytes(1) + 4096
+
 describe('block store', () => {
   const clock = new VirtualTime()
   let number = 0
-  const open = (directory = join(folder, `blocks-${number++}`), maxBytes = 1000) =>
+  const open = (directory = join(folder, `blocks-${number++}`), maxBytes = 3 * SMALL_BLOCK) =>
     createBlockStore({ clock }, { directory, maxBytes })
   const block = (fill: number, length = 300) => new Uint8Array(length).fill(fill)
 
@@ -159,7 +162,7 @@ describe('block store', () => {
     rmSync(file)
     mkdirSync(file)
     await expect(store.remove(digest)).rejects.toThrow()
-    expect(store.size()).toBe(100)
+    expect(store.size()).toBe(SMALL_BLOCK)
     rmSync(file, { recursive: true })
     expect(await store.remove(digest)).toBe('removed')
     expect(store.size()).toBe(0)
@@ -200,23 +203,24 @@ describe('block store', () => {
       false,
       true,
     ])
-    expect(store.size()).toBeLessThanOrEqual(1000)
-    await expect(store.put(block(5, 900))).rejects.toMatchObject({ code: 'blocks/full' })
+    expect(store.size()).toBeLessThanOrEqual(3 * SMALL_BLOCK)
+    await expect(store.put(block(5, 20_000))).rejects.toMatchObject({ code: 'blocks/full' })
     unpin()
-    await store.put(block(5, 900))
+    await store.put(block(5, 20_000))
   })
 
   it('CMP-9 keeps a block that is pinned while others make room', async () => {
-    const store = await open()
-    const held = await Promise.all(Array.from({ length: 100 }, (_, i) => store.put(block(i, 10))))
-    const [first, last] = [held[0]!, held[49]!]
-    const large = store.put(block(200, 500))
+    const store = await open(undefined, 40 * SMALL_BLOCK)
+    const held = []
+    for (let i = 0; i < 40; i++) held.push(await store.put(block(i, 10)))
+    const [first, last] = [held[0]!, held[19]!]
+    const large = store.put(block(200, 30 * SMALL_BLOCK))
     while (await store.has(first)) await new Promise((resolve) => setImmediate(resolve))
     store.pin(last)
     expect(await store.has(last)).toBe(true)
     await large
-    expect(await store.get(last)).toEqual(block(49, 10))
-    expect(store.size()).toBe(1000)
+    expect(await store.get(last)).toEqual(block(19, 10))
+    expect(await store.has(held[20]!)).toBe(false)
   })
 
   it('CMP-9 removes what a crash left half written', async () => {
@@ -224,14 +228,34 @@ describe('block store', () => {
     mkdirSync(join(directory, 'aa'), { recursive: true })
     writeFileSync(join(directory, 'aa', `${'a'.repeat(64)}.0.tmp`), 'half')
     await open(directory)
-    expect(readdirSync(join(directory, 'aa'))).toEqual([])
+    expect(readdirSync(directory)).toEqual([])
+  })
+
+  it('CMP-9 evicts by the time of last use after a restart', async () => {
+    const directory = join(folder, 'order')
+    const before = await open(directory)
+    const digests = await Promise.all([1, 2, 3].map((fill) => before.put(block(fill))))
+    for (const [i, seconds] of [30, 10, 20].entries()) {
+      utimesSync(join(directory, digests[i]!.slice(0, 2), digests[i]!), seconds, seconds)
+    }
+    const store = await open(directory)
+    await store.put(block(4))
+    expect(await Promise.all(digests.map((digest) => store.has(digest)))).toEqual([true, false, true])
+  })
+
+  it('CON-5 applies puts and removals of a block in the order of the calls', async () => {
+    const store = await open()
+    const digest = digestOf(block(1))
+    const outcomes = await Promise.all([store.put(block(1)), store.remove(digest), store.put(block(1))])
+    expect(outcomes).toEqual([digest, 'removed', digest])
+    expect(await store.get(digest)).toEqual(block(1))
   })
 
   it('CMP-9 takes the same block from many writers at once', async () => {
     const store = await open()
     const digests = await Promise.all(Array.from({ length: 20 }, () => store.put(block(7))))
     expect(new Set(digests).size).toBe(1)
-    expect(store.size()).toBe(300)
+    expect(store.size()).toBe(SMALL_BLOCK)
     expect(await store.get(digestOf(block(7)))).toEqual(block(7))
   })
 })

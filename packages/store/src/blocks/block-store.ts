@@ -1,16 +1,7 @@
 import { createHash } from 'node:crypto'
-import {
-  type FileHandle,
-  mkdir,
-  open,
-  readdir,
-  readFile,
-  rename,
-  stat,
-  unlink,
-  utimes,
-} from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { renameSync } from 'node:fs'
+import { mkdir, open, readdir, readFile, stat, unlink, utimes } from 'node:fs/promises'
+import { join } from 'node:path'
 import {
   AskeeError,
   type BlockStore,
@@ -22,6 +13,9 @@ import {
   isDigest,
   type Random,
 } from '@askee/core'
+import { measureAllocationUnit } from '../disk-usage.ts'
+import { BlockFiles, removeIfEmpty } from './block-files.ts'
+import { BlockIndex, type IndexEntry } from './block-index.ts'
 import type { BlockFormat } from './format.ts'
 import { checkBlockKey } from './key-check.ts'
 import { appendTo, checked, type Pieces } from './pieces.ts'
@@ -29,13 +23,13 @@ import { plainFormat } from './plain-format.ts'
 import { sealedFormat } from './sealed-format.ts'
 
 export interface BlockStoreInit {
-  /** Made when missing. Only this store writes there. */
+  /** Created if missing. Nothing else may write there. */
   readonly directory: string
-  /** Bytes of blocks kept at most; least recently used blocks make room. */
+  /** Limit on the disk space of the blocks, as `size` counts it. The least recently used blocks are evicted to stay within it. */
   readonly maxBytes: number
-  /** The store's key, 32 bytes, and where salts come from: blocks are sealed, those that stand there in clear too. */
+  /** The 32-byte store key and the source of salts. If set, blocks are encrypted, including plaintext blocks found at startup. */
   readonly sealing?: { readonly key: Uint8Array; readonly random: Random }
-  /** Told of every damaged file (`blocks/damaged`): a block is then dropped, the proof of the key made again. */
+  /** Called for every damaged file (`blocks/damaged`). A damaged block is deleted; a damaged key check file is recreated. */
   readonly onDamaged?: (error: AskeeError) => void
 }
 
@@ -43,27 +37,20 @@ export interface BlockStoreComponents {
   readonly clock: Clock
 }
 
-/** File systems give files whole pages. */
-const PAGE_BYTES = 4096
-
-interface Entry {
-  bytes: number
-  used: number
-  pins: number
-  /** Whether the file holds what its name says, found out once after start; undefined: not asked yet. */
-  sound?: Promise<boolean>
-}
-
 /**
- * Blocks as files, the first two characters of their names as a folder. A file gets its name only when it is whole and
- * synchronised, so a crash leaves at most a temporary file, which the next start removes.
- * @throws AskeeError `store/wrong-key` when the blocks there were sealed with another key, or with one and none is given
+ * Opens a store with one file for each block. A file gets its final name only when it is complete and synced, so a crash
+ * leaves at most temporary files, which the next start removes.
+ * @throws AskeeError `store/wrong-key` if the blocks were encrypted with another key, or are encrypted and no key is given
  */
 export async function createBlockStore(
   components: BlockStoreComponents,
   init: BlockStoreInit,
 ): Promise<BlockStore> {
-  const store = new FileBlockStore(components.clock, init)
+  const { directory, sealing } = init
+  await mkdir(directory, { recursive: true, mode: 0o700 })
+  const damage = await checkBlockKey(directory, sealing?.key)
+  if (damage !== undefined) init.onDamaged?.(damage)
+  const store = new FileBlockStore(components.clock, init, await measureAllocationUnit(directory))
   await store.scan()
   return store
 }
@@ -72,57 +59,69 @@ class FileBlockStore implements BlockStore {
   readonly #clock: Clock
   readonly #init: BlockStoreInit
   readonly #format: BlockFormat
-  /** By file name. */
-  readonly #entries = new Map<string, Entry>()
-  #lastPut: Promise<void> = Promise.resolve()
-  #size = 0
-  #temporary = 0
+  readonly #files: BlockFiles
+  readonly #index = new BlockIndex((length) => this.diskBytes(length))
+  /**
+   * The last put for each first character of a file name. Up to 16 puts run at once, so their syncs overlap, while
+   * puts of the same block run in order.
+   */
+  readonly #lastPuts = new Map<string, Promise<unknown>>()
+  #lastRemoval: Promise<unknown> = Promise.resolve()
+  #lastExclusive: Promise<unknown> = Promise.resolve()
 
-  constructor(clock: Clock, init: BlockStoreInit) {
+  constructor(clock: Clock, init: BlockStoreInit, allocationUnit: number) {
     this.#clock = clock
     this.#init = init
     this.#format =
       init.sealing === undefined ? plainFormat : sealedFormat(init.sealing.key, init.sealing.random)
+    this.#files = new BlockFiles(init.directory, this.#format, allocationUnit)
   }
 
+  /** Indexes the files on disk, oldest first, and deletes leftovers. */
   async scan(): Promise<void> {
-    const { directory, sealing } = this.#init
-    await mkdir(directory, { recursive: true, mode: 0o700 })
-    const damage = await checkBlockKey(directory, sealing?.key)
-    if (damage !== undefined) this.#init.onDamaged?.(damage)
+    const { directory } = this.#init
+    const lastUse = new Map<string, number>()
     for (const folder of await readdir(directory)) {
       const path = join(directory, folder)
       if (!(await stat(path)).isDirectory()) continue
-      for (const name of await readdir(path)) await this.#takeIn(name, join(path, name))
+      const names = await readdir(path)
+      const blocks = names.filter((name) => this.#format.owns(name))
+      await Promise.all(blocks.map((name) => this.#indexFile(name, join(path, name), lastUse)))
+      for (const name of names.filter((name) => !this.#format.owns(name))) {
+        if (isDigest(name)) await this.#encryptPlaintext(name, join(path, name), lastUse)
+        await unlink(join(path, name))
+      }
+      removeIfEmpty(path)
     }
+    for (const [name] of [...lastUse].sort(([, a], [, b]) => a - b)) this.#index.touch(name)
   }
 
   async has(digest: Digest): Promise<boolean> {
-    return this.#entries.has(this.#format.nameOf(digest))
+    return this.#index.get(this.#format.nameOf(digest)) !== undefined
   }
 
   async get(digest: Digest): Promise<Uint8Array | undefined> {
     const name = this.#format.nameOf(digest)
-    const entry = this.#entries.get(name)
+    const entry = this.#index.get(name)
     if (entry === undefined) return undefined
-    const bytes = new Uint8Array(entry.bytes)
+    const bytes = new Uint8Array(entry.length)
     if (!(await this.#verify(name, digest, entry, appendTo(bytes)))) return undefined
-    this.#use(name, entry)
+    this.#index.touch(name)
+    // The modification time restores the eviction order after a restart.
+    const seconds = this.#clock.now() / 1000
+    void utimes(this.#files.path(name), seconds, seconds).catch(() => undefined)
     return bytes
   }
 
   async sizeOf(digest: Digest): Promise<number | undefined> {
-    return this.#entries.get(this.#format.nameOf(digest))?.bytes
+    return this.#index.get(this.#format.nameOf(digest))?.length
   }
 
   async readRange(digest: Digest, offset: number, count: number): Promise<Uint8Array | undefined> {
     const name = this.#format.nameOf(digest)
-    const entry = this.#entries.get(name)
-    if (entry === undefined) return undefined
-    entry.sound ??= this.#verify(name, digest, entry, () => undefined)
-    if (!(await entry.sound)) return undefined
-    const range = new Uint8Array(Math.max(0, Math.min(count, entry.bytes - offset)))
-    entry.used = this.#clock.now()
+    const entry = this.#index.get(name)
+    if (entry === undefined || !(await this.#isIntact(name, digest))) return undefined
+    const range = new Uint8Array(Math.max(0, Math.min(count, entry.length - offset)))
     let length = 0
     const append = appendTo(range)
     try {
@@ -132,62 +131,50 @@ class FileBlockStore implements BlockStore {
       })
       return length === range.byteLength ? range : undefined
     } catch {
-      // Evicted meanwhile, or damaged since by somebody else: the next get notices.
+      // Evicted meanwhile, or damaged after its verification: the next `get` detects that.
       return undefined
     }
   }
 
-  put(bytes: Uint8Array): Promise<Digest> {
-    // One at a time: room is counted, freed and taken without another writer in between.
-    return this.#inTurn(() => this.#put(bytes))
+  async put(bytes: Uint8Array): Promise<Digest> {
+    const digest = digestOf(bytes)
+    const name = this.#format.nameOf(digest)
+    const queue = name.charAt(0)
+    const stored = (this.#lastPuts.get(queue) ?? this.#lastRemoval).then(async () => {
+      if (!(await this.#isIntact(name, digest))) await this.#store(name, digest, bytes.byteLength, [bytes])
+    })
+    this.#lastPuts.set(queue, settled(stored))
+    await stored
+    return digest
   }
 
   async receive(digest: Digest, length: number, pieces: Pieces): Promise<void> {
     const name = this.#format.nameOf(digest)
-    if (await this.#isSound(name, digest)) {
-      for await (const _ of pieces);
-      return
-    }
-    // Room is taken at once; the bytes may take as long as their sender wants, and hold up nobody else.
-    await this.#inTurn(async () => {
-      await this.#makeRoom(length)
-      this.#size += length
-    })
-    try {
-      const temporary = await this.#fill(name, digest, length, checked(digest, length, pieces))
-      await this.#inTurn(async () => {
-        await this.#name(temporary, name)
-        // Somebody else may have brought it meanwhile.
-        const held = this.#entries.get(name)
-        if (held === undefined) this.#entries.set(name, this.#freshEntry(length))
-        else this.#size -= length
-      })
-    } catch (error) {
-      this.#size -= length
-      throw error
-    }
+    // Not queued with the puts: a slow sender must not delay other writers.
+    if (await this.#isIntact(name, digest)) for await (const _ of pieces);
+    else await this.#store(name, digest, length, checked(digest, length, pieces))
   }
 
   remove(digest: Digest): Promise<'removed' | 'pinned' | 'absent'> {
-    // Behind the puts that were asked for before, so that none of them brings the block back.
-    return this.#inTurn(async () => {
+    return this.#afterPuts(async () => {
       const name = this.#format.nameOf(digest)
-      const entry = this.#entries.get(name)
+      const entry = this.#index.get(name)
       if (entry === undefined) return 'absent'
       if (entry.pins > 0) return 'pinned'
-      await this.#drop(name, entry)
+      await this.#delete(name)
       return 'removed'
     })
   }
 
   removeAllBut(kept: () => Iterable<Digest>): Promise<number> {
-    return this.#inTurn(async () => {
+    return this.#afterPuts(async () => {
       const names = new Set([...kept()].map((digest) => this.#format.nameOf(digest)))
-      const rest = [...this.#entries].filter(([name, { pins }]) => pins === 0 && !names.has(name))
+      const rest = [...this.#index.unpinned()].filter((name) => !names.has(name))
       const failures: unknown[] = []
-      for (const [name, entry] of rest) {
-        // Pinned while others were dropped.
-        if (entry.pins === 0) await this.#drop(name, entry).catch((error: unknown) => failures.push(error))
+      for (const name of rest) {
+        // It may have been pinned while others were deleted.
+        if (this.#index.get(name)?.pins !== 0) continue
+        await this.#delete(name).catch((error: unknown) => failures.push(error))
       }
       if (failures.length > 0) throw failures[0]
       return rest.length
@@ -195,220 +182,183 @@ class FileBlockStore implements BlockStore {
   }
 
   pin(digest: Digest): () => void {
-    const entry = this.#entries.get(this.#format.nameOf(digest))
-    if (entry === undefined) return () => {}
-    entry.pins++
-    let released = false
-    return () => {
-      if (!released) entry.pins--
-      released = true
-    }
+    return this.#index.pin(this.#format.nameOf(digest))
   }
 
   size(): number {
-    return this.#size
+    return this.#files.usedBytes
   }
 
   diskBytes(bytes: number): number {
-    return Math.ceil(this.#format.fileBytes(bytes) / PAGE_BYTES) * PAGE_BYTES
+    return this.#files.diskBytes(bytes)
   }
 
-  /** One change at a time. */
-  #inTurn<T>(change: () => Promise<T>): Promise<T> {
-    const result = this.#lastPut.then(change)
-    this.#lastPut = result.then(
-      () => undefined,
-      () => undefined,
-    )
+  /** Serializes evictions, renames and removals, so that none of them deletes a file that another has just put in place. */
+  #exclusive<T>(change: () => Promise<T>): Promise<T> {
+    const result = this.#lastExclusive.then(change)
+    this.#lastExclusive = settled(result)
     return result
   }
 
-  async #drop(name: string, entry: Entry): Promise<void> {
-    this.#forget(name)
-    try {
-      await unlink(this.#path(name))
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
-      // It is still there: who asks again must find it, and not hear that it is gone.
-      this.#hold(name, entry)
-      throw error
-    }
+  /** Runs a removal after all earlier puts, so that none of them brings a block back, and before all later ones. */
+  #afterPuts<T>(removal: () => Promise<T>): Promise<T> {
+    const earlier = Promise.all([this.#lastRemoval, ...this.#lastPuts.values()])
+    const result = earlier.then(() => this.#exclusive(removal))
+    this.#lastPuts.clear()
+    this.#lastRemoval = settled(result)
+    return result
   }
 
-  #path(name: string): string {
-    return join(this.#init.directory, name.slice(0, 2), name)
-  }
-
-  #use(name: string, entry: Entry): void {
-    entry.used = this.#clock.now()
-    void utimes(this.#path(name), entry.used / 1000, entry.used / 1000).catch(() => undefined)
-  }
-
-  /** One file found at start. */
-  async #takeIn(name: string, path: string): Promise<void> {
-    if (!this.#format.owns(name)) {
-      if (isDigest(name)) await this.#sealPlain(name, path)
-      await unlink(path)
+  async #indexFile(name: string, path: string, lastUse: Map<string, number>): Promise<void> {
+    if (this.#index.get(name) !== undefined) return
+    const { size, mtimeMs } = await stat(path)
+    const length = this.#format.contentBytes(size)
+    if (length === undefined) {
+      await unlink(path).catch(() => undefined)
+      this.#reportDamaged(name, new Error(`invalid block size: ${size} bytes`))
       return
     }
-    const { size, mtimeMs } = await stat(path)
-    const bytes = this.#format.contentBytes(size)
-    if (bytes === undefined) await this.#dropDamaged(name, new Error(`invalid block size: ${size} bytes`))
-    else this.#hold(name, { bytes, used: mtimeMs, pins: 0 })
+    this.#files.reserve(name, length)
+    this.#index.add(name, { length, pins: 0 })
+    lastUse.set(name, mtimeMs)
   }
 
-  /** A block from before blocks were sealed. Damaged ones are not taken along. */
-  async #sealPlain(digest: Digest, path: string): Promise<void> {
+  /** Migrates a block that was stored before encryption was enabled. A damaged one is skipped. */
+  async #encryptPlaintext(digest: Digest, path: string, lastUse: Map<string, number>): Promise<void> {
     const bytes = await readFile(path)
-    if (digestOf(bytes) !== digest) return
     const name = this.#format.nameOf(digest)
-    if (this.#entries.has(name)) return
+    if (digestOf(bytes) !== digest || this.#index.get(name) !== undefined) return
     const { mtimeMs } = await stat(path)
+    this.#files.reserve(name, bytes.byteLength)
     await this.#write(name, digest, bytes.byteLength, [bytes])
-    await utimes(this.#path(name), mtimeMs / 1000, mtimeMs / 1000)
-    this.#hold(name, { bytes: bytes.byteLength, used: mtimeMs, pins: 0 })
+    await utimes(this.#files.path(name), mtimeMs / 1000, mtimeMs / 1000)
+    lastUse.set(name, mtimeMs)
   }
 
-  /** Piece by piece, so that a large block neither holds up everything else nor fills the memory. */
+  /** Reads piece by piece, so that a large block neither blocks the event loop nor fills the memory. */
   async #read(
     name: string,
     digest: Digest,
     offset: number,
     length: number,
-    see: (piece: Uint8Array) => void,
+    onPiece: (piece: Uint8Array) => void,
   ): Promise<void> {
-    const file = await open(this.#path(name), 'r')
+    const file = await open(this.#files.path(name), 'r')
     try {
-      for await (const piece of this.#format.read(file, digest, offset, length)) see(piece)
+      for await (const piece of this.#format.read(file, digest, offset, length)) onPiece(piece)
     } finally {
       await file.close()
     }
   }
 
-  /** Reads a whole block; a damaged one is dropped. */
+  /** Reads a whole block and compares it with its digest. A damaged block is deleted. */
   async #verify(
     name: string,
     digest: Digest,
-    entry: Entry,
-    see: (piece: Uint8Array) => void,
+    entry: IndexEntry,
+    onPiece: (piece: Uint8Array) => void,
   ): Promise<boolean> {
     try {
       const hash = createHash('sha256')
-      await this.#read(name, digest, 0, entry.bytes, (piece) => {
+      await this.#read(name, digest, 0, entry.length, (piece) => {
         hash.update(piece)
-        see(piece)
+        onPiece(piece)
       })
       if (hash.digest('hex') !== digest) throw new AskeeError('blocks/damaged', 'it holds other bytes')
       return true
     } catch (error) {
-      if (this.#entries.get(name) !== entry) return false
-      if (errorCode(error) === 'blocks/damaged') await this.#dropDamaged(name, error)
-      // Taken away, or not readable now: the next start looks again.
-      else this.#forget(name)
+      await this.#exclusive(async () => {
+        if (this.#index.get(name) !== entry) return
+        this.#index.delete(name)
+        // A file that is missing or unreadable for now is only forgotten: the next start finds it again.
+        const isDamaged = errorCode(error) === 'blocks/damaged'
+        if (isDamaged) await unlink(this.#files.path(name)).catch(() => undefined)
+        this.#files.release(name, entry.length)
+        if (isDamaged) this.#reportDamaged(name, error)
+      })
       return false
     }
   }
 
-  /** Whether it is held. A file from before the start may be damaged: whoever brings the block again must not lose it with that. */
-  async #isSound(name: string, digest: Digest): Promise<boolean> {
-    const held = this.#entries.get(name)
-    if (held === undefined) return false
-    held.used = this.#clock.now()
-    held.sound ??= this.#verify(name, digest, held, () => undefined)
-    return held.sound
+  /** Whether the block is stored and undamaged. A file from before the start is verified once, so a put can replace it. */
+  async #isIntact(name: string, digest: Digest): Promise<boolean> {
+    const entry = this.#index.get(name)
+    if (entry === undefined) return false
+    this.#index.touch(name)
+    entry.verified ??= this.#verify(name, digest, entry, () => undefined)
+    return entry.verified
   }
 
-  async #put(bytes: Uint8Array): Promise<Digest> {
-    const digest = digestOf(bytes)
-    const name = this.#format.nameOf(digest)
-    if (await this.#isSound(name, digest)) return digest
-    await this.#makeRoom(bytes.byteLength)
-    await this.#write(name, digest, bytes.byteLength, [bytes])
-    this.#hold(name, this.#freshEntry(bytes.byteLength))
-    return digest
+  async #store(name: string, digest: Digest, length: number, pieces: Pieces): Promise<void> {
+    await this.#exclusive(async () => {
+      await this.#evictFor(name, length)
+      this.#files.reserve(name, length)
+    })
+    await this.#write(name, digest, length, pieces)
   }
 
-  #freshEntry(bytes: number): Entry {
-    return { bytes, used: this.#clock.now(), pins: 0, sound: Promise.resolve(true) }
-  }
-
+  /** Writes a block whose space is reserved. The reservation passes to its index entry or is released. */
   async #write(name: string, digest: Digest, length: number, pieces: Pieces): Promise<void> {
-    const temporary = await this.#fill(name, digest, length, pieces)
-    await this.#name(temporary, name)
-  }
-
-  /** From now on the file is there, also after a loss of power. */
-  async #name(temporary: string, name: string): Promise<void> {
-    const path = this.#path(name)
-    await rename(temporary, path)
-    // Windows lets nobody open a folder; NTFS journals renames by itself.
-    if (process.platform === 'win32') return
-    const folder = await open(dirname(path), 'r')
+    const durable = Promise.withResolvers<boolean>()
+    let isIndexed = false
     try {
-      await folder.sync()
+      const temporary = await this.#files.writeTemporary(name, this.#format.encode(digest, length, pieces))
+      const { synced } = await this.#exclusive(async () => {
+        renameSync(temporary, this.#files.path(name))
+        // Another writer may have stored the same block meanwhile.
+        isIndexed = this.#index.get(name) === undefined
+        if (isIndexed) this.#index.add(name, { length, pins: 0, verified: durable.promise })
+        // Started here, before an eviction could remove the subdirectory, but awaited outside.
+        return { synced: this.#files.syncFolder(name) }
+      })
+      await synced
     } finally {
-      await folder.close()
+      durable.resolve(true)
+      if (!isIndexed) this.#files.release(name, length)
     }
   }
 
-  /** A synchronised file that has not its name yet. */
-  async #fill(name: string, digest: Digest, length: number, pieces: Pieces): Promise<string> {
-    const temporary = `${this.#path(name)}.${this.#temporary++}.tmp`
-    await mkdir(join(this.#init.directory, name.slice(0, 2)), { recursive: true, mode: 0o700 })
-    const file: FileHandle = await open(temporary, 'wx', 0o600)
-    try {
-      await this.#format.write(file, digest, length, pieces)
-      await file.sync()
-    } catch (error) {
-      await file.close()
-      await unlink(temporary).catch(() => undefined)
-      throw error
-    }
-    await file.close()
-    return temporary
-  }
-
-  async #makeRoom(bytes: number): Promise<void> {
-    const isEnough = (): boolean => this.#size + bytes <= this.#init.maxBytes
-    while (!isEnough()) {
-      const candidates = [...this.#entries].filter(([, entry]) => entry.pins === 0)
-      const most = candidates.reduce((sum, [, entry]) => sum + entry.bytes, 0)
-      if (this.#size + bytes - most > this.#init.maxBytes) {
+  /** Evicts the least recently used blocks until a new one fits. Evicts nothing if it clearly cannot fit. */
+  async #evictFor(name: string, length: number): Promise<void> {
+    const { maxBytes } = this.#init
+    const files = this.#files
+    while (files.usedBytes + files.neededBytes(name, length) > maxBytes) {
+      const oldest = this.#index.unpinned().next().value
+      const inUse = files.usedBytes - this.#index.unpinnedBytes
+      if (oldest === undefined || inUse - files.subdirectoryBytes + files.diskBytes(length) > maxBytes) {
         throw new AskeeError(
           'blocks/full',
-          `${bytes} bytes do not fit: ${this.#size - most} of ${this.#init.maxBytes} are in use. Raise the storage limit or wait.`,
+          `${length} bytes do not fit: they take ${files.neededBytes(name, length)} on disk, and ${inUse} of ${maxBytes} are in use. Raise the storage limit or wait.`,
         )
       }
-      candidates.sort(([, a], [, b]) => a.used - b.used)
-      for (const [name, entry] of candidates) {
-        if (isEnough()) return
-        // Pinned while others were dropped.
-        if (entry.pins === 0) await this.#remove(name)
-      }
+      // A file that cannot be deleted must not block eviction for ever.
+      await this.#delete(oldest).catch(() => this.#index.delete(oldest))
     }
   }
 
-  async #dropDamaged(name: string, cause: unknown): Promise<void> {
-    await this.#remove(name)
-    const path = this.#path(name)
+  async #delete(name: string): Promise<void> {
+    const entry = this.#index.get(name)
+    if (entry === undefined) return
+    this.#index.delete(name)
+    try {
+      await unlink(this.#files.path(name))
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
+        // The file is still there, so a retry must find it.
+        this.#index.add(name, entry)
+        throw error
+      }
+    }
+    this.#files.release(name, entry.length)
+  }
+
+  #reportDamaged(name: string, cause: unknown): void {
+    const path = this.#files.path(name)
     const text = `${path} is damaged and was dropped: ${errorText(cause)}. It is fetched again when it is needed.`
     this.#init.onDamaged?.(new AskeeError('blocks/damaged', text, { path }, { cause }))
   }
+}
 
-  async #remove(name: string): Promise<void> {
-    this.#forget(name)
-    await unlink(this.#path(name)).catch(() => undefined)
-  }
-
-  #hold(name: string, entry: Entry): void {
-    this.#entries.set(name, entry)
-    this.#size += entry.bytes
-  }
-
-  #forget(name: string): void {
-    const entry = this.#entries.get(name)
-    if (entry === undefined) return
-    this.#entries.delete(name)
-    this.#size -= entry.bytes
-  }
+function settled(promise: Promise<unknown>): Promise<unknown> {
+  return promise.catch(() => undefined)
 }

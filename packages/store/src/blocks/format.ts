@@ -12,8 +12,8 @@ export interface BlockFormat {
   contentBytes(fileBytes: number): number | undefined
   /** Bytes of the file of a block of so many bytes. */
   fileBytes(contentBytes: number): number
-  /** Fills an empty file with a block of `length` bytes, which come in pieces of any size. */
-  write(file: FileHandle, digest: Digest, length: number, pieces: Pieces): Promise<void>
+  /** The contents of the file for a block of `length` bytes, in batches of buffers that suit one write each. */
+  encode(digest: Digest, length: number, pieces: Pieces): AsyncIterable<Uint8Array[]>
   /**
    * The pieces of the block from `offset` on, in order, until `length` bytes have been given or the block ends.
    * @throws Error when a piece is not what was written for this block

@@ -7,7 +7,9 @@ export const plainFormat: BlockFormat = {
   owns: isDigest,
   contentBytes: (fileBytes) => fileBytes,
   fileBytes: (bytes) => bytes,
-  write: (file, _digest, _length, pieces) => file.writeFile(pieces),
+  async *encode(_digest, _length, pieces) {
+    for await (const piece of pieces) yield [piece]
+  },
   async *read(file, _digest, offset, length) {
     for (let at = offset; at < offset + length; ) {
       const piece = await readFully(file, new Uint8Array(Math.min(PIECE_BYTES, offset + length - at)), at)

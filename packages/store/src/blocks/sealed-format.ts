@@ -1,4 +1,4 @@
-import { createHmac } from 'node:crypto'
+import { createHmac, createSecretKey } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import { AskeeError, bytesEqual, concat, type Digest, digestBytes, type Random, utf8 } from '@askee/core'
 import { NONCE_BYTES, sealParts, TAG_BYTES, unseal } from '../aead.ts'
@@ -24,8 +24,8 @@ const NAME = /^[0-9a-f]{64}\.sealed$/
  * has the disk alone cannot tell which blocks it holds.
  */
 export function sealedFormat(storeKey: Uint8Array, random: Random): BlockFormat {
-  const nameKey = deriveKey(storeKey, 'block-names')
-  const sealingKey = deriveKey(storeKey, 'blocks')
+  const nameKey = createSecretKey(deriveKey(storeKey, 'block-names'))
+  const sealingKey = createSecretKey(deriveKey(storeKey, 'blocks'))
   const fileKey = (digest: Digest, salt: Uint8Array) =>
     createHmac('sha256', sealingKey).update(salt).update(digestBytes(digest)).digest()
 
@@ -36,7 +36,7 @@ export function sealedFormat(storeKey: Uint8Array, random: Random): BlockFormat 
     contentBytes: contentBytesOf,
     fileBytes: (bytes) => HEADER_BYTES + bytes + Math.max(1, Math.ceil(bytes / CHUNK_BYTES)) * TAG_BYTES,
 
-    async write(file, digest, length, pieces) {
+    async *encode(digest, length, pieces) {
       const salt = random.bytes(SALT_BYTES)
       const key = fileKey(digest, salt)
       const context = contextOf(digest, length)
@@ -45,10 +45,10 @@ export function sealedFormat(storeKey: Uint8Array, random: Random): BlockFormat 
       for await (const chunk of cut(pieces, CHUNK_BYTES)) {
         pending.push(...sealParts(key, nonceOf(i++), context, chunk))
         if (i % CHUNKS_AT_ONCE > 0) continue
-        await writeAll(file, pending)
+        yield pending
         pending = []
       }
-      await writeAll(file, pending)
+      yield pending
     },
 
     async *read(file, digest, offset, length) {
@@ -83,14 +83,6 @@ function contentBytesOf(fileBytes: number): number | undefined {
   const lastChunk = sealed % SEALED_CHUNK_BYTES
   if (sealed < TAG_BYTES || (lastChunk > 0 && lastChunk < TAG_BYTES)) return undefined
   return sealed - Math.ceil(sealed / SEALED_CHUNK_BYTES) * TAG_BYTES
-}
-
-/** All of it: a file that takes less than it is given, as on a full disk, throws. */
-async function writeAll(file: FileHandle, parts: Uint8Array[]): Promise<void> {
-  if (parts.length === 0) return
-  const { bytesWritten } = await file.writev(parts)
-  const length = parts.reduce((sum, part) => sum + part.byteLength, 0)
-  if (bytesWritten < length) await file.writeFile(Buffer.concat(parts).subarray(bytesWritten))
 }
 
 async function readHeader(file: FileHandle): Promise<{ salt: Uint8Array; size: number }> {

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { errorCode } from '@askee/core'
@@ -28,4 +28,11 @@ export function allBytes(path: string): Buffer {
   return Buffer.concat(
     names.filter((one) => one.isFile()).map((one) => readFileSync(join(one.parentPath, one.name))),
   )
+}
+
+/** What `du` reports for the subdirectories of a block store. */
+export function allocatedBytes(directory: string): number {
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name !== 'key-check')
+    .reduce((sum, name) => sum + statSync(join(directory, name)).blocks * 512, 0)
 }

@@ -1,0 +1,127 @@
+import { closeSync, existsSync, fsync, mkdirSync, openSync, rmdirSync, writev, writevSync } from 'node:fs'
+import { unlink } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { fileDiskBytes } from '../disk-usage.ts'
+import type { BlockFormat } from './format.ts'
+
+const fsyncAsync = promisify(fsync)
+const writevAsync = promisify(writev)
+/** Writes up to this size only fill the page cache, and return sooner than a round trip through the thread pool. */
+const SYNCHRONOUS_WRITE_BYTES = 64 * 1024
+
+/**
+ * The directory layout of a block store and its disk usage. A file's subdirectory is the first two characters of its name.
+ * Only syncs and large writes go through the thread pool, whose overhead would otherwise dominate the cost of a small block.
+ */
+export class BlockFiles {
+  readonly #directory: string
+  readonly #format: BlockFormat
+  readonly #allocationUnit: number
+  /** Number of files in each subdirectory, including those that are being written. */
+  readonly #counts = new Map<string, number>()
+  #fileBytes = 0
+  #nextTemporary = 0
+
+  constructor(directory: string, format: BlockFormat, allocationUnit: number) {
+    this.#directory = directory
+    this.#format = format
+    this.#allocationUnit = allocationUnit
+  }
+
+  /** Disk space of all reserved files and their subdirectories. */
+  get usedBytes(): number {
+    return this.#fileBytes + this.subdirectoryBytes
+  }
+
+  /** Disk space of one block of `length` bytes. */
+  diskBytes(length: number): number {
+    return fileDiskBytes(this.#format.fileBytes(length), this.#allocationUnit)
+  }
+
+  /** How much `reserve` would add to `usedBytes`. */
+  neededBytes(name: string, length: number): number {
+    return this.diskBytes(length) + (this.#counts.has(this.#folder(name)) ? 0 : this.#allocationUnit)
+  }
+
+  /** Disk space of the subdirectories, without their entries, which count with each file. */
+  get subdirectoryBytes(): number {
+    return this.#counts.size * this.#allocationUnit
+  }
+
+  path(name: string): string {
+    return join(this.#folder(name), name)
+  }
+
+  /** Counts a file that exists or is about to be written. */
+  reserve(name: string, length: number): void {
+    const folder = this.#folder(name)
+    this.#counts.set(folder, (this.#counts.get(folder) ?? 0) + 1)
+    this.#fileBytes += this.diskBytes(length)
+  }
+
+  /** Undoes `reserve` once the file is gone, and removes its subdirectory with the last file. */
+  release(name: string, length: number): void {
+    const folder = this.#folder(name)
+    const count = (this.#counts.get(folder) ?? 0) - 1
+    this.#fileBytes -= this.diskBytes(length)
+    if (count > 0) this.#counts.set(folder, count)
+    else {
+      this.#counts.delete(folder)
+      removeIfEmpty(folder)
+    }
+  }
+
+  /** Writes and syncs a temporary file beside `name`, and returns its path. */
+  async writeTemporary(name: string, contents: AsyncIterable<Uint8Array[]>): Promise<string> {
+    const temporary = `${this.path(name)}.${this.#nextTemporary++}.tmp`
+    if (!existsSync(this.#folder(name))) mkdirSync(this.#folder(name), { recursive: true, mode: 0o700 })
+    const file = openSync(temporary, 'wx', 0o600)
+    try {
+      for await (const buffers of contents) await writeAll(file, buffers)
+      await fsyncAsync(file)
+    } catch (error) {
+      closeSync(file)
+      await unlink(temporary).catch(() => undefined)
+      throw error
+    }
+    closeSync(file)
+    return temporary
+  }
+
+  /** Makes the rename of a file survive a power failure. */
+  async syncFolder(name: string): Promise<void> {
+    // Windows cannot open a directory; NTFS journals renames by itself.
+    if (process.platform === 'win32') return
+    const folder = openSync(this.#folder(name), 'r')
+    try {
+      await fsyncAsync(folder)
+    } finally {
+      closeSync(folder)
+    }
+  }
+
+  #folder(name: string): string {
+    return join(this.#directory, name.slice(0, 2))
+  }
+}
+
+/** Continues after a short write, so that a full disk throws instead of truncating the file. */
+async function writeAll(file: number, buffers: Uint8Array[]): Promise<void> {
+  const length = buffers.reduce((sum, buffer) => sum + buffer.byteLength, 0)
+  if (length === 0) return
+  const written =
+    length <= SYNCHRONOUS_WRITE_BYTES
+      ? writevSync(file, buffers)
+      : (await writevAsync(file, buffers)).bytesWritten
+  if (written < length) await writeAll(file, [Buffer.concat(buffers).subarray(written)])
+}
+
+/** Synchronous, so that it cannot overtake the `mkdir` of a later write. */
+export function removeIfEmpty(folder: string): void {
+  try {
+    rmdirSync(folder)
+  } catch {
+    // Not empty, or already gone.
+  }
+}
