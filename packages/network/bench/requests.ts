@@ -17,20 +17,20 @@ const ECHO: ProtocolName = '/askee/bench/echo/1'
 const BODY_BYTES = 200
 
 export interface RequestsResult {
-  /** Processes that answer; one more asks all of them. */
+  /** Number of server processes. One more process is the client. */
   readonly processes: number
-  /** Requests under way at once, all peers together, and what that gave. */
+  /** Throughput at each concurrency level, summed over all peers. */
   readonly perSecond: readonly {
     readonly concurrency: number
     readonly requestsPerSecond: number
-    /** CPU that the asking process spent on one request, ms; unlike the rate it holds on a busy machine. */
+    /** Client CPU time per request, in ms. Unlike the rate, it is stable on a busy machine. */
     readonly askerCpuMs: number
   }[]
   /** Median time of a dial with its handshake, ms. */
   readonly dialMs: number
-  /** Median time of one request alone, ms. */
+  /** Median round-trip time of a single request, in ms. */
   readonly roundTripMs: number
-  /** From the call of start to its end, libp2p's import included, ms. */
+  /** Duration of `start`, including the import of libp2p, in ms. */
   readonly startMs: number
   /** Resident memory of a process with one idle node and one connection, MB. */
   readonly idleMegabytes: number
@@ -59,7 +59,7 @@ function node(): Libp2pMesh {
   )
 }
 
-/** Requests a second between one asking process (this) and `processes` answering ones over TCP loopback. */
+/** Measures requests per second between this process and `processes` servers over TCP loopback. */
 export async function benchRequests(processes = 7, requests = 10_000): Promise<RequestsResult> {
   const before = performance.now()
   const asker = node()
@@ -108,7 +108,7 @@ export async function benchRequests(processes = 7, requests = 10_000): Promise<R
   }
 }
 
-/** A process of its own, connected to `address`, left alone for half a minute. */
+/** Measures a child process that connects to `address` and then idles for half a minute. */
 async function idleNode(address: string): Promise<{ idleMegabytes: number; idleCpu: number }> {
   const child = fork(fileURLToPath(import.meta.url), ['idle', address])
   const [result] = await once(child, 'message')

@@ -1,6 +1,6 @@
 import { AskeeError, errorText } from '@askee/core'
 
-/** What a failed dial or stream means to the caller. */
+/** Converts a failed dial or stream into a mesh error. */
 export function dialError(to: string, error: unknown): AskeeError {
   if (error instanceof AskeeError) return error
   if (error instanceof Error && error.name === 'UnsupportedProtocolError') {
@@ -21,7 +21,7 @@ export function dialError(to: string, error: unknown): AskeeError {
 
 const MESH_REFUSALS = ['mesh/unsupported-protocol', 'mesh/too-large', 'mesh/rate-limited']
 
-/** What a refusal means to the requester: the mesh's own codes as they are, a handler's as `mesh/refused`. */
+/** Converts a refusal frame into an error. Mesh codes pass through; a handler's code is wrapped in `mesh/refused`. */
 export function refusedError(
   to: string,
   protocol: string,

@@ -4,20 +4,20 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Offences } from './offences.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
-/** Addresses and peers trusted at most: a hostile host on the own network can announce any number. */
+/** Maximum trusted addresses and peers. A hostile host on the local network could announce any number. */
 const MAX_TRUSTED = 1024
 
-/** Which private addresses and names a public node may use after all. */
+/** Allow list of private addresses and DNS names that a node on the public network may dial. */
 export class TrustedAddresses {
   readonly #addresses = new Set<string>()
   readonly #peers = new Set<string>()
 
-  /** An address that the person or the configuration named. */
+  /** Trusts an address supplied by the user or the configuration. */
   addAddress(address: Multiaddr): void {
     addCapped(this.#addresses, withoutPeer(address))
   }
 
-  /** A peer that multicast found on the own network. */
+  /** Trusts a peer discovered by mDNS. */
   addPeer(peer: PeerId): void {
     addCapped(this.#peers, peer.toString())
   }
@@ -28,9 +28,9 @@ export class TrustedAddresses {
 }
 
 /**
- * Keeps blocked peers out, and in a public network private addresses and DNS names too: a stranger must not make us
- * probe the home network (js-libp2p's default gater allows everything). A `/dnsaddr` that the person named must
- * resolve to IP addresses.
+ * Denies blocked peers. On the public network it also denies private addresses and DNS names, so that a remote peer
+ * cannot make this node probe the home network (js-libp2p's default gater allows everything). A user-supplied
+ * `/dnsaddr` must resolve to IP addresses.
  */
 export function connectionGater(
   network: 'local' | 'public',
@@ -46,7 +46,7 @@ export function connectionGater(
     denyInboundEncryptedConnection: blocked,
     denyInboundRelayReservation: blocked,
     denyInboundRelayedConnection: (_relay, remote) => blocked(remote),
-    // Despite its name this one says what to keep.
+    // Returning true keeps the address.
     filterMultiaddrForPeer: (peer, address) => !unwanted(address, peer.toString()),
   }
 }
@@ -58,7 +58,7 @@ function peerOf(address: Multiaddr): string | undefined {
     .at(-1)?.value
 }
 
-/** What is dialled: an address behind a relay is as good as the relay's. */
+/** Strips the peer id and any circuit suffix, so that a relayed address is trusted if its relay is. */
 function withoutPeer(address: Multiaddr): string {
   return address.toString().replace(/\/p2p\/[^/]+(\/p2p-circuit(\/p2p\/[^/]+)?)?$/, '')
 }

@@ -1,22 +1,25 @@
 import { createHash } from 'node:crypto'
 import type { TopicName, TopicRules } from '@askee/core'
 import { type GossipsubOpts, gossipsub, StrictSign } from '@libp2p/gossipsub'
-import { MAX_GOSSIP_ANSWER_BYTES } from './defaults.ts'
-import { interoperable, OtherIds } from './gossip-others.ts'
+import { MAX_GOSSIP_RPC_BYTES } from './defaults.ts'
+import { DefaultMessageIds, withInterop } from './gossip-interop.ts'
 import { scoring } from './scoring.ts'
 
 const MESSAGE_ID_BYTES = 20
-/** A peer that offered a message and has not sent it by then loses standing. This node may be the slow one, so it waits long. */
-const ANSWER_TIME_MS = 30_000
+/**
+ * A peer that advertises a message and does not deliver it in this time loses score. It is generous because this node
+ * may be the slow one.
+ */
+const IWANT_TIMEOUT_MS = 30_000
 
-/** The gossipsub service, with every trap of its defaults closed. */
+/** Creates the gossipsub service, overriding its unsafe defaults. */
 export function gossipService(topics: ReadonlyMap<TopicName, TopicRules>): ReturnType<typeof gossipsub> {
-  const others = new OtherIds()
+  const messageIds = new DefaultMessageIds()
   const create = gossipsub({
     globalSignaturePolicy: StrictSign,
     // Without it every duplicate is verified before it is recognized: 2.5 times the CPU.
     fastMsgIdFn: (message) => {
-      others.arrived(message)
+      messageIds.arrived(message)
       return messageId(message.topic, message.from, message.seqno, message.data).toString('latin1')
     },
     // Explicit, because the defaults of js, go and rust differ.
@@ -27,11 +30,11 @@ export function gossipService(topics: ReadonlyMap<TopicName, TopicRules>): Retur
     allowPublishToZeroTopicPeers: true,
     fallbackToFloodsub: false,
     doPX: false,
-    maxInboundDataLength: MAX_GOSSIP_ANSWER_BYTES,
-    gossipsubIWantFollowupMs: ANSWER_TIME_MS,
+    maxInboundDataLength: MAX_GOSSIP_RPC_BYTES,
+    gossipsubIWantFollowupMs: IWANT_TIMEOUT_MS,
     ...scoring(topics),
   })
-  return (components) => interoperable(create(components), others)
+  return (components) => withInterop(create(components), messageIds)
 }
 
 type Bytes = Uint8Array | undefined | null

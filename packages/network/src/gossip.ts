@@ -14,20 +14,20 @@ import type { GossipSub, GossipsubMessage, Message, TopicValidatorResult } from 
 import { MAX_GOSSIP_BYTES } from './defaults.ts'
 import { TokenBuckets } from './limits.ts'
 
-/** What gossipsub's implementation offers beyond its interface. */
-type GossipSubInside = GossipSub & {
+/** gossipsub internals that are not part of its public interface. */
+type GossipSubInternals = GossipSub & {
   getScore(peer: string): number
   reportMessageValidationResult(id: string, source: string, result: TopicValidatorResult): void
 }
 
-/** Topics between this node and others. */
+/** Publishes, validates and delivers messages on the declared gossip topics. */
 export class Gossip {
   readonly #topics: ReadonlyMap<TopicName, TopicRules>
   readonly #logger: Logger
   readonly #self: NodeId
   readonly #listeners = new Map<TopicName, Set<(message: GossipMessage) => void>>()
   readonly #authors = new Map<TopicName, TokenBuckets>()
-  #pubsub: GossipSubInside | undefined
+  #pubsub: GossipSubInternals | undefined
 
   constructor(self: NodeId, topics: ReadonlyMap<TopicName, TopicRules>, clock: Clock, logger: Logger) {
     this.#self = self
@@ -46,9 +46,12 @@ export class Gossip {
     }
   }
 
-  /** Joins every declared topic, listened to or not: who declares a topic also relays it. */
+  /**
+   * Subscribes to every declared topic, even without local listeners, because a node relays all topics that it
+   * declares.
+   */
   start(pubsub: GossipSub): void {
-    this.#pubsub = pubsub as GossipSubInside
+    this.#pubsub = pubsub as GossipSubInternals
     pubsub.addEventListener('gossipsub:message', (event) => void this.#receive(event.detail))
     for (const topic of this.#topics.keys()) pubsub.subscribe(topic)
   }
@@ -80,7 +83,7 @@ export class Gossip {
     if (!this.#isInRate(topic, this.#self)) {
       throw new AskeeError('mesh/rate-limited', `the rules of ${topic} allow no more messages now`)
     }
-    const verdict = await judge(rules, message)
+    const verdict = await validateMessage(rules, message)
     if (verdict === 'reject') {
       throw new AskeeError('mesh/refused', `the rules of ${topic} refuse this message`)
     }
@@ -107,9 +110,9 @@ export class Gossip {
     if (rules === undefined || msg.type !== 'signed') return 'reject'
     if (msg.data.byteLength > rules.maxBytes) return 'reject'
     const from = msg.from.toString() as NodeId
-    // Not the fault of who brings it: it may be the first that came that way.
+    // Do not penalize the forwarding peer: this may be the first of the author's messages that it saw.
     if (!this.#isInRate(topic, from)) return 'ignore'
-    return judge(rules, { from, body: new Uint8Array(msg.data) })
+    return validateMessage(rules, { from, body: new Uint8Array(msg.data) })
   }
 
   #isInRate(topic: TopicName, author: NodeId): boolean {
@@ -133,8 +136,8 @@ export class Gossip {
   }
 }
 
-/** gossipsub takes a throw for "ignore"; to us it is a rejection. */
-async function judge(rules: TopicRules, message: GossipMessage): Promise<GossipVerdict> {
+/** Runs the topic's validator and treats an exception as "reject". gossipsub would treat it as "ignore". */
+async function validateMessage(rules: TopicRules, message: GossipMessage): Promise<GossipVerdict> {
   try {
     return await rules.validate(message)
   } catch {

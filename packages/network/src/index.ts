@@ -1,9 +1,10 @@
 /**
- * The Mesh over libp2p: requests, gossip, signed records, closest peers and blocks between nodes, with peers
- * remembered and limits on what each may cost. libp2p itself is loaded at `start`, so importing this is cheap.
+ * The libp2p implementation of `Mesh`: requests, gossip, signed records, peer lookups and block transfer, with a
+ * persistent peer store and per-peer limits. libp2p is loaded on `start`, so importing this package is cheap.
  */
+export * from './deprecated.ts'
 export type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit, Switch } from './init.ts'
 export type { ListenFailure } from './listen-failures.ts'
-export type { MemorySealing, MeshMemory } from './memory-file.ts'
 export { createLibp2pMesh } from './mesh.ts'
+export type { MeshStorage, MeshStorageCipher } from './sealed-file.ts'
 export { hasPublicAddress, isPrivateHost, mayBePrivate } from './special-addresses.ts'

@@ -12,11 +12,11 @@ import type {
   TopicRules,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { PaceServing } from './blocks/serving.ts'
+import type { BlockThrottle } from './blocks/serving.ts'
 import type { ListenFailure } from './listen-failures.ts'
-import type { MeshMemory } from './memory-file.ts'
+import type { MeshStorage } from './sealed-file.ts'
 
-/** What the mesh needs. */
+/** Dependencies of the libp2p mesh. */
 export interface Libp2pMeshComponents {
   readonly identity: Identity
   readonly blocks: BlockStore
@@ -28,12 +28,12 @@ export interface Libp2pMeshComponents {
 
 export type Switch = 'on' | 'off'
 
-/** A relay that messages can go over. */
+/** A candidate relay, as passed to `chooseRelays`. */
 export interface RelayPath {
   readonly node: NodeId
-  /** Of a message to it and back; null while nobody has measured it. */
+  /** Round-trip time to the relay, or null if it has not been measured. */
   readonly latency: Milliseconds | null
-  /** Its part of the internet: what is there has one provider, and often one owner. */
+  /** The relay's address prefix. Relays with the same prefix share a provider and often an owner. */
   readonly network: string
   readonly isUsed: boolean
 }
@@ -47,64 +47,68 @@ export interface Libp2pMeshInit {
   /** Topics and their rules; no other topic is carried. */
   readonly topics: ReadonlyMap<TopicName, TopicRules>
   /**
-   * Whether a peer is given a block; asked for every chunk before anything is read. Refused peers are told that the
-   * block is not here. Default: everybody may have everything, which is for tests alone.
+   * Authorizes a peer to fetch a block. It is called for every chunk, before any data is read. A refused peer gets
+   * `mesh/not-found`. The default allows everything and is only for tests.
    */
   readonly mayFetch?: (peer: NodeId, digest: Digest) => boolean
-  /** Waited for before bytes of a block go to a peer; default: nothing is. */
-  readonly paceServing?: PaceServing
-  /** Multiaddrs. Default: every interface, a free TCP port. */
+  /** Throttles block data sent to peers. Default: no throttling. */
+  readonly paceServing?: BlockThrottle
+  /** Multiaddrs to listen on. Default: a free TCP port on every interface. */
   readonly listen?: readonly string[]
-  /** Addresses told to others besides those found out. */
+  /** Addresses to announce in addition to the discovered ones. */
   readonly announce?: readonly string[]
-  /** First peers, each ending in `/p2p/<id>`. */
+  /** Multiaddrs of the bootstrap peers, each ending in `/p2p/<id>`. */
   readonly bootstrap?: readonly string[]
-  /** Where peers, own records and ports are remembered; without it nothing survives a restart. */
-  readonly memory?: MeshMemory
-  /** Finding peers by multicast. Default on. */
+  /** Persistent storage for peers, own records and listen ports. Without it nothing survives a restart. */
+  readonly memory?: MeshStorage
+  /** Peer discovery by mDNS. Default: on. */
   readonly mdns?: Switch
-  /** Multicast UDP port and service; other than the defaults only in tests. */
+  /** UDP port for mDNS. Only tests change it. */
   readonly mdnsPort?: number
-  /** Reaching peers and being reached over relays. Default on in public, off in local networks. */
+  /** Dialling and listening through relays. Default: on in public networks, off in local ones. */
   readonly relayClient?: Switch
   /** Relaying for others. Default off. */
   readonly relayServer?: Switch
   /**
-   * Which relays to use, at most `count`; default: those in use, and the first others.
-   * @param taken in use already for the same purpose; the others are to have little in common with these
+   * Selects at most `count` relays. The default prefers relays already in use, then takes the others in order.
+   * @param taken relays already used for the same purpose, from which the selection should be independent
    */
   readonly chooseRelays?: (
     known: readonly RelayPath[],
     count: number,
     taken?: readonly RelayPath[],
   ) => readonly NodeId[]
-  /** Asking the router for a port. Default on in public, off in local networks. */
+  /** Port mapping by UPnP. Default: on in public networks, off in local ones. */
   readonly upnp?: Switch
-  /** Asking peers whether this node can be reached. Default on in public, off in local networks. */
+  /** Reachability probing by AutoNAT. Default: on in public networks, off in local ones. */
   readonly autonat?: Switch
-  /** Default: `server` in local networks, `automatic` (server once publicly reachable) in public ones. */
+  /** DHT mode. Default: `server` in local networks, `automatic` (server once publicly reachable) in public ones. */
   readonly dht?: 'automatic' | 'server' | 'client'
-  /** Multiaddr ranges past the inbound threshold, e.g. `/ip4/127.0.0.1`, when many nodes share a host. */
+  /**
+   * Multiaddr ranges exempt from the inbound connection rate limit, such as `/ip4/127.0.0.1` when many nodes share a
+   * host.
+   */
   readonly allowInbound?: readonly string[]
-  /** Default 80. */
+  /** Maximum number of connections. Default: 80. */
   readonly maxConnections?: number
-  /** Default 8. */
+  /** The node dials more peers while it has fewer than this. Default: 8. */
   readonly minimumPeers?: number
-  /** How often lost peers are looked after; default 5 s. */
+  /** Interval at which lost peers are redialled. Default: 5 s. */
   readonly keepingPeriod?: Milliseconds
 }
 
-/** A Mesh with a view inside, for the agent's status page and tests. */
+/** A `Mesh` with diagnostics for the agent's status page and for tests. */
 export interface Libp2pMesh extends Mesh {
   /** Gossip score of a peer (gossipsub 1.1); below −80 its messages are not read. */
   scoreOf(peer: NodeId): number
-  /** Whether the peer is kept out for its offences. */
+  /** Whether the peer is blocked for misbehavior. */
   isBlocked(peer: NodeId): boolean
-  /** Bytes that connections over WebRTC carried since the start, both directions: no socket of Node counts them. */
+  /** Bytes sent and received over WebRTC since the start. Node's socket counters do not include them. */
   directBytes(): number
-  /** Chooses relays anew at once: something has changed for `chooseRelays`. */
+  /** Reselects relays immediately. Call it when `chooseRelays` would return a different result. */
   reroute(): void
-  exchanged(): Exchanged
+  /** Returns the totals of this node's requests since it started. */
+  exchanged(): RequestStats
   /**
    * The configured addresses on which the running node does not listen. It still dials out. An IP address with a fixed
    * port makes `start` throw `mesh/cannot-listen` instead.
@@ -112,8 +116,8 @@ export interface Libp2pMesh extends Mesh {
   listenFailures?(): readonly ListenFailure[]
 }
 
-/** Requests that a node sent since its start, the answers to them, and the bytes in both: each message counts at one node. */
-export interface Exchanged {
+/** Totals of a node's outgoing requests and their responses since it started. Only the requester counts a message. */
+export interface RequestStats {
   readonly messages: number
   readonly bytes: number
 }

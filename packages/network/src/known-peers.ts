@@ -2,100 +2,100 @@ import type { NodeId } from '@askee/core'
 import type { PeerId } from '@libp2p/interface'
 import { peerIdFromCID, peerIdFromString } from '@libp2p/peer-id'
 import { CID } from 'multiformats/cid'
-import { MAX_REMEMBERED_PEERS } from './defaults.ts'
+import { MAX_STORED_PEERS } from './defaults.ts'
 
 export const PEERS_PREFIX = '/peers/'
 
-/** Why a peer is worth remembering. */
-export interface PeerMerit {
-  /** Asked for by address. */
+/** Eviction priority of a peer store entry. */
+export interface PeerPriority {
+  /** Whether the peer is pinned, because it was dialled explicitly by address. */
   readonly kept: boolean
-  /** When this node last reached it by dialling (ms since 1970); 0: never. */
+  /** Time of the last successful outbound dial (Unix ms), or 0 if there was none. */
   readonly reached: number
 }
 
-const NO_MERIT: PeerMerit = { kept: false, reached: 0 }
+const LOWEST_PRIORITY: PeerPriority = { kept: false, reached: 0 }
 
 /**
- * The merits of all peers in the peer store, by the names of their entries. Whoever merely says that it exists has none,
- * so a flood of new names displaces nothing but itself.
+ * Tracks the eviction priority of every peer store entry, by datastore key. Peers that were only advertised have the
+ * lowest priority, so a flood of new ids evicts only its own entries.
  */
 export class KnownPeers {
   readonly #self: string
-  readonly #merits = new Map<string, PeerMerit>()
+  readonly #priorities = new Map<string, PeerPriority>()
 
   constructor(self: NodeId) {
-    this.#self = entryOf(peerIdFromString(self))
+    this.#self = peerKey(peerIdFromString(self))
   }
 
-  /** Notes an entry. @returns the entry of least merit, when there are too many now */
+  /** Adds an entry. Returns the lowest-priority entry if one must be evicted. */
   add(entry: string): string | undefined {
-    if (entry === this.#self || this.#merits.has(entry)) return undefined
-    this.#merits.set(entry, NO_MERIT)
-    if (this.#merits.size <= MAX_REMEMBERED_PEERS) return undefined
+    if (entry === this.#self || this.#priorities.has(entry)) return undefined
+    this.#priorities.set(entry, LOWEST_PRIORITY)
+    if (this.#priorities.size <= MAX_STORED_PEERS) return undefined
     const weakest = this.#weakest(entry)
-    this.#merits.delete(weakest)
+    this.#priorities.delete(weakest)
     return weakest
   }
 
   forget(entry: string): void {
-    this.#merits.delete(entry)
+    this.#priorities.delete(entry)
   }
 
-  /** The peer must have an entry, here and below. */
-  keep(peer: PeerId): void {
-    this.#raise(entryOf(peer), { kept: true })
+  /** Protects the peer from eviction. Like `reached`, it does nothing if the peer has no entry. */
+  pin(peer: PeerId): void {
+    this.#raise(peerKey(peer), { kept: true })
   }
 
-  /** @param now ms since 1970 */
+  /** Records a successful dial at `now` (Unix ms). */
   reached(peer: PeerId, now: number): void {
-    this.#raise(entryOf(peer), { reached: now })
+    this.#raise(peerKey(peer), { reached: now })
   }
 
-  merit(entry: string): PeerMerit {
-    return this.#merits.get(entry) ?? NO_MERIT
+  priority(entry: string): PeerPriority {
+    return this.#priorities.get(entry) ?? LOWEST_PRIORITY
   }
 
-  restore(entry: string, merit: PeerMerit): void {
-    this.#raise(entry, merit)
+  restore(entry: string, priority: PeerPriority): void {
+    this.#raise(entry, priority)
   }
 
-  /** Entries of peers asked for by address, of those reached before and of those only heard of. */
-  entries(): { kept: string[]; reached: string[]; heardOf: string[] } {
-    const lists = { kept: [] as string[], reached: [] as string[], heardOf: [] as string[] }
-    for (const [entry, { kept, reached }] of this.#merits) {
-      const list = kept ? lists.kept : reached > 0 ? lists.reached : lists.heardOf
+  /** Returns the entries grouped as pinned, previously dialled, and only advertised. */
+  entries(): { kept: string[]; reached: string[]; advertised: string[] } {
+    const lists = { kept: [] as string[], reached: [] as string[], advertised: [] as string[] }
+    for (const [entry, { kept, reached }] of this.#priorities) {
+      const list = kept ? lists.kept : reached > 0 ? lists.reached : lists.advertised
       list.push(entry)
     }
     return lists
   }
 
-  #raise(entry: string, change: Partial<PeerMerit>): void {
-    const held = this.#merits.get(entry)
-    if (held !== undefined) this.#merits.set(entry, { ...held, ...change })
+  #raise(entry: string, change: Partial<PeerPriority>): void {
+    const current = this.#priorities.get(entry)
+    if (current !== undefined) this.#priorities.set(entry, { ...current, ...change })
   }
 
-  /** The oldest of those with least merit, other than the newcomer. */
+  /** Returns the oldest entry of the lowest priority, other than the new one. */
   #weakest(newcomer: string): string {
     let weakest = newcomer
-    let least: PeerMerit = { kept: true, reached: Number.POSITIVE_INFINITY }
-    for (const [entry, merit] of this.#merits) {
-      if (entry !== newcomer && isLess(merit, least)) [weakest, least] = [entry, merit]
+    let lowest: PeerPriority = { kept: true, reached: Number.POSITIVE_INFINITY }
+    for (const [entry, priority] of this.#priorities) {
+      if (entry !== newcomer && isLess(priority, lowest)) [weakest, lowest] = [entry, priority]
     }
     return weakest
   }
 }
 
-/** Where the peer store keeps a peer. */
-export function entryOf(peer: PeerId): string {
+/** Returns the datastore key of a peer's entry. */
+export function peerKey(peer: PeerId): string {
   return `${PEERS_PREFIX}${peer.toCID()}`
 }
 
-/** Whose entry it is; costs a decoding. */
+/** Decodes the peer id from a datastore key, which is relatively slow. */
 export function peerOf(entry: string): PeerId {
   return peerIdFromCID(CID.parse(entry.slice(PEERS_PREFIX.length)))
 }
 
-function isLess(a: PeerMerit, b: PeerMerit): boolean {
+function isLess(a: PeerPriority, b: PeerPriority): boolean {
   return a.kept === b.kept ? a.reached < b.reached : b.kept
 }

@@ -27,39 +27,46 @@ import {
   DHT_MESSAGE_TIMEOUT_MS,
   DHT_PROTOCOL,
   DIAL_TIMEOUT_MS,
-  INBOUND_PER_SECOND,
+  INBOUND_CONNECTIONS_PER_SECOND,
   MAX_CONNECTIONS,
   MAX_PARALLEL_DIALS,
   MAX_PENDING_INBOUND,
   MAX_RELAY_RESERVATIONS,
   MDNS_SERVICE,
   MUXER_PING_MS,
-  PEER_MEMORY_MS,
-  RELAYED_BYTES,
-  RELAYED_MS,
+  PEER_RETENTION_MS,
+  RELAY_DATA_LIMIT_BYTES,
+  RELAY_DURATION_LIMIT_MS,
   REPLICATION,
   SELF_QUERY_MS,
 } from './defaults.ts'
 import { gossipService } from './gossip-service.ts'
 import type { Libp2pMeshInit } from './init.ts'
 import { quietLogger } from './quiet-logger.ts'
-import { dialOrder, isRelayed, leadsNowhere } from './reach/addresses.ts'
-import { withDirectFirst, withOwnDials, withoutPings, withRealAddresses } from './reach/libp2p-workarounds.ts'
-import { recordRules } from './records/validator.ts'
+import { dialOrder, isRelayed, lacksRelayHost } from './reach/addresses.ts'
+import {
+  withDirectFirst,
+  withForcedDials,
+  withoutHostlessAddresses,
+  withoutPings,
+} from './reach/libp2p-workarounds.ts'
+import { recordValidation } from './records/validator.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
-export type AskeeServices = { dht: KadDHT; pubsub: GossipSub; ping: Ping; listening: Listening } & Record<
-  string,
-  unknown
->
-/** The addresses that the transports listen at: not what is announced. */
-export interface Listening {
+export type AskeeServices = {
+  dht: KadDHT
+  pubsub: GossipSub
+  ping: Ping
+  listening: ListeningService
+} & Record<string, unknown>
+/** Access to the transports' listeners. Its addresses are the bound ones, not the announced ones. */
+export interface ListeningService {
   addresses(): string[]
   listeners(): Listener[]
   /** Whether an enabled transport can listen on this kind of address. */
   supports(address: Multiaddr): boolean
   listen(address: Multiaddr): Promise<void>
-  /** Announces the public addresses among them at once, without waiting until four peers have reached them. */
+  /** Announces the public listen addresses immediately, without waiting for four peers to confirm them. */
   announcePublic(): void
 }
 export type AskeeNode = Libp2p<AskeeServices>
@@ -70,28 +77,28 @@ export interface NodeComponents {
   readonly datastore: Datastore
   readonly gater: ConnectionGater
   readonly topics: ReadonlyMap<TopicName, TopicRules>
-  /** Direct connections through routers; left out where this system or network has none. */
+  /** The WebRTC transport for NAT traversal, if the system and the network mode support it. */
   readonly direct?: TransportFactory | undefined
-  /** Called with every peer that multicast finds. */
+  /** Called for every peer discovered by mDNS. */
   readonly onMulticast: (peer: PeerInfo) => void
   /** Called when a TCP address cannot be bound. */
   readonly onListenError?: (address: Multiaddr, error: unknown) => void
 }
 
 /**
- * `RelayListening` chooses relays. libp2p would try each new one at the same time, and who asks for a reservation while that try
- * ends waits for ever.
+ * Disables libp2p's relay discovery, because `RelayReservations` selects relays. libp2p would try each new relay
+ * concurrently, and a reservation requested while that attempt ends never resolves.
  */
 const NO_DISCOVERY: TopologyFilter = { has: () => true, add() {}, remove() {} }
 
 type TransportFactory = NonNullable<Libp2pOptions['transports']>[number]
 
-/** Whether the node reaches others over relays, and is reached over them. */
+/** Whether the node dials and listens through relays. */
 export function usesRelays({ relayClient, network }: Libp2pMeshInit): boolean {
   return relayClient === undefined ? network === 'public' : relayClient === 'on'
 }
 
-/** The options of the libp2p node: what is on, and with which bounds. */
+/** Builds the libp2p options: enabled transports and services, and their limits. */
 export async function nodeOptions(
   components: NodeComponents,
   init: Libp2pMeshInit,
@@ -99,7 +106,7 @@ export async function nodeOptions(
   const open = init.network === 'public'
   const on = (value: 'on' | 'off' | undefined, byDefault: boolean): boolean =>
     value === undefined ? byDefault : value === 'on'
-  // Loaded only where it is used: 6 MB and the longest import after libp2p itself.
+  // Imported lazily: it takes 6 MB and is the slowest import after libp2p itself.
   const upnp = on(init.upnp, open) ? (await import('@libp2p/upnp-nat')).uPnPNAT() : undefined
   const relayClient = usesRelays(init)
   const dht = init.dht ?? (open ? 'automatic' : 'server')
@@ -114,35 +121,39 @@ export async function nodeOptions(
       listen: [...(init.listen ?? DEFAULT_LISTEN), ...(direct === undefined ? [] : ['/webrtc'])],
       announceFilter: (addresses) =>
         addresses.filter(
-          (address) => !isRelayed(address) || !(leadsNowhere(address) || (open && mayBePrivate(address))),
+          (address) => !isRelayed(address) || !(lacksRelayHost(address) || (open && mayBePrivate(address))),
         ),
       appendAnnounce: [...(init.announce ?? [])],
     },
     transports: [
       reportingTcp(components.onListenError),
       ...(relayClient || on(init.relayServer, false)
-        ? [withDirectFirst(withRealAddresses(circuitRelayTransport({ discoveryFilter: NO_DISCOVERY })))]
+        ? [
+            withDirectFirst(
+              withoutHostlessAddresses(circuitRelayTransport({ discoveryFilter: NO_DISCOVERY })),
+            ),
+          ]
         : []),
       ...(direct === undefined ? [] : [direct]),
     ],
     connectionEncrypters: [noise()],
-    // It pings by itself too: once is enough, for how much it may send ahead; then `watchConnections` has it ping.
+    // yamux needs one ping of its own to size its window. After that, `monitorConnections` sends the pings.
     streamMuxers: [yamux({ keepAliveInterval: MUXER_PING_MS })],
     peerDiscovery: on(init.mdns, true) ? [multicast(components.onMulticast, init.mdnsPort)] : [],
-    peerStore: { maxAddressAge: PEER_MEMORY_MS, maxPeerAge: PEER_MEMORY_MS },
-    // Ours asks with less (watching.ts).
+    peerStore: { maxAddressAge: PEER_RETENTION_MS, maxPeerAge: PEER_RETENTION_MS },
+    // connection-monitor.ts does this more cheaply.
     connectionMonitor: { enabled: false },
     connectionManager: {
       maxConnections: init.maxConnections ?? MAX_CONNECTIONS,
       maxParallelDials: MAX_PARALLEL_DIALS,
       maxIncomingPendingConnections: MAX_PENDING_INBOUND,
-      inboundConnectionThreshold: INBOUND_PER_SECOND,
+      inboundConnectionThreshold: INBOUND_CONNECTIONS_PER_SECOND,
       dialTimeout: DIAL_TIMEOUT_MS,
       allow: [...(init.allowInbound ?? [])],
       addressSorter: dialOrder(init.chooseRelays),
-      // A relay is often known by two addresses: if it keeps both dials back, the other relay still has its turn.
+      // A relay often has two addresses. If it stalls both dials, there is still time to try the other relay.
       addressDialTimeout: Math.floor(DIAL_TIMEOUT_MS / 3),
-      // Ours keeps peers (peers.ts); libp2p's gives up after its retries and forgets the tag.
+      // `PeerManager` reconnects. libp2p's own logic gives up after its retries and drops the keep-alive tag.
       reconnectRetries: 0,
     },
     transportManager: { faultTolerance: 1 },
@@ -173,10 +184,10 @@ export async function nodeOptions(
           peerInfoMapper: open ? removePrivateAddressesMapper : passthroughMapper,
           networkDialTimeout: { minTimeout: DHT_MESSAGE_TIMEOUT_MS, maxTimeout: DHT_MESSAGE_TIMEOUT_MS },
           ...(dht === 'automatic' ? {} : { clientMode: dht === 'client' }),
-          ...recordRules(components.clock),
+          ...recordValidation(components.clock),
         }),
       ),
-      ...(on(init.autonat, open) ? { autonat: withOwnDials(autoNAT()) } : {}),
+      ...(on(init.autonat, open) ? { autonat: withForcedDials(autoNAT()) } : {}),
       ...(upnp === undefined ? {} : { upnp }),
       ...(on(init.relayServer, false)
         ? {
@@ -184,8 +195,8 @@ export async function nodeOptions(
               circuitRelayServer({
                 reservations: {
                   maxReservations: MAX_RELAY_RESERVATIONS,
-                  defaultDataLimit: BigInt(RELAYED_BYTES),
-                  defaultDurationLimit: RELAYED_MS,
+                  defaultDataLimit: BigInt(RELAY_DATA_LIMIT_BYTES),
+                  defaultDurationLimit: RELAY_DURATION_LIMIT_MS,
                 },
               }),
             ),
@@ -195,7 +206,7 @@ export async function nodeOptions(
   }
 }
 
-/** A node that is not started. */
+/** Creates a libp2p node without starting it. */
 export async function createNode(components: NodeComponents, init: Libp2pMeshInit): Promise<AskeeNode> {
   return createLibp2p({ ...(await nodeOptions(components, init)), start: false })
 }
@@ -230,9 +241,9 @@ function multicast(found: (peer: PeerInfo) => void, port: number | undefined): D
   }
 }
 
-/** The identity decides what is signed, also for libp2p. */
+/** Returns a libp2p private key that signs through the identity, so that the identity's signing policy applies. */
 function signingAs(identity: Identity): PrivateKey {
-  // With the public half at hand nothing is computed: from the seed alone it is, in JavaScript, a tenth of an agent's start.
+  // Passing the public key avoids deriving it in JavaScript, which takes a tenth of the agent's start-up time.
   const key = privateKeyFromRaw(concat(identity.exportSeed(), identity.publicKey))
   return Object.assign(key, {
     sign: (data: Parameters<PrivateKey['sign']>[0]) => identity.sign(data.subarray()),

@@ -1,12 +1,12 @@
 import type { Clock, NodeId, ProtocolLimits } from '@askee/core'
 
-/** Peers whose use of one protocol is remembered; a peer forgotten starts with a full bucket. */
+/** Maximum peers tracked per limiter. An evicted peer starts again with a full bucket. */
 const MAX_TRACKED_PEERS = 4096
 
 export interface BucketSize {
-  /** Tokens a second. */
+  /** Refill rate, in tokens per second. */
   readonly perSecond: number
-  /** Tokens at most, and at first. */
+  /** Bucket capacity, which is also the initial number of tokens. */
   readonly burst: number
 }
 
@@ -21,14 +21,14 @@ export class TokenBuckets {
     this.#clock = clock
   }
 
-  /** Takes `tokens`, or nothing when there are fewer. */
+  /** Takes `tokens` and returns true, or takes none and returns false if too few are left. */
   take(peer: NodeId, tokens = 1): boolean {
     const now = this.#clock.monotonic()
     const { perSecond, burst } = this.#size
     const bucket = this.#buckets.get(peer) ?? { tokens: burst, at: now }
     bucket.tokens = Math.min(burst, bucket.tokens + ((now - bucket.at) / 1000) * perSecond)
     bucket.at = now
-    // The one used longest ago goes first: it has had the most time to fill.
+    // Evict the least recently used bucket, which has had the most time to refill.
     this.#buckets.delete(peer)
     this.#buckets.set(peer, bucket)
     if (this.#buckets.size > MAX_TRACKED_PEERS) {
@@ -40,48 +40,48 @@ export class TokenBuckets {
   }
 }
 
-interface Use {
+interface Usage {
   tokens: number
   at: number
   running: number
 }
 
-/** Who may use one protocol how much: a token bucket and a count of running requests for every peer. */
-export class ProtocolUse {
+/** Limits the request rate and concurrency of each peer on one protocol. */
+export class ProtocolLimiter {
   readonly #limits: ProtocolLimits
   readonly #clock: Clock
-  readonly #uses = new Map<NodeId, Use>()
+  readonly #usages = new Map<NodeId, Usage>()
 
   constructor(limits: ProtocolLimits, clock: Clock) {
     this.#limits = limits
     this.#clock = clock
   }
 
-  /** Takes a token and a place; the returned function gives the place back. Undefined: above the limits. */
+  /** Admits a request and returns a function that releases its slot. Returns undefined if the peer is over a limit. */
   enter(peer: NodeId): (() => void) | undefined {
     const now = this.#clock.monotonic()
-    const use = this.#uses.get(peer) ?? this.#add(peer, now)
+    const usage = this.#usages.get(peer) ?? this.#add(peer, now)
     const { burst, ratePerSecond, concurrency } = this.#limits
-    use.tokens = Math.min(burst, use.tokens + ((now - use.at) / 1000) * ratePerSecond)
-    use.at = now
-    if (use.tokens < 1 || use.running >= concurrency) return undefined
-    use.tokens--
-    use.running++
+    usage.tokens = Math.min(burst, usage.tokens + ((now - usage.at) / 1000) * ratePerSecond)
+    usage.at = now
+    if (usage.tokens < 1 || usage.running >= concurrency) return undefined
+    usage.tokens--
+    usage.running++
     return () => {
-      use.running--
+      usage.running--
     }
   }
 
-  #add(peer: NodeId, now: number): Use {
-    if (this.#uses.size >= MAX_TRACKED_PEERS) {
-      for (const [old, use] of this.#uses) {
-        if (use.running > 0) continue
-        this.#uses.delete(old)
+  #add(peer: NodeId, now: number): Usage {
+    if (this.#usages.size >= MAX_TRACKED_PEERS) {
+      for (const [old, usage] of this.#usages) {
+        if (usage.running > 0) continue
+        this.#usages.delete(old)
         break
       }
     }
-    const use: Use = { tokens: this.#limits.burst, at: now, running: 0 }
-    this.#uses.set(peer, use)
-    return use
+    const usage: Usage = { tokens: this.#limits.burst, at: now, running: 0 }
+    this.#usages.set(peer, usage)
+    return usage
   }
 }

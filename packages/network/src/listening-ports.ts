@@ -1,7 +1,7 @@
 import { decode, encode, errorText, type Logger, type Random } from '@askee/core'
 import { z } from 'zod'
 import { probePort, TCP_ADDRESS } from './listen-failures.ts'
-import { MemoryFile, type MeshMemory } from './memory-file.ts'
+import { type MeshStorage, SealedFile } from './sealed-file.ts'
 
 const port = z.number().int().min(1).max(65_535)
 const fileSchema = z.strictObject({ version: z.literal(1), ip4: port.optional(), ip6: port.optional() })
@@ -10,39 +10,40 @@ type Family = keyof Ports
 
 const MAX_FILE_BYTES = 1024
 
-/** An address that leaves the port open: its family and host. */
-const OPEN_PORT = /^\/(ip4|ip6)\/([^/]+)\/tcp\/0$/
+/** Matches a TCP multiaddr with port 0 and captures its family and host. */
+const ANY_PORT = /^\/(ip4|ip6)\/([^/]+)\/tcp\/0$/
 
 /**
- * `<directory>/ports.sealed`: where "any port" was last time. A node that comes back is found by those who remember it,
- * only if it listens where it did.
+ * Persists automatically chosen ports in `<directory>/ports.sealed`. Peers can only find a restarted node if it listens
+ * on the same port.
  */
 export class ListeningPorts {
-  readonly #file: MemoryFile
+  readonly #file: SealedFile
   readonly #logger: Logger
 
-  constructor(memory: MeshMemory, random: Random, logger: Logger) {
-    this.#file = new MemoryFile(memory, 'ports.sealed', random, logger)
+  constructor(memory: MeshStorage, random: Random, logger: Logger) {
+    this.#file = new SealedFile(memory, 'ports.sealed', random, logger)
     this.#logger = logger
   }
 
-  /** The addresses with last time's ports in place of 0, where these are still free; only the first of a family. */
+  /** Replaces port 0 with the saved port, if that is still free, in the first such address of each family. */
   async restore(listen: readonly string[]): Promise<string[]> {
-    const left = await this.#read()
-    // Another address of this node takes that port itself; it is free only until then.
+    const saved = await this.#read()
+    // Ports that this node's other addresses are about to bind only appear to be free.
     const taken = listen.map((address) => Number(TCP_ADDRESS.exec(address)?.[3] ?? 0))
     const addresses: string[] = []
     for (const address of listen) {
-      const [, family, host = ''] = OPEN_PORT.exec(address) ?? []
-      const last = left[family as Family]
-      delete left[family as Family]
-      const again = last !== undefined && !taken.includes(last) && (await probePort(last, host)) === undefined
-      addresses.push(again ? address.replace(/0$/, String(last)) : address)
+      const [, family, host = ''] = ANY_PORT.exec(address) ?? []
+      const last = saved[family as Family]
+      delete saved[family as Family]
+      const isReusable =
+        last !== undefined && !taken.includes(last) && (await probePort(last, host)) === undefined
+      addresses.push(isReusable ? address.replace(/0$/, String(last)) : address)
     }
     return addresses
   }
 
-  /** @param listening the addresses in use; the first of each family is remembered */
+  /** Saves the port of the first bound address of each family. */
   async save(listening: readonly string[]): Promise<void> {
     const ports: Ports = {}
     for (const address of listening) {

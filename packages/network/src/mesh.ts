@@ -13,11 +13,11 @@ import {
   type TopicName,
 } from '@askee/core'
 import { Gossip } from './gossip.ts'
-import type { Exchanged, Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
+import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit, RequestStats } from './init.ts'
 import type { ListenFailure } from './listen-failures.ts'
 import { Offences } from './offences.ts'
 import { ADDRESSES_TOPIC, addressesRules } from './reach/addresses-topic.ts'
-import { Serving } from './requests/serving.ts'
+import { RequestDispatcher } from './requests/serving.ts'
 import type { RunningMesh } from './running.ts'
 
 type PeerListener = (peer: NodeId, state: 'connected' | 'disconnected') => void
@@ -32,7 +32,7 @@ class MeshOverLibp2p implements Libp2pMesh {
   readonly #components: Libp2pMeshComponents
   readonly #init: Libp2pMeshInit
   readonly #offences: Offences
-  readonly #serving: Serving
+  readonly #dispatcher: RequestDispatcher
   readonly #peerListeners = new Set<PeerListener>()
   readonly #gossip: Gossip
   #running: RunningMesh | undefined
@@ -44,19 +44,19 @@ class MeshOverLibp2p implements Libp2pMesh {
     const topics = new Map([...init.topics, [ADDRESSES_TOPIC, addressesRules]])
     this.#init = { ...init, topics }
     this.#offences = new Offences(clock, logger)
-    this.#serving = new Serving(clock, logger, this.#offences)
+    this.#dispatcher = new RequestDispatcher(clock, logger, this.#offences)
     this.#gossip = new Gossip(identity.id, topics, clock, logger)
   }
 
   async start(signal?: AbortSignal): Promise<void> {
     if (this.#running !== undefined) return
-    // Loaded here, so that a program which merely can run a mesh does not load libp2p.
+    // Imported lazily, so that a program that never starts a mesh does not load libp2p.
     const { startMesh } = await import('./running.ts')
     this.#running = await startMesh(
       {
         components: this.#components,
         init: this.#init,
-        serving: this.#serving,
+        dispatcher: this.#dispatcher,
         offences: this.#offences,
         gossip: this.#gossip,
         onPeer: (peer, state) => {
@@ -104,12 +104,12 @@ class MeshOverLibp2p implements Libp2pMesh {
   }
 
   handle(protocol: ProtocolName, limits: ProtocolLimits, handler: RequestHandler): () => void {
-    return this.#serving.handle(protocol, limits, handler)
+    return this.#dispatcher.handle(protocol, limits, handler)
   }
 
   async publish(topic: TopicName, body: Uint8Array): Promise<void> {
     const running = this.#started()
-    if (this.#init.topics.get(topic)?.answered === true) await running.tellAddresses()
+    if (this.#init.topics.get(topic)?.answered === true) await running.announceAddresses()
     await this.#gossip.publish(topic, body)
   }
 
@@ -152,7 +152,7 @@ class MeshOverLibp2p implements Libp2pMesh {
     this.#running?.reroute()
   }
 
-  exchanged(): Exchanged {
+  exchanged(): RequestStats {
     return this.#running?.requests.exchanged ?? { messages: 0, bytes: 0 }
   }
 

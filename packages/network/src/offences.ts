@@ -1,9 +1,9 @@
 import type { Clock, Logger, NodeId } from '@askee/core'
-import { BLOCK_MS, MAX_BLOCKED_PEERS, OFFENCE_DECAY_PER_SECOND, OFFENCE_LIMIT } from './defaults.ts'
+import { MAX_BLOCKED_PEERS, OFFENCE_DECAY_PER_SECOND, OFFENCE_LIMIT, PEER_BAN_MS } from './defaults.ts'
 
 /**
- * A leaky bucket of points for every peer. One that fills it is disconnected and kept out for a while:
- * malformed frames, floods and lies cost the sender, not us.
+ * Tracks penalty points per peer in a leaky bucket. A peer that reaches the limit through malformed frames, floods or
+ * bad data is disconnected and temporarily blocked.
  */
 export class Offences {
   readonly #clock: Clock
@@ -17,13 +17,13 @@ export class Offences {
     this.#logger = logger
   }
 
-  /** Says how a peer is disconnected. */
+  /** Sets the function that disconnects a blocked peer. */
   onBlock(disconnect: (peer: NodeId) => void): void {
     this.#disconnect = disconnect
   }
 
-  /** @param points see OFFENCE_* in defaults.ts */
-  note(peer: NodeId, points: number, reason: string): void {
+  /** Adds penalty points to a peer. See `OFFENCE_*` in defaults.ts. */
+  penalize(peer: NodeId, points: number, reason: string): void {
     const now = this.#clock.monotonic()
     const held = this.#points.get(peer) ?? { points: 0, at: now }
     held.points = Math.max(0, held.points - ((now - held.at) / 1000) * OFFENCE_DECAY_PER_SECOND) + points
@@ -31,7 +31,7 @@ export class Offences {
     keepNewest(this.#points, peer, held)
     if (held.points < OFFENCE_LIMIT || this.isBlocked(peer)) return
     this.#points.delete(peer)
-    keepNewest(this.#blockedUntil, peer, now + BLOCK_MS)
+    keepNewest(this.#blockedUntil, peer, now + PEER_BAN_MS)
     this.#logger.warn({ peer, reason }, 'peer blocked for its offences')
     this.#disconnect(peer)
   }

@@ -4,22 +4,24 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { Blocks } from './blocks/fetching.ts'
 import { BLOCK_LIMITS, BLOCK_PROTOCOL } from './blocks/protocol.ts'
-import { BlockServing } from './blocks/serving.ts'
-import { closestKnown, closestPeers } from './closest.ts'
+import { BlockServer } from './blocks/serving.ts'
+import { closestKnown, closestPeers } from './closest-peers.ts'
+import { monitorConnections, probeConnection } from './connection-monitor.ts'
 import { withDeadline } from './deadline.ts'
 import {
   DEFAULT_LISTEN,
   DIAL_TIMEOUT_MS,
-  KEEPING_PERIOD_MS,
   MINIMUM_PEERS,
-  PEER_MEMORY_FIRST_DELAY_MS,
-  PEER_MEMORY_WRITE_DELAY_MS,
+  PEER_STORE_FIRST_WRITE_DELAY_MS,
+  PEER_STORE_WRITE_DELAY_MS,
+  REDIAL_INTERVAL_MS,
   REQUEST_PROTOCOL,
 } from './defaults.ts'
+import { discoverPeers, limitAdvertisedPeers } from './dht-discovery.ts'
 import { dialError } from './errors.ts'
 import { connectionGater, TrustedAddresses } from './gater.ts'
 import type { Gossip } from './gossip.ts'
-import { gossipStreams } from './gossip-streams.ts'
+import { createGossipStreamRepair } from './gossip-streams.ts'
 import type { Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
 import { KnownPeers } from './known-peers.ts'
 import { type AskeeNode, createNode, usesRelays } from './libp2p-node.ts'
@@ -30,60 +32,58 @@ import {
   unsupportedAddress,
 } from './listen-failures.ts'
 import { ListeningPorts } from './listening-ports.ts'
-import { clearUp } from './memory-file.ts'
-import { hearOfPeers, limitNames } from './more-peers.ts'
 import type { Offences } from './offences.ts'
-import { PeerMemory } from './peer-memory.ts'
-import { PeerKeeping } from './peers.ts'
-import { chooseUsed, isDirect, stunServersIn } from './reach/addresses.ts'
-import { AuthorAddresses } from './reach/author-addresses.ts'
+import { PeerManager } from './peer-manager.ts'
+import { PeerStoreFile } from './peer-store-file.ts'
+import { AddressAnnouncer } from './reach/address-announcer.ts'
+import { isDirect, preferRelaysInUse, stunServersIn } from './reach/addresses.ts'
 import { DirectConnections } from './reach/direct.ts'
 import { DirectTraffic } from './reach/direct-traffic.ts'
-import { RelayListening } from './reach/relay-listening.ts'
-import { RelayPaths } from './reach/relay-paths.ts'
-import { answerStun } from './reach/stun.ts'
+import { RelayFailover } from './reach/relay-failover.ts'
+import { RelayReservations } from './reach/relay-reservations.ts'
+import { startStunServer } from './reach/stun.ts'
 import { webRTCTransport } from './reach/webrtc.ts'
 import { GuardedDatastore } from './records/guarded-datastore.ts'
+import { RecordMaintenance } from './records/maintenance.ts'
 import { storeRecord } from './records/put.ts'
+import { rateLimitDhtMessages } from './records/rate-limits.ts'
 import { Records } from './records/records.ts'
-import { limitSenders } from './records/senders.ts'
-import { RecordUpkeep } from './records/upkeep.ts'
 import { Requests } from './requests/requests.ts'
-import type { Serving } from './requests/serving.ts'
-import { lookAfter, watchConnections } from './watching.ts'
+import type { RequestDispatcher } from './requests/serving.ts'
+import { removeStaleFiles } from './sealed-file.ts'
 
-/** What outlives a stop: handlers, listeners and offences. */
-export interface Surroundings {
+/** Configuration and state that survive a restart of the mesh: handlers, listeners and penalties. */
+export interface MeshContext {
   readonly components: Libp2pMeshComponents
   readonly init: Libp2pMeshInit
-  readonly serving: Serving
+  readonly dispatcher: RequestDispatcher
   readonly offences: Offences
   readonly gossip: Gossip
   readonly onPeer: (peer: NodeId, state: 'connected' | 'disconnected') => void
 }
 
-/** Everything of a started mesh. */
+/** The parts of a started mesh. */
 export interface RunningMesh {
   readonly node: AskeeNode
   readonly requests: Requests
   readonly records: Records
   readonly blocks: Blocks
-  readonly upkeep: RecordUpkeep
+  readonly maintenance: RecordMaintenance
   readonly traffic: Pick<DirectTraffic, 'bytes'>
   readonly listenFailures: readonly ListenFailure[]
   closestKnown(key: Uint8Array, count: number): NodeId[]
   closestPeers(key: Uint8Array, count: number, signal: AbortSignal | undefined): Promise<NodeId[]>
   dial(address: string, signal: AbortSignal | undefined): Promise<NodeId>
-  /** Chooses relays anew. */
+  /** Reselects relays. */
   reroute(): void
-  /** Tells others where this node is reached. */
-  tellAddresses(): Promise<void>
+  /** Announces this node's addresses by gossip. */
+  announceAddresses(): Promise<void>
   stop(): Promise<void>
 }
 
 /** Builds and starts the parts in order; on failure those already started are stopped. */
-export async function startMesh(around: Surroundings, signal?: AbortSignal): Promise<RunningMesh> {
-  const { components, init, serving, offences, gossip } = around
+export async function startMesh(context: MeshContext, signal?: AbortSignal): Promise<RunningMesh> {
+  const { components, init, dispatcher, offences, gossip } = context
   const { identity, blocks: blockStore, clock, timers, random, logger } = components
   const stops: (() => unknown)[] = []
   const stop = async (): Promise<void> => {
@@ -99,17 +99,18 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
     for (const address of bootstrap) trusted.addAddress(address)
     const known = new KnownPeers(identity.id)
     const datastore = new GuardedDatastore(clock, identity.id, known)
-    if (init.memory !== undefined) await clearUp(init.memory)
-    const memory = init.memory === undefined ? undefined : new PeerMemory(init.memory, known, random, logger)
+    if (init.memory !== undefined) await removeStaleFiles(init.memory)
+    const memory =
+      init.memory === undefined ? undefined : new PeerStoreFile(init.memory, known, random, logger)
     const ownRecords = (await memory?.load(datastore)) ?? []
     const ports = init.memory === undefined ? undefined : new ListeningPorts(init.memory, random, logger)
     const listen = init.listen ?? DEFAULT_LISTEN
     await assertFixedPortsFree(listen)
     const listenFailures: ListenFailure[] = []
     let multicastFound: (peer: PeerInfo) => void = () => {}
-    const arranged = usesRelays(init) && init.network === 'public'
+    const usesWebRTC = usesRelays(init) && init.network === 'public'
     const traffic = new DirectTraffic()
-    const webRTC = arranged
+    const webRTC = usesWebRTC
       ? await webRTCTransport(() => stunServersIn(node.getMultiaddrs()), traffic, logger)
       : undefined
     const node = await createNode(
@@ -131,9 +132,9 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
       },
       { ...init, listen: (await ports?.restore(listen)) ?? listen },
     )
-    limitSenders(node.services.dht, offences, clock)
-    limitNames(node.services.dht)
-    const upkeep = new RecordUpkeep({
+    rateLimitDhtMessages(node.services.dht, offences, clock)
+    limitAdvertisedPeers(node.services.dht)
+    const maintenance = new RecordMaintenance({
       datastore,
       clock,
       timers,
@@ -144,15 +145,15 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
           storeRecord(node.services.dht, key, bytes, limit),
         ),
     })
-    upkeep.restore(ownRecords)
-    const records = new Records({ identity, dht: node.services.dht, clock, timers, upkeep })
-    const choose = init.chooseRelays ?? chooseUsed
-    const onOther = (peer: PeerId): void => requests.move(peer.toString() as NodeId)
-    const paths = new RelayPaths({
-      ...{ libp2p: node, choose, timers, logger, onOther },
-      answers: (connection) => lookAfter(connection, { timers, logger }),
+    maintenance.restore(ownRecords)
+    const records = new Records({ identity, dht: node.services.dht, clock, timers, maintenance })
+    const choose = init.chooseRelays ?? preferRelaysInUse
+    const onSwitch = (peer: PeerId): void => requests.move(peer.toString() as NodeId)
+    const failover = new RelayFailover({
+      ...{ libp2p: node, choose, timers, logger, onSwitch },
+      ping: (connection) => probeConnection(connection, { timers, logger }),
     })
-    const requests = new Requests(identity.id, node, paths, serving, offences, timers)
+    const requests = new Requests(identity.id, node, failover, dispatcher, offences, timers)
     const blocks = new Blocks({
       blocks: blockStore,
       offences,
@@ -162,14 +163,14 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
       request: (to, body, options) =>
         requests.request(to, BLOCK_PROTOCOL, body, { ...options, repeatable: true }),
     })
-    const blockServing = new BlockServing({
+    const blockServer = new BlockServer({
       blocks: blockStore,
       offences,
       clock,
       mayFetch: init.mayFetch ?? (() => true),
       ...(init.paceServing === undefined ? {} : { pace: init.paceServing }),
     })
-    const keeping = new PeerKeeping(
+    const peerManager = new PeerManager(
       {
         libp2p: node,
         known,
@@ -178,15 +179,15 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
         random,
         logger,
         ping: (peer, limit) => node.services.ping.ping(peer, { signal: limit }),
-        hearOfPeers: () => hearOfPeers(node.services.dht, node.getPeers(), { random, timers }),
+        discoverPeers: () => discoverPeers(node.services.dht, node.getPeers(), { random, timers }),
       },
       {
         bootstrap,
         minimumPeers: init.minimumPeers ?? MINIMUM_PEERS,
-        period: init.keepingPeriod ?? KEEPING_PERIOD_MS,
+        period: init.keepingPeriod ?? REDIAL_INTERVAL_MS,
       },
     )
-    const relays = new RelayListening({
+    const relays = new RelayReservations({
       libp2p: node,
       ...node.services.listening,
       choose,
@@ -197,10 +198,10 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
       clock,
       timers,
       logger,
-      onDirect: onOther,
-      isUsed: (connection) => requests.runOver(connection),
+      onDirect: onSwitch,
+      isUsed: (connection) => requests.usesConnection(connection),
     })
-    const save = saver(async () => memory?.save(datastore, upkeep.own()), timers, logger)
+    const save = saver(async () => memory?.save(datastore, maintenance.own()), timers, logger)
 
     multicastFound = (peer) => {
       if (node.getConnections(peer.id).length > 0) return
@@ -213,19 +214,19 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
     }
     offences.onBlock((peer) => void node.hangUp(peerIdFromString(peer)).catch(() => undefined))
     node.addEventListener('peer:connect', ({ detail }) =>
-      around.onPeer(detail.toString() as NodeId, 'connected'),
+      context.onPeer(detail.toString() as NodeId, 'connected'),
     )
     node.addEventListener('peer:disconnect', ({ detail }) =>
-      around.onPeer(detail.toString() as NodeId, 'disconnected'),
+      context.onPeer(detail.toString() as NodeId, 'disconnected'),
     )
     node.addEventListener('peer:identify', ({ detail: { peerId, connection, protocols } }) => {
       if (connection.direction === 'outbound') known.reached(peerId, clock.now())
       save.soon()
       if (usesRelays(init)) {
-        void relays.look()
+        void relays.refresh()
         void direct.identified(connection, protocols)
       }
-      // Whoever has hung up is not dialled for it, at whatever address it named.
+      // Skip a peer that has disconnected: opening a stream would dial whatever address it advertised.
       const isOpen = isDirect(connection) && connection.status === 'open'
       if (isOpen && protocols.includes(REQUEST_PROTOCOL)) {
         requests.prepare(peerId.toString() as NodeId)
@@ -240,36 +241,36 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
         listenFailures.push(unsupportedAddress(address))
     }
     for (const { address, cause, message } of listenFailures) logger.warn({ address, cause }, message)
-    // Its owner said that others reach it: they are told where from the start.
+    // The operator declared this node reachable, so announce its addresses immediately.
     if (init.relayServer === 'on') node.services.listening.announcePublic()
     await ports?.save(node.services.listening.addresses())
     stops.push(() => gossip.stop())
     gossip.start(node.services.pubsub)
-    const authors = new AuthorAddresses({ libp2p: node, gossip, network: init.network, clock, logger })
-    stops.push(authors.listen())
+    const announcer = new AddressAnnouncer({ libp2p: node, gossip, network: init.network, clock, logger })
+    stops.push(announcer.listen())
     stops.push(
-      serving.handle(BLOCK_PROTOCOL, BLOCK_LIMITS, ({ from, body, signal }) =>
-        blockServing.serve(from, body, signal),
+      dispatcher.handle(BLOCK_PROTOCOL, BLOCK_LIMITS, ({ from, body, signal }) =>
+        blockServer.serve(from, body, signal),
       ),
     )
     stops.push(() => requests.stop())
     await requests.start()
     stops.push(() => save.end())
-    stops.push(() => upkeep.stop())
-    upkeep.start()
-    stops.push(() => keeping.stop())
-    keeping.start()
-    stops.push(watchConnections({ libp2p: node, timers, logger }))
-    const mendGossip = gossipStreams(node, node.services.pubsub)
-    const look = (): void => {
-      mendGossip()
+    stops.push(() => maintenance.stop())
+    maintenance.start()
+    stops.push(() => peerManager.stop())
+    peerManager.start()
+    stops.push(monitorConnections({ libp2p: node, timers, logger }))
+    const repairGossipStreams = createGossipStreamRepair(node, node.services.pubsub)
+    const refresh = (): void => {
+      repairGossipStreams()
       if (!usesRelays(init)) return
-      void relays.look()
-      direct.look()
+      void relays.refresh()
+      direct.refresh()
     }
-    stops.push(timers.every(init.keepingPeriod ?? KEEPING_PERIOD_MS, look))
+    stops.push(timers.every(init.keepingPeriod ?? REDIAL_INTERVAL_MS, refresh))
     if (init.relayServer === 'on') {
-      stops.push(await answerStun(node.services.listening.addresses(), { clock, logger }))
+      stops.push(await startStunServer(node.services.listening.addresses(), { clock, logger }))
     }
     signal?.throwIfAborted()
 
@@ -279,15 +280,15 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
       requests,
       records,
       blocks,
-      upkeep,
+      maintenance,
       traffic,
       listenFailures,
       reroute() {
         if (!usesRelays(init)) return
-        void relays.look()
-        void paths.reroute()
+        void relays.refresh()
+        void failover.reroute()
       },
-      tellAddresses: () => authors.tell(),
+      announceAddresses: () => announcer.announce(),
       closestKnown: (key, count) => closestKnown(lookups, key, count),
       closestPeers: (key, count, limit) => closestPeers(lookups, key, count, limit),
       async dial(address, dialSignal) {
@@ -297,7 +298,7 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
           const connection = await withDeadline(timers, DIAL_TIMEOUT_MS, dialSignal, (limit) =>
             node.dial(target, { signal: limit }),
           )
-          await keeping.keep(connection.remotePeer)
+          await peerManager.pin(connection.remotePeer)
           return connection.remotePeer.toString() as NodeId
         } catch (error) {
           dialSignal?.throwIfAborted()
@@ -316,11 +317,11 @@ export async function startMesh(around: Surroundings, signal?: AbortSignal): Pro
 
 interface Saver {
   soon(): void
-  /** Writes the last time: the folder may be gone afterwards, or another node's. */
+  /** Writes one last time and ignores later calls. The directory may then be removed or reused by another node. */
   end(): Promise<void>
 }
 
-/** Writes the first change soon, more only once in a while, and the last at the end. */
+/** Debounces writes: a short delay for the first, a longer one afterwards, and a final write at the end. */
 function saver(
   write: () => Promise<void>,
   timers: Libp2pMeshComponents['timers'],
@@ -328,11 +329,11 @@ function saver(
 ): Saver {
   let cancel: (() => void) | undefined
   let writing = Promise.resolve()
-  let delay = PEER_MEMORY_FIRST_DELAY_MS
+  let delay = PEER_STORE_FIRST_WRITE_DELAY_MS
   const now = (): Promise<void> => {
     cancel?.()
     cancel = undefined
-    delay = PEER_MEMORY_WRITE_DELAY_MS
+    delay = PEER_STORE_WRITE_DELAY_MS
     writing = writing.then(write).catch((error: unknown) => {
       logger.warn({ error: errorText(error) }, 'peers could not be written to disk')
     })

@@ -2,50 +2,49 @@ import type { TopicName, TopicRules } from '@askee/core'
 import type { GossipsubOpts } from '@libp2p/gossipsub'
 
 /**
- * Peer scores (gossipsub 1.1 specification, "Peer Scoring"), derived from the rates that topics declare.
+ * Peer scoring parameters (gossipsub 1.1 specification, "Peer Scoring"), derived from each topic's declared rate. All
+ * topics have equal weight.
  *
- * The scale is set by what we want to happen, all topics counting the same:
- *
- * - **Invalid messages (P4).** The penalty is weight × count². Five within a few minutes shall graylist a peer
- *   even when it holds every merit there is: 4 × 5² = 100 > 80 + 10.
- * - **First deliveries (P2).** What a mesh peer delivers first in ten minutes, if the D = 6 mesh peers share
- *   the expected rate, earns half of the merit; twice as much all of it. A flood of valid messages earns no more.
+ * - **Invalid messages (P4).** The penalty is weight × count². Five within a few minutes graylist even a peer with the
+ * maximum positive score: 4 × 5² = 100 > 80 + 10.
+ * - **First deliveries (P2).** Up to half of the positive score. It is capped at twice a mesh peer's share (D = 6) of
+ * the expected rate over ten minutes, so a flood of valid messages earns no more.
  * - **Time in the mesh (P1).** One hour earns the other half.
- * - **Missing deliveries (P3).** Weight 0: rates are declared as the busiest expected, and a penalty for
- *   silence would prune honest peers in every quiet night. Holding messages back is countered by gossip (IHAVE).
- * - **Peers behind one address (P6).** Allowed up to 50: a school, a laboratory, the loopback address.
+ * - **Missing deliveries (P3).** Weight 0. Declared rates are peak rates, so this penalty would prune honest peers on
+ * every quiet night. IHAVE gossip counters withheld messages.
+ * - **IP colocation (P6).** Up to 50 peers may share an address, as in a school or a laboratory.
  */
 export const GRAYLIST_SCORE = -80
 const GOSSIP_SCORE = -10
 const PUBLISH_SCORE = -50
-/** All merit of one peer over all topics. */
-const MERIT_CAP = 10
+/** Maximum positive score of a peer, across all topics. */
+const MAX_SCORE = 10
 const INVALID_WEIGHT = -4
-/** How long a message counts for or against its bearer. */
-const MEMORY_SECONDS = 600
+/** How long a message affects the score of the peer that delivered it. */
+const DECAY_SECONDS = 600
 /** Mesh degree D. */
 const MESH_DEGREE = 6
 const HOUR_SECONDS = 3600
-/** Each time a processor wakes up. */
+/** Interval of score decay. It is long because each decay wakes the CPU. */
 const DECAY_INTERVAL_MS = 10_000
 /** A counter below this is zero. */
 const DECAY_TO_ZERO = 0.01
 const PEERS_BEHIND_ONE_ADDRESS = 50
-/** IWANT promises broken before it counts: a laptop that fell asleep breaks some. */
+/** Broken IWANT promises tolerated before a penalty applies. A laptop that goes to sleep breaks a few. */
 const TOLERATED_MISBEHAVIOUR = 6
 
 type ScoreParams = NonNullable<GossipsubOpts['scoreParams']>
 type TopicScoreParams = NonNullable<ScoreParams['topics']>[string]
 
-/** Factor a decay interval that brings a counter to `DECAY_TO_ZERO` within `seconds`. */
+/** Returns the decay factor per interval that reduces a counter to `DECAY_TO_ZERO` within `seconds`. */
 export function decayFor(seconds: number): number {
   return DECAY_TO_ZERO ** (DECAY_INTERVAL_MS / 1000 / seconds)
 }
 
-/** @param topics how many topics share the merit */
+/** @param topics the number of topics that share the maximum score */
 export function topicScore(rules: TopicRules, topics: number): TopicScoreParams {
-  const half = MERIT_CAP / 2 / topics
-  const decay = decayFor(MEMORY_SECONDS)
+  const half = MAX_SCORE / 2 / topics
+  const decay = decayFor(DECAY_SECONDS)
   // A counter fed at a steady rate settles at rate / (1 − decay).
   const expectedFirst = Math.max(1, rules.expectedRatePerSecond / MESH_DEGREE / (1 - decay))
   return {
@@ -77,14 +76,14 @@ export function scoring(
       topics: Object.fromEntries(
         [...topics].map(([topic, rules]) => [topic, topicScore(rules, topics.size)]),
       ),
-      topicScoreCap: MERIT_CAP,
+      topicScoreCap: MAX_SCORE,
       appSpecificWeight: 0,
       IPColocationFactorWeight: -1,
       IPColocationFactorThreshold: PEERS_BEHIND_ONE_ADDRESS,
       IPColocationFactorWhitelist: new Set(['127.0.0.1', '::1']),
       behaviourPenaltyWeight: -5,
       behaviourPenaltyThreshold: TOLERATED_MISBEHAVIOUR,
-      behaviourPenaltyDecay: decayFor(MEMORY_SECONDS),
+      behaviourPenaltyDecay: decayFor(DECAY_SECONDS),
       decayInterval: DECAY_INTERVAL_MS,
       decayToZero: DECAY_TO_ZERO,
       retainScore: HOUR_SECONDS * 1000,
@@ -93,7 +92,7 @@ export function scoring(
       gossipThreshold: GOSSIP_SCORE,
       publishThreshold: PUBLISH_SCORE,
       graylistThreshold: GRAYLIST_SCORE,
-      acceptPXThreshold: MERIT_CAP,
+      acceptPXThreshold: MAX_SCORE,
       opportunisticGraftThreshold: 1,
     },
   }

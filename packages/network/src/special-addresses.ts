@@ -2,7 +2,7 @@ import { BlockList, isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
-/** IPv4 that is not the open internet (RFC 6890 and its registry): first address and prefix length. */
+/** Special-purpose IPv4 ranges (RFC 6890 and its registry), as network address and prefix length. */
 const SPECIAL_IPV4: readonly (readonly [string, number])[] = [
   ['0.0.0.0', 8],
   ['10.0.0.0', 8],
@@ -22,8 +22,8 @@ const SPECIAL_IPV4: readonly (readonly [string, number])[] = [
 ]
 
 /**
- * The same of IPv6, with every range that carries an IPv4 address inside: a translator on the way would take it to the
- * home network, and no node announces itself so.
+ * Special-purpose IPv6 ranges, including all that embed an IPv4 address. A translator could route those to the home
+ * network, and no honest node announces one.
  */
 const SPECIAL_IPV6: readonly (readonly [string, number])[] = [
   // Unspecified, loopback, IPv4-compatible (RFC 4291) and, in ::ffff:0:0/96, IPv4-mapped.
@@ -47,24 +47,24 @@ const SPECIAL_IPV6: readonly (readonly [string, number])[] = [
   ['ff00::', 8],
 ]
 
-// Two lists: in one, a rule of IPv6 also holds for IPv4, which Node takes for IPv4-mapped.
+// Separate lists, because Node also matches IPv4 addresses against IPv6 rules, as IPv4-mapped addresses.
 const ipv4 = new BlockList()
 const ipv6 = new BlockList()
 for (const [network, prefix] of SPECIAL_IPV4) ipv4.addSubnet(network, prefix, 'ipv4')
 for (const [network, prefix] of SPECIAL_IPV6) ipv6.addSubnet(network, prefix, 'ipv6')
 
-/** Whether a host is anything but an IP address of the open internet. */
+/** Whether a host is anything other than a public IP address. */
 export function isPrivateHost(host: string): boolean {
   const family = isIP(host)
   return family === 4 ? ipv4.check(host, 'ipv4') : family === 6 ? ipv6.check(host, 'ipv6') : true
 }
 
-/** Components whose meaning somebody else decides when they are dialled. */
+/** Multiaddr components that are resolved at dial time. */
 const NAMES = new Set(['dns', 'dns4', 'dns6', 'dnsaddr', 'unix', 'memory'])
 
 /**
- * Whether an address may lead elsewhere than to the open internet: any part of it is a special range, or a name, which
- * its owner can point at the home network at any time.
+ * Whether an address could lead to a private network: it contains a special-purpose IP address, or a name, which its
+ * owner can point at the home network at any time.
  */
 export function mayBePrivate(address: Multiaddr): boolean {
   return address.getComponents().some(({ name, value }) => {
@@ -73,7 +73,7 @@ export function mayBePrivate(address: Multiaddr): boolean {
   })
 }
 
-/** Whether a network interface of this machine has an IPv4 address of the open internet: others can probably reach it. */
+/** Whether this machine has a public IPv4 address, which suggests that peers can reach it. */
 export function hasPublicAddress(): boolean {
   return Object.values(networkInterfaces()).some((addresses) =>
     addresses?.some(({ family, address }) => family === 'IPv4' && !isPrivateHost(address)),

@@ -1,7 +1,7 @@
 import type { Mesh } from '@askee/core'
 import { meshAcceptance } from '@askee/core/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { connectedNodes, strangerId } from './nodes.ts'
+import { connectedNodes, randomNodeId } from './nodes.ts'
 
 meshAcceptance({ describe, it, expect, beforeAll, afterAll }, 'the mesh over libp2p', () => {
   const nodes: Mesh[] = []
@@ -10,7 +10,7 @@ meshAcceptance({ describe, it, expect, beforeAll, afterAll }, 'the mesh over lib
       nodes.push(...(await connectedNodes(count, { topics })))
       return [...nodes]
     },
-    strangerId,
+    strangerId: randomNodeId,
     async stop() {
       await Promise.all(nodes.map((node) => node.stop()))
     },

@@ -11,10 +11,10 @@ import { createMemoryBlockStore, eventually, VirtualTime } from '@askee/core/tes
 import { afterEach, describe, expect, it } from 'vitest'
 import { Blocks } from '../src/blocks/fetching.ts'
 import { decodeBlockRequest, encodeBlockAnswer } from '../src/blocks/protocol.ts'
-import { BLOCK_CHUNK_BYTES, BLOCK_CHUNK_TIMEOUT_MS, BLOCK_PATIENCE_MS } from '../src/defaults.ts'
+import { BLOCK_CHUNK_BYTES, BLOCK_CHUNK_TIMEOUT_MS, BLOCK_RETRY_PERIOD_MS } from '../src/defaults.ts'
 import { TokenBuckets } from '../src/limits.ts'
 import { Offences } from '../src/offences.ts'
-import { loopbackNode, strangerId } from './nodes.ts'
+import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
 afterEach(async () => {
@@ -31,7 +31,7 @@ async function started(
   return node
 }
 
-/** A store that answers for one digest with other bytes. */
+/** A store that returns wrong bytes for one digest. */
 function lyingStore(digest: Digest, bytes: Uint8Array): BlockStore {
   const store = createMemoryBlockStore()
   return {
@@ -42,40 +42,40 @@ function lyingStore(digest: Digest, bytes: Uint8Array): BlockStore {
   }
 }
 
-describe('blocks from others', () => {
+describe('fetching blocks', () => {
   const block = systemRandom.bytes(2 * BLOCK_CHUNK_BYTES + 17)
   const digest = digestOf(block)
 
-  it('NET-5 passes over providers that lie about bytes or size, or are gone, and takes the honest one', async () => {
+  it('NET-5 skips providers that are unreachable or send wrong data, and fetches from an honest one', async () => {
     const flipped = Uint8Array.from(block)
     flipped[5] = (flipped[5] as number) ^ 1
     const lies = [flipped, block.subarray(0, 100), new Uint8Array(0), new Uint8Array(70 * 1024 * 1024)]
     const liars = await Promise.all(lies.map((lie) => started(lyingStore(digest, lie))))
     const honest = await started()
-    const asker = await started()
+    const client = await started()
     await honest.putBlock(block)
-    for (const node of [...liars, honest]) await asker.dial(node.addresses()[0] as string)
-    const providers = [strangerId(), ...liars.map((node) => node.self), honest.self]
-    expect(digestOf(await asker.getBlock(digest, { providers }))).toBe(digest)
-    // Once fetched it is held: no provider is asked any more.
+    for (const node of [...liars, honest]) await client.dial(node.addresses()[0] as string)
+    const providers = [randomNodeId(), ...liars.map((node) => node.self), honest.self]
+    expect(digestOf(await client.getBlock(digest, { providers }))).toBe(digest)
+    // The fetched block is stored locally, so no provider is needed.
     await honest.stop()
-    expect(digestOf(await asker.getBlock(digest))).toBe(digest)
+    expect(digestOf(await client.getBlock(digest))).toBe(digest)
   })
 
-  it('NET-5 blocks a provider that goes on lying', async () => {
+  it('NET-5 blocks a provider that repeatedly sends wrong data', async () => {
     const liar = await started(lyingStore(digest, new Uint8Array(10)))
-    const asker = await started()
-    await asker.dial(liar.addresses()[0] as string)
+    const client = await started()
+    await client.dial(liar.addresses()[0] as string)
     for (let i = 0; i < 4; i++) {
-      await expect(asker.getBlock(digest, { providers: [liar.self] })).rejects.toMatchObject({
+      await expect(client.getBlock(digest, { providers: [liar.self] })).rejects.toMatchObject({
         code: 'mesh/not-found',
       })
     }
-    expect(asker.isBlocked(liar.self)).toBe(true)
-    await eventually(() => !asker.peers().includes(liar.self))
+    expect(client.isBlocked(liar.self)).toBe(true)
+    await eventually(() => !client.peers().includes(liar.self))
   })
 
-  it('NET-5 waits and asks again when a provider limits it, and says so when that does not end', async () => {
+  it('NET-5 retries a rate-limited chunk and fails once the retry period ends', async () => {
     const time = new VirtualTime()
     let refusals = 5
     const asked: number[] = []
@@ -92,7 +92,7 @@ describe('blocks from others', () => {
         return encodeBlockAnswer(3, utf8('abc'))
       },
     })
-    const options = { providers: [strangerId()] }
+    const options = { providers: [randomNodeId()] }
     const first = fetching.get(digestOf(utf8('abc')), options)
     await time.advance(BLOCK_CHUNK_TIMEOUT_MS)
     expect(await first).toEqual(utf8('abc'))
@@ -101,18 +101,18 @@ describe('blocks from others', () => {
     asked.length = 0
     const second = fetching.get(digestOf(utf8('other')), options)
     const failed = expect(second).rejects.toMatchObject({ code: 'mesh/rate-limited' })
-    await time.advance(BLOCK_PATIENCE_MS)
+    await time.advance(BLOCK_RETRY_PERIOD_MS)
     await failed
-    // Seldom enough that asking is no offence of its own.
+    // Few enough retries not to be penalized.
     expect(asked.length).toBeLessThan(90)
   })
 
-  it('NET-5 gets a block of many chunks over a line so narrow that one of them takes minutes', async () => {
+  it('NET-5 fetches a multi-chunk block over a link so slow that each chunk takes minutes', async () => {
     const time = new VirtualTime()
     const large = systemRandom.bytes(6 * BLOCK_CHUNK_BYTES)
-    // 0.05 Mbit/s: a chunk in not quite three minutes.
+    // At 0.05 Mbit/s a chunk takes almost three minutes.
     const line = new TokenBuckets({ perSecond: 6250, burst: 1.25 * BLOCK_CHUNK_BYTES }, time)
-    const provider = strangerId()
+    const provider = randomNodeId()
     let asked = 0
     const fetching = new Blocks({
       blocks: createMemoryBlockStore(),
@@ -123,7 +123,7 @@ describe('blocks from others', () => {
       request: async (_to, body) => {
         asked++
         const { offset } = decodeBlockRequest(body)
-        // As long as a volunteer lets one wait.
+        // A volunteer throttles a request for at most this long.
         for (let waited = 0; waited < 15; waited++) {
           if (line.take(provider, BLOCK_CHUNK_BYTES))
             return encodeBlockAnswer(large.byteLength, large.slice(offset, offset + BLOCK_CHUNK_BYTES))
@@ -139,7 +139,7 @@ describe('blocks from others', () => {
     expect(asked).toBeLessThan(100)
   })
 
-  it('CMP-9 a peer that may not have a block learns nothing of it, and its bytes are not read', async () => {
+  it('CMP-9 an unauthorized peer cannot distinguish a stored block from a missing one', async () => {
     const store = createMemoryBlockStore()
     const secret = await store.put(utf8('secret'))
     const shared = await store.put(utf8('shared'))

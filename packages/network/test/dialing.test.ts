@@ -3,9 +3,9 @@ import { createIdentity } from '@askee/keys'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { expect, it } from 'vitest'
 import type { Offences } from '../src/offences.ts'
-import type { RelayPaths } from '../src/reach/relay-paths.ts'
+import type { RelayFailover } from '../src/reach/relay-failover.ts'
 import { Requests } from '../src/requests/requests.ts'
-import type { Serving } from '../src/requests/serving.ts'
+import type { RequestDispatcher } from '../src/requests/serving.ts'
 
 const [self, other] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
 
@@ -15,23 +15,25 @@ function closedWhileOpened(): Error {
   })
 }
 
-/** Asks over a libp2p that says these things, one a dial; what came of it, and how often it was dialled. */
+/**
+ * Sends a request through a fake libp2p with one scripted result per dial. Returns the outcome and the number of dials.
+ */
 async function ask(dials: readonly (Error | Partial<Connection>)[]): Promise<[string, number]> {
   let count = 0
   const dial = async (): Promise<unknown> => {
-    const said = dials[count++]
-    if (said instanceof Error) throw said
-    return said
+    const result = dials[count++]
+    if (result instanceof Error) throw result
+    return result
   }
   const paths = {
     best: () => undefined,
     unlessReplaced: (_: Connection, opening: unknown) => opening,
-  } as unknown as RelayPaths
+  } as unknown as RelayFailover
   const requests = new Requests(
     self,
     { dial } as unknown as Libp2p,
     paths,
-    {} as Serving,
+    {} as RequestDispatcher,
     {} as Offences,
     systemTimers,
   )
@@ -39,7 +41,7 @@ async function ask(dials: readonly (Error | Partial<Connection>)[]): Promise<[st
   return [await answer.then(String, ({ message }) => message), count]
 }
 
-it('NET-5 dials once more a peer whose connection was closed while it was opened, and nobody else', async () => {
+it('NET-5 redials once, and only if the connection closed while it was being opened', async () => {
   const refused = new Error('refused')
   const closing = {
     status: 'closing',

@@ -31,7 +31,7 @@ function collector(skip: (head: FrameHead) => boolean = () => false) {
 const frame = (kind: number, id: number, payload: Uint8Array): Uint8Array =>
   concat(frameHead(kind, id, new Uint8Array(0), payload.byteLength), payload)
 
-/** Cuts `bytes` at the given places. */
+/** Splits `bytes` at the given offsets. */
 function pieces(bytes: Uint8Array, cuts: readonly number[]): Uint8Array[] {
   const places = [...new Set(cuts.map((cut) => cut % (bytes.byteLength + 1)))].sort((a, b) => a - b)
   return [...places, bytes.byteLength].map((end, i) => bytes.slice(i === 0 ? 0 : places[i - 1], end))
@@ -46,8 +46,8 @@ const frames = fc.array(
   { minLength: 1, maxLength: 6 },
 )
 
-describe('frames of request streams', () => {
-  it('NET-5 come out as they went in, however the stream is cut', () => {
+describe('request stream frames', () => {
+  it('NET-5 reassembles frames however the stream is chunked', () => {
     fc.assert(
       fc.property(frames, fc.array(fc.nat(), { maxLength: 30 }), (list, cuts) => {
         const { seen, reader } = collector()
@@ -59,7 +59,7 @@ describe('frames of request streams', () => {
     )
   })
 
-  it('NET-5 that are not wanted pass by, and the next is read', () => {
+  it('NET-5 skips unwanted frames and reads the next one', () => {
     fc.assert(
       fc.property(frames, fc.array(fc.nat(), { maxLength: 30 }), (list, cuts) => {
         const { seen, opened, reader } = collector(({ id }) => id % 2 === 1)
@@ -74,7 +74,7 @@ describe('frames of request streams', () => {
     )
   })
 
-  it('NET-5 of impossible length are refused at the fourth byte', () => {
+  it('NET-5 rejects an invalid frame length as soon as the prefix is complete', () => {
     for (const length of [0, 4, MAX_FRAME_BYTES + 1, 0xffff_ffff]) {
       const { reader } = collector()
       const bytes = new Uint8Array(4)
@@ -84,14 +84,14 @@ describe('frames of request streams', () => {
     }
   })
 
-  it('NET-5 that only promise many bytes take none of memory', () => {
+  it('NET-5 allocates no memory for a length that a header only claims', () => {
     const { reader } = collector()
     const before = process.memoryUsage().arrayBuffers
     reader.push(frameHead(FRAME_KINDS.answer, 1, new Uint8Array(300), MAX_FRAME_BYTES - 400))
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(1_000_000)
   })
 
-  it('NET-5 of random bytes never throw anything but a coded error', () => {
+  it('NET-5 throws only AskeeError on random input', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 400 }), { maxLength: 10 }), (chunks) => {
         const { reader } = collector()
@@ -105,7 +105,7 @@ describe('frames of request streams', () => {
     )
   })
 
-  it('NET-5 carry protocol, deadline and sizes of a request', () => {
+  it('NET-5 round-trips the protocol, timeout and size limit of a request', () => {
     const head = encodeRequestHead('/askee/compute/offer/1', 1234.4, 99)
     expect(decodeRequestHead(concat(head, utf8('body')))).toEqual({
       protocol: '/askee/compute/offer/1',
@@ -118,7 +118,7 @@ describe('frames of request streams', () => {
     }
   })
 
-  it('NET-5 carry a refusal with its code', () => {
+  it('NET-5 round-trips the error code of a refusal', () => {
     const bytes = encodeRefusal('handler', 'consent/missing')
     expect(decodeRefusal(bytes)).toEqual({ origin: 'handler', code: 'consent/missing' })
     expect(() => decodeRefusal(bytes.subarray(0, 10))).toThrow(AskeeError)
@@ -136,7 +136,7 @@ describe('frames of request streams', () => {
     'consent/',
     '/missing',
     'a/b/c',
-  ])('NET-5 carry no words of a peer in the place of a code: %j', (code) => {
+  ])('NET-5 rejects a refusal whose code is not a valid error code: %j', (code) => {
     expect(() => decodeRefusal(encodeRefusal('handler', code))).toThrow(AskeeError)
   })
 })

@@ -11,14 +11,14 @@ afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-describe('gossip with nodes of other makes', () => {
-  it('NET-3 takes a burst from who uses the usual message ids, and the peer keeps its standing', async () => {
+describe('gossip with other libp2p implementations', () => {
+  it('NET-3 accepts a burst from a peer with default message ids without lowering its score', async () => {
     const node = loopbackNode({ topics: new Map([[TOPIC, RULES]]), minimumPeers: 0 })
     await node.start()
     stops.push(() => node.stop())
-    const heard = new Set<string>()
-    node.subscribe(TOPIC, ({ body }) => heard.add(Buffer.from(body).subarray(0, 4).toString()))
-    // What it has from before it offers by id ten times a second; asked for, it comes as one answer of 1.2 MB.
+    const received = new Set<string>()
+    node.subscribe(TOPIC, ({ body }) => received.add(Buffer.from(body).subarray(0, 4).toString()))
+    // The peer advertises its cached messages ten times a second and sends them in one RPC of 1.2 MB.
     const offering = { heartbeatInterval: 100, mcacheGossip: 200, mcacheLength: 200 }
     const other = await hostileNode(undefined, { ...offering, D: 0, Dlo: 0, Dhi: 0, Dout: 0, Dscore: 0 })
     stops.push(() => other.stop())
@@ -26,8 +26,8 @@ describe('gossip with nodes of other makes', () => {
     const bodies = Array.from({ length: 1000 }, (_, i) => utf8(String(i).padEnd(1200)))
     for (const body of bodies) await other.services.pubsub.publish(TOPIC, body)
     await connectTo(other, node.addresses()[0] as string)
-    await eventually(() => heard.size === bodies.length)
-    // Time to ask again and again for what is there. What was asked for and has not come is held against a peer after 30 s.
+    await eventually(() => received.size === bodies.length)
+    // Allow time for repeated IWANT requests. Unfulfilled ones lower the peer's score after 30 s.
     await new Promise((resolve) => setTimeout(resolve, 3000))
     const { now } = Date
     const later = vi.spyOn(Date, 'now').mockImplementation(() => now() + 60_000)
@@ -35,6 +35,6 @@ describe('gossip with nodes of other makes', () => {
     await new Promise((resolve) => setTimeout(resolve, 2000))
     expect(node.scoreOf(other.peerId.toString() as NodeId)).toBeGreaterThanOrEqual(0)
     await other.services.pubsub.publish(TOPIC, utf8('late'))
-    await eventually(() => heard.has('late'))
+    await eventually(() => received.has('late'))
   })
 })

@@ -2,11 +2,11 @@ import { type NodeId, type TopicName, type TopicRules, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, describe, expect, it } from 'vitest'
-import { inPieces } from '../src/gossip-others.ts'
+import { splitIntoBatches } from '../src/gossip-interop.ts'
 import { messageId } from '../src/gossip-service.ts'
 import type { Libp2pMesh } from '../src/init.ts'
 import { decayFor, GRAYLIST_SCORE, scoring, topicScore } from '../src/scoring.ts'
-import { connectTo, hostileNode, untilHeard } from './hostile.ts'
+import { connectTo, hostileNode, waitForSubscriber } from './hostile.ts'
 import { loopbackNode } from './nodes.ts'
 
 const TOPIC: TopicName = '/askee/topic/test/1'
@@ -28,38 +28,38 @@ function rules(change: Partial<TopicRules> = {}): TopicRules {
 }
 
 describe('gossip against hostile peers', () => {
-  it('NET-3 lowers the score of who sends invalid messages until it is no longer heard', async () => {
+  it('NET-3 lowers the score of a peer that sends invalid messages until it is graylisted', async () => {
     const node = loopbackNode({ topics: new Map([[TOPIC, rules()]]) })
     await node.start()
     stops.push(() => node.stop())
     const hostile = await hostileNode()
     stops.push(() => hostile.stop())
     const id = hostile.peerId.toString() as NodeId
-    const heard: string[] = []
-    node.subscribe(TOPIC, ({ body }) => heard.push(Buffer.from(body).toString()))
+    const received: string[] = []
+    node.subscribe(TOPIC, ({ body }) => received.push(Buffer.from(body).toString()))
     hostile.services.pubsub.subscribe(TOPIC)
     await connectTo(hostile, node.addresses()[0] as string)
     await eventually(async () => {
       await hostile.services.pubsub.publish(TOPIC, utf8('valid'))
-      return heard.includes('valid')
+      return received.includes('valid')
     })
     const before = node.scoreOf(id)
     await hostile.services.pubsub.publish(TOPIC, utf8('! one'))
     await eventually(() => node.scoreOf(id) < before)
     const afterOne = node.scoreOf(id)
     expect(afterOne).toBeGreaterThan(GRAYLIST_SCORE)
-    // Too large for the rules of the topic: as invalid as what the validator throws at.
+    // A message over the topic's size limit is penalized like one that fails validation.
     await hostile.services.pubsub.publish(TOPIC, new Uint8Array(1001))
     await eventually(() => node.scoreOf(id) < afterOne)
     for (let i = 0; i < 4; i++) await hostile.services.pubsub.publish(TOPIC, utf8(`! ${i}`))
     await eventually(() => node.scoreOf(id) < GRAYLIST_SCORE)
-    heard.length = 0
+    received.length = 0
     await hostile.services.pubsub.publish(TOPIC, utf8('valid again'))
     await new Promise((resolve) => setTimeout(resolve, 400))
-    expect(heard).toEqual([])
+    expect(received).toEqual([])
   })
 
-  it('NET-3 ignores what an author sends above its rate, unvalidated and without blaming who brings it', async () => {
+  it('NET-3 drops messages over an author’s rate limit without validating them or penalizing the forwarder', async () => {
     let judged = 0
     const strict = rules({
       authorRatePerSecond: 0.01,
@@ -77,23 +77,23 @@ describe('gossip against hostile peers', () => {
       () => loud.stop(),
       () => quiet.stop(),
     )
-    const heard: string[] = []
-    node.subscribe(TOPIC, ({ body }) => heard.push(Buffer.from(body).toString()))
+    const received: string[] = []
+    node.subscribe(TOPIC, ({ body }) => received.push(Buffer.from(body).toString()))
     for (const each of [loud, quiet]) {
       each.services.pubsub.subscribe(TOPIC)
       await connectTo(each, node.addresses()[0] as string)
     }
-    for (const each of [loud, quiet]) await untilHeard(each, TOPIC)
+    for (const each of [loud, quiet]) await waitForSubscriber(each, TOPIC)
     for (let i = 0; i < 40; i++) await loud.services.pubsub.publish(TOPIC, utf8(`loud ${i}`))
     await quiet.services.pubsub.publish(TOPIC, utf8('quiet'))
-    await eventually(() => heard.includes('quiet') && heard.length >= 6)
+    await eventually(() => received.includes('quiet') && received.length >= 6)
     await new Promise((resolve) => setTimeout(resolve, 200))
-    expect(heard.filter((text) => text.startsWith('loud'))).toHaveLength(5)
+    expect(received.filter((text) => text.startsWith('loud'))).toHaveLength(5)
     expect(judged).toBe(6)
     expect(node.scoreOf(loud.peerId.toString() as NodeId)).toBeGreaterThanOrEqual(0)
   })
 
-  it('NET-3 carries no topic that was not declared, and nothing unsigned passes', async () => {
+  it('NET-3 refuses to subscribe or publish to an undeclared topic', async () => {
     const other: TopicName = '/askee/topic/other/1'
     const a = loopbackNode({ topics: new Map([[TOPIC, rules()]]) })
     const b = loopbackNode({ topics: new Map([[TOPIC, rules()]]) })
@@ -112,7 +112,7 @@ describe('gossip against hostile peers', () => {
     await expect(a.publish(other, utf8('x'))).rejects.toMatchObject({ code: 'mesh/unknown-topic' })
   })
 
-  it('NET-3 RTE-3 passes a message on only after its own rules have accepted it, and it arrives by other ways', async () => {
+  it('NET-3 RTE-3 forwards only messages that it accepts, and ignored ones still arrive by another path', async () => {
     const middleRules = rules({ validate: async ({ body }) => (body[0] === 0x3f ? 'ignore' : 'accept') })
     const [a, middle, c] = [rules(), middleRules, rules()].map((own) =>
       loopbackNode({ topics: new Map([[TOPIC, own]]), minimumPeers: 0 }),
@@ -125,35 +125,35 @@ describe('gossip against hostile peers', () => {
     )
     await a.dial(middle.addresses()[0] as string)
     await c.dial(middle.addresses()[0] as string)
-    const heard: string[] = []
-    c.subscribe(TOPIC, ({ from, body }) => heard.push(`${from} ${Buffer.from(body)}`))
+    const received: string[] = []
+    c.subscribe(TOPIC, ({ from, body }) => received.push(`${from} ${Buffer.from(body)}`))
     await eventually(async () => {
       await a.publish(TOPIC, utf8('hello'))
-      return heard.includes(`${a.self} hello`)
+      return received.includes(`${a.self} hello`)
     })
     expect(c.peers()).not.toContain(a.self)
     await a.publish(TOPIC, utf8('? not this'))
     await a.publish(TOPIC, utf8('but this'))
-    await eventually(() => heard.includes(`${a.self} but this`))
-    expect(heard).not.toContain(`${a.self} ? not this`)
-    // Ignored is not punished.
+    await eventually(() => received.includes(`${a.self} but this`))
+    expect(received).not.toContain(`${a.self} ? not this`)
+    // An ignored message carries no penalty.
     expect(middle.scoreOf(a.self)).toBeGreaterThanOrEqual(0)
-    // Whoever has a second way hears what one peer keeps back.
+    // A second path delivers what one peer withholds.
     const beside = loopbackNode({ topics: new Map([[TOPIC, rules()]]), minimumPeers: 0 })
     await beside.start()
     stops.push(() => beside.stop())
     for (const end of [a, c]) await end.dial(beside.addresses()[0] as string)
     await eventually(async () => {
       await a.publish(TOPIC, utf8('? this too'))
-      return heard.includes(`${a.self} ? this too`)
+      return received.includes(`${a.self} ? this too`)
     })
     expect(c.peers()).not.toContain(a.self)
   })
 })
 
-// From a peer with message ids of another make: gossip.heavy.test.ts
-describe('gossip of many messages at once', () => {
-  it('NET-3 hears 1,000 messages of one burst through a third node, and goes on hearing both', async () => {
+// gossip.heavy.test.ts covers peers that use other message ids.
+describe('gossip bursts', () => {
+  it('NET-3 delivers a burst of 1,000 messages through an intermediate node without penalizing either peer', async () => {
     const topics = new Map([[TOPIC, rules({ maxBytes: 2000 })]])
     const [first, middle, last] = [0, 1, 2].map(() => loopbackNode({ topics, minimumPeers: 0 })) as [
       Libp2pMesh,
@@ -164,63 +164,63 @@ describe('gossip of many messages at once', () => {
       await node.start()
       stops.push(() => node.stop())
     }
-    const heard = new Set<string>()
-    last.subscribe(TOPIC, ({ body }) => heard.add(Buffer.from(body).toString().trim()))
+    const received = new Set<string>()
+    last.subscribe(TOPIC, ({ body }) => received.add(Buffer.from(body).toString().trim()))
     await middle.dial(first.addresses()[0] as string)
     await middle.dial(last.addresses()[0] as string)
     await eventually(async () => {
       await first.publish(TOPIC, utf8('before'))
-      return heard.has('before')
+      return received.has('before')
     })
     await Promise.all(
       Array.from({ length: 1000 }, (_, i) => first.publish(TOPIC, utf8(String(i).padEnd(1200)))),
     )
-    await eventually(() => heard.size === 1001)
+    await eventually(() => received.size === 1001)
     expect(middle.scoreOf(first.self)).toBeGreaterThanOrEqual(0)
     expect(last.scoreOf(middle.self)).toBeGreaterThanOrEqual(0)
     await first.publish(TOPIC, utf8('after'))
-    await eventually(() => heard.has('after'))
+    await eventually(() => received.has('after'))
   })
 
-  it('NET-3 sends what a peer missed in pieces that an older node takes', () => {
+  it('NET-3 splits a large RPC into batches that older nodes accept', () => {
     const message = (bytes: number) => ({ data: new Uint8Array(bytes) })
     const messages = [...Array.from({ length: 100 }, () => message(1200)), message(65_536), message(1)]
-    const pieces = inPieces(messages)
+    const pieces = splitIntoBatches(messages)
     expect(pieces.flat()).toEqual(messages)
     expect(pieces).toHaveLength(5)
     for (const piece of pieces) {
       const bytes = piece.reduce((sum, { data }) => sum + data.byteLength + 300, 0)
       expect(bytes).toBeLessThanOrEqual(65_536 + 1024)
     }
-    expect(inPieces([])).toEqual([])
+    expect(splitIntoBatches([])).toEqual([])
   })
 })
 
 describe('gossip streams', () => {
-  it('NET-4 go on over another connection when the one that they began with is lost', async () => {
+  it('NET-4 reopens gossip streams on another connection when the first one is lost', async () => {
     const node = loopbackNode({ topics: new Map([[TOPIC, rules()]]), minimumPeers: 0, keepingPeriod: 100 })
     await node.start()
     stops.push(() => node.stop())
     const other = await hostileNode()
     stops.push(() => other.stop())
-    const heard: string[] = []
+    const received: string[] = []
     other.services.pubsub.subscribe(TOPIC)
     other.services.pubsub.addEventListener('message', ({ detail }) =>
-      heard.push(Buffer.from(detail.data).toString()),
+      received.push(Buffer.from(detail.data).toString()),
     )
     const address = multiaddr(node.addresses()[0] as string)
     const first = await other.dial(address)
-    const isHeard = (text: string) =>
+    const isReceived = (text: string) =>
       eventually(async () => {
         await node.publish(TOPIC, utf8(text))
-        return heard.includes(text)
+        return received.includes(text)
       })
-    await isHeard('over the first')
+    await isReceived('over the first')
     await other.dial(address, { force: true })
-    // Both ends have said over it which protocols they speak: nothing more would begin by itself.
+    // Wait for identify to finish on the second connection, so that no other event would open a stream.
     await new Promise((resolve) => setTimeout(resolve, 1000))
     first.abort(new Error('lost'))
-    await isHeard('over the second')
+    await isReceived('over the second')
   })
 })
 
@@ -230,7 +230,7 @@ describe('scoring', () => {
     ['/askee/topic/quiet/1', rules({ expectedRatePerSecond: 0.001 })],
   ])
 
-  it('NET-3 graylists for five invalid messages a peer with every merit, and not for one', () => {
+  it('NET-3 graylists even a top-scoring peer for five invalid messages, but not for one', () => {
     const { scoreParams, scoreThresholds } = scoring(topics)
     for (const topic of topics.values()) {
       const params = topicScore(topic, topics.size)
@@ -243,13 +243,13 @@ describe('scoring', () => {
     }
   })
 
-  it('NET-3 gives the same merit for the expected rate of busy and quiet topics, never above the cap', () => {
+  it('NET-3 gives busy and quiet topics the same maximum score', () => {
     const [busy, quiet] = [...topics.values()].map((topic) => topicScore(topic, topics.size))
     for (const params of [busy, quiet]) {
-      const merit =
+      const priority =
         (params!.firstMessageDeliveriesWeight as number) * (params!.firstMessageDeliveriesCap as number) +
         (params!.timeInMeshWeight as number) * (params!.timeInMeshCap as number)
-      expect(merit).toBeCloseTo(10 / topics.size)
+      expect(priority).toBeCloseTo(10 / topics.size)
       expect(params!.meshMessageDeliveriesWeight).toBe(0)
     }
     expect(busy!.firstMessageDeliveriesCap as number).toBeGreaterThan(
@@ -257,18 +257,18 @@ describe('scoring', () => {
     )
   })
 
-  it('NET-3 forgets within the stated time', () => {
+  it('NET-3 decays a score counter within the configured time', () => {
     expect(decayFor(600) ** 60).toBeCloseTo(0.01)
   })
 
-  it('NET-3 names a message by topic, author, number and data', () => {
+  it('NET-3 derives the message id from the topic, author, sequence number and data', () => {
     const id = messageId('t', utf8('from'), utf8('seqno'), utf8('data'))
     expect(id.byteLength).toBe(20)
     expect(messageId('t', utf8('from'), utf8('seqno'), utf8('datb'))).not.toEqual(id)
     expect(messageId('t', utf8('from'), utf8('seqnp'), utf8('data'))).not.toEqual(id)
   })
 
-  it('NET-3 refuses rules for messages larger than gossip carries', () => {
+  it('NET-3 rejects topic rules whose size limit exceeds the gossip maximum', () => {
     expect(() => loopbackNode({ topics: new Map([[TOPIC, rules({ maxBytes: 65_537 })]]) })).toThrow(/65536/)
   })
 })

@@ -3,9 +3,9 @@ import { concat, type NodeId, type ProtocolLimits, type ProtocolName, utf8 } fro
 import { eventually, VirtualTime } from '@askee/core/testing'
 import type { Stream } from '@libp2p/interface'
 import { afterEach, describe, expect, it } from 'vitest'
-import { BLOCK_MS, OFFENCE_DECAY_PER_SECOND, OFFENCE_LIMIT } from '../src/defaults.ts'
+import { OFFENCE_DECAY_PER_SECOND, OFFENCE_LIMIT, PEER_BAN_MS } from '../src/defaults.ts'
 import type { Libp2pMesh } from '../src/index.ts'
-import { ProtocolUse } from '../src/limits.ts'
+import { ProtocolLimiter } from '../src/limits.ts'
 import { Offences } from '../src/offences.ts'
 import { encodeRequestHead, FRAME_KINDS, frameHead } from '../src/requests/frames.ts'
 import { connectTo, type HostileNode, hostileNode, rawStream } from './hostile.ts'
@@ -47,7 +47,7 @@ function request(
 }
 
 describe('requests against hostile peers', () => {
-  it('NET-5 aborts a stream of malformed frames, blocks who goes on, and serves others', async () => {
+  it('NET-5 blocks a peer that keeps sending malformed frames and continues to serve others', async () => {
     const { victim, attacker, id } = await victimAndAttacker()
     const friend = loopbackNode()
     await friend.start()
@@ -75,7 +75,7 @@ describe('requests against hostile peers', () => {
     }
     expect(sent).toBeGreaterThanOrEqual(3)
     await eventually(() => victim.isBlocked(id) && !victim.peers().includes(id))
-    // The dialer's half of the handshake may still succeed; it is the last that it gets.
+    // The dialer's half of the handshake may still succeed, but the connection is then closed.
     await connectTo(attacker, victim.addresses()[0] as string).catch(() => undefined)
     await eventually(() => attacker.getConnections().length === 0)
     expect(victim.peers()).not.toContain(id)
@@ -98,14 +98,14 @@ describe('requests against hostile peers', () => {
         await new Promise((resolve) => setTimeout(resolve, 5))
       }
     } catch {
-      // The stream was cut in the middle of the flood.
+      // The stream was aborted during the flood.
     }
     await eventually(() => victim.isBlocked(id))
     const seconds = (performance.now() - began) / 1000
     expect(answered).toBeLessThanOrEqual(LIMITS.burst + LIMITS.ratePerSecond * seconds)
   })
 
-  it('NET-5 does not read on from a peer that never takes its answers', async () => {
+  it('NET-5 pauses reading requests from a peer that does not read its responses', async () => {
     const { victim, attacker, id } = await victimAndAttacker()
     let answered = 0
     victim.handle(ECHO, { ...LIMITS, ratePerSecond: 1e6, burst: 1e6, concurrency: 1000 }, async () => {
@@ -123,13 +123,13 @@ describe('requests against hostile peers', () => {
     await new Promise((resolve) => setTimeout(resolve, 200))
     expect(victim.isBlocked(id)).toBe(false)
     expect(answered).toBeLessThan(200)
-    // As soon as it reads, it is served on.
+    // Serving resumes as soon as the peer reads.
     stream.addEventListener('message', () => {})
     stream.resume()
     await eventually(() => answered === 400)
   })
 
-  it('NET-5 lets bodies above the limit pass by unread and says so', async () => {
+  it('NET-5 skips an oversized request body and responds with mesh/too-large', async () => {
     const { victim, attacker } = await victimAndAttacker()
     let largest = 0
     victim.handle(ECHO, LIMITS, async ({ body }) => {
@@ -146,7 +146,7 @@ describe('requests against hostile peers', () => {
     expect(largest).toBe(5)
   })
 
-  it('NET-5 cuts an answer larger than asked for, and frames that no responder sends', async () => {
+  it('NET-5 fails a request whose response is oversized, malformed or missing', async () => {
     const { victim, attacker, id } = await victimAndAttacker()
     let answer: (stream: Stream) => void = () => {}
     for (const protocol of ['/askee/request/1', '/askee/request-bulk/1']) {
@@ -161,7 +161,7 @@ describe('requests against hostile peers', () => {
       try {
         for (; sentBytes < 50_000_000; sentBytes += 65_536) stream.send(new Uint8Array(65_536))
       } catch {
-        // Cut.
+        // The stream was aborted.
       }
     }
     await expect(ask()).rejects.toMatchObject({ code: 'mesh/too-large' })
@@ -178,12 +178,12 @@ describe('requests against hostile peers', () => {
   })
 })
 
-describe('what a peer may cost', () => {
+describe('per-peer limits', () => {
   const peer = 'peer' as NodeId
 
-  it('NET-5 gives every peer its burst at once and its rate over time', async () => {
+  it('NET-5 allows each peer its burst and then its sustained rate', async () => {
     const time = new VirtualTime()
-    const use = new ProtocolUse({ ...LIMITS, ratePerSecond: 10, burst: 5, concurrency: 100 }, time)
+    const use = new ProtocolLimiter({ ...LIMITS, ratePerSecond: 10, burst: 5, concurrency: 100 }, time)
     const enter = (): number => {
       let entered = 0
       for (let leave = use.enter(peer); leave !== undefined; leave = use.enter(peer)) {
@@ -200,19 +200,19 @@ describe('what a peer may cost', () => {
     expect(use.enter('other' as NodeId)).toBeDefined()
   })
 
-  it('NET-5 forgives slowly, blocks at the limit, and lets in again later', async () => {
+  it('NET-5 decays penalties, blocks a peer at the limit and unblocks it later', async () => {
     const time = new VirtualTime()
     const blocked: NodeId[] = []
     const offences = new Offences(time, realComponents().logger)
     offences.onBlock((id) => blocked.push(id))
-    offences.note(peer, OFFENCE_LIMIT - 1, 'test')
+    offences.penalize(peer, OFFENCE_LIMIT - 1, 'test')
     await time.advance(1000)
-    offences.note(peer, OFFENCE_DECAY_PER_SECOND, 'test')
+    offences.penalize(peer, OFFENCE_DECAY_PER_SECOND, 'test')
     expect(offences.isBlocked(peer)).toBe(false)
-    offences.note(peer, 2, 'test')
+    offences.penalize(peer, 2, 'test')
     expect(offences.isBlocked(peer)).toBe(true)
     expect(blocked).toEqual([peer])
-    await time.advance(BLOCK_MS - 1)
+    await time.advance(PEER_BAN_MS - 1)
     expect(offences.isBlocked(peer)).toBe(true)
     await time.advance(1)
     expect(offences.isBlocked(peer)).toBe(false)

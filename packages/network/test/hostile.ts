@@ -15,7 +15,7 @@ import { type BaseDatastore, MemoryDatastore } from 'datastore-core'
 import type { Key } from 'interface-datastore'
 import { createLibp2p } from 'libp2p'
 
-/** Holds whatever it is given first and then refuses every change of a record. */
+/** A datastore that refuses all record writes once it is frozen. */
 export class StubbornDatastore extends MemoryDatastore {
   frozen = false
   override put(key: Key, value: Uint8Array): Key | Promise<Key> {
@@ -26,7 +26,7 @@ export class StubbornDatastore extends MemoryDatastore {
 
 export type HostileNode = Libp2p<{ dht: KadDHT; pubsub: GossipSub; ping: Ping }>
 
-/** A node that speaks our protocols, checks nothing and does as the test says. */
+/** Creates a raw libp2p node that speaks our protocols without any validation, for tests to control. */
 export async function hostileNode(
   datastore: BaseDatastore = new MemoryDatastore(),
   gossip: Partial<GossipsubOpts> = {},
@@ -61,15 +61,15 @@ export async function connectTo(hostile: HostileNode, address: string): Promise<
   await hostile.dial(multiaddr(address))
 }
 
-/** Resolves when somebody hears what the hostile node says on the topic: gossipsub drops what comes before the stream is open. */
-export async function untilHeard({ services }: HostileNode, topic: string): Promise<void> {
+/** Resolves once the node has a stream to a subscriber of the topic. gossipsub drops messages published earlier. */
+export async function waitForSubscriber({ services }: HostileNode, topic: string): Promise<void> {
   const { streamsOutbound } = services.pubsub as unknown as { streamsOutbound: ReadonlyMap<string, unknown> }
   await eventually(() =>
     services.pubsub.getSubscribers(topic).some((peer) => streamsOutbound.has(peer.toString())),
   )
 }
 
-/** What `encodeRecord` would make of it, with nothing checked. */
+/** Encodes a record like `encodeRecord`, but without validation. */
 export function forgedRecord(identity: Identity, fields: object, domain = 'askee/record/1'): Uint8Array {
   return signDocument(identity, domain, {
     namespace: 'test',
@@ -85,14 +85,14 @@ export function keyFor(owner: NodeId, name = 'r'): Uint8Array {
   return utf8(`/askee/test/${owner}/${name}`)
 }
 
-/** Sends PUT_VALUE itself, past all of kad-dht's own care. Whether the other end confirmed. */
+/** Sends a raw PUT_VALUE, bypassing kad-dht's checks. Returns whether the receiver confirmed it. */
 export async function putDirectly(
   hostile: HostileNode,
   to: NodeId,
   key: Uint8Array,
   value: Uint8Array,
 ): Promise<boolean> {
-  const inside = hostile.services.dht as unknown as {
+  const internals = hostile.services.dht as unknown as {
     network: {
       sendRequest(
         to: unknown,
@@ -107,7 +107,7 @@ export async function putDirectly(
     record: new DhtRecord(key, value, new Date()).serialize(),
   }
   const path = { index: -1, queued: 0, running: 0, total: 0 }
-  for await (const event of inside.network.sendRequest(peerIdFromString(to), message, { path })) {
+  for await (const event of internals.network.sendRequest(peerIdFromString(to), message, { path })) {
     if (event.name === 'PEER_RESPONSE' && event.record !== undefined) return true
   }
   return false
@@ -118,10 +118,10 @@ export async function rawStream(hostile: HostileNode, to: NodeId): Promise<Strea
   return hostile.dialProtocol(peerIdFromString(to), '/askee/request/1')
 }
 
-/** Answers every PUT_VALUE as if it had been about nothing. */
+/** Makes the node respond to every PUT_VALUE without echoing the record. */
 export function confirmNothing(hostile: HostileNode): void {
-  const inside = hostile.services.dht as unknown as { rpc: { handlers: Record<string, object> } }
-  inside.rpc.handlers[MessageType.PUT_VALUE.toString()] = {
+  const internals = hostile.services.dht as unknown as { rpc: { handlers: Record<string, object> } }
+  internals.rpc.handlers[MessageType.PUT_VALUE.toString()] = {
     handle: async (_from: unknown, message: object) => ({ ...message, record: undefined }),
   }
 }

@@ -10,11 +10,11 @@ import { VirtualTime } from '@askee/core/testing'
 import type { Stream } from '@libp2p/interface'
 import { describe, expect, it } from 'vitest'
 import {
-  FAIR_INFLOW_BYTES,
   FRAME_TIMEOUT_MS,
+  GUARANTEED_INBOUND_BYTES,
   MAX_FRAME_BYTES,
-  MAX_INFLOW_BYTES,
-  MAX_PEER_INFLOW_BYTES,
+  MAX_INBOUND_BYTES,
+  MAX_PEER_INBOUND_BYTES,
   OFFENCE_LIMIT,
   OFFENCE_MALFORMED,
   SLOWEST_BYTES_PER_SECOND,
@@ -23,25 +23,25 @@ import { Offences } from '../src/offences.ts'
 import { RequestChannel } from '../src/requests/channel.ts'
 import { encodeRequestHead, FRAME_KINDS, frameHead } from '../src/requests/frames.ts'
 import { InboundRequests } from '../src/requests/inbound.ts'
-import { Inflow } from '../src/requests/inflow.ts'
-import { Serving } from '../src/requests/serving.ts'
+import { InboundQuota } from '../src/requests/inbound-quota.ts'
+import { RequestDispatcher } from '../src/requests/serving.ts'
 
 const peer = 'peer' as NodeId
 const UPLOAD: ProtocolName = '/askee/test/upload/1'
 const LIMITS: ProtocolLimits = {
-  maxRequestBytes: MAX_PEER_INFLOW_BYTES,
+  maxRequestBytes: MAX_PEER_INBOUND_BYTES,
   maxResponseBytes: 10,
   ratePerSecond: 1000,
   burst: 1000,
   concurrency: 1000,
 }
 
-/** One end of a stream: what a test sends arrives as a message. */
+/** A fake stream that records writes and lets a test inject incoming data. */
 class StreamEnd extends EventTarget {
   readStatus = 'readable'
   aborted: string | undefined
   readonly sent: Uint8Array[] = []
-  /** Whether the other end takes what is sent. */
+  /** Whether the simulated peer reads what is sent. */
   reads = true
   send(bytes: Uint8Array): boolean {
     this.sent.push(bytes)
@@ -60,18 +60,18 @@ class StreamEnd extends EventTarget {
   }
 }
 
-function answering(inflow?: Inflow) {
+function answering(quota?: InboundQuota) {
   const time = new VirtualTime()
   const offences = new Offences(time, silentLogger)
-  const serving = new Serving(time, silentLogger, offences)
+  const dispatcher = new RequestDispatcher(time, silentLogger, offences)
   const gate = Promise.withResolvers<void>()
-  serving.handle(UPLOAD, LIMITS, async () => {
+  dispatcher.handle(UPLOAD, LIMITS, async () => {
     await gate.promise
     return new Uint8Array(1)
   })
   const stream = () => {
     const end = new StreamEnd()
-    new InboundRequests(peer, end as unknown as Stream, serving, offences, time, inflow)
+    new InboundRequests(peer, end as unknown as Stream, dispatcher, offences, time, quota)
     return end
   }
   return { time, offences, stream, gate }
@@ -82,8 +82,8 @@ const upload = (id: number, bytes: number): Uint8Array =>
 const refused = (end: StreamEnd): boolean => Buffer.concat(end.sent).includes('mesh/rate-limited')
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-describe('requests that cost more than they send', () => {
-  it('NET-5 a peer that reads no answers is cut off, and what waited for it is let go', async () => {
+describe('resource exhaustion by requests', () => {
+  it('NET-5 aborts the stream of a peer that reads no responses', async () => {
     const { time, stream, gate } = answering()
     const end = stream()
     end.reads = false
@@ -97,7 +97,7 @@ describe('requests that cost more than they send', () => {
     expect(end.aborted).toMatch(/the peer has read nothing/)
   })
 
-  it('NET-5 who asks and is not read gives up: nothing piles up for a peer that takes nothing', async () => {
+  it('NET-5 fails outgoing requests when the peer stops reading them', async () => {
     const time = new VirtualTime()
     const end = new StreamEnd()
     end.reads = false
@@ -113,14 +113,14 @@ describe('requests that cost more than they send', () => {
     expect(offences.isBlocked(peer)).toBe(false)
   })
 
-  it('NET-5 a refusal says its code and nothing of this machine', async () => {
+  it('NET-5 sends only the error code in a refusal, never the error message', async () => {
     const time = new VirtualTime()
-    const serving = new Serving(time, silentLogger, new Offences(time, silentLogger))
-    serving.handle(UPLOAD, LIMITS, async () => {
+    const dispatcher = new RequestDispatcher(time, silentLogger, new Offences(time, silentLogger))
+    dispatcher.handle(UPLOAD, LIMITS, async () => {
       throw new AskeeError('store/damaged', '/home/maria/.local/share/askee/consents.db is damaged')
     })
     const end = new StreamEnd()
-    new InboundRequests(peer, end as unknown as Stream, serving, new Offences(time, silentLogger), time)
+    new InboundRequests(peer, end as unknown as Stream, dispatcher, new Offences(time, silentLogger), time)
     end.arrive(concat(upload(1, 10), new Uint8Array(10)))
     await turn()
     const sent = Buffer.concat(end.sent).toString('latin1')
@@ -128,7 +128,7 @@ describe('requests that cost more than they send', () => {
     expect(sent).not.toContain('maria')
   })
 
-  it('NET-5 a cancel with a payload is malformed, takes no memory, and blocks who goes on', () => {
+  it('NET-5 treats a cancel frame with a payload as malformed, without buffering it', () => {
     const { offences, stream } = answering()
     const before = process.memoryUsage().arrayBuffers
     const cancel = concat(
@@ -142,7 +142,7 @@ describe('requests that cost more than they send', () => {
     expect(offences.isBlocked(peer)).toBe(true)
   })
 
-  it('NET-5 a half-sent frame is cut after the time that the slowest link needs', async () => {
+  it('NET-5 aborts a partial frame after its transfer time on the slowest supported link', async () => {
     const { time, stream } = answering()
     const bytes = 10 * SLOWEST_BYTES_PER_SECOND
     const [header, body] = [stream(), stream()]
@@ -160,7 +160,7 @@ describe('requests that cost more than they send', () => {
     expect(body.aborted).toMatch(/still incomplete/)
   })
 
-  it('NET-5 whole frames, however many, are never cut for their age', async () => {
+  it('NET-5 never times out a sequence of frames that each complete in time', async () => {
     const { time, stream } = answering()
     const end = stream()
     for (let id = 1; id < 10; id++) {
@@ -173,9 +173,9 @@ describe('requests that cost more than they send', () => {
     expect(end.aborted).toBeUndefined()
   })
 
-  it('NET-5 the streams of one peer share a bound of bytes, until what they sent is answered', async () => {
-    const { stream, gate } = answering(new Inflow())
-    const third = Math.floor(MAX_PEER_INFLOW_BYTES / 3)
+  it('NET-5 shares one byte quota across a peer’s streams until its requests are answered', async () => {
+    const { stream, gate } = answering(new InboundQuota())
+    const third = Math.floor(MAX_PEER_INBOUND_BYTES / 3)
     const [a, b, c, d] = [stream(), stream(), stream(), stream()] as const
     a.arrive(concat(upload(1, third), new Uint8Array(third)))
     b.arrive(concat(upload(1, third), new Uint8Array(300)))
@@ -187,7 +187,7 @@ describe('requests that cost more than they send', () => {
     d.arrive(concat(upload(1, third + 1000), new Uint8Array(300)))
     await turn()
     expect(refused(d)).toBe(false)
-    // A stream that closes half-way gives its room back too.
+    // A stream that closes mid-request also releases its quota.
     d.dispatchEvent(new Event('close'))
     b.dispatchEvent(new Event('close'))
     const e = stream()
@@ -196,13 +196,13 @@ describe('requests that cost more than they send', () => {
     expect(refused(e)).toBe(false)
   })
 
-  it('NET-5 when many peers fill the room, everybody keeps a fair share', () => {
-    const inflow = new Inflow()
-    for (let i = 0; i < MAX_INFLOW_BYTES / MAX_PEER_INFLOW_BYTES; i++) {
-      expect(inflow.take(`p${i}` as NodeId, MAX_PEER_INFLOW_BYTES)).toBeDefined()
+  it('NET-5 guarantees each peer a minimum share when the total quota is exhausted', () => {
+    const quota = new InboundQuota()
+    for (let i = 0; i < MAX_INBOUND_BYTES / MAX_PEER_INBOUND_BYTES; i++) {
+      expect(quota.take(`p${i}` as NodeId, MAX_PEER_INBOUND_BYTES)).toBeDefined()
     }
-    expect(inflow.take('late' as NodeId, FAIR_INFLOW_BYTES + 1)).toBeUndefined()
-    expect(inflow.take('late' as NodeId, FAIR_INFLOW_BYTES)).toBeDefined()
-    expect(inflow.take('late' as NodeId, 1)).toBeUndefined()
+    expect(quota.take('late' as NodeId, GUARANTEED_INBOUND_BYTES + 1)).toBeUndefined()
+    expect(quota.take('late' as NodeId, GUARANTEED_INBOUND_BYTES)).toBeDefined()
+    expect(quota.take('late' as NodeId, 1)).toBeUndefined()
   })
 })

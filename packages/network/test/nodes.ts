@@ -15,11 +15,11 @@ import {
   type Libp2pMesh,
   type Libp2pMeshComponents,
   type Libp2pMeshInit,
-  type MeshMemory,
+  type MeshStorage,
 } from '@askee/network'
 import { fileSealing } from '@askee/store'
 
-/** The parts of a real node on this machine. */
+/** Returns mesh components that use the real clock, timers and randomness. */
 export function realComponents(change: Partial<Libp2pMeshComponents> = {}): Libp2pMeshComponents {
   return {
     identity: createIdentity(systemRandom),
@@ -32,12 +32,12 @@ export function realComponents(change: Partial<Libp2pMeshComponents> = {}): Libp
   }
 }
 
-/** Memory in a folder, sealed as the agent does it; the same key for the same number. */
-export function memoryIn(directory: string, key = 7): MeshMemory {
+/** Returns mesh storage in a directory, encrypted as in the agent. `key` selects the encryption key. */
+export function storageIn(directory: string, key = 7): MeshStorage {
   return { directory, sealing: fileSealing(systemRandom, new Uint8Array(32).fill(key), 'peers') }
 }
 
-/** A local node on the loopback address, found by nobody but whom it is told of. */
+/** Creates a node that listens on loopback, with mDNS disabled. */
 export function loopbackNode(
   init: Partial<Libp2pMeshInit> = {},
   components: Partial<Libp2pMeshComponents> = {},
@@ -75,6 +75,6 @@ export async function connect(nodes: readonly Mesh[]): Promise<void> {
   }
 }
 
-export function strangerId(): NodeId {
+export function randomNodeId(): NodeId {
   return createIdentity(systemRandom).id
 }

@@ -21,16 +21,16 @@ import { Key } from 'interface-datastore'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
   MAX_PEER_ENTRY_BYTES,
-  MAX_PEER_MEMORY_BYTES,
-  MAX_REMEMBERED_PEERS,
-  PEER_MEMORY_WRITE_DELAY_MS,
+  MAX_PEER_STORE_BYTES,
+  MAX_STORED_PEERS,
+  PEER_STORE_WRITE_DELAY_MS,
 } from '../src/defaults.ts'
 import type { Libp2pMesh } from '../src/init.ts'
-import { entryOf, KnownPeers, peerOf } from '../src/known-peers.ts'
-import { PeerMemory } from '../src/peer-memory.ts'
-import { PeerKeeping } from '../src/peers.ts'
+import { KnownPeers, peerKey, peerOf } from '../src/known-peers.ts'
+import { PeerManager } from '../src/peer-manager.ts'
+import { PeerStoreFile } from '../src/peer-store-file.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
-import { loopbackNode, memoryIn, strangerId } from './nodes.ts'
+import { loopbackNode, randomNodeId, storageIn } from './nodes.ts'
 
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 100,
@@ -58,23 +58,23 @@ async function started(...args: Parameters<typeof loopbackNode>) {
 }
 
 function sealedPorts(content: unknown, key = 7): Uint8Array {
-  return memoryIn('', key).sealing.seal('ports.sealed', encode(content))
+  return storageIn('', key).sealing.seal('ports.sealed', encode(content))
 }
 
-describe('peers are kept', () => {
-  it('NET-4 a node started anew finds the peers and own records it remembers, without bootstrap', async () => {
+describe('reconnecting to peers', () => {
+  it('NET-4 restores peers and own records after a restart, without bootstrap peers', async () => {
     const directory = await folder()
     const identity = createIdentity(systemRandom)
     const peer = await started()
-    const first = await started({ memory: memoryIn(directory) }, { identity })
+    const first = await started({ memory: storageIn(directory) }, { identity })
     await peer.dial(first.addresses()[0] as string)
     await eventually(async () => (await first.closestPeers(utf8('x'), 5)).length === 1)
     const draft = { namespace: 'test', name: 'r', value: utf8('v'), sequence: 3, expires: Date.now() + 1e6 }
     await first.putRecord(draft, { quorum: 1 })
     await first.stop()
     await eventually(() => peer.peers().length === 0)
-    // Another object; only the folder and the key are the same.
-    const second = await started({ memory: memoryIn(directory) }, { identity })
+    // A new instance that shares only the directory and the identity.
+    const second = await started({ memory: storageIn(directory) }, { identity })
     expect(second.self).toBe(first.self)
     await eventually(() => second.peers().includes(peer.self))
     await expect(second.putRecord({ ...draft, sequence: 2 }, { quorum: 1 })).rejects.toMatchObject({
@@ -82,30 +82,30 @@ describe('peers are kept', () => {
     })
   })
 
-  it('NET-4 listens where it did before, so that others find it again, unless the port is taken', async () => {
+  it('NET-4 reuses its previous port after a restart unless that port is taken', async () => {
     const directory = await folder()
     const identity = createIdentity(systemRandom)
-    const first = await started({ memory: memoryIn(directory) }, { identity })
+    const first = await started({ memory: storageIn(directory) }, { identity })
     const address = first.addresses()[0] as string
     await first.stop()
-    const second = await started({ memory: memoryIn(directory) }, { identity })
+    const second = await started({ memory: storageIn(directory) }, { identity })
     expect(second.addresses()).toEqual([address])
     await second.stop()
     const port = address.split('/')[4]
     await started({ listen: [`/ip4/127.0.0.1/tcp/${port}`] })
-    const third = await started({ memory: memoryIn(directory) }, { identity })
+    const third = await started({ memory: storageIn(directory) }, { identity })
     expect(third.addresses()).toHaveLength(1)
     expect(third.addresses()).not.toEqual([address])
   })
 
-  it('NET-4 starts again when one of its addresses has a port of its own and another has any', async () => {
+  it('NET-4 restarts when it listens on both a fixed port and an automatic one', async () => {
     const directory = await folder()
     const placeholder = await started()
     const port = (placeholder.addresses()[0] as string).split('/')[4]
     await placeholder.stop()
     const listen = [`/ip4/127.0.0.1/tcp/${port}`, '/ip4/127.0.0.1/tcp/0']
     for (let i = 0; i < 2; i++) {
-      const node = await started({ memory: memoryIn(directory), listen })
+      const node = await started({ memory: storageIn(directory), listen })
       expect(node.addresses()).toHaveLength(2)
       await node.stop()
     }
@@ -117,17 +117,17 @@ describe('peers are kept', () => {
     ['too much', new Uint8Array(20_000)],
     ['sealed with another key', sealedPorts({ version: 1, ip4: 4001 }, 8)],
     ['a port there is not', sealedPorts({ version: 1, ip4: 99_999 })],
-  ])('NET-4 starts when what it remembers of its ports is %s', async (_what, bytes) => {
+  ])('NET-4 starts when the saved ports file is invalid: %s', async (_what, bytes) => {
     const directory = await folder()
     await writeFile(join(directory, 'ports.sealed'), bytes)
-    expect((await started({ memory: memoryIn(directory) })).addresses()).toHaveLength(1)
+    expect((await started({ memory: storageIn(directory) })).addresses()).toHaveLength(1)
     expect((await stat(join(directory, 'ports.sealed'))).mode & 0o777).toBe(0o600)
     expect(new Uint8Array(await readFile(join(directory, 'ports.sealed.broken')))).toEqual(
       Uint8Array.from(bytes),
     )
   })
 
-  it('NET-4 dials a lost peer again until it is back', async () => {
+  it('NET-4 redials a lost peer until it is back', async () => {
     const identity = createIdentity(systemRandom)
     const a = await started({ keepingPeriod: 100 })
     const b = await started({}, { identity })
@@ -152,13 +152,13 @@ describe('peers are kept', () => {
     await eventually(() => node.peers().includes(identity.id))
   })
 
-  it('NET-4 after sleep tries at once, however long it had backed off', async () => {
+  it('NET-4 resets the dial backoff after the machine wakes from sleep', async () => {
     const identity = createIdentity(systemRandom)
     const placeholder = await started()
     const port = (placeholder.addresses()[0] as string).split('/')[4]
     await placeholder.stop()
     let [slept, ran] = [0, 0]
-    // It stands still meanwhile: the next try after a failure would never come.
+    // The monotonic clock stops during sleep, so the backoff would never expire by itself.
     const clock: Clock = { now: () => systemClock.now() + slept, monotonic: () => ran }
     const address = `/ip4/127.0.0.1/tcp/${port}/p2p/${identity.id}`
     const node = await started({ bootstrap: [address], keepingPeriod: 50 }, { clock })
@@ -171,34 +171,36 @@ describe('peers are kept', () => {
     await eventually(() => node.peers().includes(identity.id))
   })
 
-  it('NET-4 stops at once although a peer that it dials does not answer', async () => {
+  it('NET-4 aborts a pending dial when it stops', async () => {
     const time = new VirtualTime()
-    const dialled = Promise.withResolvers<void>()
+    const dialled = Promise.withResolvers<AbortSignal>()
     const libp2p = {
       getConnections: () => [],
       dial: (_: unknown, { signal }: { signal: AbortSignal }) =>
         new Promise((_, reject) => {
           signal.addEventListener('abort', () => reject(signal.reason))
-          dialled.resolve()
+          dialled.resolve(signal)
         }),
     } as unknown as Libp2p
     const parts = { clock: time, timers: time, random: systemRandom, logger: silentLogger }
-    const asking = { ping: async () => {}, hearOfPeers: async () => {} }
-    const keeping = new PeerKeeping(
-      { libp2p, known: new KnownPeers(strangerId()), ...parts, ...asking },
+    const asking = { ping: async () => {}, discoverPeers: async () => {} }
+    const peerManager = new PeerManager(
+      { libp2p, known: new KnownPeers(randomNodeId()), ...parts, ...asking },
       { bootstrap: [multiaddr('/ip4/127.0.0.1/tcp/1')], minimumPeers: 0, period: 1000 },
     )
-    keeping.start()
-    await dialled.promise
-    // No time passes until it has.
-    await keeping.stop()
+    peerManager.start()
+    const signal = await dialled.promise
+    expect(signal.aborted).toBe(false)
+    // Virtual time does not advance, so the dial cannot end by its timeout.
+    await peerManager.stop()
+    expect(signal.aborted).toBe(true)
   })
 
-  it('NET-5 thirty nodes of one host dial one node within a second', async () => {
+  it('NET-5 accepts connections from thirty nodes on one allow-listed host', async () => {
     const centre = await started()
     const nodes = await Promise.all(Array.from({ length: 30 }, () => started({ minimumPeers: 0 })))
     const address = centre.addresses()[0] as string
-    // All at once they would share one processor, and a busy machine would not finish their handshakes in time.
+    // Dial sequentially: on a busy machine, concurrent handshakes in one process could time out.
     for (const node of nodes) await node.dial(address)
     await eventually(() => centre.peers().length === 30)
     centre.handle('/askee/test/x/1', LIMITS, async ({ body }) => body)
@@ -207,12 +209,12 @@ describe('peers are kept', () => {
   })
 })
 
-describe('the file of remembered peers', () => {
-  it('NET-4 is readable by its owner alone and written whole', async () => {
+describe('the peer store file', () => {
+  it('NET-4 persists peers and own records in one file of mode 0600', async () => {
     const directory = await folder()
-    const memory = new PeerMemory(
-      memoryIn(directory),
-      new KnownPeers(strangerId()),
+    const memory = new PeerStoreFile(
+      storageIn(directory),
+      new KnownPeers(randomNodeId()),
       systemRandom,
       silentLogger,
     )
@@ -228,21 +230,21 @@ describe('the file of remembered peers', () => {
     expect(again.has(new Key('/dht/record/x'))).toBe(false)
   })
 
-  it('NET-4 is set aside when it cannot be read, and the node starts', async () => {
+  it('NET-4 starts with a corrupt peer store file and sets that file aside', async () => {
     const directory = await folder()
     await writeFile(join(directory, 'mesh.sealed'), 'garbage')
-    await started({ memory: memoryIn(directory) })
+    await started({ memory: storageIn(directory) })
     expect(await readFile(join(directory, 'mesh.sealed.broken'), 'utf8')).toBe('garbage')
   })
 
-  it('NET-4 starts with what an earlier version wrote of a peer about whom strangers made up too much', async () => {
+  it('NET-4 skips oversized peer entries written by an earlier version', async () => {
     const directory = await folder()
-    const [swollen, honest] = [1, 2].map(() => entryOf(peerIdFromString(strangerId())))
+    const [swollen, honest] = [1, 2].map(() => peerKey(peerIdFromString(randomNodeId())))
     const file = (sizes: readonly (readonly [string | undefined, number])[]) => {
       const peers = sizes.map(([entry, bytes]) => [entry, new Uint8Array(bytes)])
       return encode({ version: 1, peers, merits: [{ entry: swollen, kept: true, reached: 1 }], records: [] })
     }
-    const { sealing } = memoryIn(directory)
+    const { sealing } = storageIn(directory)
     const path = join(directory, 'mesh.sealed')
     const most = MAX_PEER_ENTRY_BYTES
     await writeFile(
@@ -255,19 +257,19 @@ describe('the file of remembered peers', () => {
         ]),
       ),
     )
-    const self = strangerId()
+    const self = randomNodeId()
     const known = new KnownPeers(self)
     const store = new GuardedDatastore(systemClock, self, known)
-    await new PeerMemory(memoryIn(directory), known, systemRandom, silentLogger).load(store)
+    await new PeerStoreFile(storageIn(directory), known, systemRandom, silentLogger).load(store)
     expect([...store._allKeys()].map(String)).toEqual([honest])
     await writeFile(path, sealing.seal('mesh.sealed', file([[swollen, most + 1]])))
-    expect((await started({ memory: memoryIn(directory) })).addresses()).toHaveLength(1)
+    expect((await started({ memory: storageIn(directory) })).addresses()).toHaveLength(1)
   })
 
-  it('STO-1 shows neither peers, nor records, nor ports, and takes none that was changed or is of another node', async () => {
+  it('STO-1 encrypts peers, records and ports on disk and rejects modified or foreign files', async () => {
     const directory = await folder()
     const peer = await started()
-    const first = await started({ memory: memoryIn(directory) })
+    const first = await started({ memory: storageIn(directory) })
     await peer.dial(first.addresses()[0] as string)
     await eventually(async () => (await first.closestPeers(utf8('x'), 5)).length === 1)
     const record = { namespace: 'test', name: 'r', value: utf8('what I say'), sequence: 3 }
@@ -287,8 +289,8 @@ describe('the file of remembered peers', () => {
     }
     const good = await readFile(join(directory, 'mesh.sealed'))
     const held = async (key?: number) => {
-      const memory = new PeerMemory(
-        memoryIn(directory, key),
+      const memory = new PeerStoreFile(
+        storageIn(directory, key),
         new KnownPeers(first.self),
         systemRandom,
         silentLogger,
@@ -307,20 +309,20 @@ describe('the file of remembered peers', () => {
     expect(await held()).toBe(0)
   })
 
-  it('STO-1 leaves nothing of what an earlier version kept in clear, nor of what a crash left half written', async () => {
+  it('STO-1 removes plaintext files of earlier versions and temporary files left by a crash', async () => {
     const directory = await folder()
     const half = `mesh.sealed.${'0'.repeat(12)}`
     for (const name of ['mesh.cbor', 'mesh.cbor.broken', 'ports.json', 'ports.json.0a0b0c', half, 'other'])
       await writeFile(join(directory, name), 'clear')
-    await (await started({ memory: memoryIn(directory) })).stop()
+    await (await started({ memory: storageIn(directory) })).stop()
     expect((await readdir(directory)).sort()).toEqual(['mesh.sealed', 'other', 'ports.sealed'])
   })
 
-  it('NET-4 is not written again once the node has stopped, whatever peers still say while it does', async () => {
+  it('NET-4 does not write the peer store file after the node has stopped', async () => {
     const folders: string[] = []
     for (let round = 0; round < 4; round++) {
       const own = await Promise.all([0, 1, 2].map(() => mkdtemp(join(tmpdir(), 'askee-mesh-'))))
-      const nodes = own.map((directory) => loopbackNode({ memory: memoryIn(directory) }))
+      const nodes = own.map((directory) => loopbackNode({ memory: storageIn(directory) }))
       await Promise.all(nodes.map((node) => node.start()))
       const [, middle] = nodes as [Libp2pMesh, Libp2pMesh, Libp2pMesh]
       for (const node of nodes) if (node !== middle) await middle.dial(node.addresses()[0] as string)
@@ -328,56 +330,56 @@ describe('the file of remembered peers', () => {
       for (const directory of own) await rm(directory, { recursive: true })
       folders.push(...own)
     }
-    await new Promise((resolve) => setTimeout(resolve, PEER_MEMORY_WRITE_DELAY_MS + 500))
+    await new Promise((resolve) => setTimeout(resolve, PEER_STORE_WRITE_DELAY_MS + 500))
     expect(folders.filter((directory) => existsSync(directory))).toEqual([])
   })
 
-  it('NET-4 keeps honest peers through a flood of strangers, in memory and on disk', async () => {
-    const self = strangerId()
+  it('NET-4 keeps honest peers through a flood of new peer ids, in memory and on disk', async () => {
+    const self = randomNodeId()
     const known = new KnownPeers(self)
     const store = new GuardedDatastore(systemClock, self, known)
-    const entry = () => new Key(entryOf(peerIdFromString(strangerId())))
-    const [keptPeer, oldPeer, newPeer] = [1, 2, 3].map(() => peerIdFromString(strangerId()))
+    const entry = () => new Key(peerKey(peerIdFromString(randomNodeId())))
+    const [keptPeer, oldPeer, newPeer] = [1, 2, 3].map(() => peerIdFromString(randomNodeId()))
     const honest = [peerIdFromString(self), keptPeer!, oldPeer!, newPeer!].map(
-      (peer) => new Key(entryOf(peer)),
+      (peer) => new Key(peerKey(peer)),
     )
     for (const key of honest) store.put(key, utf8('honest'))
-    known.keep(keptPeer!)
+    known.pin(keptPeer!)
     known.reached(oldPeer!, 1000)
     known.reached(newPeer!, 2000)
-    const flood = Array.from({ length: MAX_REMEMBERED_PEERS + 500 }, entry)
+    const flood = Array.from({ length: MAX_STORED_PEERS + 500 }, entry)
     for (const key of flood) store.put(key, utf8('flood'))
     const held = () => [...store._allKeys()].length
-    expect(held()).toBe(MAX_REMEMBERED_PEERS + 1)
+    expect(held()).toBe(MAX_STORED_PEERS + 1)
     expect(honest.map((key) => store.has(key))).toEqual([true, true, true, true])
     expect(store.has(flood.at(-1) as Key)).toBe(true)
     const directory = await folder()
-    await new PeerMemory(memoryIn(directory), known, systemRandom, silentLogger).save(store, [])
+    await new PeerStoreFile(storageIn(directory), known, systemRandom, silentLogger).save(store, [])
     const knownAgain = new KnownPeers(self)
     const again = new GuardedDatastore(systemClock, self, knownAgain)
-    await new PeerMemory(memoryIn(directory), knownAgain, systemRandom, silentLogger).load(again)
+    await new PeerStoreFile(storageIn(directory), knownAgain, systemRandom, silentLogger).load(again)
     expect(honest.map((key) => again.has(key))).toEqual([true, true, true, true])
-    expect(knownAgain.entries().kept).toEqual([entryOf(keptPeer!)])
-    expect(knownAgain.entries().reached).toEqual([entryOf(oldPeer!), entryOf(newPeer!)])
-    // When all others have merits too, who was reached longest ago gives way first.
-    for (const heardOf of knownAgain.entries().heardOf) knownAgain.reached(peerOf(heardOf), 3000)
+    expect(knownAgain.entries().kept).toEqual([peerKey(keptPeer!)])
+    expect(knownAgain.entries().reached).toEqual([peerKey(oldPeer!), peerKey(newPeer!)])
+    // When all peers have been dialled, the least recently dialled one is evicted first.
+    for (const advertised of knownAgain.entries().advertised) knownAgain.reached(peerOf(advertised), 3000)
     again.put(entry(), utf8('one more'))
     expect(honest.map((key) => again.has(key))).toEqual([true, true, false, true])
   })
 
-  it('NET-4 can be read again whatever strangers made up: own records and known peers go first', async () => {
-    const self = strangerId()
+  it('NET-4 keeps the peer store file within its size limit, preferring own records and dialled peers', async () => {
+    const self = randomNodeId()
     const known = new KnownPeers(self)
     const store = new MemoryDatastore()
     let names = 0
-    const put = (bytes: number, merit = { kept: false, reached: 0 }) => {
+    const put = (bytes: number, priority = { kept: false, reached: 0 }) => {
       const key = new Key(`/peers/${String(names++).padStart(60, 'b')}`)
       known.add(key.toString())
-      known.restore(key.toString(), merit)
+      known.restore(key.toString(), priority)
       store.put(key, new Uint8Array(bytes).fill(7))
       return key
     }
-    const heardOf = Array.from({ length: MAX_REMEMBERED_PEERS - 4 }, (_, i) =>
+    const advertised = Array.from({ length: MAX_STORED_PEERS - 4 }, (_, i) =>
       put(i % 2 === 0 ? 60_000 : 16_000),
     )
     const honest = [
@@ -385,22 +387,24 @@ describe('the file of remembered peers', () => {
       put(16_000, { kept: false, reached: 2000 }),
       put(16_000, { kept: false, reached: 1000 }),
     ]
-    // As many as a person who revokes for years has, and more than there is room for.
+    // Years of revocation records, more than the file has space for.
     const records = Array.from(
       { length: 4000 },
       (_, i) => [utf8(`/askee/r/${i}`), new Uint8Array(8000).fill(i)] as const,
     )
     const directory = await folder()
-    await new PeerMemory(memoryIn(directory), known, systemRandom, silentLogger).save(store, records)
+    await new PeerStoreFile(storageIn(directory), known, systemRandom, silentLogger).save(store, records)
     const { size } = await stat(join(directory, 'mesh.sealed'))
-    expect(size).toBeLessThan(MAX_PEER_MEMORY_BYTES)
+    expect(size).toBeLessThan(MAX_PEER_STORE_BYTES)
     const again = new MemoryDatastore()
     const knownAgain = new KnownPeers(self)
-    const held = await new PeerMemory(memoryIn(directory), knownAgain, systemRandom, silentLogger).load(again)
+    const held = await new PeerStoreFile(storageIn(directory), knownAgain, systemRandom, silentLogger).load(
+      again,
+    )
     expect(held.length).toBeGreaterThan(2500)
     expect(held.at(-1)?.[0]).toEqual(records.at(-1)?.[0])
     expect(honest.map((key) => again.has(key))).toEqual([true, true, true])
-    expect(heardOf.filter((key) => again.has(key)).length).toBeGreaterThan(900)
+    expect(advertised.filter((key) => again.has(key)).length).toBeGreaterThan(900)
     expect(await readdir(directory)).toEqual(['mesh.sealed'])
   }, 60_000)
 })

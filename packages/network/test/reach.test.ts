@@ -6,13 +6,13 @@ import { createIdentity } from '@askee/keys'
 import { multiaddr } from '@multiformats/multiaddr'
 import { MemoryDatastore } from 'datastore-core'
 import fc from 'fast-check'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createNode } from '../src/libp2p-node.ts'
 import { type ChooseRelays, dialOrder, networkOf, relayIn, stunServersIn } from '../src/reach/addresses.ts'
 import { publicCandidate, withPublicCandidates } from '../src/reach/candidates.ts'
-import { RelayListening } from '../src/reach/relay-listening.ts'
-import { answerStun, bindingAnswer } from '../src/reach/stun.ts'
-import { loopbackNode, strangerId } from './nodes.ts'
+import { RelayReservations } from '../src/reach/relay-reservations.ts'
+import { startStunServer, stunBindingResponse } from '../src/reach/stun.ts'
+import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
 afterEach(async () => {
@@ -22,7 +22,7 @@ afterEach(async () => {
 const candidate = (host: string, more = '') => `candidate:1 1 UDP 2122 ${host} 50000 typ host${more}`
 
 describe('ICE candidates', () => {
-  it('NET-1 are sent and taken only with an address of the open internet', () => {
+  it('NET-1 accepts only ICE candidates with a public IP address', () => {
     for (const host of ['8.8.8.8', '2a10:b0::1'])
       expect(publicCandidate(candidate(host))).toBe(candidate(host))
     const home = [
@@ -47,12 +47,12 @@ describe('ICE candidates', () => {
     for (const host of [...home, ...hidden]) expect(publicCandidate(candidate(host)), host).toBeUndefined()
   })
 
-  it('NET-1 do not tell the address behind the translation', () => {
+  it('NET-1 strips the private related address from an ICE candidate', () => {
     const seen = publicCandidate(candidate('8.8.8.8', ' raddr 192.168.1.2 rport 40000'))
     expect(seen).toBe(candidate('8.8.8.8'))
   })
 
-  it('NET-1 that are private are found in any description', () => {
+  it('NET-1 removes private candidates from a session description with any whitespace', () => {
     const spaces = fc.constantFrom(' ', '  ', '\t')
     const ends = fc.constantFrom('\n', '\r\n', '\r')
     const hosts = fc.constantFrom('192.168.1.2', 'fd00::1', 'printer.local')
@@ -69,51 +69,56 @@ describe('ICE candidates', () => {
 describe('STUN', () => {
   const request = Buffer.from(`00010000${'2112a442'}${'0102030405060708090a0b0c'}`, 'hex')
 
-  it('NET-1 answers with the address that it sees (RFC 5769, 2.2 and 2.3)', () => {
+  it('NET-1 responds to a STUN request with the sender’s address (RFC 5769, 2.2 and 2.3)', () => {
     const id = Buffer.from('000100002112a442b7e7a701bc34d686fa87dfae', 'hex')
-    const ip4 = bindingAnswer(id, { address: '192.0.2.1', port: 32853 })
+    const ip4 = stunBindingResponse(id, { address: '192.0.2.1', port: 32853 })
     expect(ip4?.toString('hex')).toBe(`0101000c${id.toString('hex', 4)}002000080001a147e112a643`)
-    const ip6 = bindingAnswer(id, { address: '2001:db8:1234:5678:11:2233:4455:6677', port: 32853 })
+    const ip6 = stunBindingResponse(id, { address: '2001:db8:1234:5678:11:2233:4455:6677', port: 32853 })
     expect(ip6?.toString('hex', 20)).toBe('002000140002a1470113a9faa5d3f179bc25f4b5bed2b9d9')
   })
 
-  it('NET-1 answers nothing but binding requests', () => {
+  it('NET-1 ignores packets that are not STUN binding requests', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const from = { address: '8.8.8.8', port: 1 }
         if (!Buffer.from(bytes).subarray(0, 8).equals(request.subarray(0, 8)))
-          expect(bindingAnswer(Buffer.from(bytes), from)).toBeUndefined()
+          expect(stunBindingResponse(Buffer.from(bytes), from)).toBeUndefined()
       }),
       { seed: 1 },
     )
-    expect(bindingAnswer(request.subarray(0, 19), { address: '8.8.8.8', port: 1 })).toBeUndefined()
+    expect(stunBindingResponse(request.subarray(0, 19), { address: '8.8.8.8', port: 1 })).toBeUndefined()
   })
 
-  it('NET-1 a relay answers at the UDP port of its TCP port', async () => {
+  it('NET-1 a relay serves STUN on the UDP port that matches its TCP port', async () => {
     const relay = loopbackNode({ relayServer: 'on' })
     await relay.start()
     stops.push(() => relay.stop())
     const port = Number((relay.addresses()[0] as string).split('/')[4])
-    const asker = createSocket('udp4')
-    stops.push(() => asker.close())
-    asker.send(request, port, '127.0.0.1')
-    const [answer] = (await once(asker, 'message')) as [Buffer]
+    const client = createSocket('udp4')
+    stops.push(() => client.close())
+    client.send(request, port, '127.0.0.1')
+    const [answer] = (await once(client, 'message')) as [Buffer]
     expect(answer.subarray(4, 20)).toEqual(request.subarray(4))
-    expect(answer.readUInt16BE(26) ^ 0x2112).toBe(asker.address().port)
+    expect(answer.readUInt16BE(26) ^ 0x2112).toBe(client.address().port)
   })
 
-  it('NET-1 a taken port ends nothing', async () => {
+  it('NET-1 logs a warning and continues when the STUN port is taken', async () => {
     const taken = createSocket('udp4')
     stops.push(() => taken.close())
     await new Promise<void>((done) => taken.bind(0, '127.0.0.1', done))
     const at = `/ip4/127.0.0.1/tcp/${taken.address().port}`
-    await (await answerStun([at], { clock: systemClock, logger: silentLogger }))()
+    const warn = vi.fn()
+    stops.push(await startStunServer([at], { clock: systemClock, logger: { ...silentLogger, warn } }))
+    expect(warn).toHaveBeenCalledExactlyOnceWith(
+      expect.objectContaining({ port: taken.address().port, error: expect.stringContaining('EADDRINUSE') }),
+      expect.any(String),
+    )
   })
 })
 
 describe('addresses of a peer', () => {
-  it('NET-1 RTE-3 are tried in order: its own, over each relay, around one, and last over one that is not to be used', () => {
-    const [one, other, bad] = [strangerId(), strangerId(), strangerId()]
+  it('NET-1 RTE-3 dials direct addresses first, then relays, then WebRTC, and excluded relays last', () => {
+    const [one, other, bad] = [randomNodeId(), randomNodeId(), randomNodeId()]
     const relay = `/ip4/8.8.8.8/tcp/4001/p2p/${one}/p2p-circuit`
     const order = [
       '/ip4/9.9.9.9/tcp/1',
@@ -138,7 +143,7 @@ describe('addresses of a peer', () => {
 })
 
 describe('relays', () => {
-  it('RTE-3 are in one network where a provider has both addresses', () => {
+  it('RTE-3 groups relay addresses by provider-sized prefix', () => {
     const networks = [
       '/ip4/8.8.8.8/tcp/1',
       '/ip4/8.8.9.9/tcp/2',
@@ -150,8 +155,8 @@ describe('relays', () => {
     expect(found).toEqual(['8.8', '8.8', '8.9', '2a10.b0', '2a10.b0', 'relay.example'])
   })
 
-  it('RTE-1 RTE-3 are those that are chosen, and others at once when the choice changes', async () => {
-    // Each in a network of its own, as /16 goes.
+  it('RTE-1 RTE-3 reserves on the selected relays and switches immediately when the selection changes', async () => {
+    // Each relay is in its own /16.
     const relays = [0, 1, 2].map((i) =>
       loopbackNode({ relayServer: 'on', listen: [`/ip4/127.${i}.0.1/tcp/0`] }),
     )
@@ -162,7 +167,7 @@ describe('relays', () => {
     const [a = '', b = '', c = ''] = relays.map(({ self }): string => self)
     let wanted = [b, c]
     const hidden = loopbackNode({
-      // It looks again for no other reason than that it is told to.
+      // The long period ensures that only `reroute` triggers a refresh.
       ...{ relayClient: 'on', listen: [], keepingPeriod: 600_000 },
       bootstrap: relays.map((relay) => relay.addresses()[0] as string),
       chooseRelays: (known) => known.map(({ node }) => node).filter((node) => wanted.includes(node)),
@@ -181,8 +186,8 @@ describe('relays', () => {
   })
 })
 
-describe('a relay that was away', () => {
-  it('NET-4 is listened at again, too, when it was the one who dialled, by WebRTC', async () => {
+describe('relay outages', () => {
+  it('NET-4 renews a reservation on a relay that is connected by WebRTC', async () => {
     const relay = loopbackNode({ relayServer: 'on' })
     await relay.start()
     stops.push(() => relay.stop())
@@ -195,7 +200,7 @@ describe('a relay that was away', () => {
     )
     await node.start()
     stops.push(() => node.stop())
-    const listening = new RelayListening({
+    const listening = new RelayReservations({
       libp2p: node,
       ...node.services.listening,
       choose: (known) => known.map(({ node }) => node),
@@ -205,10 +210,10 @@ describe('a relay that was away', () => {
       node.getMultiaddrs().some((address) => relayIn(address) === relay.self)
     const dialled = async () => {
       const connection = await node.dial(multiaddr(relay.addresses()[0] as string))
-      // As libp2p names it; WebRTC itself takes no addresses of this machine.
+      // Fake libp2p's address for such a connection, because our WebRTC transport rejects loopback candidates.
       Object.assign(connection, { remoteAddr: multiaddr(`/webrtc/p2p/${relay.self}`) })
       await eventually(async () => {
-        await listening.look()
+        await listening.refresh()
         return isListenedAt()
       })
       return connection
@@ -220,7 +225,7 @@ describe('a relay that was away', () => {
     expect(node.getMultiaddrs().map(String).join()).not.toContain('/webrtc/')
   })
 
-  it('NET-4 is listened at again, and peers reach the node over it', async () => {
+  it('NET-4 is reachable through a relay again after that relay restarts', async () => {
     const identity = createIdentity(systemRandom)
     const first = loopbackNode({ relayServer: 'on' }, { identity })
     await first.start()
@@ -238,12 +243,12 @@ describe('a relay that was away', () => {
     await again.start()
     stops.push(() => again.stop())
     await eventually(() => hidden.addresses().some((at) => at.includes('/p2p-circuit')))
-    const asker = loopbackNode({ relayClient: 'on' })
-    await asker.start()
-    stops.push(() => asker.stop())
+    const client = loopbackNode({ relayClient: 'on' })
+    await client.start()
+    stops.push(() => client.stop())
     const limits = { maxRequestBytes: 9, maxResponseBytes: 9, ratePerSecond: 9, burst: 9, concurrency: 9 }
     hidden.handle('/askee/test/x/1', limits, async ({ body }) => body)
-    await asker.dial(`${address}/p2p-circuit/p2p/${hidden.self}`)
-    expect(await asker.request(hidden.self, '/askee/test/x/1', utf8('x'))).toEqual(utf8('x'))
+    await client.dial(`${address}/p2p-circuit/p2p/${hidden.self}`)
+    expect(await client.request(hidden.self, '/askee/test/x/1', utf8('x'))).toEqual(utf8('x'))
   })
 })

@@ -15,7 +15,7 @@ import { connectionGater, TrustedAddresses } from '../src/gater.ts'
 import type { Libp2pMeshInit } from '../src/index.ts'
 import { nodeOptions } from '../src/libp2p-node.ts'
 import { Offences } from '../src/offences.ts'
-import { loopbackNode, strangerId } from './nodes.ts'
+import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 1000,
@@ -43,7 +43,7 @@ describe('reaching each other', () => {
     const b = await started()
     expect(a.self).toBe(identity.id)
     expect(await b.dial((a.addresses()[0] as string).replace(/\/p2p\/.*/, ''))).toBe(identity.id)
-    const wrong = (a.addresses()[0] as string).replace(identity.id, strangerId())
+    const wrong = (a.addresses()[0] as string).replace(identity.id, randomNodeId())
     await expect(b.dial(wrong)).rejects.toMatchObject({ code: 'mesh/unreachable' })
   })
 
@@ -68,15 +68,15 @@ describe('reaching each other', () => {
     })
     await eventually(() => hidden.addresses().some((address) => address.includes('/p2p-circuit')))
     expect(hidden.addresses().every((address) => address.includes('/p2p-circuit'))).toBe(true)
-    const asker = await started({ relayClient: 'on' })
+    const client = await started({ relayClient: 'on' })
     const body = new Uint8Array(900_000).fill(3)
-    hidden.handle('/askee/test/x/1', LIMITS, async ({ from }) => (from === asker.self ? body : utf8('?')))
-    expect(await asker.dial(hidden.addresses()[0] as string)).toBe(hidden.self)
-    expect(await asker.request(hidden.self, '/askee/test/x/1', utf8('x'))).toEqual(body)
+    hidden.handle('/askee/test/x/1', LIMITS, async ({ from }) => (from === client.self ? body : utf8('?')))
+    expect(await client.dial(hidden.addresses()[0] as string)).toBe(hidden.self)
+    expect(await client.request(hidden.self, '/askee/test/x/1', utf8('x'))).toEqual(body)
   })
 })
 
-describe('relays of others', () => {
+describe('third-party relays', () => {
   it('NET-1 carries small requests over a relay that limits data and time', async () => {
     const relay = await createLibp2p({
       addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
@@ -89,14 +89,14 @@ describe('relays of others', () => {
     stops.push(() => relay.stop())
     const hidden = await started({ relayClient: 'on', listen: [`${relay.getMultiaddrs()[0]}/p2p-circuit`] })
     await eventually(() => hidden.addresses().length > 0)
-    const asker = await started({ relayClient: 'on' })
+    const client = await started({ relayClient: 'on' })
     hidden.handle('/askee/test/x/1', LIMITS, async ({ body }) => body)
-    await asker.dial(hidden.addresses()[0] as string)
-    expect(await asker.request(hidden.self, '/askee/test/x/1', utf8('small'))).toEqual(utf8('small'))
+    await client.dial(hidden.addresses()[0] as string)
+    expect(await client.request(hidden.self, '/askee/test/x/1', utf8('small'))).toEqual(utf8('small'))
   })
 })
 
-describe('what is switched on', () => {
+describe('enabled libp2p services', () => {
   const services = async (init: Partial<Libp2pMeshInit>) => {
     const options = await nodeOptions(
       {
@@ -112,7 +112,7 @@ describe('what is switched on', () => {
     return { options, names: Object.keys(options.services ?? {}) }
   }
 
-  it('NET-1 in a public network: UPnP, AutoNAT, relays as a client, multicast, and no relaying for others', async () => {
+  it('NET-1 enables UPnP, AutoNAT, mDNS and the relay client, but not the relay server, in a public network', async () => {
     const { options, names } = await services({})
     expect(names).toEqual(expect.arrayContaining(['upnp', 'autonat', 'dht', 'pubsub', 'identify', 'ping']))
     expect(names).not.toContain('relay')
@@ -125,14 +125,14 @@ describe('what is switched on', () => {
     })
   })
 
-  it('NET-1 in a local network: neither routers nor strangers are asked', async () => {
+  it('NET-1 disables UPnP, AutoNAT and relays in a local network', async () => {
     const { options, names } = await services({ network: 'local' })
     expect(names).not.toContain('upnp')
     expect(names).not.toContain('autonat')
     expect(options.transports).toHaveLength(1)
   })
 
-  it('NET-1 every part can be switched', async () => {
+  it('NET-1 lets options override the default of each service', async () => {
     const off = await services({ upnp: 'off', autonat: 'off', mdns: 'off', relayClient: 'off' })
     expect(off.names).not.toContain('upnp')
     expect(off.names).not.toContain('autonat')
@@ -144,9 +144,9 @@ describe('what is switched on', () => {
 
 describe('the connection gater', () => {
   const address = (text: string) => multiaddr(text)
-  const peer = peerIdFromString(strangerId())
+  const peer = peerIdFromString(randomNodeId())
 
-  it('NET-5 keeps a public node from private addresses, unless named or found by multicast', () => {
+  it('NET-5 denies private addresses on the public network unless configured or found by mDNS', () => {
     const trusted = new TrustedAddresses()
     const gater = connectionGater('public', new Offences(systemClock, silentLogger), trusted)
     const denied = (text: string) => gater.denyDialMultiaddr?.(address(text))
@@ -166,7 +166,7 @@ describe('the connection gater', () => {
     expect(gater.filterMultiaddrForPeer?.(peer, address('/ip4/10.0.0.1/tcp/80'))).toBe(true)
   })
 
-  it('NET-5 keeps a public node from names of strangers and from IPv6 that carries IPv4', () => {
+  it('NET-5 denies unconfigured DNS names and IPv4-embedding IPv6 addresses on the public network', () => {
     const trusted = new TrustedAddresses()
     const gater = connectionGater('public', new Offences(systemClock, silentLogger), trusted)
     const denied = (text: string) => gater.denyDialMultiaddr?.(address(text))
@@ -202,21 +202,21 @@ describe('the connection gater', () => {
     trusted.addAddress(address(`/dns4/node.example/tcp/4001/p2p/${peer}`))
     const relay = `/dns4/node.example/tcp/4001/p2p/${peer}`
     expect(denied(relay)).toBe(false)
-    expect(denied(`${relay}/p2p-circuit/p2p/${strangerId()}`)).toBe(false)
+    expect(denied(`${relay}/p2p-circuit/p2p/${randomNodeId()}`)).toBe(false)
     expect(denied(`${relay}/p2p-circuit/ip4/10.0.0.1/tcp/80`)).toBe(true)
     expect(denied(relay.replace('4001', '4002'))).toBe(true)
   })
 
-  it('NET-5 lets a node of a local network use them', () => {
+  it('NET-5 allows private addresses on a local network', () => {
     const gater = connectionGater('local', new Offences(systemClock, silentLogger), new TrustedAddresses())
     expect(gater.denyDialMultiaddr?.(address('/ip4/10.0.0.1/tcp/80'))).toBe(false)
   })
 
-  it('NET-5 keeps blocked peers out by every door', () => {
+  it('NET-5 denies a blocked peer for dials, inbound connections and relaying', () => {
     const offences = new Offences(systemClock, silentLogger)
     const gater = connectionGater('local', offences, new TrustedAddresses())
     expect(gater.denyDialPeer?.(peer)).toBe(false)
-    offences.note(peer.toString() as NodeId, 1000, 'test')
+    offences.penalize(peer.toString() as NodeId, 1000, 'test')
     expect(gater.denyDialPeer?.(peer)).toBe(true)
     expect(gater.denyInboundEncryptedConnection?.(peer, undefined as never)).toBe(true)
     expect(gater.denyInboundRelayedConnection?.(peer, peer)).toBe(true)

@@ -3,58 +3,59 @@ import { eventually } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { Key } from 'interface-datastore'
 import { afterEach, describe, expect, it } from 'vitest'
-import { DHT_PUT_BURST, MAX_HELD_RECORDS, MAX_RECORDS_PER_OWNER } from '../src/defaults.ts'
+import { DHT_PUT_BURST, MAX_RECORDS_PER_OWNER, MAX_STORED_RECORDS } from '../src/defaults.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
-import { RecordRoom } from '../src/records/record-room.ts'
+import { RecordQuota } from '../src/records/record-quota.ts'
 import { connectTo, forgedRecord, hostileNode, keyFor, putDirectly } from './hostile.ts'
-import { loopbackNode, strangerId } from './nodes.ts'
+import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
 afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-describe('room for records of others', () => {
-  const self = strangerId()
-  const take = (room: RecordRoom, owner: NodeId, name: string) => {
+describe('record quota', () => {
+  const self = randomNodeId()
+  const take = (recordQuota: RecordQuota, owner: NodeId, name: string) => {
     try {
-      return room.take(`${owner} ${name}`, owner, keyFor(owner, name))
+      return recordQuota.take(`${owner} ${name}`, owner, keyFor(owner, name))
     } catch {
       return 'refused'
     }
   }
 
-  it('NET-2 an owner that makes up names displaces its own records only', () => {
-    const room = new RecordRoom(self)
+  it('NET-2 an owner that floods keys evicts only its own records', () => {
+    const recordQuota = new RecordQuota(self)
     const honest = Array.from(
-      { length: MAX_HELD_RECORDS - MAX_RECORDS_PER_OWNER },
+      { length: MAX_STORED_RECORDS - MAX_RECORDS_PER_OWNER },
       (_, i) => `owner-${i}` as NodeId,
     )
-    expect(new Set(honest.map((owner) => take(room, owner, 'r')))).toEqual(new Set([undefined]))
-    const grinder = strangerId()
+    expect(new Set(honest.map((owner) => take(recordQuota, owner, 'r')))).toEqual(new Set([undefined]))
+    const grinder = randomNodeId()
     const displaced: string[] = []
     for (let i = 0; i < 2000; i++) {
-      const evicted = take(room, grinder, `${i}`)
+      const evicted = take(recordQuota, grinder, `${i}`)
       if (evicted !== undefined && evicted !== 'refused') displaced.push(evicted)
     }
     expect(displaced.length).toBeGreaterThan(20)
     expect(displaced.filter((entry) => !entry.startsWith(grinder))).toEqual([])
   })
 
-  it('NET-2 places given back can be taken again, and own records are not counted', () => {
-    const room = new RecordRoom(self)
-    const owner = strangerId()
-    const taken = Array.from({ length: MAX_RECORDS_PER_OWNER }, (_, i) => take(room, owner, `${i}`))
+  it('NET-2 reuses released slots and exempts own records from the per-owner limit', () => {
+    const recordQuota = new RecordQuota(self)
+    const owner = randomNodeId()
+    const taken = Array.from({ length: MAX_RECORDS_PER_OWNER }, (_, i) => take(recordQuota, owner, `${i}`))
     expect(new Set(taken)).toEqual(new Set([undefined]))
-    room.release(`${owner} 0`)
-    expect(take(room, owner, 'another')).toBeUndefined()
-    expect(take(room, owner, 'one more')).toBeDefined()
-    for (let i = 0; i < 2 * MAX_RECORDS_PER_OWNER; i++) expect(take(room, self, `${i}`)).toBeUndefined()
+    recordQuota.release(`${owner} 0`)
+    expect(take(recordQuota, owner, 'another')).toBeUndefined()
+    expect(take(recordQuota, owner, 'one more')).toBeDefined()
+    for (let i = 0; i < 2 * MAX_RECORDS_PER_OWNER; i++)
+      expect(take(recordQuota, self, `${i}`)).toBeUndefined()
   })
 })
 
-describe('senders of DHT messages', () => {
-  it('NET-5 a peer that floods records is refused after its burst, blocked when it goes on, and others are heard', async () => {
+describe('DHT message limits', () => {
+  it('NET-5 rate-limits and then blocks a peer that floods puts, while serving others', async () => {
     const holder = loopbackNode()
     await holder.start()
     stops.push(() => holder.stop())
@@ -64,7 +65,8 @@ describe('senders of DHT messages', () => {
       () => friend.stop(),
     )
     for (const node of [flooder, friend]) await connectTo(node, holder.addresses()[0] as string)
-    // Who opens many streams before the other end is ready for any is cut off by libp2p, and floods nobody.
+    // libp2p disconnects a peer that opens many streams before the other end is ready, which would end the flood
+    // early.
     await eventually(() => holder.peers().length === 2)
     const owner = createIdentity(systemRandom)
     const put = (from: typeof flooder, sequence: number) =>
@@ -81,8 +83,8 @@ describe('senders of DHT messages', () => {
     expect(await put(friend, 10_000)).toBe(true)
   })
 
-  it('CMP-9 nobody can leave word here of who has which block', () => {
-    const store = new GuardedDatastore(systemClock, strangerId())
-    expect(() => store.put(new Key(`/dht/provider/abc/${strangerId()}`), utf8('x'))).toThrow(/announced/)
+  it('CMP-9 refuses DHT provider records', () => {
+    const store = new GuardedDatastore(systemClock, randomNodeId())
+    expect(() => store.put(new Key(`/dht/provider/abc/${randomNodeId()}`), utf8('x'))).toThrow(/announced/)
   })
 })

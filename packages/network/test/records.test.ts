@@ -14,11 +14,11 @@ import { createIdentity } from '@askee/keys'
 import { Record as DhtRecord } from '@libp2p/kad-dht'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
-import { REPUT_MAX_MS, REPUT_MIN_MS } from '../src/defaults.ts'
+import { REPUBLISH_MAX_MS, REPUBLISH_MIN_MS } from '../src/defaults.ts'
 import { decodeRecord, dhtKey, encodeRecord } from '../src/records/codec.ts'
-import { GuardedDatastore, recordEntry } from '../src/records/guarded-datastore.ts'
-import { RecordUpkeep } from '../src/records/upkeep.ts'
-import { recordRules } from '../src/records/validator.ts'
+import { GuardedDatastore, recordDatastoreKey } from '../src/records/guarded-datastore.ts'
+import { RecordMaintenance } from '../src/records/maintenance.ts'
+import { recordValidation } from '../src/records/validator.ts'
 import {
   confirmNothing,
   connectTo,
@@ -72,12 +72,12 @@ describe('records against hostile peers', () => {
     await owner.stop()
     const found = await holder.getRecord({ namespace: 'test', owner: owner.self, name: 'r' })
     expect(found?.sequence).toBe(2)
-    // The replay fails for its age alone: a newer one from the same stranger is taken.
+    // Only the age made the replay fail: a newer record from the same peer is accepted.
     const next = encodeRecord(identity, draft(3)).bytes
     expect(await putDirectly(hostile, holder.self, keyFor(owner.self), next)).toBe(true)
   })
 
-  it('NET-2 CON-5 puts a record above one of a clock that was ahead, which only some nodes hold', async () => {
+  it('NET-2 CON-5 supersedes a record written under a fast clock that only some nodes store', async () => {
     const identity = createIdentity(systemRandom)
     const [first, again] = [loopbackNode({}, { identity }), loopbackNode({}, { identity })]
     const [old, late] = [loopbackNode(), loopbackNode()]
@@ -87,7 +87,7 @@ describe('records against hostile peers', () => {
     await connect([first, old])
     await first.putRecord(draft(Date.now() + 48 * HOUR_MS, 'old'), { quorum: 1 })
     await first.stop()
-    // Without its own copy, and among nodes one of which never saw the old record and acknowledges whatever comes.
+    // The owner has lost its copy, and one node never saw the old record and acknowledges any put.
     await Promise.all([again, late].map((node) => node.start()))
     await connect([again, old, late])
     const { sequence: _, ...next } = draft(0, 'new')
@@ -98,7 +98,7 @@ describe('records against hostile peers', () => {
     }
   })
 
-  it('NET-2 refuses records wrongly signed, oversize, expired, under another key or namespace', async () => {
+  it('NET-2 refuses records that are wrongly signed, oversized, expired or under another key', async () => {
     const [holder] = await start(1)
     const hostile = await startHostile()
     await connectTo(hostile, holder!.addresses()[0] as string)
@@ -135,9 +135,7 @@ describe('records against hostile peers', () => {
     for (const node of others) {
       await eventually(async () => (await node.closestPeers(utf8('x'), 9)).length === 3)
     }
-    expect(
-      await putDirectlyTo(hostile, datastore, keyFor(owner.self), encodeRecord(identity, draft(1)).bytes),
-    ).toBe(true)
+    storeAndFreeze(datastore, keyFor(owner.self), encodeRecord(identity, draft(1)).bytes)
     expect(await owner.putRecord(draft(2), { quorum: 2 })).toEqual({ acknowledged: 2 })
     for (const node of others) {
       const found = await node.getRecord({ namespace: 'test', owner: owner.self, name: 'r' })
@@ -145,7 +143,7 @@ describe('records against hostile peers', () => {
     }
   })
 
-  it('NET-2 counts neither a peer that refuses a record nor one that confirms another', async () => {
+  it('NET-2 excludes peers that refuse or do not echo a record from the quorum', async () => {
     const [owner] = await start(1)
     const refusing = new StubbornDatastore()
     refusing.frozen = true
@@ -160,22 +158,16 @@ describe('records against hostile peers', () => {
   })
 })
 
-/** Gives the hostile node an old record and lets it hold on to it. */
-async function putDirectlyTo(
-  hostile: HostileNode,
-  datastore: StubbornDatastore,
-  key: Uint8Array,
-  value: Uint8Array,
-): Promise<boolean> {
-  datastore.put(recordEntry(key), new DhtRecord(key, value, new Date()).serialize())
+/** Stores an old record on the hostile node and freezes its datastore. */
+function storeAndFreeze(datastore: StubbornDatastore, key: Uint8Array, value: Uint8Array): void {
+  datastore.put(recordDatastoreKey(key), new DhtRecord(key, value, new Date()).serialize())
   datastore.frozen = true
-  return hostile.status === 'started'
 }
 
-describe('the codec of records', () => {
+describe('record encoding', () => {
   const identity = createIdentity(systemRandom)
 
-  it('NET-2 reads what it wrote, and refuses it after any change of one byte', () => {
+  it('NET-2 round-trips a record and rejects any single-byte change', () => {
     fc.assert(
       fc.property(
         fc.record({
@@ -202,7 +194,7 @@ describe('the codec of records', () => {
 
   it('NET-2 selects the same newest record from any order, and never an invalid one', async () => {
     const time = new VirtualTime(1000)
-    const { selectors } = recordRules(time)
+    const { selectors } = recordValidation(time)
     const key = keyFor(identity.id)
     const records = [1, 2, 2, 3].map((sequence, i) =>
       forgedRecord(identity, { sequence, value: utf8(`${i}`), expires: 2000 }),
@@ -232,11 +224,11 @@ describe('the datastore behind the DHT', () => {
   const record = (sequence: number, name = 'r') =>
     forgedRecord(identity, { sequence, name, expires: time.now() + HOUR_MS })
 
-  it('NET-2 holds the newest of any sequence of puts', () => {
+  it('NET-2 keeps the highest sequence number after any order of puts', () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 20 }), { minLength: 1, maxLength: 20 }), (sequences) => {
         const store = new GuardedDatastore(time, identity.id)
-        const key = recordEntry(keyFor(identity.id))
+        const key = recordDatastoreKey(keyFor(identity.id))
         for (const sequence of sequences) {
           try {
             store.put(key, wrap(record(sequence)))
@@ -251,19 +243,19 @@ describe('the datastore behind the DHT', () => {
     )
   })
 
-  it('NET-2 lets an expired record be replaced by an older one that still holds', async () => {
+  it('NET-2 lets an older record that is still valid replace an expired one', async () => {
     const store = new GuardedDatastore(time, identity.id)
-    const key = recordEntry(keyFor(identity.id))
+    const key = recordDatastoreKey(keyFor(identity.id))
     store.put(key, wrap(forgedRecord(identity, { sequence: 5, expires: time.now() + 10 })))
     await time.advance(20)
     store.put(key, wrap(record(4)))
     expect(bytesEqual(DhtRecord.deserialize(store.get(key)).value, record(4))).toBe(true)
   })
 
-  it('NET-2 sweeps what has expired or was not renewed for 48 hours', async () => {
+  it('NET-2 removes records that have expired or were not republished for 48 hours', async () => {
     const store = new GuardedDatastore(time, identity.id)
     const names = ['short', 'forgotten', 'renewed']
-    const keys = names.map((name) => recordEntry(keyFor(identity.id, name)))
+    const keys = names.map((name) => recordDatastoreKey(keyFor(identity.id, name)))
     const put = (i: number, hours: number) =>
       store.put(
         keys[i]!,
@@ -272,41 +264,41 @@ describe('the datastore behind the DHT', () => {
     put(0, 1)
     put(1, 1000)
     put(2, 1000)
-    const upkeep = upkeepOf(store, async () => {})
-    await upkeep.run()
+    const maintenance = maintenanceOf(store, async () => {})
+    await maintenance.run()
     expect(keys.map((key) => store.has(key))).toEqual([true, true, true])
     await time.advance(2 * HOUR_MS)
-    await upkeep.run()
+    await maintenance.run()
     expect(keys.map((key) => store.has(key))).toEqual([false, true, true])
     put(2, 1000)
     await time.advance(47 * HOUR_MS)
-    await upkeep.run()
+    await maintenance.run()
     expect(keys.map((key) => store.has(key))).toEqual([false, false, true])
   })
 
-  it('NET-2 puts own records again between 12 and 22 hours later, for as long as they hold', async () => {
+  it('NET-2 republishes own records every 12 to 22 hours until they expire', async () => {
     const puts: number[] = []
     const start = time.now()
-    const upkeep = upkeepOf(new GuardedDatastore(time, identity.id), async () => {
+    const maintenance = maintenanceOf(new GuardedDatastore(time, identity.id), async () => {
       puts.push(time.now() - start)
     })
     const lasting = forgedRecord(identity, { expires: start + 50 * HOUR_MS })
-    upkeep.remember(keyFor(identity.id), lasting)
-    upkeep.start()
+    maintenance.remember(keyFor(identity.id), lasting)
+    maintenance.start()
     await time.advance(100 * HOUR_MS)
-    upkeep.stop()
+    maintenance.stop()
     expect(puts.length).toBeGreaterThanOrEqual(2)
     for (const [i, at] of puts.entries()) {
       const gap = at - (puts[i - 1] ?? 0)
-      expect(gap).toBeGreaterThanOrEqual(REPUT_MIN_MS)
-      expect(gap).toBeLessThanOrEqual(REPUT_MAX_MS + HOUR_MS)
+      expect(gap).toBeGreaterThanOrEqual(REPUBLISH_MIN_MS)
+      expect(gap).toBeLessThanOrEqual(REPUBLISH_MAX_MS + HOUR_MS)
     }
     expect(Math.max(...puts)).toBeLessThan(50 * HOUR_MS)
-    expect(upkeep.own()).toEqual([])
+    expect(maintenance.own()).toEqual([])
   })
 
-  function upkeepOf(datastore: GuardedDatastore, put: () => Promise<void>): RecordUpkeep {
-    return new RecordUpkeep({
+  function maintenanceOf(datastore: GuardedDatastore, put: () => Promise<void>): RecordMaintenance {
+    return new RecordMaintenance({
       datastore,
       clock: time,
       timers: time,

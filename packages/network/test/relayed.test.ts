@@ -9,7 +9,7 @@ import { type AskeeNode, createNode, type NodeComponents } from '../src/libp2p-n
 import { isDirect, relayIn } from '../src/reach/addresses.ts'
 import { DirectTraffic } from '../src/reach/direct-traffic.ts'
 import { webRTCTransport } from '../src/reach/webrtc.ts'
-import { strangerId } from './nodes.ts'
+import { randomNodeId } from './nodes.ts'
 
 const RELAY = {
   relayServer: 'on',
@@ -17,7 +17,7 @@ const RELAY = {
   allowInbound: ['/ip4/127.0.0.1'],
 } as const
 
-/** libp2p as the mesh sets it up, without the parts that choose and close connections. */
+/** Starts libp2p as the mesh configures it, but without the parts that select and close connections. */
 async function started(
   init: Partial<Libp2pMeshInit> = {},
   direct?: NodeComponents['direct'],
@@ -50,22 +50,24 @@ const listenAt = (node: AskeeNode, relay: AskeeNode) =>
     await node.services.listening.listen(multiaddr(`${addressOf(relay)}/p2p-circuit`))
     return node.getMultiaddrs().some((address) => relayIn(address) === `${relay.peerId}`)
   })
-/** A dial is given up after seconds, which a busy machine may stand still. */
+/** Retries the dial, because a stall on a busy machine can exceed its timeout. */
 const dialOver = (relay: AskeeNode, from: AskeeNode, to: AskeeNode) =>
   eventually(() => from.dial(over(relay, to)))
 
-describe('a connection', () => {
-  it('RTE-3 is direct unless a relay carries it, however that relay is connected', () => {
-    const [relay, peer] = [strangerId(), strangerId()]
+describe('relayed connections', () => {
+  it('RTE-3 classifies a connection as relayed even if its relay is connected by WebRTC', () => {
+    const [relay, peer] = [randomNodeId(), randomNodeId()]
     const circuit = `/ip4/8.8.8.8/tcp/1/p2p/${relay}/p2p-circuit`
     const direct = [`/ip4/8.8.8.8/tcp/1/p2p/${peer}`, `/webrtc/p2p/${peer}`, `${circuit}/webrtc/p2p/${peer}`]
     const relayed = [circuit, `${circuit}/p2p/${peer}`, `/webrtc/p2p/${relay}/p2p-circuit/p2p/${peer}`]
     expect([...direct, ...relayed].filter((at) => isDirect({ remoteAddr: multiaddr(at) }))).toEqual(direct)
-    const second = strangerId()
+    const second = randomNodeId()
     expect(relayIn(multiaddr(`${circuit}/webrtc/p2p/${second}/p2p-circuit/p2p/${peer}`))).toBe(second)
   })
 
-  it('NET-1 RTE-3 is not left behind by a WebRTC attempt that the dialer gave up', async ({ skip }) => {
+  it('NET-1 RTE-3 leaves no dead connection behind after the dialer abandons a WebRTC attempt', async ({
+    skip,
+  }) => {
     // Private candidates are neither sent nor accepted, and nobody answers STUN: the attempt cannot succeed.
     const transport = () => webRTCTransport(() => [], new DirectTraffic(), silentLogger)
     const [one, other] = [await transport(), await transport()]
@@ -96,7 +98,7 @@ describe('a connection', () => {
     expect(new Set(connections().map(isDirect))).toEqual(new Set([false]))
   })
 
-  it('RTE-3 is made over a relay that first reached both ends over another relay', async () => {
+  it('RTE-3 a relay forwards over its direct connections even if it first reached both peers through another relay', async () => {
     const [relay, other, dialer, dialed] = [
       await started(RELAY),
       await started(RELAY),

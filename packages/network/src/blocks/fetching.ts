@@ -14,18 +14,18 @@ import {
 import {
   BLOCK_CHUNK_BYTES,
   BLOCK_CHUNK_TIMEOUT_MS,
-  BLOCK_PATIENCE_MS,
-  BLOCK_PIPELINE,
+  BLOCK_PIPELINE_DEPTH,
   BLOCK_RETRY_MAX_MS,
   BLOCK_RETRY_MS,
-  BLOCKS_AT_ONCE,
+  BLOCK_RETRY_PERIOD_MS,
+  DEFAULT_MAX_BLOCK_BYTES,
   LARGEST_BLOCK_BYTES,
-  MAX_BLOCK_BYTES,
-  OFFENCE_LIE,
+  MAX_CONCURRENT_CHUNKS,
+  OFFENCE_BAD_RESPONSE,
 } from '../defaults.ts'
 import type { Offences } from '../offences.ts'
+import { PeerSemaphore, type RunExclusively } from './peer-semaphore.ts'
 import { BLOCK_LIMITS, decodeBlockAnswer, encodeBlockRequest } from './protocol.ts'
-import { type GoAlone, Turns } from './turns.ts'
 
 export interface BlocksComponents {
   readonly blocks: BlockStore
@@ -36,22 +36,22 @@ export interface BlocksComponents {
   readonly request: (to: NodeId, body: Uint8Array, options: RequestOptions) => Promise<Uint8Array>
 }
 
-/** With these a provider sent nothing of a block. */
-const WITHOUT_BYTES = ['mesh/not-found', 'mesh/rate-limited', 'mesh/unreachable', 'mesh/refused']
+/** Error codes that mean that the provider sent no block data. */
+const NO_DATA_CODES = ['mesh/not-found', 'mesh/rate-limited', 'mesh/unreachable', 'mesh/refused']
 
-/** How one block is fetched. */
-type Fetching = BlockOptions & Required<Pick<BlockOptions, 'maxBytes' | 'admit'>>
+/** Options of one fetch, with defaults applied. */
+type FetchOptions = BlockOptions & Required<Pick<BlockOptions, 'maxBytes' | 'admit'>>
 
-/** Blocks between this node and others. */
+/** Stores blocks locally and fetches them from providers. */
 export class Blocks {
   readonly #components: BlocksComponents
-  readonly #turns = new Turns(BLOCKS_AT_ONCE)
+  readonly #semaphore = new PeerSemaphore(MAX_CONCURRENT_CHUNKS)
 
   constructor(components: BlocksComponents) {
     this.#components = components
   }
 
-  /** Keeps a block. */
+  /** Stores a block locally. */
   async put(bytes: Uint8Array): Promise<Digest> {
     if (bytes.byteLength > LARGEST_BLOCK_BYTES) {
       throw new AskeeError(
@@ -64,12 +64,12 @@ export class Blocks {
 
   /** See Mesh.getBlock. */
   async get(digest: Digest, options: BlockOptions = {}): Promise<Uint8Array> {
-    const maxBytes = Math.min(options.maxBytes ?? MAX_BLOCK_BYTES, LARGEST_BLOCK_BYTES)
-    const held = await this.#components.blocks.get(digest)
-    if (held !== undefined) {
-      if (held.byteLength > maxBytes) throw tooLarge(digest, maxBytes, held.byteLength)
-      await options.admit?.(held.byteLength)
-      return held
+    const maxBytes = Math.min(options.maxBytes ?? DEFAULT_MAX_BLOCK_BYTES, LARGEST_BLOCK_BYTES)
+    const stored = await this.#components.blocks.get(digest)
+    if (stored !== undefined) {
+      if (stored.byteLength > maxBytes) throw tooLarge(digest, maxBytes, stored.byteLength)
+      await options.admit?.(stored.byteLength)
+      return stored
     }
     let failure: unknown
     let refusal: { readonly cause: unknown } | undefined
@@ -84,12 +84,12 @@ export class Blocks {
     for (const provider of new Set(options.providers)) {
       try {
         const bytes = await this.#fetch(provider, digest, { ...options, maxBytes, admit })
-        return options.keep === false ? bytes : await this.#keep(bytes)
+        return options.keep === false ? bytes : await this.#store(bytes)
       } catch (error) {
         options.signal?.throwIfAborted()
-        // Another provider's block would be as large.
+        // The caller refused the size, which is the same at every provider.
         if (refusal !== undefined) throw refusal.cause
-        // That one did not have it says less than that another could not be asked, or has too much.
+        // Prefer an error such as "unreachable" or "too large" to "not found", which is less informative.
         if (failure === undefined || !isCoded(error, 'mesh/not-found')) failure = error
       }
     }
@@ -98,47 +98,47 @@ export class Blocks {
     )
   }
 
-  async #keep(bytes: Uint8Array): Promise<Uint8Array> {
+  async #store(bytes: Uint8Array): Promise<Uint8Array> {
     await this.#components.blocks.put(bytes).catch((error: unknown) => {
       this.#components.logger.warn({ error: errorText(error) }, 'a fetched block could not be stored')
     })
     return bytes
   }
 
-  async #fetch(from: NodeId, digest: Digest, options: Fetching): Promise<Uint8Array> {
+  async #fetch(from: NodeId, digest: Digest, options: FetchOptions): Promise<Uint8Array> {
     const { maxBytes } = options
     const first = await this.#chunk(from, digest, 0, Math.min(BLOCK_CHUNK_BYTES, maxBytes), options)
     if (first.total > maxBytes) throw tooLarge(digest, maxBytes, first.total)
     await options.admit(first.total)
     if (first.chunk.byteLength === first.total) return this.#verified(from, digest, first.chunk)
     const block = new Uint8Array(first.total)
-    const place = (offset: number, chunk: Uint8Array, total: number): void => {
+    const copyChunk = (offset: number, chunk: Uint8Array, total: number): void => {
       const expected = Math.min(BLOCK_CHUNK_BYTES, block.byteLength - offset)
-      if (total !== block.byteLength || chunk.byteLength !== expected) throw this.#lie(from, digest)
+      if (total !== block.byteLength || chunk.byteLength !== expected) throw this.#badBlock(from, digest)
       block.set(chunk, offset)
     }
-    place(0, first.chunk, first.total)
+    copyChunk(0, first.chunk, first.total)
     let next = BLOCK_CHUNK_BYTES
     const worker = async (): Promise<void> => {
       while (next < block.byteLength) {
         const offset = next
         next += BLOCK_CHUNK_BYTES
         try {
-          const most = Math.min(BLOCK_CHUNK_BYTES, block.byteLength - offset)
-          const { chunk, total } = await this.#chunk(from, digest, offset, most, options)
-          place(offset, chunk, total)
+          const maxChunkBytes = Math.min(BLOCK_CHUNK_BYTES, block.byteLength - offset)
+          const { chunk, total } = await this.#chunk(from, digest, offset, maxChunkBytes, options)
+          copyChunk(offset, chunk, total)
         } catch (error) {
           next = block.byteLength
           throw error
         }
       }
     }
-    await Promise.all(Array.from({ length: BLOCK_PIPELINE }, worker))
+    await Promise.all(Array.from({ length: BLOCK_PIPELINE_DEPTH }, worker))
     return this.#verified(from, digest, block)
   }
 
   #verified(from: NodeId, digest: Digest, block: Uint8Array): Uint8Array {
-    if (digestOf(block) !== digest) throw this.#lie(from, digest)
+    if (digestOf(block) !== digest) throw this.#badBlock(from, digest)
     return block
   }
 
@@ -146,41 +146,44 @@ export class Blocks {
     from: NodeId,
     digest: Digest,
     offset: number,
-    most: number,
-    { signal, pace }: Fetching,
+    maxChunkBytes: number,
+    { signal, pace }: FetchOptions,
   ): Promise<{ total: number; chunk: Uint8Array }> {
     const body = encodeBlockRequest(digest, offset)
-    // Before a turn is taken: who must go slowly holds up nobody else.
-    const came = await pace?.(most)
+    // Throttle before acquiring the semaphore, so that a throttled fetch does not block the others.
+    const onReceived = await pace?.(maxChunkBytes)
     let answer: Uint8Array
     try {
-      answer = await this.#turns.run(from, signal, (goAlone) =>
-        this.#ask(from, digest, body, { signal, goAlone }),
+      answer = await this.#semaphore.run(from, signal, (runExclusively) =>
+        this.#requestChunk(from, digest, body, { signal, runExclusively }),
       )
     } catch (error) {
-      // Of an answer that was broken off nobody knows how much of it came.
-      came?.(WITHOUT_BYTES.some((code) => isCoded(error, code)) ? 0 : most)
+      // The size of an interrupted response is unknown, so the full chunk is charged.
+      onReceived?.(NO_DATA_CODES.some((code) => isCoded(error, code)) ? 0 : maxChunkBytes)
       throw error
     }
-    came?.(answer.byteLength)
+    onReceived?.(answer.byteLength)
     const decoded = decodeBlockAnswer(answer)
-    if (decoded === undefined) throw this.#lie(from, digest)
+    if (decoded === undefined) throw this.#badBlock(from, digest)
     return decoded
   }
 
   /**
-   * Asks again, ever later, while the provider says that it is too much at once: it is there, and may give no more than its
-   * owner allows. Then one chunk at a time is asked of it, each with the whole patience: several at once would share a narrow
-   * line until none of them came in time. Silence is waited for less long.
+   * Requests a chunk, retrying with exponential backoff while the provider rate-limits it. After the first refusal,
+   * chunks are requested one at a time, each with the full retry period: concurrent requests would share a slow link
+   * until all timed out. A provider that does not respond at all gets the shorter chunk timeout.
    */
-  async #ask(
+  async #requestChunk(
     from: NodeId,
     digest: Digest,
     body: Uint8Array,
-    { signal, goAlone }: { readonly signal: AbortSignal | undefined; readonly goAlone: GoAlone },
+    {
+      signal,
+      runExclusively,
+    }: { readonly signal: AbortSignal | undefined; readonly runExclusively: RunExclusively },
   ): Promise<Uint8Array> {
     const { request, clock, timers } = this.#components
-    let deadline = clock.monotonic() + BLOCK_PATIENCE_MS
+    let deadline = clock.monotonic() + BLOCK_RETRY_PERIOD_MS
     for (let wait = BLOCK_RETRY_MS; ; wait = Math.min(2 * wait, BLOCK_RETRY_MAX_MS)) {
       try {
         return await request(from, body, {
@@ -192,18 +195,18 @@ export class Blocks {
         const failure = providerError(from, digest, error)
         if (!isCoded(failure, 'mesh/rate-limited') || clock.monotonic() + wait >= deadline) throw failure
       }
-      if (await goAlone()) deadline = clock.monotonic() + BLOCK_PATIENCE_MS
+      if (await runExclusively()) deadline = clock.monotonic() + BLOCK_RETRY_PERIOD_MS
       await timers.sleep(wait, signal)
     }
   }
 
-  #lie(from: NodeId, digest: Digest): AskeeError {
-    this.#components.offences.note(from, OFFENCE_LIE, 'a block that does not match its digest')
+  #badBlock(from: NodeId, digest: Digest): AskeeError {
+    this.#components.offences.penalize(from, OFFENCE_BAD_RESPONSE, 'a block that does not match its digest')
     return new AskeeError('mesh/not-found', `${from} sent bytes that do not match block ${digest}`)
   }
 }
 
-/** A handler's refusal under the mesh code that the provider meant. */
+/** Unwraps a `mesh/refused` error into the mesh error that the provider's handler threw. */
 function providerError(from: NodeId, digest: Digest, error: unknown): unknown {
   if (!isCoded(error, 'mesh/refused')) return error
   const { code } = error.details as { code?: unknown }

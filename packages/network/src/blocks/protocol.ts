@@ -6,21 +6,21 @@ import {
   type ProtocolName,
   toHex,
 } from '@askee/core'
-import { BLOCK_CHUNK_BYTES, BLOCKS_AT_ONCE } from '../defaults.ts'
+import { BLOCK_CHUNK_BYTES, MAX_CONCURRENT_CHUNKS } from '../defaults.ts'
 
 /**
- * Request: 32 bytes digest, u32 offset. Answer: u32 bytes of the whole block, then at most 1 MiB from the
- * offset on. Refused with `mesh/not-found` when it is not here or not for the asker, who cannot tell which, and with
- * `mesh/rate-limited` when the asker has had its bytes.
+ * The block transfer protocol. A request is a 32-byte digest and a u32 offset. A response is the u32 size of the whole
+ * block, then at most 1 MiB from that offset. A missing block and a forbidden block are both refused with
+ * `mesh/not-found`, so the requester cannot distinguish them. A requester over its byte limit gets `mesh/rate-limited`.
  */
 export const BLOCK_PROTOCOL: ProtocolName = '/askee/block/1'
-/** Bytes are what costs, and serving.ts counts them; the number of requests is bounded only against floods. */
+/** The request rate is limited only against floods. The real cost is bytes, which serving.ts limits. */
 export const BLOCK_LIMITS: ProtocolLimits = {
   maxRequestBytes: 36,
   maxResponseBytes: BLOCK_CHUNK_BYTES + 4,
   ratePerSecond: 1000,
   burst: 4000,
-  concurrency: 2 * BLOCKS_AT_ONCE,
+  concurrency: 2 * MAX_CONCURRENT_CHUNKS,
 }
 
 export function encodeBlockRequest(digest: Digest, offset: number): Uint8Array {
@@ -48,7 +48,7 @@ export function encodeBlockAnswer(total: number, chunk: Uint8Array): Uint8Array 
   return answer
 }
 
-/** Undefined when it is none. */
+/** Returns undefined if the response is too short to be valid. */
 export function decodeBlockAnswer(answer: Uint8Array): { total: number; chunk: Uint8Array } | undefined {
   if (answer.byteLength < 4) return undefined
   return {

@@ -11,24 +11,32 @@ import { TokenBuckets } from '../limits.ts'
 import type { Offences } from '../offences.ts'
 import { decodeBlockRequest, encodeBlockAnswer } from './protocol.ts'
 
-export interface BlockServingComponents {
+export interface BlockServerComponents {
   readonly blocks: BlockStore
   readonly offences: Offences
   readonly clock: Clock
   readonly mayFetch: (peer: NodeId, digest: Digest) => boolean
-  /** Waited for before so many bytes of a block go to the peer. */
-  readonly pace?: PaceServing
+  /** Throttles the bytes sent to a peer. */
+  readonly pace?: BlockThrottle
 }
 
-/** @throws AskeeError `mesh/rate-limited` when it would take too long: the peer asks again */
-export type PaceServing = (peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal) => Promise<void>
+/**
+ * Resolves when `bytes` of a block may be sent to the peer.
+ * @throws AskeeError `mesh/rate-limited` if the wait would be too long; the peer then retries
+ */
+export type BlockThrottle = (
+  peer: NodeId,
+  digest: Digest,
+  bytes: number,
+  signal?: AbortSignal,
+) => Promise<void>
 
-/** Gives chunks of the blocks held here to peers, so many bytes to each. */
-export class BlockServing {
-  readonly #components: BlockServingComponents
+/** Serves chunks of locally stored blocks, with a byte rate limit per peer. */
+export class BlockServer {
+  readonly #components: BlockServerComponents
   readonly #served: TokenBuckets
 
-  constructor(components: BlockServingComponents) {
+  constructor(components: BlockServerComponents) {
     this.#components = components
     this.#served = new TokenBuckets(
       { perSecond: BLOCK_BYTES_PER_SECOND, burst: BLOCK_BURST_BYTES },
@@ -37,8 +45,8 @@ export class BlockServing {
   }
 
   /**
-   * Answers a request for a chunk. Nothing is read before it is known that the chunk is for the peer, exists and is
-   * paid for. A peer that may not have a block is told the same as when it is not here.
+   * Handles a chunk request. Authorization, existence and the rate limit are checked before any data is read. An
+   * unauthorized peer gets the same error as for a missing block.
    * @throws AskeeError `blocks/malformed` | `mesh/not-found` | `mesh/rate-limited`
    */
   async serve(from: NodeId, body: Uint8Array, signal?: AbortSignal): Promise<Uint8Array> {
@@ -48,16 +56,16 @@ export class BlockServing {
     const total = await blocks.sizeOf(digest)
     if (total === undefined) throw notHere()
     if (offset > 0 && offset >= total) {
-      offences.note(from, OFFENCE_REFUSED, 'a chunk past the end of its block')
+      offences.penalize(from, OFFENCE_REFUSED, 'a chunk past the end of its block')
       throw new AskeeError('blocks/malformed', `expected an offset below ${total}, received ${offset}`)
     }
     const length = Math.min(BLOCK_CHUNK_BYTES, total - offset)
     if (!this.#served.take(from, length + BLOCK_REQUEST_COST_BYTES)) {
-      offences.note(from, OFFENCE_OVER_BYTES, 'more bytes of blocks than allowed')
+      offences.penalize(from, OFFENCE_OVER_BYTES, 'more bytes of blocks than allowed')
       throw new AskeeError('mesh/rate-limited', 'slow down')
     }
     await pace?.(from, digest, length, signal)
-    // It may have taken a while.
+    // Access may have been revoked during the wait.
     if (!mayFetch(from, digest)) throw notHere()
     const chunk = await blocks.readRange(digest, offset, length)
     if (chunk === undefined) throw notHere()

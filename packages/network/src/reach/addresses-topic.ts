@@ -1,10 +1,10 @@
 import { decode, type TopicName, type TopicRules } from '@askee/core'
 import { z } from 'zod'
 
-/** Where authors tell their addresses. Agents of the first release do not listen here. */
+/** Topic on which publishers announce their addresses. Agents of the first release do not subscribe to it. */
 export const ADDRESSES_TOPIC: TopicName = '/askee/topic/addresses/1'
 
-/** Two relays and the node's own, each over IPv4 and IPv6, and some to spare. */
+/** Enough for two relays and the node itself, each over IPv4 and IPv6, plus spares. */
 export const MAX_ADDRESSES = 8
 /** An address over a relay has about 150 characters. */
 const MAX_ADDRESS_LENGTH = 256

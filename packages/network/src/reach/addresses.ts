@@ -6,43 +6,51 @@ import { mayBePrivate } from '../special-addresses.ts'
 
 export type ChooseRelays = NonNullable<Libp2pMeshInit['chooseRelays']>
 
-/** Those in use stay. */
-export const chooseUsed: ChooseRelays = (known, count) =>
+/** Default relay selection, which prefers the relays already in use. */
+export const preferRelaysInUse: ChooseRelays = (known, count) =>
   [...known]
     .sort((a, b) => Number(b.isUsed) - Number(a.isUsed))
     .slice(0, count)
     .map(({ node }) => node)
 
 const RELAY = /^.*\/p2p\/([^/]+)\/p2p-circuit/
-/** The end of an address whose last hop is a relay. */
+/** Matches the end of an address whose last hop is a relay. */
 export const OVER_RELAY = /\/p2p-circuit(\/p2p\/[^/]+)?$/
 
 export function isRelayed(address: Multiaddr): boolean {
   return address.toString().includes('/p2p-circuit')
 }
 
-/** Whether no relay carries the connection. libp2p's own `direct` is also true of one over a relay that is connected by WebRTC. */
+/**
+ * Whether the connection is not relayed. libp2p's own `direct` flag is also true when the relay itself is connected by
+ * WebRTC.
+ */
 export function isDirect({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolean {
   return !OVER_RELAY.test(remoteAddr.toString())
 }
 
-/** Whether a relayed address lacks that of the relay: libp2p makes one where the relay is connected by WebRTC. */
-export function leadsNowhere(address: Multiaddr): boolean {
+/** Whether a relayed address lacks the relay's host. libp2p produces these when the relay is connected by WebRTC. */
+export function lacksRelayHost(address: Multiaddr): boolean {
   return address.toString().startsWith('/webrtc/')
 }
 
-/** The relay of a relayed address. Of two it is the last: the first one only arranged the connection to it. */
+/**
+ * Returns the relay's peer id in a relayed address. If there are two, the first only did the signaling, so the last is
+ * returned.
+ */
 export function relayIn(address: Multiaddr): string | undefined {
   return RELAY.exec(address.toString())?.[1]
 }
 
-/** The part of the internet that an address is in, by the sizes in which providers get theirs: /16 of IPv4, /32 of IPv6. */
+/** Returns the address prefix at the size typically allocated to a provider: /16 for IPv4, /32 for IPv6. */
 export function networkOf(address: Multiaddr): string {
   const [, kind = '', host = ''] = address.toString().split('/')
   return kind.startsWith('ip') ? host.split(/[.:]/, 2).join('.') : host
 }
 
-/** `host:port` of the relays in these addresses: there they answer STUN, too. ICE finds IPv6 addresses without. */
+/**
+ * Returns the IPv4 `host:port` of each relay in these addresses, where it also serves STUN. ICE needs no STUN for IPv6.
+ */
 export function stunServersIn(addresses: readonly Multiaddr[]): string[] {
   const servers = addresses.map((address) =>
     /^\/ip4\/([^/]+)\/tcp\/(\d+)\/p2p\/[^/]+\/p2p-circuit/.exec(`${address}`),
@@ -50,7 +58,7 @@ export function stunServersIn(addresses: readonly Multiaddr[]): string[] {
   return [...new Set(servers.flatMap((found) => (found === null ? [] : [`${found[1]}:${found[2]}`])))]
 }
 
-/** The relay of a relayed address, to choose among others. */
+/** Describes the relay of a relayed address as a candidate for selection. */
 export function relayPathIn(address: Multiaddr, isUsed: boolean): RelayPath | undefined {
   const relay = relayIn(address)
   if (relay === undefined) return undefined
@@ -58,10 +66,11 @@ export function relayPathIn(address: Multiaddr, isUsed: boolean): RelayPath | un
 }
 
 /**
- * The order in which a peer's addresses are tried. A relay is at hand at once; a way around it is looked for while it carries the
- * first requests. One that `choose` leaves out comes last.
+ * Returns a comparator for the order in which a peer's addresses are dialled. Relayed addresses come before WebRTC,
+ * because a relay is usable immediately and carries the first requests during the upgrade. Relays that `choose`
+ * excludes come last.
  */
-export function dialOrder(choose: ChooseRelays = chooseUsed): (a: Address, b: Address) => -1 | 0 | 1 {
+export function dialOrder(choose: ChooseRelays = preferRelaysInUse): (a: Address, b: Address) => -1 | 0 | 1 {
   return ({ multiaddr: a }, { multiaddr: b }) => {
     const [one, other] = [relayPathIn(a, false), relayPathIn(b, false)]
     if (one !== undefined && other !== undefined && one.node !== other.node) {
@@ -75,7 +84,8 @@ export function dialOrder(choose: ChooseRelays = chooseUsed): (a: Address, b: Ad
 function rank(address: Multiaddr): number {
   const text = address.toString()
   if (text.includes('/webrtc')) return 4
-  // Each relay's first address before the second of any: one that keeps dials back takes a third of their time for each.
+  // Try every relay's first address before any second one: a stalling relay uses a third of the dial timeout per
+  // address.
   if (isRelayed(address)) return text.startsWith('/ip6/') ? 3.5 : 3
   if (/^\/ip(4\/127\.|6\/::1\/)/.test(text)) return 2
   return mayBePrivate(address) ? 1 : 0

@@ -2,12 +2,13 @@ import { isPrivateHost } from '../special-addresses.ts'
 
 /** Position of the address among the fields of an ICE candidate (RFC 8839, section 5.1). */
 const ADDRESS_FIELD = 4
-/** Where an address behind the translation is told beside the public one. */
+/** Matches the related address of a candidate, which reveals the private address behind the NAT. */
 const RELATED = / raddr \S+ rport \d+/
 
 /**
- * An ICE candidate as strangers may see it, or undefined when it is not for them: a private address says how the home network is
- * built, and one that a stranger names would have this node probe it. Names are refused with them: they can mean anything.
+ * Returns an ICE candidate without its related address, or undefined if its host is not a public IP address. Sending a
+ * private address reveals the home network's layout, and accepting one lets a peer make this node probe it. Host names
+ * are rejected too, because they can resolve to anything.
  */
 export function publicCandidate(candidate: string): string | undefined {
   const host = candidate.trim().split(/\s+/)[ADDRESS_FIELD]
@@ -15,7 +16,7 @@ export function publicCandidate(candidate: string): string | undefined {
   return candidate.replace(RELATED, '')
 }
 
-/** A session description with its public candidates only. */
+/** Removes all non-public candidates from a session description. */
 export function withPublicCandidates(sdp: string): string {
   return sdp
     .split(/\r\n|\r|\n/)

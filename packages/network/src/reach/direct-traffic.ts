@@ -1,10 +1,10 @@
-/** A WebRTC connection, which forgets its counts when it closes. */
+/** A WebRTC connection. Its byte counters reset when it closes. */
 export interface CountingConnection {
   bytesSent(): number
   bytesReceived(): number
 }
 
-/** Bytes that all WebRTC connections of a node carried since its start, both directions. */
+/** Counts the bytes sent and received by all WebRTC connections of a node since it started. */
 export class DirectTraffic {
   readonly #open = new Map<CountingConnection, number>()
   #ended = 0
@@ -13,18 +13,18 @@ export class DirectTraffic {
     this.#open.set(connection, 0)
   }
 
-  /** Called before it closes. */
+  /** Records the connection's final count. Call it before the connection closes. */
   end(connection: CountingConnection): void {
-    this.#ended += this.#look(connection)
+    this.#ended += this.#count(connection)
     this.#open.delete(connection)
   }
 
   bytes(): number {
-    return [...this.#open.keys()].reduce((sum, connection) => sum + this.#look(connection), this.#ended)
+    return [...this.#open.keys()].reduce((sum, connection) => sum + this.#count(connection), this.#ended)
   }
 
-  /** One that the other side closed says 0 from then on. */
-  #look(connection: CountingConnection): number {
+  /** Returns the highest count seen, because a connection closed by the peer reports 0. */
+  #count(connection: CountingConnection): number {
     const before = this.#open.get(connection)
     if (before === undefined) return 0
     const now = Math.max(before, connection.bytesSent() + connection.bytesReceived())

@@ -2,16 +2,16 @@ import { type Clock, errorText, type Logger, type Timers } from '@askee/core'
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
-import { DIRECT_DIAL_MS } from '../defaults.ts'
+import { DIRECT_DIAL_TIMEOUT_MS } from '../defaults.ts'
 import { isDirect, OVER_RELAY } from './addresses.ts'
 
-/** Over which two peers arrange a WebRTC connection. */
+/** The protocol over which two peers negotiate a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
 
-/** After this time both ends use a direct connection. */
+/** Age at which both ends can be assumed to use a direct connection. */
 const SETTLED_MS = 10_000
 
-/** Until the second try for a direct connection; then twice as long each time. */
+/** Initial delay before retrying a direct connection. It doubles on each retry. */
 const RETRY_MS = 30_000
 
 export interface DirectConnectionsComponents {
@@ -19,27 +19,27 @@ export interface DirectConnectionsComponents {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  /** Requests to the peer go over the direct connection from now on. */
+  /** Called when requests to the peer should move to the direct connection. */
   readonly onDirect: (peer: PeerId) => void
   /** Whether requests still run over a connection. */
   readonly isUsed: (connection: Connection) => boolean
 }
 
 /**
- * Puts a direct connection beside each one that this node made over a relay, and closes the relayed one once nothing runs over it.
- * Where the routers do not let a direct one through, the relay goes on.
+ * Upgrades each outbound relayed connection to a direct one, and closes the relayed connection once it is idle. If NAT
+ * traversal fails, the relay stays in use.
  */
 export class DirectConnections {
   readonly #components: DirectConnectionsComponents
 
-  /** By relayed connection that this node made: when a direct one is tried next (monotonic), and how long after that again. */
+  /** For each outbound relayed connection: the monotonic time of the next upgrade attempt, and the backoff after it. */
   readonly #tries = new WeakMap<Connection, { after: number; wait: number }>()
 
   constructor(components: DirectConnectionsComponents) {
     this.#components = components
   }
 
-  /** @param connection one whose other end said which protocols it speaks */
+  /** Handles a completed identify exchange on a connection. */
   async identified(connection: Connection, protocols: readonly string[]): Promise<void> {
     const { libp2p, onDirect } = this.#components
     const peer = connection.remotePeer
@@ -53,10 +53,13 @@ export class DirectConnections {
     await this.#try(connection)
   }
 
-  /** Called now and then: tries again what failed, for a busy machine or a lost packet may have been the cause. */
-  look(): void {
+  /**
+   * Retries failed upgrades, which may be due to load or packet loss, and closes redundant relayed connections. Call it
+   * periodically.
+   */
+  refresh(): void {
     for (const connection of this.#components.libp2p.getConnections()) void this.#try(connection)
-    this.#closeSpare()
+    this.#closeRedundant()
   }
 
   async #try(connection: Connection): Promise<void> {
@@ -72,22 +75,22 @@ export class DirectConnections {
     this.#tries.set(connection, { after: clock.monotonic() + next.wait, wait: 2 * next.wait })
     const address = connection.remoteAddr.toString().replace(OVER_RELAY, '')
     try {
-      const around = multiaddr(`${address}/p2p-circuit/webrtc/p2p/${peer}`)
-      const made = await withDeadline(timers, DIRECT_DIAL_MS, undefined, (signal) =>
-        libp2p.dial(around, { signal }),
+      const directAddress = multiaddr(`${address}/p2p-circuit/webrtc/p2p/${peer}`)
+      const dialled = await withDeadline(timers, DIRECT_DIAL_TIMEOUT_MS, undefined, (signal) =>
+        libp2p.dial(directAddress, { signal }),
       )
-      // libp2p joins all dials to one peer: this may be the result of another one.
-      if (isDirect(made)) logger.info({ peer: peer.toString() }, 'connected directly')
+      // libp2p merges concurrent dials to a peer, so this may be the result of another dial.
+      if (isDirect(dialled)) logger.info({ peer: peer.toString() }, 'connected directly')
     } catch (error) {
       const details = { peer: peer.toString(), error: errorText(error) }
       logger.debug(details, 'no direct connection; staying on the relay')
     }
   }
 
-  #closeSpare(): void {
+  #closeRedundant(): void {
     const { libp2p, clock, isUsed } = this.#components
     const connections = libp2p.getConnections()
-    // Young ones are left alone: the other end may not know of them yet.
+    // Ignore new direct connections, which the other end may not have registered yet.
     const settled = clock.now() - SETTLED_MS
     const direct = new Set(
       connections

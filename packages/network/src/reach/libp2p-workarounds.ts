@@ -1,9 +1,9 @@
 import type { Connection, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { isDirect, leadsNowhere } from './addresses.ts'
+import { isDirect, lacksRelayHost } from './addresses.ts'
 
-/** An object with some members replaced; everything else is the original's. */
-function withMembers<T extends object>(original: T, members: Partial<Record<keyof T, unknown>>): T {
+/** Returns a proxy of `original` with some members overridden. */
+function withOverrides<T extends object>(original: T, members: Partial<Record<keyof T, unknown>>): T {
   return new Proxy(original, {
     get(target, name) {
       if (name in members) return members[name as keyof T]
@@ -24,19 +24,19 @@ interface Components {
 export function withoutPings<T extends Components, S>(service: (components: T) => S): (components: T) => S {
   return (components) => {
     const ping = (peer: never, options?: object) => components.connectionManager.openConnection(peer, options)
-    return service(withMembers(components, { ping: { ping } } as never))
+    return service(withOverrides(components, { ping: { ping } } as never))
   }
 }
 
 /**
- * libp2p's random walk looks for peers without a rest between lookups: in a small network it takes a whole core for ever, and the
- * process does not end. Ours finds nobody; `PeerKeeping` finds peers.
+ * A random walk that yields no peers; `PeerManager` discovers them instead. libp2p's walk never pauses between lookups,
+ * so in a small network it uses a whole core and prevents the process from exiting.
  */
 const noWalk = { walk: async function* () {} }
 
-/** Keeps a service from walking the network at random. */
-export function withoutWalk<T extends object, S>(service: (components: T) => S): (components: T) => S {
-  return (components) => service(withMembers(components, { randomWalk: noWalk } as never))
+/** Disables the DHT random walk for a service. */
+export function withoutRandomWalk<T extends object, S>(service: (components: T) => S): (components: T) => S {
+  return (components) => service(withOverrides(components, { randomWalk: noWalk } as never))
 }
 
 interface RelayComponents {
@@ -50,18 +50,18 @@ interface RelayComponents {
  * A relay reservation over a WebRTC connection yields an address without a host. libp2p cannot store it, and the error would end
  * the process.
  */
-export function withRealAddresses<T extends RelayComponents, S>(
+export function withoutHostlessAddresses<T extends RelayComponents, S>(
   service: (components: T) => S,
 ): (components: T) => S {
-  return withoutWalk((components) => {
+  return withoutRandomWalk((components) => {
     const manager = components.addressManager
-    const addressManager = withMembers(manager, {
+    const addressManager = withOverrides(manager, {
       confirmObservedAddr: (address: Multiaddr, options?: object) =>
-        leadsNowhere(address) ? undefined : manager.confirmObservedAddr(address, options),
+        lacksRelayHost(address) ? undefined : manager.confirmObservedAddr(address, options),
       removeObservedAddr: (address: Multiaddr, options?: object) =>
-        leadsNowhere(address) ? undefined : manager.removeObservedAddr(address, options),
+        lacksRelayHost(address) ? undefined : manager.removeObservedAddr(address, options),
     })
-    return service(withMembers(components, { addressManager } as never))
+    return service(withOverrides(components, { addressManager } as never))
   })
 }
 
@@ -69,13 +69,15 @@ export function withRealAddresses<T extends RelayComponents, S>(
  * AutoNAT dials a peer and hangs up to see whether the peer is reachable. Without `force` it would get the existing connection
  * and close it.
  */
-export function withOwnDials<T extends Components, S>(service: (components: T) => S): (components: T) => S {
-  return withoutWalk((components) => {
+export function withForcedDials<T extends Components, S>(
+  service: (components: T) => S,
+): (components: T) => S {
+  return withoutRandomWalk((components) => {
     const manager = components.connectionManager
     const openConnection = (target: never, options?: object) =>
       manager.openConnection(target, { ...options, force: true })
     return service(
-      withMembers(components, { connectionManager: withMembers(manager, { openConnection }) } as never),
+      withOverrides(components, { connectionManager: withOverrides(manager, { openConnection }) } as never),
     )
   })
 }
@@ -93,7 +95,7 @@ export function withDirectFirst<T extends ConnectedComponents, S>(
     const getConnections = (peer?: PeerId) =>
       manager.getConnections(peer).toSorted((a, b) => Number(isDirect(b)) - Number(isDirect(a)))
     return service(
-      withMembers(components, { connectionManager: withMembers(manager, { getConnections }) } as never),
+      withOverrides(components, { connectionManager: withOverrides(manager, { getConnections }) } as never),
     )
   }
 }
@@ -106,7 +108,7 @@ interface WebRTCComponents {
  * When the dialer gives up, @libp2p/webrtc on the other side mistakes the end of the signaling for success. The resulting direct
  * connection carries nothing and would be preferred to the relay. This refuses it.
  */
-export function withConnectedPeers<T extends WebRTCComponents, S>(
+export function rejectingFailedWebRTC<T extends WebRTCComponents, S>(
   service: (components: T) => S,
 ): (components: T) => S {
   return (components) => {
@@ -120,6 +122,8 @@ export function withConnectedPeers<T extends WebRTCComponents, S>(
         throw new Error(`expected a WebRTC connection, but it is ${connectionState}`)
       await upgrader.upgradeInbound(connection as never, options)
     }
-    return service(withMembers(components, { upgrader: withMembers(upgrader, { upgradeInbound }) } as never))
+    return service(
+      withOverrides(components, { upgrader: withOverrides(upgrader, { upgradeInbound }) } as never),
+    )
   }
 }

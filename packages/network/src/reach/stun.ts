@@ -1,10 +1,10 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv4 } from 'node:net'
 import { type Clock, errorText, type Logger, type NodeId } from '@askee/core'
-import { STUN_ANSWERS } from '../defaults.ts'
+import { STUN_RATE_LIMIT } from '../defaults.ts'
 import { TokenBuckets } from '../limits.ts'
 
-/** RFC 8489. */
+/** STUN constants from RFC 8489. */
 const BINDING_REQUEST = 0x0001
 const BINDING_RESPONSE = 0x0101
 const MAGIC_COOKIE = 0x2112a442
@@ -12,8 +12,14 @@ const XOR_MAPPED_ADDRESS = 0x0020
 const HEADER_BYTES = 20
 const MAX_REQUEST_BYTES = 1500
 
-/** The answer to a STUN binding request: the address it came from. Undefined: it was none. */
-export function bindingAnswer(request: Buffer, { address, port }: Pick<RemoteInfo, 'address' | 'port'>) {
+/**
+ * Builds the response to a STUN binding request, which holds the sender's address. Returns undefined for any other
+ * packet.
+ */
+export function stunBindingResponse(
+  request: Buffer,
+  { address, port }: Pick<RemoteInfo, 'address' | 'port'>,
+) {
   const isRequest =
     request.byteLength >= HEADER_BYTES &&
     request.byteLength <= MAX_REQUEST_BYTES &&
@@ -25,7 +31,7 @@ export function bindingAnswer(request: Buffer, { address, port }: Pick<RemoteInf
   const answer = Buffer.alloc(HEADER_BYTES + 8 + host.byteLength)
   answer.writeUInt16BE(BINDING_RESPONSE, 0)
   answer.writeUInt16BE(answer.byteLength - HEADER_BYTES, 2)
-  // Cookie and transaction id, with which the address is covered too.
+  // Copy the cookie and transaction id, which also form the XOR mask of the address.
   request.copy(answer, 4, 4, HEADER_BYTES)
   answer.writeUInt16BE(XOR_MAPPED_ADDRESS, 20)
   answer.writeUInt16BE(4 + host.byteLength, 22)
@@ -36,15 +42,16 @@ export function bindingAnswer(request: Buffer, { address, port }: Pick<RemoteInf
 }
 
 /**
- * Tells peers behind routers their public address, at the UDP ports with the numbers of the TCP ports that this node listens at.
- * @param listening multiaddrs
- * @returns ends it
+ * Serves STUN on the UDP ports that match this node's TCP listen ports, so that peers behind NAT learn their public
+ * address.
+ * @param listening the TCP listen multiaddrs
+ * @returns a function that stops the server
  */
-export async function answerStun(
+export async function startStunServer(
   listening: readonly string[],
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<() => Promise<void>> {
-  const bucket = new TokenBuckets(STUN_ANSWERS, clock)
+  const bucket = new TokenBuckets(STUN_RATE_LIMIT, clock)
   const sockets = await Promise.all(
     listening.flatMap((at) => {
       const [, family, host = '', port] = /^\/ip([46])\/([^/]+)\/tcp\/(\d+)/.exec(at) ?? []
@@ -58,8 +65,8 @@ export async function answerStun(
   function open(type: 'udp4' | 'udp6', address: string, port: number): Promise<Socket | undefined> {
     const socket = createSocket({ type, ipv6Only: type === 'udp6' })
     socket.on('message', (request, from) => {
-      const answer = bindingAnswer(request, from)
-      // One bucket for all: the sender of a datagram can be made up.
+      const answer = stunBindingResponse(request, from)
+      // All senders share one bucket, because a datagram's source address can be spoofed.
       if (answer !== undefined && bucket.take('' as NodeId))
         socket.send(answer, from.port, from.address, () => {})
     })
@@ -82,7 +89,7 @@ function ipv4Bytes(address: string): Buffer {
 }
 
 function ipv6Bytes(address: string): Buffer {
-  // The URL parser writes it with all zeros but the longest run left out, and dotted parts in hexadecimal.
+  // The URL parser normalizes the address: one `::` for the longest run of zeros, and dotted parts in hexadecimal.
   const [head = '', tail] = new URL(`http://[${address.replace(/%.*/, '')}]`).hostname
     .slice(1, -1)
     .split('::')

@@ -3,14 +3,14 @@ import type { WebRTCTransportInit } from '@libp2p/webrtc'
 import type { PeerConnection as PeerConnectionType } from 'node-datachannel'
 import { publicCandidate, withPublicCandidates } from './candidates.ts'
 import type { DirectTraffic } from './direct-traffic.ts'
-import { withConnectedPeers } from './libp2p-workarounds.ts'
+import { rejectingFailedWebRTC } from './libp2p-workarounds.ts'
 
 /**
- * Direct connections between nodes behind address translation, arranged over a relay: over TCP JavaScript cannot open a way
- * through two routers, over WebRTC it can.
- * @param stunServers `host:port` of those who tell this node its public address; by default libp2p would ask strangers
- * @param traffic counts what they carry
- * @returns undefined when there is no prebuilt WebRTC for this system
+ * Creates the WebRTC transport for direct connections between nodes behind NAT, signaled over a relay. JavaScript
+ * cannot hole-punch over TCP.
+ * @param stunServers returns the STUN servers as `host:port`; libp2p's default would contact third parties
+ * @param traffic counts the bytes that the connections carry
+ * @returns undefined if there is no prebuilt WebRTC library for this system
  */
 export async function webRTCTransport(
   stunServers: () => readonly string[],
@@ -23,7 +23,7 @@ export async function webRTCTransport(
   if (loaded === undefined) return undefined
   const [{ webRTC }, { PeerConnection }] = loaded
 
-  /** ICE goes around the connection gater, so private addresses are taken out here, sent and received. */
+  /** Filters private addresses out of sent and received ICE candidates, because ICE bypasses the connection gater. */
   class PublicPeerConnection extends PeerConnection {
     constructor(...args: ConstructorParameters<typeof PeerConnection>) {
       super(...args)
@@ -35,15 +35,15 @@ export async function webRTCTransport(
       super.close()
     }
 
-    override onLocalCandidate(tell: (candidate: string, mid: string) => void): void {
+    override onLocalCandidate(listener: (candidate: string, mid: string) => void): void {
       super.onLocalCandidate((candidate, mid) => {
         const shown = publicCandidate(candidate)
-        if (shown !== undefined) tell(shown, mid)
+        if (shown !== undefined) listener(shown, mid)
       })
     }
 
-    override onLocalDescription(tell: Parameters<PeerConnectionType['onLocalDescription']>[0]): void {
-      super.onLocalDescription((sdp, type) => tell(withPublicCandidates(sdp), type))
+    override onLocalDescription(listener: Parameters<PeerConnectionType['onLocalDescription']>[0]): void {
+      super.onLocalDescription((sdp, type) => listener(withPublicCandidates(sdp), type))
     }
 
     override addRemoteCandidate(candidate: string, mid: string): void {
@@ -61,8 +61,8 @@ export async function webRTCTransport(
 
   const rtcConfiguration = () => {
     const iceServers = stunServers().map((server) => `stun:${server}`)
-    // `peerConnection` is read by the WebRTC of Node alone, whose types libp2p does not know.
+    // Only Node's WebRTC polyfill reads `peerConnection`, so libp2p's types do not include it.
     return { iceServers: [], peerConnection: new PublicPeerConnection('askee', { iceServers }) }
   }
-  return withConnectedPeers(webRTC({ rtcConfiguration } satisfies WebRTCTransportInit))
+  return rejectingFailedWebRTC(webRTC({ rtcConfiguration } satisfies WebRTCTransportInit))
 }

@@ -24,15 +24,16 @@ const bodySchema = z.strictObject({
   expires: z.int().nonnegative(),
 })
 
-/** A verified record with the bytes it came in. */
+/** A verified record together with its encoded bytes. */
 export interface StoredRecord {
   readonly record: SignedRecord
   readonly bytes: Uint8Array
 }
 
 /**
- * `/askee/<namespace>/<owner>/<name>`: the owner stands in the key, so nobody else can write there.
- * @throws AskeeError `mesh/invalid-record` when a part has characters that keys may not have
+ * Returns the DHT key `/askee/<namespace>/<owner>/<name>`. The key includes the owner, so only the owner can write to
+ * it.
+ * @throws AskeeError `mesh/invalid-record` if a part contains invalid characters
  */
 export function dhtKey(key: RecordKey): Uint8Array {
   if (!NAMESPACE.test(key.namespace) || !NAME.test(key.name)) {
@@ -94,8 +95,8 @@ function verified(bytes: Uint8Array): { signer: NodeId; value: z.output<typeof b
 }
 
 /**
- * Whether `a` replaces `b`: the higher sequence, and between two of one sequence (an owner that errs) the
- * greater bytes, so that all nodes settle on the same.
+ * Whether `a` replaces `b`. The higher sequence number wins. If a faulty owner reused one, the greater encoding wins,
+ * so that all nodes converge.
  */
 export function supersedes(a: StoredRecord, b: StoredRecord): boolean {
   const difference = a.record.sequence - b.record.sequence

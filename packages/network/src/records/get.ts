@@ -4,10 +4,10 @@ import { newest, type StoredRecord } from './codec.ts'
 import { validRecord } from './validator.ts'
 
 /**
- * The newest valid record that anybody asked answers with. kad-dht's own choice is not waited for: one peer
- * that holds an old record and refuses the correction makes `get()` throw before it yields (measured).
+ * Returns the newest valid record among all responses. It does not rely on kad-dht's selection, because one peer that
+ * holds an old record and refuses the correction makes `get()` throw before it yields.
  */
-export async function collectRecord(
+export async function findNewestRecord(
   dht: KadDHT,
   key: Uint8Array,
   clock: Clock,

@@ -7,34 +7,33 @@ import { base32 } from 'multiformats/bases/base32'
 import { MAX_PEER_ENTRY_BYTES } from '../defaults.ts'
 import { KnownPeers, PEERS_PREFIX } from '../known-peers.ts'
 import { decodeRecord, supersedes } from './codec.ts'
-import { RecordRoom } from './record-room.ts'
+import { RecordQuota } from './record-quota.ts'
 import { validRecord } from './validator.ts'
 
 export const RECORD_PREFIX = '/dht/record/'
-/** Where kad-dht keeps the record of a DHT key. */
-export function recordEntry(dhtKey: Uint8Array): Key {
+/** Returns the datastore key under which kad-dht stores the record of a DHT key. */
+export function recordDatastoreKey(dhtKey: Uint8Array): Key {
   return keyOf(`${RECORD_PREFIX}${base32.baseEncode(dhtKey)}`)
 }
 
 const PROVIDER_PREFIX = '/dht/provider/'
 
 /**
- * Where kad-dht keeps what it holds for others, in memory. It applies what kad-dht leaves out: a put is
- * checked against the record that is there (js-libp2p#3377: PUT_VALUE never runs the selector), only our
- * namespace is kept, records and peers are capped, and nobody's provider entries are taken: who has which block concerns
- * those who compute together, and nobody else.
+ * The in-memory datastore behind libp2p, with the checks that kad-dht omits. A put is compared with the existing record
+ * (js-libp2p#3377: PUT_VALUE never runs the selector). Only our namespace is stored, and records and peers are capped.
+ * Provider records are refused, because block ownership is private to the nodes that compute together.
  */
 export class GuardedDatastore extends BaseDatastore {
   readonly #clock: Clock
   readonly #known: KnownPeers
   readonly #entries = new Map<string, Uint8Array>()
-  readonly #room: RecordRoom
+  readonly #quota: RecordQuota
 
   constructor(clock: Clock, self: NodeId, known: KnownPeers = new KnownPeers(self)) {
     super()
     this.#known = known
     this.#clock = clock
-    this.#room = new RecordRoom(self)
+    this.#quota = new RecordQuota(self)
   }
 
   /** @throws AskeeError `mesh/stale-record` | `mesh/invalid-record` | `mesh/full` | `mesh/refused` */
@@ -43,7 +42,8 @@ export class GuardedDatastore extends BaseDatastore {
     if (name.startsWith(RECORD_PREFIX)) this.#admitRecord(key, name, value)
     if (name.startsWith(PROVIDER_PREFIX)) throw new AskeeError('mesh/refused', 'blocks are not announced')
     if (name.startsWith(PEERS_PREFIX)) {
-      // Addresses that others make up for a peer are added to its own; its word, when it is reached, takes their place.
+      // Other nodes can inflate an entry with fake addresses. The peer's own addresses replace them once it is
+      // reached.
       if (value.byteLength > MAX_PEER_ENTRY_BYTES)
         throw new AskeeError('mesh/refused', 'the entry for a peer is too large')
       const weakest = this.#known.add(name)
@@ -54,7 +54,7 @@ export class GuardedDatastore extends BaseDatastore {
   }
 
   override delete(key: Key): void {
-    this.#room.release(key.toString())
+    this.#quota.release(key.toString())
     this.#known.forget(key.toString())
     this.#entries.delete(key.toString())
   }
@@ -81,8 +81,8 @@ export class GuardedDatastore extends BaseDatastore {
     const offered = DhtRecord.deserialize(value)
     const next = decodeRecord(offered.key, offered.value, this.#clock.now())
     if (this.has(key)) {
-      const held = DhtRecord.deserialize(this.get(key))
-      const current = validRecord(held.key, held.value, this.#clock)
+      const stored = DhtRecord.deserialize(this.get(key))
+      const current = validRecord(stored.key, stored.value, this.#clock)
       if (current !== undefined && supersedes(current, next)) {
         throw new AskeeError(
           'mesh/stale-record',
@@ -90,7 +90,7 @@ export class GuardedDatastore extends BaseDatastore {
         )
       }
     }
-    const evicted = this.#room.take(name, next.record.owner, offered.key)
+    const evicted = this.#quota.take(name, next.record.owner, offered.key)
     if (evicted !== undefined) this.#entries.delete(evicted)
   }
 }

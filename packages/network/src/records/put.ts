@@ -2,9 +2,9 @@ import { bytesEqual } from '@askee/core'
 import type { KadDHT } from '@libp2p/kad-dht'
 
 /**
- * Stores at the closest nodes and counts who confirmed: kad-dht's put succeeds silently when nobody does.
- * The own copy is not counted.
- * @throws AskeeError `mesh/stale-record` when a newer version is held here
+ * Stores a record at the closest nodes and returns how many confirmed, excluding this node. kad-dht's put succeeds
+ * silently even if none do.
+ * @throws AskeeError `mesh/stale-record` if this node stores a newer version
  */
 export async function storeRecord(
   dht: KadDHT,

@@ -11,19 +11,19 @@ import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from '../deadline.ts'
 import { DHT_TIMEOUT_MS } from '../defaults.ts'
 import { dhtKey, encodeRecord } from './codec.ts'
-import { collectRecord } from './get.ts'
+import { findNewestRecord } from './get.ts'
+import type { RecordMaintenance } from './maintenance.ts'
 import { storeRecord } from './put.ts'
-import type { RecordUpkeep } from './upkeep.ts'
 
 export interface RecordsComponents {
   readonly identity: Identity
   readonly dht: KadDHT
   readonly clock: Clock
   readonly timers: Timers
-  readonly upkeep: RecordUpkeep
+  readonly maintenance: RecordMaintenance
 }
 
-/** Signed records in the DHT. */
+/** Publishes and retrieves signed records in the DHT. */
 export class Records {
   readonly #components: RecordsComponents
 
@@ -43,7 +43,7 @@ export class Records {
   get(key: RecordKey, options: { signal?: AbortSignal } = {}): Promise<SignedRecord | undefined> {
     const { dht, clock, timers } = this.#components
     return withDeadline(timers, DHT_TIMEOUT_MS, options.signal, async (signal) => {
-      const found = await collectRecord(dht, dhtKey(key), clock, signal)
+      const found = await findNewestRecord(dht, dhtKey(key), clock, signal)
       return found?.record
     })
   }
@@ -53,14 +53,14 @@ export class Records {
     quorum: number,
     signal: AbortSignal,
   ): Promise<{ acknowledged: number }> {
-    const { identity, dht, clock, upkeep } = this.#components
+    const { identity, dht, clock, maintenance } = this.#components
     const { record, bytes } = encodeRecord(identity, draft)
     if (record.expires <= clock.now()) throw new AskeeError('mesh/invalid-record', 'the record has expired')
     const key = dhtKey(record)
     const acknowledged = await storeRecord(dht, key, bytes, signal)
-    upkeep.remember(key, bytes)
+    maintenance.remember(key, bytes)
     if (acknowledged >= quorum) return { acknowledged }
-    const known = await collectRecord(dht, key, clock, signal)
+    const known = await findNewestRecord(dht, key, clock, signal)
     if (known !== undefined && !bytesEqual(known.bytes, bytes) && known.record.sequence >= record.sequence) {
       throw new AskeeError(
         'mesh/stale-record',

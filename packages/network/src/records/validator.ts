@@ -4,7 +4,7 @@ import { DHT_NAMESPACE } from '../defaults.ts'
 import { decodeRecord, newest, type StoredRecord } from './codec.ts'
 
 /** The validator and the selector of our namespace; kad-dht needs both. */
-export function recordRules(clock: Clock): Required<Pick<KadDHTInit, 'validators' | 'selectors'>> {
+export function recordValidation(clock: Clock): Required<Pick<KadDHTInit, 'validators' | 'selectors'>> {
   return {
     validators: {
       [DHT_NAMESPACE]: (key, value) => {

@@ -1,9 +1,14 @@
 import { AskeeError, errorText, type NodeId, type RequestOptions, type Timers } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
-import { OFFENCE_LIE, OFFENCE_MALFORMED, REQUEST_TIMEOUT_MS, RESPONSE_BYTES } from '../defaults.ts'
+import {
+  DEFAULT_MAX_RESPONSE_BYTES,
+  OFFENCE_BAD_RESPONSE,
+  OFFENCE_MALFORMED,
+  REQUEST_TIMEOUT_MS,
+} from '../defaults.ts'
 import { refusedError } from '../errors.ts'
 import type { Offences } from '../offences.ts'
-import { FrameWatch } from './frame-watch.ts'
+import { FrameTimeout } from './frame-timeout.ts'
 import { FrameWriter } from './frame-writer.ts'
 import {
   decodeRefusal,
@@ -23,7 +28,7 @@ interface Pending {
   reject(error: unknown): void
 }
 
-/** The asking end of one request stream; many requests share it, told apart by their ids. */
+/** The client side of a request stream. Requests are multiplexed on it by id. */
 export class RequestChannel implements FrameSink {
   readonly #to: NodeId
   readonly #stream: Stream
@@ -41,32 +46,32 @@ export class RequestChannel implements FrameSink {
     this.#timers = timers
     this.#offences = offences
     const reader = new FrameReader(this)
-    // What was asked and is not taken would pile up here, request after request.
+    // If the peer stops reading, fail the channel so that unsent requests do not accumulate.
     this.#writer = new FrameWriter(stream, timers, (what) => {
-      watch.stop()
+      frameTimeout.stop()
       this.#fail(new AskeeError('mesh/unreachable', `${to}: ${what}`))
       stream.abort(new Error(what))
     })
-    const offend = (error: unknown): void => {
-      watch.stop()
+    const onViolation = (error: unknown): void => {
+      frameTimeout.stop()
       const failure = error instanceof AskeeError ? error : malformed(errorText(error))
-      if (failure.code === 'mesh/malformed') offences.note(to, OFFENCE_MALFORMED, failure.message)
+      if (failure.code === 'mesh/malformed') offences.penalize(to, OFFENCE_MALFORMED, failure.message)
       this.#fail(new AskeeError('mesh/unreachable', `${to} broke the protocol`, {}, { cause: failure }))
       stream.abort(failure)
     }
     // A half-sent answer would hold up every later one of this stream.
-    const watch = new FrameWatch(reader, timers, (what) => offend(malformed(what)))
+    const frameTimeout = new FrameTimeout(reader, timers, (what) => onViolation(malformed(what)))
     stream.addEventListener('message', (event) => {
       try {
         const { data } = event
         for (const piece of data instanceof Uint8Array ? [data] : data) reader.push(piece)
-        watch.look()
+        frameTimeout.update()
       } catch (error) {
-        offend(error)
+        onViolation(error)
       }
     })
     const lost = (): void => {
-      watch.stop()
+      frameTimeout.stop()
       this.close(new AskeeError('mesh/unreachable', `the connection to ${to} was lost`))
     }
     stream.addEventListener('remoteCloseWrite', lost)
@@ -77,7 +82,7 @@ export class RequestChannel implements FrameSink {
     return this.#closed !== undefined
   }
 
-  /** Ends the stream once nobody waits for an answer: new requests go another way. */
+  /** Closes the stream once all pending requests have completed. */
   retire(): void {
     this.#retired = true
     if (this.#pending.size === 0) this.close(new AskeeError('mesh/unreachable', 'this stream was replaced'))
@@ -95,7 +100,7 @@ export class RequestChannel implements FrameSink {
     const id = this.#nextId
     this.#nextId = id === 0xffff_ffff ? 1 : id + 1
     const timeout = options.timeout ?? REQUEST_TIMEOUT_MS
-    const maxResponseBytes = options.maxResponseBytes ?? RESPONSE_BYTES
+    const maxResponseBytes = options.maxResponseBytes ?? DEFAULT_MAX_RESPONSE_BYTES
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
     const giveUp = (reason: unknown): void => {
       if (!this.#pending.delete(id)) return
@@ -126,7 +131,7 @@ export class RequestChannel implements FrameSink {
     }
     if (head.kind !== FRAME_KINDS.answer) throw malformed(`kind ${head.kind} from a responder`)
     const pending = this.#pending.get(head.id)
-    // Answered too late, or never asked: it passes by unread.
+    // Skip a late or unsolicited response.
     if (pending === undefined) return 'skip'
     if (head.payloadBytes <= pending.maxResponseBytes) return 'keep'
     this.#pending.delete(head.id)
@@ -135,8 +140,8 @@ export class RequestChannel implements FrameSink {
       `answer: expected at most ${pending.maxResponseBytes} bytes, ${this.#to} sends ${head.payloadBytes}`,
     )
     pending.reject(error)
-    this.#offences.note(this.#to, OFFENCE_LIE, 'an answer larger than asked for')
-    // Reading on to throw it away would be paying for the lie.
+    this.#offences.penalize(this.#to, OFFENCE_BAD_RESPONSE, 'an answer larger than asked for')
+    // Abort the stream instead of downloading an oversized response only to discard it.
     throw error
   }
 

@@ -2,14 +2,14 @@ import { concat, type Timers } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
 import { FRAME_TIMEOUT_MS, SLOWEST_BYTES_PER_SECOND, WRITE_BACKLOG_BYTES } from '../defaults.ts'
 
-/** Bytes handed to the stream at once; larger bodies are cut so that back-pressure is felt. */
+/** Bytes written to the stream per call. Larger bodies are split so that back-pressure takes effect. */
 const PIECE_BYTES = 64 * 1024
-/** A piece must be taken within this time: who reads nothing holds what waits for it in our memory. */
+/** Timeout for writing one piece. A peer that never reads would otherwise pin our queued data in memory. */
 const STALLED_MS = FRAME_TIMEOUT_MS + (PIECE_BYTES / SLOWEST_BYTES_PER_SECOND) * 1000
 
 /**
- * Writes frames in order. Small frames of one turn of the event loop leave together: under load that saves
- * most encryptions and system calls.
+ * Writes frames in order. Small frames from one event loop tick are batched, which under load saves most encryption and
+ * system calls.
  */
 export class FrameWriter {
   readonly #stream: Stream
@@ -18,16 +18,16 @@ export class FrameWriter {
   #batch: Uint8Array[] = []
   #queued = 0
   #pump: Promise<void> | undefined
-  #room: PromiseWithResolvers<void> | undefined
+  #capacity: PromiseWithResolvers<void> | undefined
 
-  /** @param stalled called when the other end has taken nothing for longer than the slowest link needs */
+  /** @param stalled called if the peer reads nothing for longer than the slowest supported link needs */
   constructor(stream: Stream, timers: Timers, stalled: (what: string) => void) {
     this.#stream = stream
     this.#timers = timers
     this.#stalled = stalled
   }
 
-  /** Never throws: a stream that broke says so by its close event. */
+  /** Queues data. Never throws: a broken stream is reported by its close event. */
   write(...parts: readonly Uint8Array[]): void {
     for (const part of parts) {
       if (part.byteLength === 0) continue
@@ -39,20 +39,20 @@ export class FrameWriter {
       .catch(() => {
         this.#batch = []
         this.#queued = 0
-        this.#room?.resolve()
+        this.#capacity?.resolve()
       })
   }
 
-  /** Whether so much is unsent that nothing more should be read from this peer. */
+  /** Whether the backlog is so large that reading from this peer should pause. */
   get full(): boolean {
     return this.#queued > WRITE_BACKLOG_BYTES
   }
 
   /** Resolves when the writer is no longer full, or broken. */
-  room(): Promise<void> {
+  waitForCapacity(): Promise<void> {
     if (!this.full) return Promise.resolve()
-    this.#room ??= Promise.withResolvers()
-    return this.#room.promise
+    this.#capacity ??= Promise.withResolvers()
+    return this.#capacity.promise
   }
 
   async #run(): Promise<void> {
@@ -71,7 +71,7 @@ export class FrameWriter {
     }
   }
 
-  /** Small parts together, a large one by itself: it is not copied. */
+  /** Takes the next write: small parts are concatenated, and a large part is passed on without copying. */
   #next(): Uint8Array {
     const large = this.#batch.findIndex(({ byteLength }) => byteLength >= PIECE_BYTES)
     const parts = this.#batch.splice(0, large < 0 ? this.#batch.length : Math.max(1, large))
@@ -90,7 +90,7 @@ export class FrameWriter {
   }
 
   #release(): void {
-    this.#room?.resolve()
-    this.#room = undefined
+    this.#capacity?.resolve()
+    this.#capacity = undefined
   }
 }

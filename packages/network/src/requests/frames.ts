@@ -14,11 +14,14 @@ export const FRAME_KINDS = { request: 1, answer: 2, refusal: 3, cancel: 4 } as c
 
 export const FRAME_HEADER_BYTES = 9
 const REQUEST_HEADER_BYTES = 9
-/** A frame is judged when this many bytes of it are there: more than any header. */
+/** Bytes of a frame to buffer before the sink inspects it. It covers the largest header. */
 const PEEK_BYTES = FRAME_HEADER_BYTES + REQUEST_HEADER_BYTES + 255
-/** A payload's buffer begins with this and grows with what arrived, not with what the header promised. */
+/** Initial size of a payload buffer. It grows with the bytes received, not with the length that the header claims. */
 const FIRST_BUFFER_BYTES = 64 * 1024
-/** Each larger buffer is a copy. What is not written of one takes no memory yet. A chunk of a block needs two, with its header. */
+/**
+ * Buffer growth factor. Each growth copies, while unwritten pages take no memory. A block chunk with its header needs
+ * two buffers.
+ */
 const GROWTH = 32
 const MAX_CODE_BYTES = 64
 
@@ -40,7 +43,7 @@ export interface RequestHead {
   readonly bodyOffset: number
 }
 
-/** Header of a frame whose payload is `head` and then `bodyBytes` more. */
+/** Encodes the header of a frame whose payload is `head` followed by `bodyBytes` more bytes. */
 export function frameHead(kind: number, id: number, head: Uint8Array, bodyBytes: number): Uint8Array {
   const out = new Uint8Array(FRAME_HEADER_BYTES + head.byteLength)
   const view = new DataView(out.buffer)
@@ -112,19 +115,19 @@ export function malformed(what: string): AskeeError {
 }
 
 export interface FrameSink {
-  /** Whether to collect the payload or to let it pass by unread. Called once for every frame. May throw. */
+  /** Decides whether to buffer the payload or skip it. Called once per frame. May throw. */
   open(head: FrameHead): 'keep' | 'skip'
-  /** A kept frame is complete. The payload is the sink's own. May throw. */
+  /** Receives a complete frame and takes ownership of its payload. May throw. */
   frame(head: FrameHead, payload: Uint8Array): void
 }
 
-/** Cuts a byte stream into frames, holding little more than what arrived of one kept frame. */
+/** Splits a byte stream into frames. It buffers little more than the received part of the current frame. */
 export class FrameReader {
   readonly #sink: FrameSink
   readonly #peek = new Uint8Array(PEEK_BYTES)
   #peeked = 0
   #skip = 0
-  /** Frames that have ended. */
+  /** Number of completed frames. */
   #ended = 0
   #size = 0
   #open: { head: FrameHead; payload: Uint8Array; filled: number } | undefined
@@ -133,7 +136,7 @@ export class FrameReader {
     this.#sink = sink
   }
 
-  /** The frame that has begun and not ended: its number in the stream, and its size as far as it is known. */
+  /** The partially received frame, if any: its index in the stream and its size as far as known. */
   get unfinished(): { frame: number; bytes: number } | undefined {
     if (this.#open !== undefined || this.#skip > 0) return { frame: this.#ended, bytes: this.#size }
     return this.#peeked > 0 ? { frame: this.#ended, bytes: PEEK_BYTES } : undefined
@@ -178,7 +181,7 @@ export class FrameReader {
     return taken
   }
 
-  /** The usual case: the whole frame stands in the chunk. */
+  /** Fast path for a frame that lies entirely within the chunk. */
   #whole(rest: Uint8Array): number {
     const total = totalBytes(rest)
     if (total === undefined || total > rest.byteLength) return this.#gather(rest)
@@ -223,7 +226,7 @@ export class FrameReader {
   }
 }
 
-/** Bytes of the frame that `bytes` begins, or undefined while its length is not there. */
+/** Returns the size of the frame at the start of `bytes`, or undefined if its length prefix is incomplete. */
 function totalBytes(bytes: Uint8Array): number | undefined {
   if (bytes.byteLength < 4) return undefined
   const length = new DataView(bytes.buffer, bytes.byteOffset, 4).getUint32(0)

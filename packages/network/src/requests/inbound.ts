@@ -1,14 +1,14 @@
 import { AskeeError, errorText, type NodeId, type Timers } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
 import {
+  MAX_CONCURRENT_REQUESTS,
   MAX_REQUEST_TIMEOUT_MS,
-  MAX_SERVED_AT_ONCE,
   OFFENCE_MALFORMED,
   OFFENCE_OVER_RATE,
   OFFENCE_REFUSED,
 } from '../defaults.ts'
 import type { Offences } from '../offences.ts'
-import { FrameWatch } from './frame-watch.ts'
+import { FrameTimeout } from './frame-timeout.ts'
 import { FrameWriter } from './frame-writer.ts'
 import {
   decodeRequestHead,
@@ -20,62 +20,62 @@ import {
   frameHead,
   malformed,
 } from './frames.ts'
-import { Inflow } from './inflow.ts'
-import { type Answer, meshRefusal, type Serving } from './serving.ts'
+import { InboundQuota } from './inbound-quota.ts'
+import { meshRefusal, type Reply, type RequestDispatcher } from './serving.ts'
 
 const NOTHING = new Uint8Array(0)
 
-/** The answering end of one request stream. */
+/** The server side of a request stream. */
 export class InboundRequests implements FrameSink {
   readonly #from: NodeId
   readonly #stream: Stream
-  readonly #serving: Serving
+  readonly #dispatcher: RequestDispatcher
   readonly #offences: Offences
   readonly #timers: Timers
   readonly #writer: FrameWriter
-  readonly #inflow: Inflow
-  readonly #watch: FrameWatch
+  readonly #quota: InboundQuota
+  readonly #frameTimeout: FrameTimeout
   readonly #running = new Map<number, AbortController>()
-  /** Gives back the room of the request that is arriving. */
+  /** Releases the quota held by the request being received. */
   #release: () => void = () => {}
 
-  /** @param inflow what all streams share; default: this stream alone */
+  /** @param quota shared by all streams; by default this stream gets its own */
   constructor(
     from: NodeId,
     stream: Stream,
-    serving: Serving,
+    dispatcher: RequestDispatcher,
     offences: Offences,
     timers: Timers,
-    inflow: Inflow = new Inflow(),
+    quota: InboundQuota = new InboundQuota(),
   ) {
     this.#from = from
     this.#stream = stream
-    this.#serving = serving
+    this.#dispatcher = dispatcher
     this.#offences = offences
     this.#timers = timers
-    this.#inflow = inflow
+    this.#quota = quota
     this.#writer = new FrameWriter(stream, timers, (what) => stream.abort(new Error(what)))
     const reader = new FrameReader(this)
-    const offend = (error: unknown): void => {
-      this.#watch.stop()
+    const onViolation = (error: unknown): void => {
+      this.#frameTimeout.stop()
       this.#release()
-      offences.note(from, OFFENCE_MALFORMED, errorText(error))
+      offences.penalize(from, OFFENCE_MALFORMED, errorText(error))
       stream.abort(error instanceof Error ? error : new Error(String(error)))
     }
-    this.#watch = new FrameWatch(reader, timers, (what) => offend(malformed(what)))
+    this.#frameTimeout = new FrameTimeout(reader, timers, (what) => onViolation(malformed(what)))
     stream.addEventListener('message', (event) => {
       try {
         const { data } = event
         for (const piece of data instanceof Uint8Array ? [data] : data) reader.push(piece)
-        this.#watch.look()
+        this.#frameTimeout.update()
         this.#yieldToWriter()
       } catch (error) {
-        offend(error)
+        onViolation(error)
       }
     })
     stream.addEventListener('remoteCloseWrite', () => void stream.close().catch(() => undefined))
     stream.addEventListener('close', () => {
-      this.#watch.stop()
+      this.#frameTimeout.stop()
       this.#release()
       this.abortAll(new AskeeError('mesh/unreachable', `${from} closed the stream`))
     })
@@ -94,12 +94,12 @@ export class InboundRequests implements FrameSink {
     if (this.#running.has(head.id)) throw malformed(`a second request ${head.id}`)
     const request = decodeRequestHead(head.peek)
     const refusal =
-      this.#running.size >= MAX_SERVED_AT_ONCE
+      this.#running.size >= MAX_CONCURRENT_REQUESTS
         ? meshRefusal('mesh/rate-limited')
-        : this.#serving.refusal(request.protocol, head.payloadBytes - request.bodyOffset)
-    if (refusal === undefined) return this.#takeRoom(head)
-    // The body still crosses the wire, so asking wrongly again and again is a flood.
-    this.#offences.note(
+        : this.#dispatcher.refusal(request.protocol, head.payloadBytes - request.bodyOffset)
+    if (refusal === undefined) return this.#reserveQuota(head)
+    // The body still uses bandwidth, so repeated refused requests count as a flood.
+    this.#offences.penalize(
       this.#from,
       OFFENCE_REFUSED,
       `requests for ${request.protocol} refused before their body was read`,
@@ -123,7 +123,7 @@ export class InboundRequests implements FrameSink {
     )
     this.#running.set(head.id, controller)
     const body = payload.subarray(request.bodyOffset)
-    void this.#serving
+    void this.#dispatcher
       .answer(this.#from, request.protocol, body, request.maxResponseBytes, controller.signal)
       .then((answer) => {
         cancelTimer()
@@ -133,18 +133,18 @@ export class InboundRequests implements FrameSink {
       })
   }
 
-  #takeRoom(head: FrameHead): 'keep' | 'skip' {
-    const release = this.#inflow.take(this.#from, head.payloadBytes)
+  #reserveQuota(head: FrameHead): 'keep' | 'skip' {
+    const release = this.#quota.take(this.#from, head.payloadBytes)
     if (release !== undefined) {
       this.#release = release
       return 'keep'
     }
-    this.#offences.note(this.#from, OFFENCE_OVER_RATE, 'more bytes at once than allowed')
+    this.#offences.penalize(this.#from, OFFENCE_OVER_RATE, 'more bytes at once than allowed')
     this.#reply(head.id, meshRefusal('mesh/rate-limited'))
     return 'skip'
   }
 
-  #reply(id: number, answer: Answer): void {
+  #reply(id: number, answer: Reply): void {
     if ('body' in answer) {
       this.#writer.write(frameHead(FRAME_KINDS.answer, id, NOTHING, answer.body.byteLength), answer.body)
     } else {
@@ -153,20 +153,20 @@ export class InboundRequests implements FrameSink {
     }
   }
 
-  /** A peer that does not read its answers gets no more requests read. */
+  /** Pauses reading requests while the peer is not reading its responses. */
   #yieldToWriter(): void {
     if (!this.#writer.full || this.#stream.readStatus !== 'readable') return
     this.#stream.pause()
-    // What is not read cannot end.
-    this.#watch.stop()
+    // A frame cannot complete while the stream is paused.
+    this.#frameTimeout.stop()
     const resume = (): void => {
       if (this.#stream.readStatus !== 'paused') return
       this.#stream.resume()
-      this.#watch.look()
+      this.#frameTimeout.update()
     }
     // Resuming throws when the connection has gone meanwhile; then there is nothing left to read.
     this.#writer
-      .room()
+      .waitForCapacity()
       .then(resume)
       .catch(() => undefined)
   }

@@ -3,59 +3,59 @@ import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { withDeadline } from '../deadline.ts'
 import {
-  BULK_BYTES,
   BULK_PROTOCOL,
+  BULK_THRESHOLD_BYTES,
+  DEFAULT_MAX_RESPONSE_BYTES,
   DIAL_TIMEOUT_MS,
   MAX_REQUEST_STREAMS,
   REQUEST_PROTOCOL,
   REQUEST_TIMEOUT_MS,
-  RESPONSE_BYTES,
 } from '../defaults.ts'
 import { dialError, refusedError } from '../errors.ts'
 import type { Offences } from '../offences.ts'
 import { isDirect } from '../reach/addresses.ts'
-import type { RelayPaths } from '../reach/relay-paths.ts'
+import type { RelayFailover } from '../reach/relay-failover.ts'
 import { RequestChannel } from './channel.ts'
 import { InboundRequests } from './inbound.ts'
-import { Inflow } from './inflow.ts'
-import type { Serving } from './serving.ts'
+import { InboundQuota } from './inbound-quota.ts'
+import type { RequestDispatcher } from './serving.ts'
 
 type Kind = typeof REQUEST_PROTOCOL | typeof BULK_PROTOCOL
 
 /**
- * Requests between this node and others. A stream for every request costs 0.8 ms of a core, a frame on a
- * stream that is already open 0.09 ms (measured on loopback), so each direction to a peer keeps one stream
- * for small bodies and one for large.
+ * Sends and serves requests. Opening a stream per request costs 0.8 ms of CPU, against 0.09 ms for a frame on an open
+ * stream (measured on loopback). Each direction to a peer therefore keeps one stream for small bodies and one for
+ * large.
  */
 export class Requests {
   readonly #self: NodeId
   readonly #libp2p: Libp2p
-  readonly #paths: RelayPaths
-  readonly #serving: Serving
+  readonly #failover: RelayFailover
+  readonly #dispatcher: RequestDispatcher
   readonly #offences: Offences
   readonly #timers: Timers
   readonly #channels = new Map<string, Promise<RequestChannel>>()
-  /** Those of `#channels` that are open: the usual request waits for nothing. */
+  /** The channels that are already open, so that a typical request awaits nothing. */
   readonly #open = new Map<string, RequestChannel>()
-  /** The connections of channels over a relay. */
+  /** The connection of each relayed channel. */
   readonly #relayed = new WeakMap<RequestChannel, Connection>()
   readonly #inbound = new Set<InboundRequests>()
-  readonly #inflow = new Inflow()
-  /** Requests of this node, their answers, and the bytes in both, since the start. */
+  readonly #quota = new InboundQuota()
+  /** Totals of this node's requests and their responses since it started. */
   readonly exchanged = { messages: 0, bytes: 0 }
 
   constructor(
     self: NodeId,
     libp2p: Libp2p,
-    paths: RelayPaths,
-    serving: Serving,
+    failover: RelayFailover,
+    dispatcher: RequestDispatcher,
     offences: Offences,
     timers: Timers,
   ) {
     this.#self = self
     this.#libp2p = libp2p
-    this.#paths = paths
-    this.#serving = serving
+    this.#failover = failover
+    this.#dispatcher = dispatcher
     this.#offences = offences
     this.#timers = timers
   }
@@ -69,13 +69,13 @@ export class Requests {
           const inbound = new InboundRequests(
             from,
             stream,
-            this.#serving,
+            this.#dispatcher,
             this.#offences,
             this.#timers,
-            this.#inflow,
+            this.#quota,
           )
           this.#inbound.add(inbound)
-          this.#paths.follow(connection, stream)
+          this.#failover.follow(connection, stream)
           stream.addEventListener('close', () => this.#inbound.delete(inbound))
         },
         { maxInboundStreams: MAX_REQUEST_STREAMS, runOnLimitedConnection: true },
@@ -98,7 +98,9 @@ export class Requests {
     await this.#libp2p.unhandle([REQUEST_PROTOCOL, BULK_PROTOCOL])
   }
 
-  /** There is a better connection to the peer: what was asked is answered where it was, new requests go over that one. */
+  /**
+   * Retires the peer's channels so that new requests use a better connection. Pending requests complete on the old one.
+   */
   move(to: NodeId): void {
     for (const kind of [REQUEST_PROTOCOL, BULK_PROTOCOL] as const) {
       const name = nameOf(kind, to)
@@ -110,13 +112,13 @@ export class Requests {
     }
   }
 
-  /** Opens the stream for small requests to a connected peer: the first one then waits for one round trip, not for three. */
+  /** Opens the small-request stream in advance, so that the first request takes one round trip instead of three. */
   prepare(to: NodeId): void {
     void this.#channel(to, REQUEST_PROTOCOL)
   }
 
-  /** Whether requests of either side may run over the connection. */
-  runOver(connection: Connection): boolean {
+  /** Whether the connection has a request stream in either direction. */
+  usesConnection(connection: Connection): boolean {
     return connection.streams.some(
       ({ protocol }) => protocol === REQUEST_PROTOCOL || protocol === BULK_PROTOCOL,
     )
@@ -129,30 +131,34 @@ export class Requests {
     options: RequestOptions,
   ): Promise<Uint8Array> {
     options.signal?.throwIfAborted()
-    if (to === this.#self) return this.#askSelf(protocol, body, options)
-    const answer = await this.#ask(to, protocol, body, options)
+    if (to === this.#self) return this.#sendToSelf(protocol, body, options)
+    const answer = await this.#send(to, protocol, body, options)
     this.exchanged.messages += 2
     this.exchanged.bytes += body.byteLength + answer.byteLength
     return answer
   }
 
-  async #ask(
+  async #send(
     to: NodeId,
     protocol: ProtocolName,
     body: Uint8Array,
     options: RequestOptions,
   ): Promise<Uint8Array> {
-    const bulk = body.byteLength > BULK_BYTES || (options.maxResponseBytes ?? 0) > BULK_BYTES
+    const bulk =
+      body.byteLength > BULK_THRESHOLD_BYTES || (options.maxResponseBytes ?? 0) > BULK_THRESHOLD_BYTES
     const kind = bulk ? BULK_PROTOCOL : REQUEST_PROTOCOL
     const open = this.#open.get(nameOf(kind, to))
     const channel = open ?? (await this.#within(this.#channel(to, kind), to, options))
     const relayed = this.#relayed.get(channel)
     if (relayed === undefined) return channel.request(protocol, body, options)
-    return this.#askOverRelay(channel, relayed, to, protocol, body, options)
+    return this.#sendOverRelay(channel, relayed, to, protocol, body, options)
   }
 
-  /** While nothing comes over the relay another one is looked for. What may be repeated is then asked over both, and the first answer counts. */
-  async #askOverRelay(
+  /**
+   * Sends a request over a relay and fails over if the relay stalls. An idempotent request is then resent, and the
+   * first response wins.
+   */
+  async #sendOverRelay(
     channel: RequestChannel,
     relayed: Connection,
     to: NodeId,
@@ -168,7 +174,7 @@ export class Requests {
     )
     const first = channel.request(protocol, body, { ...options, signal })
     let isRepeated = false
-    const second = this.#paths.replaced(relayed, signal).then(() => {
+    const second = this.#failover.replaced(relayed, signal).then(() => {
       isRepeated = options.repeatable === true
       return isRepeated ? this.request(to, protocol, body, { ...options, signal }) : first
     })
@@ -185,12 +191,12 @@ export class Requests {
     }
   }
 
-  /** The same rules as for others, without a connection: libp2p does not dial itself. */
-  async #askSelf(protocol: ProtocolName, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const limit = options.maxResponseBytes ?? RESPONSE_BYTES
+  /** Handles a request to this node locally, under the same limits, because libp2p cannot dial itself. */
+  async #sendToSelf(protocol: ProtocolName, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
+    const limit = options.maxResponseBytes ?? DEFAULT_MAX_RESPONSE_BYTES
     const timeout = options.timeout ?? REQUEST_TIMEOUT_MS
     const answer = await withDeadline(this.#timers, timeout, options.signal, (signal) =>
-      this.#serving.answer(this.#self, protocol, Uint8Array.from(body), limit, signal),
+      this.#dispatcher.answer(this.#self, protocol, Uint8Array.from(body), limit, signal),
     )
     if ('body' in answer) return answer.body
     throw refusedError(this.#self, protocol, answer.origin, answer.code)
@@ -222,7 +228,7 @@ export class Requests {
       const { connection, stream } = await this.#connect(peerIdFromString(to), kind, deadline.signal)
       stream.addEventListener('remoteCloseWrite', forget)
       stream.addEventListener('close', forget)
-      this.#paths.follow(connection, stream)
+      this.#failover.follow(connection, stream)
       const channel = new RequestChannel(to, stream, this.#offences, this.#timers)
       if (!isDirect(connection)) this.#relayed.set(channel, connection)
       return channel
@@ -233,7 +239,10 @@ export class Requests {
     }
   }
 
-  /** Once more where the connection was closed while it was opened: the other end may have found a better one at that moment. */
+  /**
+   * Opens a stream. It retries once if the connection closes meanwhile, because the peer may just have switched to a
+   * better one.
+   */
   async #connect(
     peer: PeerId,
     kind: Kind,
@@ -242,15 +251,15 @@ export class Requests {
   ): Promise<{ connection: Connection; stream: Stream }> {
     let connection: Connection | undefined
     try {
-      // Without a look at what is open, libp2p would dial again whoever is connected over a relay.
-      connection = this.#paths.best(peer) ?? (await this.#libp2p.dial(peer, { signal }))
+      // Check open connections first: libp2p would redial a peer that is connected over a relay.
+      connection = this.#failover.best(peer) ?? (await this.#libp2p.dial(peer, { signal }))
       const replaced = new AbortController()
       const opening = connection.newStream(kind, {
         signal: AbortSignal.any([signal, replaced.signal]),
         runOnLimitedConnection: true,
         maxOutboundStreams: MAX_REQUEST_STREAMS,
       })
-      const stream = await this.#paths.unlessReplaced(connection, opening)
+      const stream = await this.#failover.unlessReplaced(connection, opening)
       if (stream !== undefined) return { connection, stream }
       replaced.abort()
       return this.#connect(peer, kind, signal, mayTryAgain)
@@ -262,7 +271,7 @@ export class Requests {
     }
   }
 
-  /** The channel, or the request's own deadline: others may still wait for the same channel. */
+  /** Awaits the channel under the request's own deadline, without cancelling the dial that other requests may share. */
   #within(opening: Promise<RequestChannel>, to: NodeId, options: RequestOptions): Promise<RequestChannel> {
     const timeout = options.timeout ?? REQUEST_TIMEOUT_MS
     const late = Promise.withResolvers<never>()

@@ -9,21 +9,21 @@ import {
   type RequestHandler,
 } from '@askee/core'
 import { OFFENCE_OVER_RATE } from '../defaults.ts'
-import { ProtocolUse } from '../limits.ts'
+import { ProtocolLimiter } from '../limits.ts'
 import type { Offences } from '../offences.ts'
 
-export type Answer =
+export type Reply =
   | { readonly body: Uint8Array }
   | { readonly origin: 'mesh' | 'handler'; readonly code: string }
 
 interface Handled {
   readonly limits: ProtocolLimits
   readonly handler: RequestHandler
-  readonly use: ProtocolUse
+  readonly limiter: ProtocolLimiter
 }
 
-/** The protocols that this node answers, each within its limits. */
-export class Serving {
+/** Dispatches incoming requests to protocol handlers and enforces each protocol's limits. */
+export class RequestDispatcher {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #offences: Offences
@@ -38,34 +38,34 @@ export class Serving {
   /** @throws AskeeError `mesh/refused` when the protocol is handled already */
   handle(protocol: ProtocolName, limits: ProtocolLimits, handler: RequestHandler): () => void {
     if (this.#handlers.has(protocol)) throw new AskeeError('mesh/refused', `${protocol} is already handled`)
-    const entry: Handled = { limits, handler, use: new ProtocolUse(limits, this.#clock) }
+    const entry: Handled = { limits, handler, limiter: new ProtocolLimiter(limits, this.#clock) }
     this.#handlers.set(protocol, entry)
     return () => {
       if (this.#handlers.get(protocol) === entry) this.#handlers.delete(protocol)
     }
   }
 
-  /** Why a request cannot be taken, known before its body is read; undefined: it can. */
-  refusal(protocol: string, bodyBytes: number): Answer | undefined {
+  /** Returns the refusal for a request that can be rejected before its body is read, otherwise undefined. */
+  refusal(protocol: string, bodyBytes: number): Reply | undefined {
     const entry = this.#handlers.get(protocol)
     if (entry === undefined) return meshRefusal('mesh/unsupported-protocol')
     return bodyBytes > entry.limits.maxRequestBytes ? meshRefusal('mesh/too-large') : undefined
   }
 
-  /** Answers within the limits; never throws. */
+  /** Runs the protocol's handler within its limits. Never throws. */
   async answer(
     from: NodeId,
     protocol: string,
     body: Uint8Array,
     maxResponseBytes: number,
     signal: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<Reply> {
     const refused = this.refusal(protocol, body.byteLength)
     if (refused !== undefined) return refused
     const entry = this.#handlers.get(protocol) as Handled
-    const leave = entry.use.enter(from)
+    const leave = entry.limiter.enter(from)
     if (leave === undefined) {
-      this.#offences.note(from, OFFENCE_OVER_RATE, `more ${protocol} than allowed`)
+      this.#offences.penalize(from, OFFENCE_OVER_RATE, `more ${protocol} than allowed`)
       return meshRefusal('mesh/rate-limited')
     }
     try {
@@ -73,7 +73,7 @@ export class Serving {
       const limit = Math.min(entry.limits.maxResponseBytes, maxResponseBytes)
       return answer.byteLength > limit ? meshRefusal('mesh/too-large') : { body: answer }
     } catch (error) {
-      // The code alone: texts name files and values of this machine.
+      // Send only the code, because messages can contain local paths and values.
       if (error instanceof AskeeError) return { origin: 'handler', code: error.code }
       this.#logger.error({ protocol, error: errorText(error) }, 'a request handler failed')
       return { origin: 'handler', code: 'internal' }
@@ -83,6 +83,6 @@ export class Serving {
   }
 }
 
-export function meshRefusal(code: string): Answer {
+export function meshRefusal(code: string): Reply {
   return { origin: 'mesh', code }
 }

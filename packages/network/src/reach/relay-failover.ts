@@ -2,22 +2,22 @@ import { errorText, type Logger, type NodeId, type Timers } from '@askee/core'
 import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
-import { DIAL_TIMEOUT_MS, RELAY_ANSWER_MS, RELAY_PATIENCE_MS } from '../defaults.ts'
+import { DIAL_TIMEOUT_MS, RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS } from '../defaults.ts'
 import type { RelayPath } from '../init.ts'
 import { type ChooseRelays, isDirect, relayPathIn } from './addresses.ts'
 
-/** Longest wait between two looks at a connection whose peer has not answered yet, in patiences. */
-const RAREST = 8
+/** Maximum interval between checks of a connection with a pending request, in multiples of `RELAY_PROBE_DELAY_MS`. */
+const MAX_PROBE_BACKOFF = 8
 
-export interface RelayPathsComponents {
+export interface RelayFailoverComponents {
   readonly libp2p: Libp2p
   readonly choose: ChooseRelays
   readonly timers: Timers
   readonly logger: Logger
-  /** Whether the other end of a connection answers, however long that takes. */
-  readonly answers: (connection: Connection) => Promise<boolean>
-  /** Requests to the peer go over another connection from now on. */
-  readonly onOther: (peer: PeerId) => void
+  /** Pings a connection and resolves to whether the other end responded. */
+  readonly ping: (connection: Connection) => Promise<boolean>
+  /** Called when requests to the peer should move to another connection. */
+  readonly onSwitch: (peer: PeerId) => void
 }
 
 interface Relay {
@@ -25,44 +25,50 @@ interface Relay {
   readonly addresses: Multiaddr[]
 }
 
-/** Reaches peers over another relay where one holds back what goes over it, or is not to be used any more. */
-export class RelayPaths {
-  readonly #components: RelayPathsComponents
-  /** How often something moved on a connection: on a slow line a ping may wait behind much else. */
-  readonly #moves = new WeakMap<Connection, number>()
-  /** Where nothing moved while something should have, until a ping is answered. */
-  readonly #silent = new WeakSet<Connection>()
-  /** Those that were ever silent: a relay that answers each ping late must not become the first choice again. */
+/** Switches a peer to another relay when the current one stalls its traffic or is no longer selected. */
+export class RelayFailover {
+  readonly #components: RelayFailoverComponents
+  /**
+   * Number of data events per connection. They prove liveness on a slow link, where a ping may be queued behind other
+   * data.
+   */
+  readonly #activity = new WeakMap<Connection, number>()
+  /** Connections that stalled and have not answered a ping since. */
+  readonly #stalled = new WeakSet<Connection>()
+  /**
+   * Connections that have ever stalled. A relay that answers every ping late must not become the first choice again.
+   */
   readonly #suspected = new WeakSet<Connection>()
-  /** One search for each connection, however many requests wait. */
+  /** The failover check in progress for each connection, shared by all waiting requests. */
   readonly #searches = new WeakMap<Connection, Promise<boolean>>()
 
-  constructor(components: RelayPathsComponents) {
+  constructor(components: RelayFailoverComponents) {
     this.#components = components
   }
 
-  /** The open connection to use: a direct one before one over a relay, and a silent one last. */
+  /** Returns the preferred open connection: direct before relayed, and stalled ones last. */
   best(peer: PeerId): Connection | undefined {
     const open = this.#components.libp2p.getConnections(peer).filter(({ status }) => status === 'open')
-    const usable = open.filter((one) => !this.#silent.has(one))
+    const usable = open.filter((one) => !this.#stalled.has(one))
     return open.find(isDirect) ?? usable.find((one) => !this.#suspected.has(one)) ?? usable[0] ?? open[0]
   }
 
-  /** To be called with every stream of a connection over a relay: what comes or goes on it shows that the relay passes it on. */
+  /** Counts traffic on the stream as evidence that the relay is forwarding. Call it for every stream. */
   follow(connection: Connection, stream: Stream): void {
     if (isDirect(connection)) return
-    const moved = (): void => void this.#moves.set(connection, (this.#moves.get(connection) ?? 0) + 1)
-    stream.addEventListener('message', moved)
-    stream.addEventListener('drain', moved)
+    const onActivity = (): void =>
+      void this.#activity.set(connection, (this.#activity.get(connection) ?? 0) + 1)
+    stream.addEventListener('message', onActivity)
+    stream.addEventListener('drain', onActivity)
   }
 
   /**
-   * Resolves when there is another connection to a peer that was asked over this one, because nothing moves here.
+   * Resolves once this connection has stalled and another connection to the peer is available.
    * @throws the signal's reason
    */
   async replaced(connection: Connection, signal: AbortSignal): Promise<void> {
-    for (let patience = 1; ; patience = Math.min(2 * patience, RAREST)) {
-      await this.#components.timers.sleep(patience * RELAY_PATIENCE_MS, signal)
+    for (let backoff = 1; ; backoff = Math.min(2 * backoff, MAX_PROBE_BACKOFF)) {
+      await this.#components.timers.sleep(backoff * RELAY_PROBE_DELAY_MS, signal)
       const search =
         this.#searches.get(connection) ??
         this.#search(connection).finally(() => this.#searches.delete(connection))
@@ -71,7 +77,10 @@ export class RelayPaths {
     }
   }
 
-  /** The stream that is being opened on the connection; undefined when its relay is silent and there is another connection now. */
+  /**
+   * Awaits a stream being opened on the connection. Returns undefined if the relay stalls and another connection
+   * becomes available first.
+   */
   async unlessReplaced(connection: Connection, opening: Promise<Stream>): Promise<Stream | undefined> {
     if (isDirect(connection)) return opening
     const end = new AbortController()
@@ -83,7 +92,7 @@ export class RelayPaths {
     return undefined
   }
 
-  /** Leaves relays that are not to be used any more where the peer has another one. */
+  /** Moves peers off relays that are no longer selected, if they have another relay. */
   async reroute(): Promise<void> {
     const { libp2p, choose } = this.#components
     for (const connection of libp2p.getConnections()) {
@@ -92,39 +101,45 @@ export class RelayPaths {
       const relays = await this.#relaysOf(connection.remotePeer)
       relays.delete(relay.node)
       if (choose([relay, ...pathsOf(relays)], 1)[0] === relay.node) continue
-      this.#silent.add(connection)
+      this.#stalled.add(connection)
       if (await this.#openOther(connection)) await connection.close().catch(() => undefined)
     }
   }
 
-  /** Whether there is another connection now, because this one is silent. */
+  /** Probes the connection and, if it has stalled, returns whether another one could be opened. */
   async #search(connection: Connection): Promise<boolean> {
-    const { answers, timers } = this.#components
-    const before = this.#moves.get(connection)
-    const lives = await Promise.race([answers(connection), timers.sleep(RELAY_ANSWER_MS).then(() => false)])
-    if (lives || this.#moves.get(connection) !== before) return false
+    const { ping, timers } = this.#components
+    const before = this.#activity.get(connection)
+    const isAlive = await Promise.race([
+      ping(connection),
+      timers.sleep(RELAY_PROBE_TIMEOUT_MS).then(() => false),
+    ])
+    if (isAlive || this.#activity.get(connection) !== before) return false
     this.#suspect(connection)
     return this.#openOther(connection)
   }
 
-  /** Two peers that dialed each other have two connections over one relay. Each counts as silent until it answers. */
+  /**
+   * Marks all connections to the peer over this relay as stalled until they answer a ping. Peers that dialled each
+   * other have two.
+   */
   #suspect(connection: Connection): void {
-    const { libp2p, answers } = this.#components
+    const { libp2p, ping } = this.#components
     const relay = relayOf(connection)?.node
     for (const one of libp2p.getConnections(connection.remotePeer)) {
       if (relayOf(one)?.node !== relay) continue
-      this.#silent.add(one)
+      this.#stalled.add(one)
       this.#suspected.add(one)
-      void answers(one).then((lives) => lives && this.#silent.delete(one))
+      void ping(one).then((isAlive) => isAlive && this.#stalled.delete(one))
     }
   }
 
-  /** Over the relay that has the least in common with that of the connection. */
+  /** Connects to the peer over the relay that is most independent of the current one. */
   async #openOther(connection: Connection): Promise<boolean> {
-    const { libp2p, choose, timers, logger, onOther } = this.#components
+    const { libp2p, choose, timers, logger, onSwitch } = this.#components
     const peer = connection.remotePeer
     const best = this.best(peer)
-    if (best === undefined || this.#silent.has(best)) {
+    if (best === undefined || this.#stalled.has(best)) {
       const relays = await this.#relaysOf(peer)
       const relay = relayOf(connection)
       if (relay !== undefined) relays.delete(relay.node)
@@ -142,11 +157,11 @@ export class RelayPaths {
         return false
       }
     }
-    onOther(peer)
+    onSwitch(peer)
     return true
   }
 
-  /** Over which a peer is reached. */
+  /** Returns the relays through which the peer is reachable. */
   async #relaysOf(peer: PeerId): Promise<Map<NodeId, Relay>> {
     const known = await this.#components.libp2p.peerStore.get(peer).catch(() => ({ addresses: [] }))
     const relays = new Map<NodeId, Relay>()

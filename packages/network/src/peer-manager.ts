@@ -13,7 +13,7 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from './deadline.ts'
 import {
   DIAL_TIMEOUT_MS,
-  MAX_REMEMBERED_PEERS,
+  MAX_STORED_PEERS,
   REDIAL_BASE_MS,
   REDIAL_MAX_MS,
   REDIALS_PER_ROUND,
@@ -22,16 +22,16 @@ import {
 } from './defaults.ts'
 import { type KnownPeers, peerOf } from './known-peers.ts'
 
-/** Marks peers that were asked for by address: never pruned, always dialled again. */
-const KEPT_TAG = `${KEEP_ALIVE}-askee`
+/** Tag of pinned peers, which are never pruned and always redialled. */
+const PINNED_TAG = `${KEEP_ALIVE}-askee`
 
-export interface PeerKeepingInit {
+export interface PeerManagerInit {
   readonly bootstrap: readonly Multiaddr[]
   readonly minimumPeers: number
   readonly period: Milliseconds
 }
 
-export interface PeerKeepingComponents {
+export interface PeerManagerComponents {
   readonly libp2p: Libp2p
   readonly known: KnownPeers
   readonly clock: Clock
@@ -40,38 +40,38 @@ export interface PeerKeepingComponents {
   readonly logger: Logger
   /** Sends a ping and waits for its answer. */
   readonly ping: (peer: PeerId, signal: AbortSignal) => Promise<unknown>
-  /** Has a connected peer name others. */
-  readonly hearOfPeers: () => Promise<void>
+  /** Asks a connected peer for more peers. */
+  readonly discoverPeers: () => Promise<void>
 }
 
-/** Entries looked at in one round at most; others come up in the next, because the order is random. */
+/** Maximum entries examined per round. The order is random, so later rounds reach the others. */
 const LOOKUPS_PER_ROUND = 100
 
 interface Backoff {
   failures: number
-  /** Monotonic time before which there is no other try. */
+  /** Earliest time of the next attempt, on the monotonic clock. */
   notBefore: number
 }
 
 /**
- * Finds peers again: libp2p 3 has no auto-dialer. Kept peers (bootstrap, dialled by hand) are dialled until
- * they answer; other remembered ones while there are fewer than `minimumPeers`, and connected ones are asked for more where
- * too few are remembered: with one peer alone a node hears what that one passes on, which is not all. After sleep or a change of
- * the machine's addresses dead connections are found by a ping and everything is tried at once.
+ * Maintains connections, since libp2p 3 has no auto-dialer. Pinned peers (bootstrap or explicitly dialled) are
+ * redialled until they respond. Other known peers are dialled while there are fewer than `minimumPeers`. If too few are
+ * known, connected peers are asked for more, because a single peer may not forward all gossip. After sleep or an
+ * address change, dead connections are detected by ping and all backoffs are reset.
  */
-export class PeerKeeping {
-  readonly #init: PeerKeepingInit
-  readonly #components: PeerKeepingComponents
+export class PeerManager {
+  readonly #init: PeerManagerInit
+  readonly #components: PeerManagerComponents
   readonly #backoffs = new Map<string, Backoff>()
-  readonly #asking: Backoff = { failures: 0, notBefore: 0 }
+  readonly #discoveryBackoff: Backoff = { failures: 0, notBefore: 0 }
   readonly #stopping = new AbortController()
   #cancel: () => void = () => {}
   #round: Promise<void> | undefined
   #wall = 0
-  #steady = 0
+  #monotonic = 0
   #interfaces = ''
 
-  constructor(components: PeerKeepingComponents, init: PeerKeepingInit) {
+  constructor(components: PeerManagerComponents, init: PeerManagerInit) {
     this.#components = components
     this.#init = init
   }
@@ -79,7 +79,7 @@ export class PeerKeeping {
   start(): void {
     const { clock, timers } = this.#components
     this.#wall = clock.now()
-    this.#steady = clock.monotonic()
+    this.#monotonic = clock.monotonic()
     this.#interfaces = interfaceAddresses()
     this.#cancel = timers.every(this.#init.period, () => this.#tick())
     this.#begin()
@@ -91,26 +91,26 @@ export class PeerKeeping {
     await this.#round
   }
 
-  /** Never prune the peer, and dial it again when it is lost. */
-  async keep(peer: PeerId): Promise<void> {
-    await this.#components.libp2p.peerStore.merge(peer, { tags: { [KEPT_TAG]: { value: 100 } } })
-    this.#components.known.keep(peer)
+  /** Pins the peer: it is never pruned, and is redialled when its connection is lost. */
+  async pin(peer: PeerId): Promise<void> {
+    await this.#components.libp2p.peerStore.merge(peer, { tags: { [PINNED_TAG]: { value: 100 } } })
+    this.#components.known.pin(peer)
   }
 
   #tick(): void {
     const { clock, logger } = this.#components
     const wall = clock.now() - this.#wall
-    const steady = clock.monotonic() - this.#steady
+    const elapsed = clock.monotonic() - this.#monotonic
     this.#wall += wall
-    this.#steady += steady
-    const slept = Math.max(wall, steady) > this.#init.period + SLEEP_GAP_MS
+    this.#monotonic += elapsed
+    const slept = Math.max(wall, elapsed) > this.#init.period + SLEEP_GAP_MS
     const interfaces = interfaceAddresses()
     const moved = interfaces !== this.#interfaces
     this.#interfaces = interfaces
     if (slept || moved) {
       logger.info({ slept, moved }, 'looking for peers again')
       this.#backoffs.clear()
-      this.#asking.notBefore = 0
+      this.#discoveryBackoff.notBefore = 0
       void this.#dropDead()
     }
     this.#begin()
@@ -127,7 +127,7 @@ export class PeerKeeping {
       })
   }
 
-  /** Connections over which the other end no longer answers. */
+  /** Pings every peer and aborts the connections of those that do not respond. */
   async #dropDead(): Promise<void> {
     const { libp2p, timers, ping } = this.#components
     await Promise.all(
@@ -144,9 +144,9 @@ export class PeerKeeping {
 
   async #redial(): Promise<void> {
     const { libp2p, known, clock, random } = this.#components
-    if (this.#backoffs.size > 2 * MAX_REMEMBERED_PEERS) this.#backoffs.clear()
+    if (this.#backoffs.size > 2 * MAX_STORED_PEERS) this.#backoffs.clear()
     const connections = libp2p.getConnections()
-    // `getPeers` would decode each name anew.
+    // `getPeers` would decode every peer id again.
     const connected = new Set(connections.map(({ remotePeer }) => remotePeer.toString()))
     const due = (name: string): boolean => (this.#backoffs.get(name)?.notBefore ?? 0) <= clock.monotonic()
     const bootstrap = this.#init.bootstrap.filter((address) => {
@@ -161,16 +161,16 @@ export class PeerKeeping {
       const name = peer.toString()
       return !connected.has(name) && !named.has(name) && due(name)
     }
-    const { kept, reached, heardOf } = known.entries()
+    const { kept, reached, advertised } = known.entries()
     const lost = kept.map(peerOf).filter(wanted)
     const missing = Math.max(0, this.#init.minimumPeers - connected.size - lost.length)
-    // With all peers found, nothing is decoded or read.
-    const others = missing === 0 ? [] : [...shuffled(reached, random), ...shuffled(heardOf, random)]
+    // Skip decoding and reading entries when no peers are missing.
+    const others = missing === 0 ? [] : [...shuffled(reached, random), ...shuffled(advertised, random)]
     const more = await this.#dialable(
       others.slice(0, LOOKUPS_PER_ROUND).map(peerOf).filter(wanted),
       Math.min(missing, REDIALS_PER_ROUND),
     )
-    if (missing === 0) this.#asking.failures = 0
+    if (missing === 0) this.#discoveryBackoff.failures = 0
     else if (more.length < missing && connected.size > 0) await this.#askForPeers()
     const targets = [...(await this.#dialable(lost, REDIALS_PER_ROUND)), ...more]
     await Promise.all([
@@ -179,21 +179,21 @@ export class PeerKeeping {
     ])
   }
 
-  /** The next round dials whom it brings; a small network has no more, so each time after twice as long. */
+  /** Discovers peers for the next round to dial. It backs off exponentially, because a small network has no more. */
   async #askForPeers(): Promise<void> {
-    const { clock, hearOfPeers, logger } = this.#components
-    if (clock.monotonic() < this.#asking.notBefore) return
-    const wait = Math.min(REDIAL_MAX_MS, this.#init.period * 2 ** this.#asking.failures)
-    this.#asking.failures++
-    this.#asking.notBefore = clock.monotonic() + wait
+    const { clock, discoverPeers, logger } = this.#components
+    if (clock.monotonic() < this.#discoveryBackoff.notBefore) return
+    const wait = Math.min(REDIAL_MAX_MS, this.#init.period * 2 ** this.#discoveryBackoff.failures)
+    this.#discoveryBackoff.failures++
+    this.#discoveryBackoff.notBefore = clock.monotonic() + wait
     try {
-      await hearOfPeers()
+      await discoverPeers()
     } catch (error) {
       logger.debug({ error: errorText(error) }, 'asking for more peers failed')
     }
   }
 
-  /** The first `count` whose addresses are known. */
+  /** Returns the first `count` peers that have a known address. */
   async #dialable(peers: readonly PeerId[], count: number): Promise<PeerId[]> {
     const found: PeerId[] = []
     for (const peer of peers) {
@@ -211,11 +211,11 @@ export class PeerKeeping {
         libp2p.dial(target, { signal }),
       )
       this.#backoffs.delete(name)
-      if (name.startsWith('/')) await this.keep(connection.remotePeer)
+      if (name.startsWith('/')) await this.pin(connection.remotePeer)
     } catch (error) {
       const failures = (this.#backoffs.get(name)?.failures ?? 0) + 1
       const wait = Math.min(REDIAL_MAX_MS, REDIAL_BASE_MS * 2 ** (failures - 1))
-      // Half of it at random, so that a whole network does not dial at one moment.
+      // Jitter, so that the whole network does not redial at the same moment.
       const notBefore = clock.monotonic() + wait / 2 + random.below(wait / 2 + 1)
       this.#backoffs.set(name, { failures, notBefore })
       this.#components.logger.debug({ target: name, failures, error: errorText(error) }, 'a dial failed')

@@ -6,10 +6,10 @@ import type { AskeeNode } from '../libp2p-node.ts'
 import { mayBePrivate } from '../special-addresses.ts'
 import { ADDRESSES_TOPIC, addressesSchema, MAX_ADDRESSES, MAX_ADDRESSES_BYTES } from './addresses-topic.ts'
 
-/** Unchanged addresses are told again after this time: whoever joined later has not heard them. */
+/** Unchanged addresses are announced again after this time, for nodes that joined since. */
 const REPEAT_MS = 10_000
 
-export interface AuthorAddressesComponents {
+export interface AddressAnnouncerComponents {
   readonly libp2p: AskeeNode
   readonly gossip: Gossip
   readonly network: 'local' | 'public'
@@ -17,31 +17,34 @@ export interface AuthorAddressesComponents {
   readonly logger: Logger
 }
 
-/** Tells listeners of a topic where its author is reached, and remembers what others tell: nobody has to look them up. */
-export class AuthorAddresses {
-  readonly #components: AuthorAddressesComponents
-  #told = { addresses: '', at: Number.NEGATIVE_INFINITY }
+/**
+ * Announces this node's addresses by gossip and stores those of other publishers, so that replying to a message needs
+ * no DHT lookup.
+ */
+export class AddressAnnouncer {
+  readonly #components: AddressAnnouncerComponents
+  #announced = { addresses: '', at: Number.NEGATIVE_INFINITY }
 
-  constructor(components: AuthorAddressesComponents) {
+  constructor(components: AddressAnnouncerComponents) {
     this.#components = components
   }
 
-  /** @returns ends it */
+  /** Starts storing announced addresses. Returns a function that stops it. */
   listen(): () => void {
     return this.#components.gossip.subscribe(
       ADDRESSES_TOPIC,
-      ({ from, body }) => void this.#heard(from, body),
+      ({ from, body }) => void this.#store(from, body),
     )
   }
 
-  /** Called before a message that others will answer. */
-  async tell(): Promise<void> {
+  /** Announces this node's addresses. Call it before publishing a message that expects replies. */
+  async announce(): Promise<void> {
     const { clock, gossip, logger } = this.#components
     const addresses = this.#own()
     const now = clock.monotonic()
-    const same = addresses.join() === this.#told.addresses
-    if (addresses.length === 0 || (same && now < this.#told.at + REPEAT_MS)) return
-    this.#told = { addresses: addresses.join(), at: now }
+    const same = addresses.join() === this.#announced.addresses
+    if (addresses.length === 0 || (same && now < this.#announced.at + REPEAT_MS)) return
+    this.#announced = { addresses: addresses.join(), at: now }
     await gossip
       .publish(ADDRESSES_TOPIC, encode({ v: 1, addresses }))
       .catch((error: unknown) =>
@@ -49,7 +52,7 @@ export class AuthorAddresses {
       )
   }
 
-  /** Without those for a direct connection through routers: it is arranged over the relay, whose address is among them. */
+  /** Returns the addresses to announce. WebRTC addresses are omitted, because they derive from the relayed ones. */
   #own(): string[] {
     const { libp2p, network } = this.#components
     return libp2p
@@ -60,12 +63,12 @@ export class AuthorAddresses {
       .slice(0, MAX_ADDRESSES)
   }
 
-  async #heard(from: NodeId, body: Uint8Array): Promise<void> {
+  async #store(from: NodeId, body: Uint8Array): Promise<void> {
     const { libp2p, logger } = this.#components
     if (from === libp2p.peerId.toString()) return
     try {
       const { addresses } = decode(body, addressesSchema, MAX_ADDRESSES_BYTES)
-      // The gater looks at them before one is dialled.
+      // The connection gater filters them before any dial.
       await libp2p.peerStore.merge(peerIdFromString(from), {
         multiaddrs: addresses.map((at) => multiaddr(at)),
       })

@@ -16,14 +16,13 @@ interface Handler {
 }
 
 /**
- * Gives every sender of DHT messages a bucket, and a smaller one for those that cost a signature check: kad-dht answers
- * whatever comes. Its table of handlers is not part of its interface; without it a start fails rather than going
- * unguarded.
- * @throws AskeeError `mesh/internal` when kad-dht is built otherwise
+ * Rate-limits DHT messages per sender, with a lower limit for puts, which cost a signature check. kad-dht has no such
+ * limit. This patches its internal handlers, and start-up fails rather than running unprotected.
+ * @throws AskeeError `mesh/internal` if kad-dht's internals have changed
  */
-export function limitSenders(dht: KadDHT, offences: Offences, clock: Clock): void {
-  const inside = dht as unknown as { rpc?: { handlers?: Record<string, Handler> } }
-  const handlers = inside.rpc?.handlers
+export function rateLimitDhtMessages(dht: KadDHT, offences: Offences, clock: Clock): void {
+  const internals = dht as unknown as { rpc?: { handlers?: Record<string, Handler> } }
+  const handlers = internals.rpc?.handlers
   if (handlers === undefined || Object.values(handlers).some((one) => typeof one?.handle !== 'function')) {
     throw new AskeeError('mesh/internal', 'expected the handlers of kad-dht, received another version')
   }
@@ -38,7 +37,7 @@ export function limitSenders(dht: KadDHT, offences: Offences, clock: Clock): voi
         }
         const from = peer.toString() as NodeId
         if (!requests.take(from) || (costly && !puts.take(from))) {
-          offences.note(from, OFFENCE_OVER_RATE, 'more DHT messages than allowed')
+          offences.penalize(from, OFFENCE_OVER_RATE, 'more DHT messages than allowed')
           throw new AskeeError('mesh/rate-limited', 'slow down')
         }
         return handler.handle(peer, message)

@@ -12,15 +12,15 @@ afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-describe('addresses of authors', () => {
-  it('NET-1 come with a message that others answer, so that nobody looks them up', async () => {
+describe('address announcements', () => {
+  it('NET-1 a publisher on a topic that expects replies is reachable without a DHT lookup', async () => {
     const rules: TopicRules = {
       maxBytes: 100,
       expectedRatePerSecond: 1,
       answered: true,
       validate: () => 'accept',
     }
-    // Nobody answers a lookup, and nobody dials by itself.
+    // No node serves the DHT or dials automatically.
     const topics = new Map([
       [ASKED, rules],
       [OTHER, { ...rules, answered: false }],
@@ -45,13 +45,13 @@ describe('addresses of authors', () => {
     await expect(listener.request(author.self, '/askee/test/1', utf8('?'))).rejects.toThrow(
       'cannot be reached',
     )
-    let isHeard = false
+    let isReceived = false
     listener.subscribe(OTHER, () => {
-      isHeard = true
+      isReceived = true
     })
     await eventually(async () => {
       await author.publish(OTHER, utf8('hello'))
-      return isHeard
+      return isReceived
     })
     await author.publish(ASKED, utf8('ask me'))
     await eventually(async () => {
@@ -60,7 +60,7 @@ describe('addresses of authors', () => {
     })
   })
 
-  it('NET-3 are refused when there are too many, or when they are none', async () => {
+  it('NET-3 rejects an announcement with no, too many or malformed addresses', async () => {
     const judge = (value: unknown) => async () =>
       addressesRules.validate({ from: '' as never, body: encode(value as never) })
     const address = '/ip4/20.0.0.1/tcp/4001'

@@ -3,43 +3,43 @@ import { eventually, VirtualTime } from '@askee/core/testing'
 import type { Connection } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { afterEach, expect, it } from 'vitest'
+import { monitorConnections } from '../src/connection-monitor.ts'
 import { CONNECTION_PING_MS, CONNECTION_PING_TIMEOUT_MS } from '../src/defaults.ts'
-import { watchConnections } from '../src/watching.ts'
 import { connectTo, hostileNode } from './hostile.ts'
-import { loopbackNode, strangerId } from './nodes.ts'
+import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
 afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-/** A connection that answers as `ping` does, over its muxer or a new stream. */
+/** Creates a fake connection whose muxer ping or new stream behaves like `ping`. */
 function connection(ping: (options: { signal: AbortSignal }) => Promise<number>, over: 'muxer' | 'stream') {
   const aborted: Error[] = []
   return {
     aborted,
-    remotePeer: peerIdFromString(strangerId()),
+    remotePeer: peerIdFromString(randomNodeId()),
     muxer: over === 'muxer' ? { ping } : {},
     newStream: async () => ({ close: ping }),
     abort: (error: Error) => aborted.push(error),
   } as unknown as Connection & { aborted: Error[] }
 }
 
-it('NET-4 ends a connection that does not answer any more, and measures the others', async () => {
+it('NET-4 aborts unresponsive connections and records the latency of the others', async () => {
   const time = new VirtualTime()
   const silence = ({ signal }: { signal: AbortSignal }) =>
     new Promise<number>((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
   const dead = [connection(silence, 'muxer'), connection(() => Promise.reject(new Error('gone')), 'stream')]
   const alive = [connection(async () => 7, 'muxer'), connection(async () => 7, 'stream')]
   const libp2p = { getConnections: () => [...dead, ...alive] }
-  stops.push(watchConnections({ libp2p, timers: time, logger: silentLogger }))
+  stops.push(monitorConnections({ libp2p, timers: time, logger: silentLogger }))
   await time.advance(CONNECTION_PING_MS + CONNECTION_PING_TIMEOUT_MS)
   expect(dead.map(({ aborted }) => aborted.length)).toEqual([1, 1])
   expect(alive.map(({ aborted }) => aborted.length)).toEqual([0, 0])
   expect(alive[0]?.rtt).toBe(7)
 })
 
-it('PER-2 has a stream for requests open before there is one', async () => {
+it('PER-2 opens a request stream to a new peer before the first request', async () => {
   const node = loopbackNode()
   await node.start()
   stops.push(() => node.stop())

@@ -2,23 +2,23 @@ import type { Timers } from '@askee/core'
 import { FRAME_TIMEOUT_MS, SLOWEST_BYTES_PER_SECOND } from '../defaults.ts'
 import type { FrameReader } from './frames.ts'
 
-/** Notices a frame that was begun and does not end: its sender holds a place and memory here for nothing. */
-export class FrameWatch {
+/** Detects a partial frame that does not complete, with which a sender could tie up a slot and memory. */
+export class FrameTimeout {
   readonly #reader: FrameReader
   readonly #timers: Timers
   readonly #stalled: (what: string) => void
   #watched: { frame: number; bytes: number } | undefined
   #cancel: () => void = () => {}
 
-  /** @param stalled called once, when a frame took longer than the slowest link needs for it */
+  /** @param stalled called once if a frame takes longer than it would on the slowest supported link */
   constructor(reader: FrameReader, timers: Timers, stalled: (what: string) => void) {
     this.#reader = reader
     this.#timers = timers
     this.#stalled = stalled
   }
 
-  /** Call after every push; a watch that was stopped begins anew. */
-  look(): void {
+  /** Updates the timer. Call it after every push. It also restarts a stopped timer. */
+  update(): void {
     const { unfinished } = this.#reader
     const { frame, bytes } = this.#watched ?? {}
     if (unfinished?.frame === frame && unfinished?.bytes === bytes) return

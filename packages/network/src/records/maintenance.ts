@@ -1,7 +1,13 @@
 import { type Clock, errorText, type Logger, type Random, type Timers, toHex } from '@askee/core'
 import { Record as DhtRecord } from '@libp2p/kad-dht'
-import { FIRST_UPKEEP_MS, RECORD_LIFE_MS, REPUT_MAX_MS, REPUT_MIN_MS, UPKEEP_PERIOD_MS } from '../defaults.ts'
-import { type GuardedDatastore, RECORD_PREFIX, recordEntry } from './guarded-datastore.ts'
+import {
+  FIRST_RECORD_MAINTENANCE_MS,
+  RECORD_MAINTENANCE_INTERVAL_MS,
+  RECORD_TTL_MS,
+  REPUBLISH_MAX_MS,
+  REPUBLISH_MIN_MS,
+} from '../defaults.ts'
+import { type GuardedDatastore, RECORD_PREFIX, recordDatastoreKey } from './guarded-datastore.ts'
 import { validRecord } from './validator.ts'
 
 interface Own {
@@ -10,31 +16,31 @@ interface Own {
   due: number
 }
 
-export interface UpkeepComponents {
+export interface RecordMaintenanceComponents {
   readonly datastore: GuardedDatastore
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
-  /** Puts a record again. */
+  /** Republishes a record. */
   readonly put: (key: Uint8Array, bytes: Uint8Array) => Promise<unknown>
 }
 
-/** Sweeps records that have expired or were forgotten by their owners, and puts the own ones again. */
-export class RecordUpkeep {
-  readonly #components: UpkeepComponents
+/** Removes expired and abandoned records, and republishes this node's own records. */
+export class RecordMaintenance {
+  readonly #components: RecordMaintenanceComponents
   readonly #own = new Map<string, Own>()
   #cancel: (() => void)[] = []
 
-  constructor(components: UpkeepComponents) {
+  constructor(components: RecordMaintenanceComponents) {
     this.#components = components
   }
 
   start(): void {
     const run = (): void => void this.run()
     this.#cancel = [
-      this.#components.timers.after(FIRST_UPKEEP_MS, run),
-      this.#components.timers.every(UPKEEP_PERIOD_MS, run),
+      this.#components.timers.after(FIRST_RECORD_MAINTENANCE_MS, run),
+      this.#components.timers.every(RECORD_MAINTENANCE_INTERVAL_MS, run),
     ]
   }
 
@@ -42,23 +48,23 @@ export class RecordUpkeep {
     for (const cancel of this.#cancel.splice(0)) cancel()
   }
 
-  /** Remembers an own record that was just put. */
+  /** Schedules a record that this node just published for republishing. */
   remember(key: Uint8Array, bytes: Uint8Array): void {
     this.#own.set(toHex(key), { key, bytes, due: this.#nextDue() })
   }
 
-  /** Own records from the last run of the agent: served from now on, put again at the first upkeep. */
+  /** Restores own records from the previous run. They are served immediately and republished in the first round. */
   restore(records: readonly (readonly [key: Uint8Array, bytes: Uint8Array])[]): void {
     const { datastore, clock } = this.#components
     for (const [key, bytes] of records) {
       if (validRecord(key, bytes, clock) === undefined) continue
       this.#own.set(toHex(key), { key, bytes, due: 0 })
       const stored = new DhtRecord(key, bytes, new Date(clock.now()))
-      datastore.put(recordEntry(key), stored.serialize().subarray())
+      datastore.put(recordDatastoreKey(key), stored.serialize().subarray())
     }
   }
 
-  /** Own records that are still valid. */
+  /** Returns this node's records that are still valid. */
   own(): [key: Uint8Array, bytes: Uint8Array][] {
     const { clock } = this.#components
     return [...this.#own.values()]
@@ -66,12 +72,12 @@ export class RecordUpkeep {
       .map(({ key, bytes }) => [key, bytes])
   }
 
-  /** One round; never throws. */
+  /** Runs one maintenance round. Never throws. */
   async run(): Promise<void> {
     const { logger } = this.#components
     try {
       const swept = await this.#sweep()
-      const again = await this.#putAgain()
+      const again = await this.#republish()
       if (swept + again > 0) logger.debug({ swept, again }, 'record upkeep done')
     } catch (error) {
       logger.warn({ error: errorText(error) }, 'the upkeep of records failed')
@@ -82,16 +88,16 @@ export class RecordUpkeep {
     const { datastore, clock } = this.#components
     let swept = 0
     for await (const { key, value } of datastore.query({ prefix: RECORD_PREFIX })) {
-      const held = DhtRecord.deserialize(value)
-      const age = clock.now() - (held.timeReceived?.getTime() ?? 0)
-      if (age <= RECORD_LIFE_MS && validRecord(held.key, held.value, clock) !== undefined) continue
+      const stored = DhtRecord.deserialize(value)
+      const age = clock.now() - (stored.timeReceived?.getTime() ?? 0)
+      if (age <= RECORD_TTL_MS && validRecord(stored.key, stored.value, clock) !== undefined) continue
       datastore.delete(key)
       swept++
     }
     return swept
   }
 
-  async #putAgain(): Promise<number> {
+  async #republish(): Promise<number> {
     const { clock, put, logger } = this.#components
     let again = 0
     for (const [name, own] of [...this.#own]) {
@@ -110,6 +116,6 @@ export class RecordUpkeep {
 
   #nextDue(): number {
     const { clock, random } = this.#components
-    return clock.now() + REPUT_MIN_MS + random.below(REPUT_MAX_MS - REPUT_MIN_MS)
+    return clock.now() + REPUBLISH_MIN_MS + random.below(REPUBLISH_MAX_MS - REPUBLISH_MIN_MS)
   }
 }

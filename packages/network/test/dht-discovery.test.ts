@@ -6,11 +6,11 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_PEER_ENTRY_BYTES } from '../src/defaults.ts'
+import { discoverPeers, limitAdvertisedPeers } from '../src/dht-discovery.ts'
 import { createNode } from '../src/libp2p-node.ts'
-import { hearOfPeers, limitNames } from '../src/more-peers.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
 import { type HostileNode, hostileNode } from './hostile.ts'
-import { loopbackNode, strangerId } from './nodes.ts'
+import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const NODES = 6
 const WANTED = 4
@@ -27,8 +27,8 @@ async function started(bootstrap: readonly string[] = []) {
   return node
 }
 
-describe('nodes that know one node', () => {
-  it('NET-4 find as many others through it as they want', async () => {
+describe('peer discovery', () => {
+  it('NET-4 nodes with one bootstrap peer discover their minimum number of peers through it', async () => {
     const centre = await started()
     const nodes = await Promise.all(Array.from({ length: NODES }, () => started(centre.addresses())))
     await eventually(() => nodes.every((node) => node.peers().length >= WANTED))
@@ -37,10 +37,10 @@ describe('nodes that know one node', () => {
 
 const address = (i: number) => multiaddr(`/ip4/10.${i >> 16}.${(i >> 8) & 255}.${i & 255}/tcp/4001`)
 
-/** Answers every question for nodes with these names, each with so many addresses. */
-function nameMany(hostile: HostileNode, names: readonly NodeId[], addresses: number): void {
-  const inside = hostile.services.dht as unknown as { rpc: { handlers: Record<string, object> } }
-  inside.rpc.handlers[MessageType.FIND_NODE.toString()] = {
+/** Makes the node answer every FIND_NODE with these peers, each with the given number of addresses. */
+function advertisePeers(hostile: HostileNode, names: readonly NodeId[], addresses: number): void {
+  const internals = hostile.services.dht as unknown as { rpc: { handlers: Record<string, object> } }
+  internals.rpc.handlers[MessageType.FIND_NODE.toString()] = {
     handle: async (_from: unknown, message: object) => ({
       ...message,
       closer: names.map((id) => ({
@@ -52,8 +52,8 @@ function nameMany(hostile: HostileNode, names: readonly NodeId[], addresses: num
   }
 }
 
-/** A node as the mesh makes it, and what it remembers of peers. */
-async function nodeInside(self = createIdentity(systemRandom)) {
+/** Starts a libp2p node configured like the mesh's and exposes its peer store. */
+async function startRawNode(self = createIdentity(systemRandom)) {
   const datastore = new GuardedDatastore(systemClock, self.id)
   const gater = { denyDialMultiaddr: () => false }
   const components = { identity: self, clock: systemClock, datastore, gater, topics: new Map() }
@@ -67,7 +67,7 @@ async function nodeInside(self = createIdentity(systemRandom)) {
       allowInbound: ['/ip4/127.0.0.1'],
     },
   )
-  limitNames(node.services.dht)
+  limitAdvertisedPeers(node.services.dht)
   await node.start()
   stops.push(() => node.stop())
   const addressesOf = async (id: NodeId) =>
@@ -75,41 +75,41 @@ async function nodeInside(self = createIdentity(systemRandom)) {
   return { node, datastore, addressesOf }
 }
 
-describe('a node that is named others', () => {
-  it('NET-5 remembers as many of one answer as a bucket has, with some addresses each, and looks for no more', async () => {
+describe('peers advertised in DHT responses', () => {
+  it('NET-5 accepts at most 20 peers with 8 addresses each from one DHT response', async () => {
     const hostile = await hostileNode()
     stops.push(() => hostile.stop())
-    const names = Array.from({ length: 100 }, strangerId)
-    nameMany(hostile, names, 50)
-    const { node, addressesOf } = await nodeInside()
+    const names = Array.from({ length: 100 }, randomNodeId)
+    advertisePeers(hostile, names, 50)
+    const { node, addressesOf } = await startRawNode()
     await node.dial(hostile.getMultiaddrs())
     const ask = { random: systemRandom, timers: systemTimers }
     await eventually(async () => {
-      await hearOfPeers(node.services.dht, [hostile.peerId], ask).catch(() => undefined)
+      await discoverPeers(node.services.dht, [hostile.peerId], ask).catch(() => undefined)
       return (await addressesOf(names[0]!)) > 0
     })
     const counts = await Promise.all(names.map(addressesOf))
     expect(counts.filter((count) => count > 0)).toHaveLength(20)
     expect(Math.max(...counts)).toBe(8)
-    // A lookup follows no more of them either.
-    const heard = new Set<string>()
+    // A lookup is limited in the same way.
+    const received = new Set<string>()
     const signal = AbortSignal.timeout(5000)
     const events = node.services.dht.getClosestPeers(systemRandom.bytes(32), { signal })
     try {
       for await (const event of events) {
         if (event.name !== 'PEER_RESPONSE') continue
-        for (const { id } of event.closer) heard.add(id.toString())
+        for (const { id } of event.closer) received.add(id.toString())
         break
       }
     } catch {
-      // Nobody else answers.
+      // The fake peers do not respond.
     }
-    expect(heard.size).toBeLessThanOrEqual(20)
+    expect(received.size).toBeLessThanOrEqual(20)
   }, 60_000)
 
-  it('NET-5 lets nobody swell what it remembers of a peer by inventing addresses for it', async () => {
-    const { node, datastore, addressesOf } = await nodeInside()
-    const honest = strangerId()
+  it('NET-5 caps the size of a peer store entry that is flooded with fake addresses', async () => {
+    const { node, datastore, addressesOf } = await startRawNode()
+    const honest = randomNodeId()
     const peer = peerIdFromString(honest)
     for (let i = 0; i < 150; i++) {
       const multiaddrs = Array.from({ length: 8 }, (_, at) => address(8 * i + at))
@@ -118,7 +118,7 @@ describe('a node that is named others', () => {
     const sizes = [...datastore._all()].map(({ value }) => value.byteLength)
     expect(Math.max(...sizes)).toBeLessThanOrEqual(MAX_PEER_ENTRY_BYTES)
     expect(await addressesOf(honest)).toBeGreaterThan(100)
-    // Its own word takes the place of all of them.
+    // The peer's own addresses replace all of them.
     await node.peerStore.patch(peer, { multiaddrs: [address(1)] })
     expect(await addressesOf(honest)).toBe(1)
   })

@@ -1,15 +1,15 @@
 import { AskeeError, type NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { Turns } from '../src/blocks/turns.ts'
+import { PeerSemaphore } from '../src/blocks/peer-semaphore.ts'
 
 const [a, b] = ['a', 'b'] as NodeId[] as [NodeId, NodeId]
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-function work(turns: Turns) {
+function work(semaphore: PeerSemaphore) {
   const started: string[] = []
   const ends = new Map<string, () => void>()
   const run = (peer: NodeId, name: string, signal?: AbortSignal): Promise<string> =>
-    turns.run(peer, signal, async () => {
+    semaphore.run(peer, signal, async () => {
       started.push(name)
       const { promise, resolve } = Promise.withResolvers<void>()
       ends.set(name, resolve)
@@ -20,9 +20,9 @@ function work(turns: Turns) {
   return { started, run, end: (name: string) => ends.get(name)?.() }
 }
 
-describe('turns at one provider', () => {
-  it('NET-5 so many run at a time, the rest in order, and peers do not wait for each other', async () => {
-    const { started, run, end } = work(new Turns(2))
+describe('the per-peer semaphore', () => {
+  it('NET-5 limits concurrency per peer and admits waiting requests in order', async () => {
+    const { started, run, end } = work(new PeerSemaphore(2))
     const done = [run(a, '1'), run(a, '2'), run(a, '3'), run(a, '4'), run(b, '5')]
     await turn()
     expect(started).toEqual(['1', '2', '5'])
@@ -35,8 +35,8 @@ describe('turns at one provider', () => {
     expect(await Promise.all(done)).toEqual(['1', '2', '3', '4', '5'])
   })
 
-  it('NET-5 who gives up while waiting loses no place of others', async () => {
-    const { started, run, end } = work(new Turns(1))
+  it('NET-5 aborting a waiting request does not affect the others', async () => {
+    const { started, run, end } = work(new PeerSemaphore(1))
     const early = new AbortController()
     const first = run(a, '1')
     const gone = run(a, '2', early.signal)
@@ -51,15 +51,15 @@ describe('turns at one provider', () => {
     expect(started).toEqual(['1', '3'])
   })
 
-  it('NET-5 who gives up in the moment the turn comes neither, however the two meet', async () => {
+  it('NET-5 loses no slot when a request is aborted just as it is admitted', async () => {
     for (let steps = 0; steps < 12; steps++) {
-      const turns = new Turns(1)
+      const semaphore = new PeerSemaphore(1)
       const late = new AbortController()
       const gate = Promise.withResolvers<void>()
       const served: string[] = []
-      const first = turns.run(a, undefined, () => gate.promise)
-      const handed = turns.run(a, late.signal, async () => void served.push('2')).catch(() => undefined)
-      const last = ['3', '4'].map((name) => turns.run(a, undefined, async () => void served.push(name)))
+      const first = semaphore.run(a, undefined, () => gate.promise)
+      const handed = semaphore.run(a, late.signal, async () => void served.push('2')).catch(() => undefined)
+      const last = ['3', '4'].map((name) => semaphore.run(a, undefined, async () => void served.push(name)))
       gate.resolve()
       for (let step = 0; step < steps; step++) await undefined
       late.abort(new AskeeError('test/given-up', 'enough'))
@@ -71,17 +71,17 @@ describe('turns at one provider', () => {
     }
   })
 
-  it('NET-5 one at a time from the moment that one goes on alone, until none is left; who gives up meanwhile loses no place', async () => {
-    const turns = new Turns(3)
+  it('NET-5 runs one request at a time after a request asks for exclusivity, until the queue is empty', async () => {
+    const semaphore = new PeerSemaphore(3)
     const log: string[] = []
     const ends = new Map<string, () => void>()
     const leave = new AbortController()
     const run = (name: string, isLimited: boolean, signal?: AbortSignal): Promise<void> =>
-      turns.run(a, signal, async (goAlone) => {
+      semaphore.run(a, signal, async (runExclusively) => {
         log.push(name)
         if (isLimited) {
           await turn()
-          log.push(`${name} alone ${await goAlone()}`)
+          log.push(`${name} alone ${await runExclusively()}`)
         }
         const { promise, resolve } = Promise.withResolvers<void>()
         ends.set(name, resolve)

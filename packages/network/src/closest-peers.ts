@@ -4,16 +4,16 @@ import type { PeerId } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
 import { DHT_TIMEOUT_MS, REPLICATION } from './defaults.ts'
-import { askForNodes, tableOf } from './more-peers.ts'
+import { findNode, routingTableOf } from './dht-discovery.ts'
 
-/** What a lookup needs of the node. */
+/** Dependencies of a DHT lookup. */
 export interface LookupComponents {
   readonly dht: KadDHT
   readonly timers: Timers
   readonly self: NodeId
 }
 
-/** The nodes closest to `key` among those in the own routing table, nearest first. Nobody is asked. */
+/** Returns the nodes in the local routing table that are closest to `key`, nearest first. Sends no messages. */
 export function closestKnown(
   { dht, self }: Omit<LookupComponents, 'timers'>,
   key: Uint8Array,
@@ -26,8 +26,9 @@ export function closestKnown(
 }
 
 /**
- * The nodes closest to `key` that answer, nearest first, by Kademlia over sha256(peer id) and sha256(key). It asks the nearest
- * `count` that anybody named, and ends when they have answered: kad-dht itself asks on twenty paths until twenty have.
+ * Returns the responsive nodes closest to `key`, nearest first, using Kademlia over sha256(peer id) and sha256(key).
+ * The lookup ends once the nearest `count` candidates have responded. kad-dht's own lookup would query twenty paths
+ * until twenty nodes have responded.
  */
 export async function closestPeers(
   { dht, timers, self }: LookupComponents,
@@ -36,49 +37,49 @@ export async function closestPeers(
   signal?: AbortSignal,
 ): Promise<NodeId[]> {
   const lookup = new Lookup(self, key, count)
-  for (const peer of inTable(dht, key, REPLICATION)) lookup.named(peer)
-  const over = new AbortController()
-  const askOn = async (limit: AbortSignal): Promise<void> => {
-    if (lookup.isOver()) over.abort()
+  for (const peer of inTable(dht, key, REPLICATION)) lookup.add(peer)
+  const done = new AbortController()
+  const queryNext = async (limit: AbortSignal): Promise<void> => {
+    if (lookup.isDone()) done.abort()
     if (limit.aborted) return
     await Promise.all(
-      lookup.due().map(async (node) => {
-        const closer = await askForNodes(dht, node.peer, key, limit)
+      lookup.takePending().map(async (node) => {
+        const closer = await findNode(dht, node.peer, key, limit)
         node.state = closer === undefined ? 'failed' : 'answered'
-        for (const peer of closer ?? []) lookup.named(peer)
-        await askOn(limit)
+        for (const peer of closer ?? []) lookup.add(peer)
+        await queryNext(limit)
       }),
     )
   }
   try {
     await withDeadline(timers, DHT_TIMEOUT_MS, signal, async (limit) => {
-      await askOn(AbortSignal.any([limit, over.signal]))
+      await queryNext(AbortSignal.any([limit, done.signal]))
       limit.throwIfAborted()
     })
   } catch (error) {
     signal?.throwIfAborted()
-    // Names of nodes that never answer cost nothing: they must not hide those that did.
+    // An attacker can list unresponsive nodes for free. Their timeout must not hide the nodes that responded.
     if (lookup.nearest().length === 0) throw error
   }
   return lookup.nearest()
 }
 
 function inTable(dht: KadDHT, key: Uint8Array, count: number): PeerId[] {
-  return tableOf(dht).closestPeers(sha256(key), { count })
+  return routingTableOf(dht).closestPeers(sha256(key), { count })
 }
 
-interface Named {
+interface Candidate {
   readonly peer: PeerId
   readonly distance: Buffer
-  state: 'named' | 'asked' | 'answered' | 'failed'
+  state: 'pending' | 'queried' | 'answered' | 'failed'
 }
 
-/** Whom others named, and who of them answered. */
+/** The candidates of one lookup and their states. */
 class Lookup {
   readonly #self: NodeId
   readonly #target: Buffer
   readonly #count: number
-  readonly #nodes = new Map<string, Named>()
+  readonly #nodes = new Map<string, Candidate>()
 
   constructor(self: NodeId, key: Uint8Array, count: number) {
     this.#self = self
@@ -86,23 +87,23 @@ class Lookup {
     this.#count = count
   }
 
-  named(peer: PeerId): void {
+  add(peer: PeerId): void {
     const id = peer.toString()
     if (this.#nodes.has(id) || id === this.#self) return
     const distance = sha256(peer.toMultihash().bytes).map((byte, i) => byte ^ (this.#target[i] as number))
-    this.#nodes.set(id, { peer, distance: Buffer.from(distance), state: 'named' })
+    this.#nodes.set(id, { peer, distance: Buffer.from(distance), state: 'pending' })
   }
 
-  /** Those to be asked now. */
-  due(): Named[] {
-    const due = this.#foremost().filter(({ state }) => state === 'named')
-    for (const node of due) node.state = 'asked'
-    return due
+  /** Marks the candidates to query next as queried and returns them. */
+  takePending(): Candidate[] {
+    const takePending = this.#nearestLive().filter(({ state }) => state === 'pending')
+    for (const node of takePending) node.state = 'queried'
+    return takePending
   }
 
-  isOver(): boolean {
-    const foremost = this.#foremost()
-    return foremost.length === this.#count && foremost.every(({ state }) => state === 'answered')
+  isDone(): boolean {
+    const nearest = this.#nearestLive()
+    return nearest.length === this.#count && nearest.every(({ state }) => state === 'answered')
   }
 
   nearest(): NodeId[] {
@@ -112,14 +113,14 @@ class Lookup {
       .map(({ peer }) => peer.toString() as NodeId)
   }
 
-  /** The nearest of whom an answer is there, or to be hoped for. */
-  #foremost(): Named[] {
+  /** The nearest candidates that have not failed. */
+  #nearestLive(): Candidate[] {
     return this.#byDistance()
       .filter(({ state }) => state !== 'failed')
       .slice(0, this.#count)
   }
 
-  #byDistance(): Named[] {
+  #byDistance(): Candidate[] {
     return [...this.#nodes.values()].sort((a, b) => Buffer.compare(a.distance, b.distance))
   }
 }

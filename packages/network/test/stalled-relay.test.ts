@@ -4,19 +4,19 @@ import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it, vi } from 'vitest'
-import { RELAY_ANSWER_MS, RELAY_PATIENCE_MS } from '../src/defaults.ts'
-import { chooseUsed } from '../src/reach/addresses.ts'
-import { RelayPaths } from '../src/reach/relay-paths.ts'
-import { strangerId } from './nodes.ts'
+import { RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS } from '../src/defaults.ts'
+import { preferRelaysInUse } from '../src/reach/addresses.ts'
+import { RelayFailover } from '../src/reach/relay-failover.ts'
+import { randomNodeId } from './nodes.ts'
 
-const NOTICED_MS = RELAY_PATIENCE_MS + RELAY_ANSWER_MS
+const NOTICED_MS = RELAY_PROBE_DELAY_MS + RELAY_PROBE_TIMEOUT_MS
 
 /** A peer that is reached over two relays. The first one answers pings after `wake`, the other one never. */
 function peerOfTwoRelays() {
   const time = new VirtualTime()
-  const peer = peerIdFromString(strangerId())
+  const peer = peerIdFromString(randomNodeId())
   const overRelay = (host: string) =>
-    multiaddr(`/ip4/${host}/tcp/1/p2p/${strangerId()}/p2p-circuit/p2p/${peer}`)
+    multiaddr(`/ip4/${host}/tcp/1/p2p/${randomNodeId()}/p2p-circuit/p2p/${peer}`)
   const [silent, other] = [overRelay('8.1.0.1'), overRelay('8.2.0.1')]
   const connections: Connection[] = []
   const connect = (remoteAddr: Multiaddr) => {
@@ -25,18 +25,17 @@ function peerOfTwoRelays() {
     return connection
   }
   const awake = Promise.withResolvers<boolean>()
-  const paths = new RelayPaths({
+  const paths = new RelayFailover({
     libp2p: {
       getConnections: () => connections,
       dial: async ([address]: [Multiaddr]) => connect(address),
       peerStore: { get: async () => ({ addresses: [{ multiaddr: silent }, { multiaddr: other }] }) },
     } as unknown as Libp2p,
-    choose: chooseUsed,
+    choose: preferRelaysInUse,
     timers: time,
     logger: silentLogger,
-    answers: async ({ remoteAddr }) =>
-      remoteAddr === silent ? awake.promise : new Promise<boolean>(() => {}),
-    onOther: () => {},
+    ping: async ({ remoteAddr }) => (remoteAddr === silent ? awake.promise : new Promise<boolean>(() => {})),
+    onSwitch: () => {},
   })
   return {
     time,
@@ -49,8 +48,8 @@ function peerOfTwoRelays() {
   }
 }
 
-describe('a silent relay', () => {
-  it('RTE-3 is left with all its connections to the peer, and is the second choice once it answers again', async () => {
+describe('a stalled relay', () => {
+  it('RTE-3 avoids all connections over a stalled relay and ranks it second after it recovers', async () => {
     const { time, paths, connect, silent, other, best, wake } = peerOfTwoRelays()
     const [first] = [connect(silent), connect(silent)]
     const replaced = paths.replaced(first, new AbortController().signal)
@@ -66,7 +65,7 @@ describe('a silent relay', () => {
     expect(best()).toBe(first)
   })
 
-  it('RTE-3 is noticed while a stream is opened, and the stream is closed if it opens later', async () => {
+  it('RTE-3 detects a stalled relay while opening a stream, and closes that stream if it opens late', async () => {
     const { time, paths, connect, silent, other, best } = peerOfTwoRelays()
     const opening = Promise.withResolvers<Stream>()
     const stream = paths.unlessReplaced(connect(silent), opening.promise)

@@ -2,14 +2,14 @@ import { errorText, type Logger, type NodeId } from '@askee/core'
 import type { Connection, Libp2p, Listener } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
-import { RELAYS_LISTENED_AT } from '../defaults.ts'
+import { RELAY_RESERVATION_COUNT } from '../defaults.ts'
 import { mayBePrivate } from '../special-addresses.ts'
 import { type ChooseRelays, isDirect, isRelayed, networkOf, relayIn } from './addresses.ts'
 
-/** Spoken by relays (circuit relay v2). */
+/** The circuit relay v2 protocol that relays serve. */
 const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
 
-export interface RelayListeningComponents {
+export interface RelayReservationsComponents {
   readonly libp2p: Libp2p
   readonly listen: (address: Multiaddr) => Promise<void>
   readonly listeners: () => readonly Listener[]
@@ -18,37 +18,40 @@ export interface RelayListeningComponents {
 }
 
 /**
- * Lets others reach this node over the best relays that it is connected to. libp2p renews a reservation only while the connection
- * lasts (js-libp2p#3601), so after a relay or the line was gone this listens at it anew.
+ * Maintains reservations on the best connected relays, so that peers can reach this node. libp2p renews a reservation
+ * only while the connection lasts (js-libp2p#3601), so this reserves again after a relay or network outage.
  */
-export class RelayListening {
-  readonly #components: RelayListeningComponents
-  /** By relay: a listener that lost its reservation listens again; a new one each time would pile up. */
+export class RelayReservations {
+  readonly #components: RelayReservationsComponents
+  /** The listener for each relay. It is reused after a lost reservation, because new listeners would accumulate. */
   readonly #listeners = new Map<string, Listener>()
-  #looking: Promise<void> | undefined
-  #isAskedAgain = false
+  #refreshing: Promise<void> | undefined
+  #isDirty = false
 
-  constructor(components: RelayListeningComponents) {
+  constructor(components: RelayReservationsComponents) {
     this.#components = components
   }
 
-  /** Called when a peer is connected and known, when the choice may have changed, and now and then. */
-  look(): Promise<void> {
-    this.#isAskedAgain = true
-    this.#looking ??= this.#lookUntilSettled().finally(() => {
-      this.#looking = undefined
+  /**
+   * Updates the reservations. Call it after a peer is identified, when the relay selection may have changed, and
+   * periodically.
+   */
+  refresh(): Promise<void> {
+    this.#isDirty = true
+    this.#refreshing ??= this.#refreshUntilSettled().finally(() => {
+      this.#refreshing = undefined
     })
-    return this.#looking
+    return this.#refreshing
   }
 
-  async #lookUntilSettled(): Promise<void> {
-    while (this.#isAskedAgain) {
-      this.#isAskedAgain = false
-      await this.#look()
+  async #refreshUntilSettled(): Promise<void> {
+    while (this.#isDirty) {
+      this.#isDirty = false
+      await this.#refreshOnce()
     }
   }
 
-  async #look(): Promise<void> {
+  async #refreshOnce(): Promise<void> {
     if (this.#isPublic()) return
     const { choose, logger } = this.#components
     const relays = await this.#relays()
@@ -59,7 +62,7 @@ export class RelayListening {
         network: networkOf(remoteAddr),
         isUsed: this.#listensAt(node),
       }))
-      const chosen = choose(known, RELAYS_LISTENED_AT)
+      const chosen = choose(known, RELAY_RESERVATION_COUNT)
       const next = chosen.find((node) => !this.#listensAt(node))
       if (next === undefined) {
         for (const { node, isUsed } of known) if (isUsed && !chosen.includes(node)) await this.#leave(node)
@@ -68,7 +71,7 @@ export class RelayListening {
       await this.#listenAt(next).catch((error: unknown) =>
         logger.debug({ relay: next, error: errorText(error) }, 'a relay does not accept this node'),
       )
-      // Once a look: the next best takes its place.
+      // Try each relay once per refresh, then fall back to the next best.
       if (!this.#listensAt(next)) relays.delete(next)
     }
   }
@@ -78,13 +81,13 @@ export class RelayListening {
     const relays = new Map<NodeId, Connection>()
     for (const connection of this.#components.libp2p.getConnections()) {
       const relay = connection.remotePeer.toString() as NodeId
-      if (isDirect(connection) && (this.#listensAt(relay) || (await this.#relaysOthers(connection))))
+      if (isDirect(connection) && (this.#listensAt(relay) || (await this.#isRelay(connection))))
         relays.set(relay, connection)
     }
     return relays
   }
 
-  /** A reservation ends with its connection. */
+  /** Ends a reservation by closing the connection to the relay. */
   async #leave(relay: NodeId): Promise<void> {
     const { libp2p, logger } = this.#components
     logger.debug({ relay }, 'leaving a relay for a better one')
@@ -101,17 +104,18 @@ export class RelayListening {
     return this.#components.libp2p.getMultiaddrs().some((address) => relayIn(address) === relay)
   }
 
-  async #relaysOthers({ remotePeer }: Connection): Promise<boolean> {
+  async #isRelay({ remotePeer }: Connection): Promise<boolean> {
     const peer = await this.#components.libp2p.peerStore.get(remotePeer).catch(() => undefined)
     return peer?.protocols.includes(HOP_PROTOCOL) ?? false
   }
 
   async #listenAt(relay: string): Promise<void> {
     const { listen, listeners } = this.#components
-    // Without the address: it is connected, and who has dialled this node may have none that can be listened at.
+    // Omit the relay's address: it is already connected, and after an inbound connection it may have no usable
+    // address.
     const at = multiaddr(`/p2p/${relay}/p2p-circuit`)
-    const held = this.#listeners.get(relay)
-    if (held !== undefined) return held.listen(at)
+    const existing = this.#listeners.get(relay)
+    if (existing !== undefined) return existing.listen(at)
     const before = new Set(listeners())
     await listen(at)
     const added = listeners().find((listener) => !before.has(listener))

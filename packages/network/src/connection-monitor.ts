@@ -5,32 +5,32 @@ import { CONNECTION_PING_MS, CONNECTION_PING_TIMEOUT_MS } from './defaults.ts'
 
 const PING_PROTOCOL = '/ipfs/ping/1.0.0'
 
-export interface WatchingComponents {
+export interface ConnectionMonitorComponents {
   readonly libp2p: Pick<Libp2p, 'getConnections'>
   readonly timers: Timers
   readonly logger: Logger
 }
 
-/** What yamux has beyond libp2p's interface: a ping of one frame each way. */
+/** yamux's single-frame ping, which is not part of libp2p's muxer interface. */
 interface Muxer {
   ping?(options: AbortOptions): Promise<number>
 }
 
 /**
- * Finds connections that died silently, and notes the latency of the others. libp2p's own monitor opens a stream for each ping:
- * with many connections that is most of what an idle node does.
- * @returns a function that ends it
+ * Periodically pings all connections to detect dead ones and measure latency. libp2p's own monitor opens a stream per
+ * ping, which would dominate the CPU use of an idle node.
+ * @returns a function that stops the monitor
  */
-export function watchConnections(components: WatchingComponents): () => void {
+export function monitorConnections(components: ConnectionMonitorComponents): () => void {
   return components.timers.every(CONNECTION_PING_MS, () => {
-    for (const connection of components.libp2p.getConnections()) void lookAfter(connection, components)
+    for (const connection of components.libp2p.getConnections()) void probeConnection(connection, components)
   })
 }
 
-/** Whether the other end answers. A connection where it does not is closed. */
-export async function lookAfter(
+/** Pings a connection and returns whether it responded. An unresponsive connection is aborted. */
+export async function probeConnection(
   connection: Connection,
-  { timers, logger }: Pick<WatchingComponents, 'timers' | 'logger'>,
+  { timers, logger }: Pick<ConnectionMonitorComponents, 'timers' | 'logger'>,
 ): Promise<boolean> {
   try {
     await withDeadline(timers, CONNECTION_PING_TIMEOUT_MS, undefined, (signal) => ping(connection, signal))
@@ -46,6 +46,6 @@ export async function lookAfter(
 async function ping(connection: Connection, signal: AbortSignal): Promise<void> {
   const { muxer } = connection as { muxer?: Muxer }
   if (muxer?.ping !== undefined) connection.rtt = await muxer.ping({ signal })
-  // WebRTC has streams alone; that one is agreed on says that the other end lives.
+  // WebRTC has no muxer ping. Negotiating a stream proves that the peer is alive.
   else await (await connection.newStream(PING_PROTOCOL, { signal, runOnLimitedConnection: true })).close()
 }

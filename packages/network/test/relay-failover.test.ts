@@ -11,8 +11,8 @@ const TOPICS = new Map<TopicName, TopicRules>([
   [NEWS, { maxBytes: 9, expectedRatePerSecond: 1, answered: true, validate: () => 'accept' }],
 ])
 
-/** The line of a relay, which can keep back everything that goes over it. */
-async function lineTo(address: string) {
+/** Starts a TCP proxy in front of a relay that can stall all of its traffic. */
+async function stallingProxy(address: string) {
   const sockets = new Set<Socket>()
   let isHeld = false
   const server = createServer((inner) => {
@@ -43,7 +43,7 @@ async function lineTo(address: string) {
   }
 }
 
-describe('a node behind two relays of which one keeps everything back', () => {
+describe('a node behind two relays, one of which stalls', () => {
   const stops: (() => unknown)[] = []
   const started = async (init: Partial<Libp2pMeshInit>): Promise<Libp2pMesh> => {
     const node = loopbackNode({ topics: TOPICS, ...init })
@@ -52,11 +52,11 @@ describe('a node behind two relays of which one keeps everything back', () => {
     return node
   }
   let [bad, good, hidden] = [] as unknown as [Libp2pMesh, Libp2pMesh, Libp2pMesh]
-  let line: Awaited<ReturnType<typeof lineTo>>
+  let line: Awaited<ReturnType<typeof stallingProxy>>
   const stopped = new Set<NodeId>()
-  /** The bad one first, as long as nobody knows better. */
+  /** Prefers the bad relay unless it is excluded. */
   const chooseRelays: Libp2pMeshInit['chooseRelays'] = (known, count) => {
-    // One is chosen for the way to a peer, and two to be reached over.
+    // A count of 1 selects the path to a peer; a count of 2 selects reservations.
     if (count === 1) ways = known.length
     return [...known]
       .sort((a, b) => Number(b.node === bad.self) - Number(a.node === bad.self))
@@ -64,13 +64,13 @@ describe('a node behind two relays of which one keeps everything back', () => {
       .filter((node) => !stopped.has(node))
       .slice(0, count)
   }
-  /** From which the last choice was made. */
+  /** Number of candidates in the last path selection. */
   let ways = 0
-  const asker = (init: Partial<Libp2pMeshInit> = {}): Promise<Libp2pMesh> =>
+  const client = (init: Partial<Libp2pMeshInit> = {}): Promise<Libp2pMesh> =>
     started({ relayClient: 'on', listen: [], chooseRelays, ...init })
-  /** Reaches the hidden node over the bad relay, and waits until it has told the way over the good one. */
+  /** Dials the hidden node over the bad relay and waits until its address on the good relay is known. */
   const dialOver = async (node: Libp2pMesh): Promise<void> => {
-    // Given up after seconds, which a busy machine may stand still.
+    // Retry, because a stall on a busy machine can exceed the dial timeout.
     await eventually(() => node.dial(`${line.address}/p2p-circuit/p2p/${hidden.self}`))
     ways = 0
     await eventually(() => {
@@ -81,7 +81,7 @@ describe('a node behind two relays of which one keeps everything back', () => {
 
   beforeAll(async () => {
     ;[bad, good] = await Promise.all([started({ relayServer: 'on' }), started({ relayServer: 'on' })])
-    line = await lineTo(bad.addresses()[0] as string)
+    line = await stallingProxy(bad.addresses()[0] as string)
     stops.push(() => line.close())
     const bootstrap = [line.address, good.addresses()[0] as string]
     hidden = await started({ relayClient: 'on', listen: [], bootstrap })
@@ -96,8 +96,8 @@ describe('a node behind two relays of which one keeps everything back', () => {
     for (const stop of stops.reverse()) await stop()
   })
 
-  it('RTE-3 is asked over the other one, too, when no answer comes', async () => {
-    const node = await asker()
+  it('RTE-3 resends only idempotent requests over the other relay when no response arrives', async () => {
+    const node = await client()
     await dialOver(node)
     expect(await node.request(hidden.self, ECHO, utf8('x'))).toEqual(utf8('x'))
     line.hold(true)
@@ -108,30 +108,30 @@ describe('a node behind two relays of which one keeps everything back', () => {
     expect(await node.request(hidden.self, ECHO, utf8('after'))).toEqual(utf8('after'))
   })
 
-  it('RTE-3 is asked over the other one when no stream opens over this one', async () => {
-    const node = await asker()
+  it('RTE-3 fails over to the other relay when a stream does not open', async () => {
+    const node = await client()
     await dialOver(node)
     line.hold(true)
     expect(await node.request(hidden.self, ECHO, utf8('x'), { timeout: 20_000 })).toEqual(utf8('x'))
   })
 
-  it('RTE-3 is found over the other one by who hears of it', async () => {
-    const node = await asker()
+  it('RTE-3 reaches a publisher over its other relay, using the addresses that it announced', async () => {
+    const node = await client()
     await node.dial(good.addresses()[0] as string)
     await node.dial(line.address)
-    let heard = 0
-    node.subscribe(NEWS, () => heard++)
+    let received = 0
+    node.subscribe(NEWS, () => received++)
     await eventually(async () => {
       await hidden.publish(NEWS, utf8('news'))
-      return heard > 0
+      return received > 0
     })
     line.hold(true)
     expect(await node.request(hidden.self, ECHO, utf8('x'), { timeout: 20_000 })).toEqual(utf8('x'))
   })
 
-  it('RTE-3 is reached over the other one at once when this one is not to be used any more', async () => {
-    // It looks again for no other reason than that it is told to.
-    const node = await asker({ keepingPeriod: 600_000 })
+  it('RTE-3 switches relays immediately when the current one is excluded', async () => {
+    // The long period ensures that only `reroute` triggers a refresh.
+    const node = await client({ keepingPeriod: 600_000 })
     await dialOver(node)
     expect(await node.request(hidden.self, ECHO, utf8('x'))).toEqual(utf8('x'))
     expect(node.peers()).not.toContain(good.self)
@@ -139,7 +139,7 @@ describe('a node behind two relays of which one keeps everything back', () => {
     node.reroute()
     await eventually(() => node.peers().includes(good.self))
     line.hold(true)
-    // Over this one it would wait in vain: it is asked once.
+    // This request is not idempotent, so it would time out on the stalled relay.
     expect(await node.request(hidden.self, ECHO, utf8('y'))).toEqual(utf8('y'))
   })
 })

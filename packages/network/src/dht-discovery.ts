@@ -1,0 +1,102 @@
+import { AskeeError, type Random, shuffled, type Timers } from '@askee/core'
+import type { PeerId, PeerInfo } from '@libp2p/interface'
+import { type KadDHT, MessageType, type QueryEvent } from '@libp2p/kad-dht'
+import { withDeadline } from './deadline.ts'
+import { DHT_MESSAGE_TIMEOUT_MS, REPLICATION } from './defaults.ts'
+
+const KEY_BYTES = 32
+/** Maximum addresses accepted per advertised peer. An honest node has a few, for two IP versions and some networks. */
+const MAX_ADDRESSES_PER_PEER = 8
+/** The query path that kad-dht expects, for a lookup of a single message. */
+const SINGLE_PATH = { index: 0, queued: 0, running: 1, total: 1 }
+
+interface DhtResponse {
+  closer: unknown[]
+  providers: unknown[]
+}
+
+/** kad-dht internals that are not part of its public interface. */
+interface DhtNetwork {
+  sendRequest(
+    to: PeerId,
+    message: { type: MessageType; key: Uint8Array },
+    options: { path: typeof SINGLE_PATH; signal: AbortSignal },
+  ): AsyncGenerator<QueryEvent>
+  _writeReadMessage(...args: unknown[]): Promise<DhtResponse>
+  safeDispatchEvent(type: string, init: { detail: unknown }): boolean
+}
+
+/**
+ * Caps a DHT response at one bucket of peers, with a few addresses each. kad-dht would query and store every peer in a
+ * response, even megabytes of fake ones. This patches kad-dht's internals, and start-up fails rather than running
+ * unprotected.
+ * @throws AskeeError `mesh/internal` if kad-dht's internals have changed
+ */
+export function limitAdvertisedPeers(dht: KadDHT): void {
+  const network = networkOf(dht)
+  const read = network._writeReadMessage?.bind(network)
+  const dispatch = network.safeDispatchEvent?.bind(network)
+  if (read === undefined || dispatch === undefined) {
+    throw new AskeeError('mesh/internal', 'expected the network of kad-dht, received another version')
+  }
+  network._writeReadMessage = async (...args) => {
+    const answer = await read(...args)
+    return { ...answer, closer: answer.closer.slice(0, REPLICATION), providers: [] }
+  }
+  let emitted = 0
+  network.safeDispatchEvent = (type, init) => {
+    if (type !== 'peer') return dispatch(type, init)
+    // kad-dht emits all peers of one response synchronously, before returning it.
+    if (emitted === 0) queueMicrotask(() => (emitted = 0))
+    if (++emitted > REPLICATION) return false
+    const peer = init.detail as PeerInfo
+    return dispatch(type, {
+      detail: { ...peer, multiaddrs: peer.multiaddrs.slice(0, MAX_ADDRESSES_PER_PEER) },
+    })
+  }
+}
+
+/**
+ * Asks a random connected peer for the nodes closest to a random key, so that different nodes discover different peers.
+ * This costs one message, whereas a full lookup would dial across the network. kad-dht stores the returned peers
+ * without dialling them.
+ */
+export async function discoverPeers(
+  dht: KadDHT,
+  connected: readonly PeerId[],
+  { random, timers }: { readonly random: Random; readonly timers: Timers },
+): Promise<void> {
+  const [asked] = shuffled(connected, random)
+  if (asked === undefined) return
+  await withDeadline(timers, DHT_MESSAGE_TIMEOUT_MS, undefined, (signal) =>
+    findNode(dht, asked, random.bytes(KEY_BYTES), signal),
+  )
+}
+
+/** Sends one FIND_NODE message. Returns undefined if the peer does not respond. */
+export async function findNode(
+  dht: KadDHT,
+  to: PeerId,
+  key: Uint8Array,
+  signal: AbortSignal,
+): Promise<PeerId[] | undefined> {
+  const message = { type: MessageType.FIND_NODE, key }
+  for await (const event of networkOf(dht).sendRequest(to, message, { path: SINGLE_PATH, signal })) {
+    if (event.name === 'PEER_RESPONSE') return event.closer.map(({ id }) => id)
+  }
+  return undefined
+}
+
+interface DhtTable {
+  /** @param key the sha256 of the lookup key */
+  closestPeers(key: Uint8Array, options: { count: number }): PeerId[]
+}
+
+/** Returns kad-dht's routing table, which is not part of its public interface. */
+export function routingTableOf(dht: KadDHT): DhtTable {
+  return (dht as unknown as { routingTable: DhtTable }).routingTable
+}
+
+function networkOf(dht: KadDHT): DhtNetwork {
+  return (dht as unknown as { network: DhtNetwork }).network
+}

@@ -1,0 +1,105 @@
+import { AskeeError } from '@askee/core'
+import type { GossipSub } from '@libp2p/gossipsub'
+import { MAX_GOSSIP_BYTES } from './defaults.ts'
+
+/** Allowance for the author, sequence number, signature and topic around a message body. */
+const ENVELOPE_BYTES = 1024
+
+interface WireMessage {
+  readonly from?: Uint8Array
+  readonly seqno?: Uint8Array
+  readonly data?: Uint8Array
+}
+
+interface Rpc {
+  readonly subscriptions: readonly unknown[]
+  readonly messages: readonly WireMessage[]
+}
+
+/** gossipsub internals that are not part of its public interface. */
+interface GossipSubInternals {
+  /** Tracks outstanding IWANT promises per peer. */
+  readonly gossipTracer?: { deliverMessage(id: string): void }
+  readonly seenCache?: { put(id: string): void }
+  sendRpc?(peer: string, rpc: Rpc): boolean
+}
+
+/**
+ * Also marks received messages as seen under libp2p's default message ids (author ‖ sequence number). Other
+ * implementations advertise messages by those ids. Without this, such a message would be requested repeatedly and count
+ * as a broken promise, lowering an honest peer's score.
+ */
+export class DefaultMessageIds {
+  #internals: GossipSubInternals | undefined
+
+  attach(pubsub: GossipSub, internals: GossipSubInternals): void {
+    this.#internals = internals
+    // The signature is valid. Stop requesting the message and settle any repeated requests for it.
+    pubsub.addEventListener('gossipsub:message', ({ detail: { msg } }) => {
+      if (msg.type !== 'signed') return
+      const seqno = Buffer.alloc(8)
+      seqno.writeBigUInt64BE(msg.sequenceNumber)
+      for (const id of defaultIds(msg.from.toMultihash().bytes, seqno)) {
+        internals.seenCache?.put(id)
+        internals.gossipTracer?.deliverMessage(id)
+      }
+    })
+  }
+
+  arrived({ from, seqno }: WireMessage): void {
+    if (from && seqno)
+      for (const id of defaultIds(from, seqno)) this.#internals?.gossipTracer?.deliverMessage(id)
+  }
+}
+
+/**
+ * Length of the prefix that distinguishes a peer id from its key. go-libp2p starts a message id with the peer id,
+ * js-libp2p with the key.
+ */
+const PEER_ID_PREFIX_BYTES = 2
+
+/** Returns the message's default ids in gossipsub's string form: base64 without padding. */
+function defaultIds(from: Uint8Array, seqno: Uint8Array): string[] {
+  return [from, from.subarray(PEER_ID_PREFIX_BYTES)].map((author) =>
+    Buffer.concat([author, seqno]).toString('base64').replace(/=+$/, ''),
+  )
+}
+
+/**
+ * Patches gossipsub to interoperate with other implementations and older versions. Large RPCs are split: go-libp2p
+ * accepts 1 MiB per RPC, older Askee nodes one maximum-size message, and both ignore a peer that sends more.
+ * @throws AskeeError `mesh/internal` if gossipsub's internals have changed
+ */
+export function withInterop<T extends GossipSub>(pubsub: T, messageIds: DefaultMessageIds): T {
+  const internals = pubsub as unknown as GossipSubInternals
+  const send = internals.sendRpc?.bind(pubsub)
+  if (send === undefined || internals.gossipTracer === undefined || internals.seenCache === undefined) {
+    throw new AskeeError('mesh/internal', 'expected the internals of gossipsub, received another version')
+  }
+  messageIds.attach(pubsub, internals)
+  internals.sendRpc = (peer, rpc) => {
+    const [first = [], ...rest] = splitIntoBatches(rpc.messages)
+    // Subscriptions and control messages go with the first batch.
+    return (
+      send(peer, { ...rpc, messages: first }) &&
+      rest.every((messages) => send(peer, { subscriptions: [], messages }))
+    )
+  }
+  return pubsub
+}
+
+/** Splits messages into batches that are no larger than the maximum message size. */
+export function splitIntoBatches<M extends WireMessage>(messages: readonly M[]): M[][] {
+  const batches: M[][] = []
+  let remaining = 0
+  for (const message of messages) {
+    const bytes = (message.data?.byteLength ?? 0) + ENVELOPE_BYTES / 2
+    if (bytes > remaining) {
+      batches.push([])
+      remaining = MAX_GOSSIP_BYTES
+    }
+    batches.at(-1)?.push(message)
+    remaining -= bytes
+  }
+  return batches
+}

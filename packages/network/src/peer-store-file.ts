@@ -1,0 +1,121 @@
+import { decode, encode, type Logger, type Random } from '@askee/core'
+import { type Datastore, Key } from 'interface-datastore'
+import { z } from 'zod'
+import {
+  MAX_OWN_RECORDS_BYTES,
+  MAX_PEER_ENTRY_BYTES,
+  MAX_PEER_STORE_BYTES,
+  MAX_STORED_PEERS,
+} from './defaults.ts'
+import { type KnownPeers, PEERS_PREFIX, type PeerPriority } from './known-peers.ts'
+import { type MeshStorage, SealedFile } from './sealed-file.ts'
+
+const pairs = z.array(z.tuple([z.instanceof(Uint8Array), z.instanceof(Uint8Array)]))
+const fileSchema = z.strictObject({
+  version: z.literal(1),
+  peers: z.array(z.tuple([z.string().max(256), z.instanceof(Uint8Array)])).max(MAX_STORED_PEERS + 1),
+  merits: z
+    .array(
+      z.strictObject({ entry: z.string().max(256), kept: z.boolean(), reached: z.number().nonnegative() }),
+    )
+    .max(MAX_STORED_PEERS)
+    .default([]),
+  records: pairs,
+})
+
+export type OwnRecords = (readonly [key: Uint8Array, bytes: Uint8Array])[]
+
+/**
+ * Persists the peer store and this node's own records in `<directory>/mesh.sealed`. Records stored for other nodes are
+ * not persisted, because their owners republish them.
+ */
+export class PeerStoreFile {
+  readonly #file: SealedFile
+  readonly #known: KnownPeers
+
+  constructor(memory: MeshStorage, known: KnownPeers, random: Random, logger: Logger) {
+    this.#known = known
+    this.#file = new SealedFile(memory, 'mesh.sealed', random, logger)
+  }
+
+  /**
+   * Loads peers into the datastore and returns the own records. An unreadable file is set aside and treated as empty.
+   */
+  async load(datastore: Datastore): Promise<OwnRecords> {
+    const file = await this.#file.read(MAX_PEER_STORE_BYTES, (bytes) => {
+      const content = decode(bytes, fileSchema, MAX_PEER_STORE_BYTES)
+      return { ...content, peers: content.peers.map(([key, value]) => [new Key(key), value] as const) }
+    })
+    if (file === undefined) return []
+    for (const [key, value] of file.peers) {
+      // Earlier versions persisted oversized entries, which the datastore now rejects.
+      if (key.toString().startsWith(PEERS_PREFIX) && value.byteLength <= MAX_PEER_ENTRY_BYTES)
+        await datastore.put(key, value)
+    }
+    for (const { entry, ...priority } of file.merits) this.#known.restore(entry, priority)
+    return file.records
+  }
+
+  /**
+   * Writes own records first, then peers by priority, most recently dialled first. Whatever exceeds the size limit is
+   * omitted, so that the file can always be read back.
+   */
+  async save(datastore: Datastore, records: OwnRecords): Promise<void> {
+    const own = new ByteBudget(MAX_OWN_RECORDS_BYTES)
+    const kept = records.toReversed().filter(([key, bytes]) => own.take(key.byteLength + bytes.byteLength))
+    const budget = new ByteBudget(MAX_PEER_STORE_BYTES - own.taken - ENVELOPE_BYTES)
+    const all = await this.#storedPeers(datastore)
+    // The key is stored twice.
+    const fits = ({ entry, value }: StoredPeer): boolean =>
+      value.byteLength <= MAX_PEER_ENTRY_BYTES && budget.take(value.byteLength + 2 * entry.length)
+    const fitting = new Set(all.toSorted(byPriority).filter(fits))
+    // Preserve insertion order, which is the eviction order.
+    const chosen = all.filter((peer) => fitting.has(peer))
+    const peers = chosen.map(({ entry, value }) => [entry, value])
+    const merits = chosen
+      .filter(({ priority }) => priority.kept || priority.reached > 0)
+      .map(({ entry, priority }) => ({ entry, ...priority }))
+    await this.#file.write(encode({ version: 1, peers, merits, records: kept.reverse() }))
+  }
+
+  async #storedPeers(datastore: Datastore): Promise<StoredPeer[]> {
+    const all: StoredPeer[] = []
+    for await (const { key, value } of datastore.query({ prefix: PEERS_PREFIX })) {
+      const entry = key.toString()
+      all.push({ entry, value, priority: this.#known.priority(entry) })
+    }
+    return all
+  }
+}
+
+function byPriority({ priority: a }: StoredPeer, { priority: b }: StoredPeer): number {
+  return Number(b.kept) - Number(a.kept) || b.reached - a.reached
+}
+
+interface StoredPeer {
+  readonly entry: string
+  readonly value: Uint8Array
+  readonly priority: PeerPriority
+}
+
+/** Allowance for the top-level field names and the version. */
+const ENVELOPE_BYTES = 1024
+/** Allowance per entry for length prefixes and the priority fields. */
+const ENTRY_BYTES = 64
+
+/** Counts bytes against a size limit. */
+class ByteBudget {
+  readonly #limit: number
+  taken = 0
+
+  constructor(most: number) {
+    this.#limit = most
+  }
+
+  /** Reserves space for an entry. Returns false and reserves nothing if it does not fit. */
+  take(bytes: number): boolean {
+    if (this.taken + bytes + ENTRY_BYTES > this.#limit) return false
+    this.taken += bytes + ENTRY_BYTES
+    return true
+  }
+}
