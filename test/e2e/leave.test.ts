@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, askeeAgain } from './askee.ts'
@@ -50,6 +50,24 @@ describe('leaving', () => {
     expect(JSON.parse(left.stdout)).toEqual({ consents: 0, told: 0, left: [] })
     expect(existsSync(directory)).toBe(false)
     expect(await askeeAgain(['leave', '--data', directory])).toMatchObject({ code: 0 })
+  })
+
+  it('DSK-2 erases the keys under a relative path, even if the generations file is missing', async () => {
+    const directory = copyOfIdle('incomplete')
+    rmSync(join(directory, 'generations'))
+    const left = await askeeAgain([
+      'leave',
+      '--data',
+      `./${relative('.', directory)}/`,
+      '--no-mdns',
+      '--erase',
+    ])
+    expect([left.code, existsSync(directory)]).toEqual([0, false])
+  })
+
+  it('DSK-2 exits with code 6 when the directory to erase holds no data of an agent', async () => {
+    const left = await askeeAgain(['leave', '--data', `${idle}-mistyped`, '--erase'])
+    expect(left).toMatchObject({ code: 6, stderr: expect.stringContaining('Nothing was ended or deleted') })
   })
 
   it('CON-5 DSK-2 erases no data but those of the agent that it ended', async () => {

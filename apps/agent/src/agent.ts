@@ -40,6 +40,8 @@ export interface Agent {
   readonly worker: Worker
   /** Path of the control socket. */
   readonly socket: string
+  /** Why the agent does not listen on some of its configured addresses, each with a next step. It still dials out. */
+  readonly listenProblems?: readonly string[]
   /** Resolves when a client of the control API asked the agent to stop, or to start again. */
   readonly stopRequested: Promise<StopRequest>
   stop(): Promise<void>
@@ -89,7 +91,8 @@ export async function startAgent(
         release()
       }
     }
-    return { ...agent, stop }
+    const listenProblems = agent.mesh.listenFailures?.().map(({ message }) => message) ?? []
+    return { ...agent, listenProblems, stop }
   } catch (error) {
     // Of what a failed start opened nothing may still be written when somebody else has the directory.
     await closeAll(opened).catch(() => undefined)

@@ -1,19 +1,30 @@
-import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
+import { existsSync, lstatSync, readdirSync, realpathSync, rmdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { errorCode } from '@askee/core'
+import { AskeeError, errorCode, shellWord } from '@askee/core'
 import { lockDirectory } from '@askee/store'
 import { agentPaths } from './paths.ts'
 
 const LOCK = 'lock'
-/** Beside the paths of the agent: its socket, and the log of an agent that the desktop app started. */
-const SOCKET = 'control.sock'
-const MORE = [SOCKET, 'agent.log']
-/** What SQLite puts beside a database, and a file that was not renamed yet. */
-const COMPANIONS = /(?:-(?:wal|shm|journal)|\.next)$/
+/** Paths relative to a data directory, so that the spelling and length of its own path do not matter. */
+const RELATIVE = agentPaths('.', 'control.sock')
+/** The entries that an agent creates. The desktop app adds `agent.log`. */
+const OWN_NAMES = new Set([
+  ...Object.values(RELATIVE).filter((path) => dirname(path) === '.'),
+  'control.sock',
+  'agent.log',
+])
+/** Suffixes of SQLite's auxiliary files, and of a temporary file that was not renamed yet. */
+const AUXILIARY_SUFFIX = /(?:-(?:wal|shm|journal)|\.next)$/
 
-/** Whether an agent has this data directory now. */
+/** Whether `directory` holds the keys or data of an agent, even if it never started there or files are missing. */
+export function isDataDirectory(directory: string): boolean {
+  const { generations, storeKey, rawNodeKey, consents } = RELATIVE
+  return [generations, storeKey, rawNodeKey, consents].some((path) => existsSync(join(directory, path)))
+}
+
+/** Whether an agent holds the lock of this data directory. */
 export function isInUse(directory: string): boolean {
-  if (!existsSync(agentPaths(directory).generations)) return false
+  if (!existsSync(join(directory, RELATIVE.generations))) return false
   try {
     lockDirectory(directory)()
     return false
@@ -24,28 +35,48 @@ export function isInUse(directory: string): boolean {
 }
 
 /**
- * Deletes what an agent made in its data directory, its keys included, and the directory when nothing else is in it.
- * @returns names of what was left because no agent made it
- * @throws AskeeError `store/in-use` while an agent has the directory
+ * Deletes everything that an agent created in its data directory, including its keys, and then the directory if it is empty.
+ * @returns the names of the entries that were left because no agent created them
+ * @throws AskeeError `store/in-use` while an agent runs there; `agent/not-erased` if an entry is a symbolic link, whose
+ * target may hold other files too and is therefore left to the user
  */
 export function eraseData(directory: string): string[] {
-  const own = new Set([
-    // Names relative to the directory, so that its spelling does not matter.
-    ...Object.values(agentPaths('.', SOCKET)).filter((path) => dirname(path) === '.'),
-    ...MORE,
-  ])
-  const isOwn = (name: string): boolean => own.has(name.replace(COMPANIONS, ''))
-  // Held until all is gone: an agent that began meanwhile would lose what it had just opened.
+  const links: string[] = []
+  // Held throughout: an agent that started meanwhile would lose the files that it had just opened.
   const release = lockDirectory(directory)
   try {
-    for (const name of readdirSync(directory).filter(isOwn)) {
-      rmSync(join(directory, name), { recursive: true, force: true })
+    for (const name of readdirSync(directory)) {
+      if (!OWN_NAMES.has(name.replace(AUXILIARY_SUFFIX, ''))) continue
+      const path = join(directory, name)
+      if (lstatSync(path).isSymbolicLink() && holdsData(path)) links.push(path)
+      else rmSync(path, { recursive: true, force: true })
     }
   } finally {
     release()
   }
   rmSync(join(directory, LOCK), { force: true })
+  if (links.length > 0) throw notErased(links)
   const left = readdirSync(directory)
-  if (left.length === 0) rmdirSync(directory)
+  try {
+    if (left.length === 0) rmdirSync(directory)
+  } catch {
+    // A mount point, a symbolic link or the current directory cannot be removed this way. It is empty, which is enough.
+  }
   return left
+}
+
+/** False for a link that dangles or leads to a device such as /dev/null. */
+function holdsData(link: string): boolean {
+  if (!existsSync(link)) return false
+  const target = lstatSync(realpathSync(link))
+  return target.isFile() || target.isDirectory()
+}
+
+function notErased(links: readonly string[]): AskeeError {
+  const targets = links.map((link) => realpathSync(link))
+  return new AskeeError(
+    'agent/not-erased',
+    `Data behind symbolic links was not erased: ${links.join(', ')}. Everything else was. Check that nothing else is stored there, then delete it: rm -r ${targets.map(shellWord).join(' ')}`,
+    { paths: targets },
+  )
 }

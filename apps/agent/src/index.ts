@@ -4,7 +4,7 @@ export { type Agent, type AgentDecorators, startAgent, tryData } from './agent.t
 export { type RestoreInit, restoreBackup } from './backup.ts'
 export { type DeviceKeyChoice, readSecretFile } from './device-key.ts'
 export type { AgentEnvironment } from './environment.ts'
-export { eraseData, isInUse } from './erase-data.ts'
+export { eraseData, isDataDirectory, isInUse } from './erase-data.ts'
 export { findHindrances, type Hindrance } from './hindrances.ts'
 export { type AgentInit, DEFAULT_INIT } from './init.ts'
 export { agentPaths } from './paths.ts'

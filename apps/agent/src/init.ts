@@ -51,7 +51,7 @@ export const DEFAULT_INIT = {
   localDiscovery: 'mdns',
   relay: 'off',
   slots: 1,
-  storageBytes: 1024 ** 3,
+  storageBytes: 10e9,
   signals: 'none',
   executor: 'best',
   deviceKey: { provider: 'software' },

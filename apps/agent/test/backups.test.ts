@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type AuditEvent, type Clock, systemRandom, systemTimers, type Timers } from '@askee/core'
@@ -72,6 +72,18 @@ async function backupsOf(name: string) {
     },
   }
 }
+
+it('REC-1 counts a folder and a symbolic link to it as one backup target', async () => {
+  const { backups } = await backupsOf('with-link')
+  const [disk, link] = [join(folder, 'disk'), join(folder, 'link')]
+  mkdirSync(disk)
+  symlinkSync(disk, link)
+  await backups.use(disk)
+  await backups.use(link)
+  expect(backups.view().places).toMatchObject([{ place: disk }])
+  await backups.forget(link)
+  expect(backups.view().places).toEqual([])
+})
 
 it('REC-1 REC-2 backs up to all places at one time, and waits for a disk that is not mounted', async () => {
   const { backups, failures, times, lookAfter } = await backupsOf('with-disks')

@@ -1,4 +1,12 @@
-import fs, { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import fs, {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -46,4 +54,28 @@ it('DSK-2 lets no agent begin in a data directory that is being erased', () => {
     syncBuiltinESMExports()
   }
   expect(refusals).toEqual(['store/in-use'])
+})
+
+it.each(['./v', 'v/', 'v/../v', 'link', 'link/'])(
+  'DSK-2 erases the data directory spelled %s',
+  (spelling) => {
+    mkdirSync(join(root, 'v/keys'), { recursive: true })
+    symlinkSync('v', join(root, 'link'))
+    const before = process.cwd()
+    process.chdir(root)
+    try {
+      expect(eraseData(spelling)).toEqual([])
+    } finally {
+      process.chdir(before)
+    }
+    expect(existsSync(join(root, 'v/keys'))).toBe(false)
+  },
+)
+
+it('DSK-2 fails and names the target when the keys are behind a symbolic link', () => {
+  mkdirSync(join(root, 'v/blocks'), { recursive: true })
+  mkdirSync(join(root, 'stick'))
+  symlinkSync('../stick', join(root, 'v/keys'))
+  expect(() => eraseData(join(root, 'v'))).toThrow(/was not erased: .*v\/keys\..* rm -r \S*stick$/)
+  expect(readdirSync(join(root, 'v'))).toEqual(['keys'])
 })

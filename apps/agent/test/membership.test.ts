@@ -7,6 +7,7 @@ import { silentLogger, systemRandom, toHex } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createNullExecutor } from '../../../packages/compute/bench/coordination.ts'
+import { askeeAgain } from '../../../test/e2e/askee.ts'
 import { termsOf } from '../src/control/terms.ts'
 import { readCode, writeCode } from '../src/fleet/documents.ts'
 import { initFleet, makeCode, moveFleet, publishPolicy, removeMachine } from '../src/fleet/folder.ts'
@@ -120,5 +121,13 @@ describe('a machine of a fleet', () => {
     await agent.stop()
     await start()
     expect((await client().syncFleet()).fleet).toMatchObject({ name: 'University' })
+  })
+
+  it('OPS-1 CLI-1 fleet sync exits with code 1 when the service does not answer', async () => {
+    await client().joinFleet(newCode())
+    const sync = ['fleet', 'sync', '--control', agent.socket]
+    expect(await askeeAgain(sync)).toMatchObject({ code: 0 })
+    await service.close()
+    expect(await askeeAgain(sync)).toMatchObject({ code: 1 })
   })
 })

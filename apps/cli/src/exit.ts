@@ -10,11 +10,14 @@ export const EXIT = {
   consentRequired: 5,
   notFound: 6,
   timeout: 8,
+  /** What a shell reports for a process that SIGPIPE ended. */
+  closedPipe: 141,
 } as const
 
 const BY_CODE: readonly [prefix: string, exit: number][] = [
   ['cli/usage', EXIT.usage],
   ['cli/consent-required', EXIT.consentRequired],
+  ['cli/no-data', EXIT.notFound],
   ['cli/timeout', EXIT.timeout],
   ['rules/lines', EXIT.usage],
   ['client/unreachable', EXIT.unreachable],

@@ -1,43 +1,49 @@
 import { existsSync } from 'node:fs'
 import { AskeeError, errorText, fileError } from '@askee/core'
 import { CommanderError } from 'commander'
-import { understood, wantsJson } from './arguments.ts'
+import { expandHelpCommand, wantsJson } from './arguments.ts'
 import { EXIT, exitCodeOf } from './exit.ts'
 import { createProgram } from './program.ts'
 import { asTyped } from './terminal/hints.ts'
-import { printable, printJson, printNote } from './terminal/output.ts'
+import { handleStreamErrors, printable, printJson, printNote, stdoutFailed } from './terminal/output.ts'
 
 async function main(argv: string[]): Promise<void> {
+  handleStreamErrors()
+  // A full disk may also surface in a callback that nothing awaits. It is not a bug, so it gets no stack trace.
+  process.on('uncaughtExceptionMonitor', (thrown) => {
+    const error = fileError(thrown)
+    if (error === undefined) return
+    reportError(error, argv)
+    process.exit()
+  })
   try {
-    await createProgram().parseAsync(understood(argv))
+    await createProgram().parseAsync(expandHelpCommand(argv))
   } catch (thrown) {
-    const error = fileError(thrown) ?? thrown
-    if (error instanceof CommanderError) {
-      process.exitCode = error.exitCode === 0 ? EXIT.ok : EXIT.usage
-      const file = /unknown option '(-.*)'$/s.exec(error.message)?.[1]
-      if (file !== undefined && existsSync(file))
-        printNote(`If you mean the file, write ./${printable(file)}`)
-      // Commander has told people already; a program reads one JSON value, also of a call that was wrong.
-      if (error.exitCode !== 0 && wantsJson(argv))
-        printJson({ error: { code: 'cli/usage', message: usageText(error) } })
-      return
-    }
-    const named = (text: string): string => asTyped(text, argv)
-    // Each line that an error has stands on its own; set in, so that none passes for another message.
-    const lines = named(errorText(error)).split('\n').map(printable)
-    printNote(`askee: ${lines.join('\n  ')}`)
-    if (wantsJson(argv))
-      printJson({ error: { code: codeOf(error), message: named((error as Error).message) } })
-    process.exitCode = exitCodeOf(error)
+    if (thrown instanceof CommanderError) reportUsage(thrown, argv)
+    else if (!stdoutFailed.aborted || thrown !== stdoutFailed.reason)
+      reportError(fileError(thrown) ?? thrown, argv)
   }
 }
 
-function usageText({ code, message }: CommanderError): string {
-  return code === 'commander.help' ? 'a command is missing' : message.replace(/^error: /, '')
+/** Adds to what commander has already printed. Commander also throws after `--help` and `--version`. */
+function reportUsage({ code, exitCode, message }: CommanderError, argv: readonly string[]): void {
+  if (exitCode === 0) return
+  process.exitCode = EXIT.usage
+  const file = /unknown option '(-.*)'$/s.exec(message)?.[1]
+  if (file !== undefined && existsSync(file)) printNote(`If you mean the file, write ./${printable(file)}`)
+  const text = code === 'commander.help' ? 'a command is missing' : message.replace(/^error: /, '')
+  if (wantsJson(argv)) printJson({ error: { code: 'cli/usage', message: text } })
 }
 
-function codeOf(error: unknown): string {
-  return error instanceof AskeeError ? error.code : 'cli/internal'
+function reportError(error: unknown, argv: readonly string[]): void {
+  // Continuation lines are indented, so that none can pass for a separate message.
+  const lines = asTyped(errorText(error), argv).split('\n').map(printable)
+  printNote(`askee: ${lines.join('\n  ')}`)
+  if (wantsJson(argv)) {
+    const code = error instanceof AskeeError ? error.code : 'cli/internal'
+    printJson({ error: { code, message: asTyped((error as Error).message, argv) } })
+  }
+  process.exitCode = exitCodeOf(error)
 }
 
 await main(process.argv)

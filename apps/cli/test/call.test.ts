@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { understood, wantsJson } from '../src/arguments.ts'
+import { expandHelpCommand, wantsJson } from '../src/arguments.ts'
 import { interruptedAfter } from '../src/simulate/revoke/report.ts'
 import { withAgentNamed } from '../src/terminal/hints.ts'
 
@@ -44,14 +44,14 @@ describe('a command that was called wrongly', () => {
   })
 
   it('CLI-1 shows the help of a command of a command of a command', () => {
-    expect(understood(['node', 'askee', 'help', 'keys', 'root', 'create']).slice(2)).toEqual([
+    expect(expandHelpCommand(['node', 'askee', 'help', 'keys', 'root', 'create']).slice(2)).toEqual([
       'keys',
       'root',
       'create',
       '--help',
     ])
     for (const plain of [['help'], ['help', 'keys'], ['keys', 'help', 'root']])
-      expect(understood(['node', 'askee', ...plain]).slice(2)).toEqual(plain)
+      expect(expandHelpCommand(['node', 'askee', ...plain]).slice(2)).toEqual(plain)
   })
 })
 

@@ -28,6 +28,14 @@ describe('a module that the command line names', () => {
     }
   })
 
+  it.each(['a$&b', 'my task.wasm'])(
+    'CLI-1 quotes the name %s unchanged in a compile command',
+    async (name) => {
+      const path = file(`${name}.c`, 'int main() {}')
+      await expect(readModule(path)).rejects.toThrow(`-o '${name}.wasm' '${path}'`)
+    },
+  )
+
   it('CLI-1 takes a module as it is, and names the file that is none', async () => {
     const binary = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0)
     expect(await readModule(file('task.wasm', binary))).toEqual(binary)

@@ -1,4 +1,4 @@
-import { rm } from 'node:fs/promises'
+import { realpath, rm } from 'node:fs/promises'
 import type { RecoveryView } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import {
@@ -245,8 +245,9 @@ export function openBackups(
       await write('recovery.key-shown', null, {})
       return keyForPaper(await keyStore.identity(RECOVERY_KEY))
     },
-    use: (place) =>
+    use: (named) =>
       inTurn(async () => {
+        const place = await knownSpelling(named, kept.places)
         const why =
           nodeOfPlace(place) === place
             ? 'by its id alone a new machine could not find it. Name its address, which askee recovery keep-for prints there'
@@ -266,8 +267,9 @@ export function openBackups(
         if (used?.last !== null) return
         throw new AskeeError('recovery/place', `${used.problem}. It is tried again every hour`)
       }),
-    forget: (place) =>
+    forget: (named) =>
       inTurn(async () => {
+        const place = await knownSpelling(named, kept.places)
         if (!kept.places.some((one) => one.place === place)) {
           throw new AskeeError('recovery/unknown-place', `nothing is backed up to ${place}`)
         }
@@ -315,6 +317,15 @@ export function openBackups(
       await turn
     },
   }
+}
+
+/** The name under which a folder is already listed, if any. Listed twice, one disk would count as two backups. */
+async function knownSpelling(place: string, known: readonly KeptPlace[]): Promise<string> {
+  const names = known.map((one) => one.place)
+  if (names.includes(place) || nodeOfPlace(place) !== undefined) return place
+  const resolved = (path: string): Promise<string> => realpath(path).catch(() => path)
+  const targets = await Promise.all(names.map(resolved))
+  return names[targets.indexOf(await resolved(place))] ?? place
 }
 
 /** Its mount point is an empty folder of the disk that is backed up. */

@@ -236,7 +236,8 @@ export function createMembership(base: AgentBase, parts: MembershipParts): Membe
   const obey = async (fleet: Kept, { rules, ...policy }: FleetPolicy): Promise<Kept> => {
     const problems: string[] = []
     try {
-      if (rules !== null) governing.ruling.set(readRules(rules))
+      // Earlier releases signed policies with lines that are now refused as ambiguous.
+      if (rules !== null) governing.ruling.set(readRules(rules, 'read-literally'))
     } catch (error) {
       problems.push(`The rules do not hold: ${errorText(error)}`)
     }

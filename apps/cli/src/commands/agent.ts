@@ -5,8 +5,8 @@ import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command, Option } from 'commander'
 import { EXIT } from '../exit.ts'
-import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
-import { printData, printJson, printNote } from '../terminal/output.ts'
+import { asTyped } from '../terminal/hints.ts'
+import { makeStdoutOptional, printData, printJson, printNote } from '../terminal/output.ts'
 import { builtInRoot, installationOf } from '../update/installation.ts'
 import { startAgain } from '../update/restart.ts'
 import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from './device-key.ts'
@@ -68,7 +68,12 @@ export function agentCommand(): Command {
       'tasks run at once (default: one for each processor that the rules allow)',
       integer(1, 256),
     )
-    .option('--storage-gb <size>', 'disk space for the programs and data of tasks', decimal(0.01, 100_000), 1)
+    .option(
+      '--storage-gb <size>',
+      'disk space for the programs and data of tasks',
+      decimal(0.01, 100_000),
+      10,
+    )
     .addOption(executorOption())
     .addOption(
       new Option(
@@ -119,6 +124,7 @@ function keepYoungHeapSmall(): void {
 
 async function runAgent(options: RunOptions): Promise<void> {
   keepYoungHeapSmall()
+  makeStdoutOptional()
   // Nothing that this process makes is for others to read.
   process.umask(0o077)
   const lifeline = options.lifeline === true ? process.stdin : undefined
@@ -159,14 +165,15 @@ async function runAgent(options: RunOptions): Promise<void> {
   }
   // Node keeps compiled code when it ends; agents that are started next to this one want it now.
   flushCompileCache()
+  for (const problem of agent.listenProblems ?? [])
+    printNote(`warning: ${problem} Choose another address with --listen.`)
   if (options.json === true) {
     printJson({ node: agent.node, addresses: agent.mesh.addresses(), socket: agent.socket })
   } else {
     printData(`node ${agent.node}\n${agent.mesh.addresses().join('\n')}\ncontrol socket ${agent.socket}`)
     if (process.stderr.isTTY) {
-      const why = `askee why${agentOptionsOf(process.argv)}`
       printNote(
-        asStarted(`\nThe agent is ready. Ctrl-C stops it. In another terminal, ${why} says what it does.`),
+        asTyped('\nThe agent is ready. Ctrl-C stops it. In another terminal, askee why says what it does.'),
       )
     }
   }

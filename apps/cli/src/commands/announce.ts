@@ -80,7 +80,11 @@ async function writeLine(path: string, { node, file }: AnnouncementView): Promis
       throw error
     })
     const others = before.split('\n').filter((line) => line !== '' && !line.includes(`;pubkey=${node};`))
-    await writeFile(path, [...others, file.line, ''].join('\n'))
+    await writeFile(path, [...others, file.line, ''].join('\n')).catch(async (error: unknown) => {
+      // The file is already truncated. On a full disk its old content still fits.
+      if (before !== '') await writeFile(path, before)
+      throw error
+    })
   } catch (error) {
     throw usageError(`cannot write ${path}: ${hindranceText(error)}`)
   }

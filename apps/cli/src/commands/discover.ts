@@ -1,4 +1,5 @@
 import type { DiscoveredView, WatchedDomainView } from '@askee/client'
+import { shellWord } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT, usageError } from '../exit.ts'
 import { count } from '../terminal/count.ts'
@@ -34,7 +35,7 @@ export function discoverCommand(): Command {
       const found = await (options.watch === true ? client.watchDomain(domain) : client.discover(domain))
       if (options.json === true) printJson(found)
       else {
-        for (const line of discoveredLines(found)) printData(asTyped(line))
+        printData(asTyped(discoveredLines(found).join('\n')))
         for (const line of problemLines(found)) printNote(asTyped(line))
         if (options.watch === true) printNote(asTyped(watchLine(found)))
       }
@@ -94,7 +95,7 @@ function invitationLines(
     asks === null
       ? '  It asks for help. The terms come from that computer.'
       : `  ${who} asks for help with: ${printable(asks.purpose)}`,
-    `  Read the terms, then agree or decline: askee join ${domain ?? `'${printable(link)}'`}`,
+    `  Read the terms, then agree or decline: askee join ${domain ?? shellWord(printable(link))}`,
   ]
 }
 

@@ -169,7 +169,7 @@ function printDiagnosis(diagnosis: Diagnosis): void {
   printData(`protection  ${PROTECTION[executor.tier]}`)
   printData(`executor    ${executor.name}: ${executor.engine} ${executor.engineVersion}`)
   printData(`tier        ${executor.tier}`)
-  for (const line of engineLines(diagnosis.engines)) printData(line)
+  for (const line of engineLines(diagnosis.engines)) printData(asTyped(line))
   if (executor.reason !== undefined) printData(`why         ${executor.reason}`)
   printData('')
   const rows = executor.report.map(({ name, state, detail }) => [

@@ -1,6 +1,6 @@
-import { readFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { parse } from 'node:path'
-import { AskeeError, hindranceText, shellWord } from '@askee/core'
+import { AskeeError, fileError, hindranceText, shellWord } from '@askee/core'
 import { usageError } from '../exit.ts'
 import { BUILDS } from './new.ts'
 
@@ -16,7 +16,17 @@ export async function readNamedFile(path: string): Promise<Uint8Array> {
   }
 }
 
-/** Why a file that the command line names could not be read. */
+/**
+ * Writes a file that the command line names.
+ * @throws AskeeError `file/*` with the path, which Node's own error for a full disk lacks
+ */
+export async function writeNamedFile(path: string, content: string | Uint8Array): Promise<void> {
+  await writeFile(path, content).catch((error: unknown) => {
+    throw fileError(error, path) ?? error
+  })
+}
+
+/** The usage error for a file that could not be read. */
 export function cannotRead(path: string, error: unknown): AskeeError {
   const { code } = error as NodeJS.ErrnoException
   const why =
@@ -69,9 +79,9 @@ function whatInstead(path: string, bytes: Uint8Array): string {
   if (NATIVE.some((start) => Buffer.from(bytes.subarray(0, 4)).toString('hex').startsWith(start)))
     return `it is a native executable. Compile its source for WASI: ${BUILDS.c}, or as docs/programs.md says for other languages`
   if (language !== undefined) {
-    const build = BUILDS[language]
-      .replace(/\S+$/, shellWord(path))
-      .replace('task.wasm', shellWord(`${name}.wasm`))
+    const build = BUILDS[language].replace(/task\.wasm|\S+$/g, (word) =>
+      shellWord(word === 'task.wasm' ? `${name}.wasm` : path),
+    )
     return `it is source code. Compile it with: ${build}`
   }
   if (/^\.(py|m?js|lua|rb|pl|r|sh)$/i.test(ext) || (bytes[0] === 0x23 && bytes[1] === 0x21))

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { resolve } from 'node:path'
 import type { ControlClient } from '@askee/client'
 import { createControlClient } from '@askee/client'
 import { AskeeError, errorCode, errorText, systemClock, systemTimers } from '@askee/core'
@@ -41,8 +41,17 @@ export function leaveCommand(): Command {
 async function leave(options: LeaveOptions, command: Command): Promise<void> {
   const directory = options.data
   const isRunning = await answers(controlClient(options))
-  await assertOneAgent(options, isRunning, command.getOptionValueSource('data') === 'default')
-  if (!isRunning && !existsSync(join(directory, 'generations'))) {
+  const isDefaultDirectory = command.getOptionValueSource('data') === 'default'
+  await assertOneAgent(options, isRunning, isDefaultDirectory)
+  const { isDataDirectory } = await import('@askee/agent')
+  if (!isRunning && !isDataDirectory(directory)) {
+    // Uninstallers run this for the default directory. A named one is probably mistyped, and the real one still holds the keys.
+    if (options.erase === true && !isDefaultDirectory) {
+      throw new AskeeError(
+        'cli/no-data',
+        `nothing to erase: no agent has been in ${resolve(directory)}. Nothing was ended or deleted. Name the agent's data directory with --data.`,
+      )
+    }
     if (options.json === true) printJson({ consents: 0, told: 0, left: [] })
     else printData(`nothing to leave: no agent has been in ${directory}`)
     return
@@ -215,11 +224,12 @@ async function heard(client: ControlClient, tokens: readonly string[]): Promise<
 async function erase(directory: string): Promise<string[]> {
   const { eraseData } = await import('@askee/agent')
   const giveUp = systemClock.monotonic() + ENDING_MS
-  for (;;) {
+  for (let attempt = 1; ; attempt++) {
     try {
       return eraseData(directory)
     } catch (error) {
       if (errorCode(error) !== 'store/in-use' || systemClock.monotonic() > giveUp) throw error
+      if (attempt === 10) printNote(`waiting for the agent that uses ${directory} to stop`)
       await systemTimers.sleep(LOOK_PERIOD_MS)
     }
   }

@@ -5,7 +5,7 @@ import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT, usageError } from '../exit.ts'
 import { type Faulty, shortageOf, simulationOptions } from '../simulate/options.ts'
-import { printData, printJson, printNote } from '../terminal/output.ts'
+import { printData, printJson, printNote, stdoutFailed } from '../terminal/output.ts'
 import { type LimitOptions, limitOptions, limitsOf } from './limits.ts'
 import {
   assuranceOption,
@@ -135,6 +135,7 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   const onSignal = (): void =>
     interrupted.abort(new AskeeError('simulate/interrupted', 'interrupted; there is no verdict'))
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal)
+  stdoutFailed.addEventListener('abort', () => interrupted.abort(stdoutFailed.reason))
   if (given.scenario === 'revoke') return runRevocations(given, interrupted.signal)
   const limit = limitOptions().find(
     (option) => command.getOptionValueSource(option.attributeName()) === 'cli',

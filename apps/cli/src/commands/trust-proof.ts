@@ -1,11 +1,11 @@
-import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { silentLogger, systemClock, systemTimers } from '@askee/core'
+import { shellWord, silentLogger, systemClock, systemTimers } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
+import { asStarted } from '../terminal/hints.ts'
 import { printable, printData, printJson, printNote } from '../terminal/output.ts'
 import { type AgentOptions, agentOptions } from './consent/options.ts'
-import { readNamedFile } from './files.ts'
+import { readNamedFile, writeNamedFile } from './files.ts'
 import { withExecutor } from './local-executor.ts'
 import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
 
@@ -17,9 +17,14 @@ export function proofCommand(): Command {
     .argument('<file>', 'where to write it')
     .action(async (node: string, file: string, options: AgentOptions) => {
       const proof = await controlClient(options).fraudProof(node)
-      await writeFile(file, proof)
+      await writeNamedFile(file, proof)
       if (options.json === true) printJson({ file, bytes: proof.byteLength })
-      else printNote(`${file}: ${proof.byteLength} bytes. Anybody can check it with: askee trust verify FILE`)
+      else
+        printNote(
+          asStarted(
+            `${file}: ${proof.byteLength} bytes. Anybody can check it with: askee trust verify ${shellWord(file)}`,
+          ),
+        )
     })
 }
 

@@ -1,6 +1,7 @@
 import type { TrustChangeView, TrustedNodeView, TrustHistoryView, ZoneView } from '@askee/client'
 import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
+import { asTyped } from '../terminal/hints.ts'
 import { printable, printData, printJson } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { type AgentOptions, agentOptions } from './consent/options.ts'
@@ -37,7 +38,7 @@ function showCommand(): Command {
     .action(async (node: string, options: AgentOptions) => {
       const known = await controlClient(options).trustHistory(node)
       if (options.json === true) printJson(known)
-      else for (const line of trustLines(known)) printData(line)
+      else printData(asTyped(trustLines(known).join('\n')))
     })
 }
 
@@ -48,7 +49,7 @@ function historyCommand(): Command {
     .action(async (node: string, options: AgentOptions) => {
       const { changes } = await controlClient(options).trustHistory(node)
       if (options.json === true) printJson(changes)
-      else printData(historyTable(changes))
+      else printData(asTyped(historyTable(changes)))
     })
 }
 

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
 import { printable, printData, printJson } from '../terminal/output.ts'
@@ -74,7 +74,8 @@ async function update(options: UpdateOptions): Promise<void> {
     throw new AskeeError('update/no-file', `Version ${version} has no ${wanted}. Ask its maintainers for it.`)
   }
   if (options.json !== true) printData(newVersion(found))
-  const path = join(updates, file?.name ?? '')
+  // Absolute: apt and npm read a relative path as a package name, and tar reads one with a colon as a host.
+  const path = resolve(updates, file?.name ?? '')
   if (file !== undefined) writeDurably(path, await releases.read(file))
   if (canInstall(installation, options.data)) {
     await install(installation, { file: path, version }, agent)

@@ -1,46 +1,84 @@
 import { shellWord } from '@askee/core'
 
-/** Commands that errors tell people to type next, where their text does not name the agent yet. */
-const NAMED =
-  /\baskee (?:agent|audit accept|data accept-restored|consent list(?: --all)?|consent (?:resume|revoke)|campaigns|announce|discover|fleet leave|join|resume|rules (?:set|show)|invite (?:list|create)|submit|audit verify|keys paranoid leave)(?=$|[\s.,;:)])/g
+const AGENT_OPTIONS = ['--data', '--control']
+const TOKEN_OPTIONS = ['--device-key', '--pkcs11-module', '--pkcs11-token', '--pin-file']
+const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
 
-/** Every command that a text tells people to type. */
-const COMMANDS =
-  /(?<!npx )\baskee (?=(?:agent|announce|audit|authority|campaigns|consent|data|discover|doctor|finish|fleet|help|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|simulate|status|submit|trust|ui|update|wasm|why)\b)/g
+/**
+ * Commands that messages suggest, with the options that each inherits from the current command line. Commands that are
+ * meant for another machine (`fleet join`, `recovery keep-for`, `status --id`) or a new directory inherit none.
+ */
+const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
+  [
+    'agent|announce|discover|doctor|finish|join|leave|pause|profile|results|resume|status(?! --id)|submit|ui|update|why',
+    AGENT_OPTIONS,
+  ],
+  ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
+  ['campaigns(?: cancel| list)?', AGENT_OPTIONS],
+  [
+    'consent (?:list(?: --all)?|grant|history|offer|refuse|renew|resume|revoke|show|suspend|verify)',
+    AGENT_OPTIONS,
+  ],
+  ['fleet (?:leave|show|sync)|invite (?:create|list)|monitor (?:accept|partners)', AGENT_OPTIONS],
+  ['keys (?:backup|emergency|list|paranoid(?: enter| leave)?|request|rotate)', AGENT_OPTIONS],
+  ['keys root (?:certify|create|publish)', AGENT_OPTIONS],
+  ['personality(?: (?:fragments|partners|place|restore|shares|show))?', AGENT_OPTIONS],
+  ['recovery (?:appoint|backup|dismiss|drill|forget|key|status|use)', AGENT_OPTIONS],
+  ['rules (?:set|show|test)|trust (?:history|list|proof|show)', AGENT_OPTIONS],
+  ['keys restore', ['--data']],
+  ['data accept-restored', ['--data', ...TOKEN_OPTIONS, '--passphrase-file']],
+  ['authority (?:init|issue|lists|recover|renew-intermediate|revoke)', AUTHORITY_OPTIONS],
+]
 
-/** `text` with its commands as this one was started: who has Askee in a folder only types `npx askee`. */
+/** The word `askee`, unless it ends a path or another word. */
+const PROGRAM = String.raw`(?<![\w/\\.-])askee `
+
+/** A suggested command, with one capture group for each row of the table. */
+const SUGGESTION = new RegExp(
+  `${PROGRAM}(?:${INHERITED_OPTIONS.map(([commands]) => `(${commands})`).join('|')})(?=$|[\\s.,;:)'])`,
+  'g',
+)
+
+const ANY_COMMAND = new RegExp(
+  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|consent|data|discover|doctor|finish|fleet|help|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|simulate|status|submit|trust|ui|update|wasm|why)\\b)`,
+  'g',
+)
+
+/** Prefixes the commands in `text` with `npx` if this process was started that way. */
 export function asStarted(text: string, script = process.env.npm_lifecycle_script): string {
-  // Newer versions of npm put it in quotes.
-  return /^(['"]?)askee\1$/.test(script ?? '') ? text.replaceAll(COMMANDS, 'npx askee ') : text
+  // Newer versions of npm quote the script.
+  return /^(['"]?)askee\1$/.test(script ?? '') ? text.replaceAll(ANY_COMMAND, 'npx askee ') : text
 }
 
-/** The options of this very command that say which agent is meant, to be typed again; empty when none does. */
-export function agentOptionsOf(
-  argv: readonly string[],
-  options: readonly string[] = ['--data', '--control'],
-): string {
+/** The given options as they appear in `argv`, quoted for a shell, each after a space. By default, those that select the agent. */
+export function agentOptionsOf(argv: readonly string[], options: readonly string[] = AGENT_OPTIONS): string {
+  const own = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
   return options
     .map((option) => {
-      const at = argv.indexOf(option)
-      const value =
-        at === -1
-          ? argv.find((word) => word.startsWith(`${option}=`))?.slice(option.length + 1)
-          : argv[at + 1]
+      const at = own.findLastIndex((word) => word === option || word.startsWith(`${option}=`))
+      const value = own[at] === option ? own[at + 1] : own[at]?.slice(option.length + 1)
       return value === undefined ? '' : ` ${option} ${shellWord(value)}`
     })
     .join('')
 }
 
-/** `text` with every command in it aimed at the agent that `argv` named: copied literally it must not act on another one. */
+/** The options in `argv` that unlock the keys of an authority or fleet, in the format of {@link agentOptionsOf}. */
+export function authorityOptionsOf(argv: readonly string[]): string {
+  return agentOptionsOf(argv, AUTHORITY_OPTIONS)
+}
+
+/** Adds `--data` and similar options from `argv` to the commands in `text`, so that a pasted command reaches the same agent. */
 export function withAgentNamed(text: string, argv: readonly string[]): string {
-  return text.replaceAll(NAMED, (command) => {
-    // Without an agent there is no socket to name.
-    const options = command.includes('accept-restored') ? ['--data'] : ['--data', '--control']
-    return `${command}${agentOptionsOf(argv, options)}`
+  return text.replaceAll(SUGGESTION, (command, ...groups: unknown[]) => {
+    const [, options = []] = INHERITED_OPTIONS[groups.findIndex((group) => group !== undefined)] ?? []
+    const end = (groups[INHERITED_OPTIONS.length] as number) + command.length
+    const [rest = ''] = text.slice(end).split(/\n| askee /, 1)
+    const missing = options.filter((option) => !rest.includes(` ${option} `))
+    return command + agentOptionsOf(argv, missing)
   })
 }
 
-/** `text` with its commands as a person can type them here: as this one was started, and aimed at its agent. */
+/** Makes the commands in `text` ready to paste: applies {@link asStarted} and {@link withAgentNamed}. */
 export function asTyped(text: string, argv: readonly string[] = process.argv): string {
-  return asStarted(withAgentNamed(text, argv))
+  return withAgentNamed(asStarted(text), argv)
 }

@@ -1,46 +1,86 @@
 import { writeSync } from 'node:fs'
+import { hindranceText } from '@askee/core'
+import { EXIT } from '../exit.ts'
 
-/** Data goes to standard output. Written synchronously, so that an exit right after cuts nothing off. */
+const stdoutFailure = new AbortController()
+let isStdoutOptional = false
+
+/** Aborted when standard output fails. A command that prints without end stops then; any other finishes its job. */
+export const stdoutFailed: AbortSignal = stdoutFailure.signal
+
+/** Writes a line to standard output. The write is synchronous, so an immediate exit cuts nothing off. */
 export function printData(text: string): void {
-  writeAll(1, `${text}\n`)
+  printText(`${text}\n`)
 }
 
-/** A piece of data that others follow. */
-export function printText(text: string): void {
-  writeAll(1, text)
+/** Like {@link printData}, without the line break. */
+export function printText(text: string | Uint8Array): void {
+  if (stdoutFailed.aborted) return
+  const error = writeAll(1, text)
+  if (error !== undefined) onStdoutError(error)
 }
 
-/** One JSON value on a line of its own; 64-bit numbers as decimal text. */
+/** Writes one JSON value on a line of its own, with bigints as decimal strings. */
 export function printJson(value: unknown): void {
   printData(JSON.stringify(value, (_key, item) => (typeof item === 'bigint' ? item.toString() : item)))
 }
 
-/** Progress, notes and errors go to standard error. */
+/** Writes progress, a note or an error to standard error. A failure there has nowhere to be reported, and is ignored. */
 export function printNote(text: string): void {
-  writeAll(2, `${text}\n`)
+  printNoteText(`${text}\n`)
 }
 
-function writeAll(fd: number, text: string): void {
-  let bytes: Uint8Array = Buffer.from(text)
+/** Like {@link printNote}, without the line break. */
+export function printNoteText(text: string | Uint8Array): void {
+  writeAll(2, text)
+}
+
+/** Makes writes through `process.stdout` and `process.stderr` fail like those above, instead of crashing the process. */
+export function handleStreamErrors(): void {
+  process.stdout.off('error', onStdoutError).on('error', onStdoutError)
+  process.stderr.off('error', ignore).on('error', ignore)
+}
+
+/** For a service, whose job does not depend on what it prints: failed output does not change its exit code. */
+export function makeStdoutOptional(): void {
+  isStdoutOptional = true
+}
+
+function ignore(): void {}
+
+/** As in Unix tools, a closed pipe is silent and gives the exit code of SIGPIPE. Any other failure is an error. */
+function onStdoutError(error: NodeJS.ErrnoException): void {
+  if (stdoutFailed.aborted) return
+  // Node gives its child processes sockets instead of pipes, and those may also be reset.
+  const isClosed = error.code === 'EPIPE' || error.code === 'ECONNRESET'
+  if (!isClosed) printNote(`askee: cannot write to standard output: ${hindranceText(error)}`)
+  process.once('exit', (code) => {
+    if (code === EXIT.ok && !isStdoutOptional) process.exitCode = isClosed ? EXIT.closedPipe : EXIT.failure
+  })
+  stdoutFailure.abort(error)
+}
+
+function writeAll(fd: number, text: string | Uint8Array): NodeJS.ErrnoException | undefined {
+  let bytes = typeof text === 'string' ? Buffer.from(text) : text
   while (bytes.byteLength > 0) {
     try {
       bytes = bytes.subarray(writeSync(fd, bytes))
-    } catch (error) {
-      const code = (error as NodeJS.ErrnoException).code
-      if (code === 'EPIPE') return
-      // A pipe that its reader has not drained yet: wait a moment for room.
-      if (code === 'EAGAIN') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5)
-      else throw error
+    } catch (thrown) {
+      const error = thrown as NodeJS.ErrnoException
+      if (error.code !== 'EAGAIN') return error
+      // The pipe is full: wait for its reader.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5)
     }
   }
+  return undefined
 }
 
-/** Whether colours and redrawing are welcome on `stream` (https://no-color.org). */
+/** Whether colors and redrawing may be used on `stream` (https://no-color.org). */
 export function isFancy(stream: NodeJS.WriteStream): boolean {
   return stream.isTTY === true && process.env.NO_COLOR === undefined && process.env.TERM !== 'dumb'
 }
 
-/** Text that came from elsewhere, safe to print: control characters are made visible. */
+/** Escapes control and invisible characters, so that untrusted text is safe to print. */
 export function printable(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Co}\p{Cn}]/gu, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`)
 }

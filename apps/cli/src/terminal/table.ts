@@ -7,7 +7,7 @@ export interface Column {
 /** Rows as a table with aligned columns and a ruled head, for terminals of any width. */
 export function formatTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
   const widths = columns.map((column, i) =>
-    Math.max(column.title.length, ...rows.map((row) => (row[i] ?? '').length)),
+    rows.reduce((width, row) => Math.max(width, (row[i] ?? '').length), column.title.length),
   )
   const line = (cells: readonly string[]): string =>
     cells

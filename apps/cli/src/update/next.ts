@@ -6,6 +6,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   renameSync,
   rmSync,
   writeFileSync,
@@ -102,8 +103,10 @@ export async function putNextInPlace(
     rmSync(trial, { recursive: true, force: true })
     try {
       // One by one: Node copies no folder into itself.
-      for (const name of readdirSync(data))
-        copy(join(data, name), join(trial, name), (path) => !NOT_COPIED.test(join(name, path)))
+      for (const name of readdirSync(data).filter((entry) => existsSync(join(data, entry)))) {
+        // Through a copied symbolic link, the trial would upgrade the real data.
+        copy(realpathSync(join(data, name)), join(trial, name), (path) => !NOT_COPIED.test(join(name, path)))
+      }
       await runNext(next, ['agent', ...args, '--try', trial])
     } catch (error) {
       rmSync(next, { recursive: true, force: true })

@@ -1,4 +1,5 @@
 import { Command } from 'commander'
+import { asTyped } from '../../terminal/hints.ts'
 import { printData, printJson } from '../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
@@ -20,7 +21,9 @@ export function acceptCommand(): Command {
       printData(`a new log begins: ${audit.began.log}`)
       if (suspended.length > 0) {
         printData(
-          'these consents are suspended, because you may have revoked one since; resume each with askee consent resume:',
+          asTyped(
+            'these consents are suspended, because you may have revoked one since; resume each with askee consent resume:',
+          ),
         )
         for (const id of suspended) printData(`  ${id}`)
       }

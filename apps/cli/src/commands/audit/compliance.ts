@@ -1,6 +1,8 @@
 import type { ComplianceView } from '@askee/client'
+import { shellWord } from '@askee/core'
 import { Command, Option } from 'commander'
 import { EXIT } from '../../exit.ts'
+import { asTyped } from '../../terminal/hints.ts'
 import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
@@ -47,16 +49,12 @@ export function purgeCommand(): Command {
       )
       printData(lines.length === 0 ? 'nothing is held for too long: nothing was deleted' : lines.join('\n'))
       const [proof] = purged
-      if (proof !== undefined) {
-        printNote(
-          `The proof, for others: askee audit export FILE --removal ${proof.receipt.index} --reason TEXT`,
-        )
-      }
+      if (proof !== undefined) printNote(proofOf(proof.receipt.index))
     })
 }
 
 function proofOf(index: number): string {
-  return `The proof, for others: askee audit export FILE --removal ${index} --reason TEXT`
+  return asTyped(`The proof, for others: askee audit export FILE --removal ${index} --reason TEXT`)
 }
 
 const NOTHING_ELSE =
@@ -85,10 +83,13 @@ export function holdCommand(): Command {
         `hold ${hold}: nothing about ${printable(subject)} is purged or erased until its release. Recorded in entry ${receipt.index}`,
       )
       printNote(
-        `Other holds stay in force. To release this one, give its number: askee audit release ${printable(subject)} --hold ${hold} --reason TEXT`,
+        asTyped(
+          `Other holds stay in force. To release this one, give its number: askee audit release ${shellWord(printable(subject))} --hold ${hold} --reason TEXT`,
+        ),
       )
       // The hold itself is the only act.
-      if ((await client.auditLog({ about: subject, limit: 2 })).entries.length < 2) printNote(NOTHING_ELSE)
+      if ((await client.auditLog({ about: subject, limit: 2 })).entries.length < 2)
+        printNote(asTyped(NOTHING_ELSE))
     })
 }
 
@@ -123,7 +124,7 @@ export function eraseCommand(): Command {
         printData(
           `${erased.contents === 1 ? '1 content' : `${erased.contents} contents`} erased, this request among them: nobody can read them again. Recorded in entry ${erased.receipt.index}`,
         )
-        if (erased.contents < 2) printNote(NOTHING_ELSE)
+        if (erased.contents < 2) printNote(asTyped(NOTHING_ELSE))
         else printNote(proofOf(erased.receipt.index))
       }
     })

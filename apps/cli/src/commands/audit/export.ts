@@ -2,9 +2,10 @@ import { createHash } from 'node:crypto'
 import { type FileHandle, open, rm, stat } from 'node:fs/promises'
 import type { VerifiedExport } from '@askee/audit'
 import type { ControlClient } from '@askee/client'
-import { AskeeError, errorCode, hindranceText, type NodeId, shellWord } from '@askee/core'
+import { AskeeError, errorCode, fileError, hindranceText, type NodeId, shellWord } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
+import { asStarted } from '../../terminal/hints.ts'
 import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { readNamedFile } from '../files.ts'
@@ -58,7 +59,7 @@ export function exportCommand(): Command {
         await handle.sync()
       } catch (error) {
         await rm(path, { force: true })
-        throw error
+        throw fileError(error, path) ?? error
       } finally {
         await handle.close()
       }
@@ -66,7 +67,9 @@ export function exportCommand(): Command {
       if (options.json === true) printJson({ file: path, bytes: file.byteLength, digest })
       else {
         printData(`${path}: ${file.byteLength} bytes, SHA-256 ${digest}`)
-        printNote(`Anybody can check it, without an agent: askee audit verify-export ${shellWord(path)}`)
+        printNote(
+          asStarted(`Anybody can check it, without an agent: askee audit verify-export ${shellWord(path)}`),
+        )
       }
     })
 }

@@ -1,11 +1,11 @@
-import { writeFile } from 'node:fs/promises'
 import type { AuthorityInit } from '@askee/agent/authority'
 import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
 import { shellWord } from '@askee/core'
 import { Argument, Command, Option } from 'commander'
+import { asTyped } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from '../device-key.ts'
-import { readNamedFile } from '../files.ts'
+import { readNamedFile, writeNamedFile } from '../files.ts'
 import { listOf } from '../options.ts'
 
 export interface AuthorityOptions extends DeviceKeyOptions {
@@ -73,7 +73,7 @@ export function issueCommand(): Command {
           authority.issue(asked, options.allow),
         )
         const { node, capabilities, notAfter } = await verifyIssued(directory, pem)
-        await writeFile(file, pem)
+        await writeNamedFile(file, pem)
         if (options.json === true) return printJson({ node, serial, capabilities, notAfter, file })
         printData(
           `certificate ${serial} of ${node} until ${new Date(notAfter).toISOString()}: ${capabilities.join(', ')}`,
@@ -134,7 +134,9 @@ export function renewCommand(): Command {
         printNote(`Publish ${name}.pem and ${name}-list.pem too.`)
         if (old.isRevoked) return printNote('Its nodes need new certificates; root-list.pem says so.')
         printNote(
-          `In four days its certificates will have expired. Then run: askee authority revoke ${shellWord(directory)} ${old.serial} superseded`,
+          asTyped(
+            `In four days its certificates will have expired. Then run: askee authority revoke ${shellWord(directory)} ${old.serial} superseded`,
+          ),
         )
       },
     )

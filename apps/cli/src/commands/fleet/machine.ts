@@ -1,10 +1,13 @@
-import { readFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline/promises'
 import type { FleetView } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
+import { EXIT } from '../../exit.ts'
+import { asTyped } from '../../terminal/hints.ts'
 import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { readNamedFile } from '../files.ts'
 import { controlClient } from '../options.ts'
 import { time } from '../why.ts'
 
@@ -15,7 +18,8 @@ export function joinCommand(): Command {
     .argument('<code>', 'from its operator: askee-fleet-…, or a file that holds it')
     .option('--yes', 'do not ask')
     .action(async (given: string, options: AgentOptions & { yes?: boolean }) => {
-      const code = given.startsWith('askee-fleet-') ? given : await readFile(given, 'utf8')
+      const isCode = given.startsWith('askee-fleet-') && !existsSync(given)
+      const code = isCode ? given : Buffer.from(await readNamedFile(given)).toString()
       const { readCode } = await import('@askee/agent/fleet')
       const { name, at } = readCode(code)
       if (options.yes !== true) await agreed(name, at)
@@ -29,7 +33,7 @@ async function agreed(name: string, at: string): Promise<void> {
 - when and how hard it works: its rules replace yours;
 - for whom it works: it accepts invitations in your name, as they are offered.
 It learns this machine's name and id, the version of Askee, and whether it works.
-You can still pause the work, end each consent, and leave: askee fleet leave
+You can still pause the work, end each consent, and leave: ${asTyped('askee fleet leave')}
 `,
   )
   if (!process.stdin.isTTY) {
@@ -59,8 +63,17 @@ export function showCommand(): Command {
 
 export function syncCommand(): Command {
   return agentOptions(new Command('sync'))
-    .description('ask for a new policy now; a machine also asks every minute')
-    .action(async (options: AgentOptions) => show(await controlClient(options).syncFleet(), options))
+    .description(
+      'ask for a new policy now, which a machine also does every minute; exit code 1 if the service does not answer',
+    )
+    .action(async (options: AgentOptions) => {
+      const client = controlClient(options)
+      const before = await client.fleet()
+      const after = await client.syncFleet()
+      show(after, options)
+      // The agent reports a failed request as a problem, not as an error.
+      if (after.fleet !== null && after.fleet.seen === before.fleet?.seen) process.exitCode = EXIT.failure
+    })
 }
 
 export function leaveCommand(): Command {

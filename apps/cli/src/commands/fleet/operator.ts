@@ -2,8 +2,8 @@ import type { FleetMachine, FleetPolicy } from '@askee/agent/fleet'
 import { createLogger, shellWord } from '@askee/core'
 import { Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
-import { agentOptionsOf } from '../../terminal/hints.ts'
-import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
+import { asStarted, authorityOptionsOf } from '../../terminal/hints.ts'
+import { makeStdoutOptional, printable, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { untilTold } from '../agent.ts'
 import { type AuthorityOptions, initOf, withKeys } from '../authority/issue.ts'
@@ -12,14 +12,6 @@ import { textIn } from '../rules.ts'
 import { time } from '../why.ts'
 
 const PORT = 7443
-/** What a folder's keys were locked with has to be named again for each use of them. */
-const KEY_OPTIONS = [
-  '--device-key',
-  '--device-passphrase-file',
-  '--pkcs11-module',
-  '--pkcs11-token',
-  '--pin-file',
-]
 
 /** `askee fleet init`: a certificate authority, and the folder of a fleet in it. */
 export function initCommand(): Command {
@@ -34,7 +26,9 @@ export function initCommand(): Command {
       const folder = shellWord(directory)
       printData(`fleet ${printable(name)} made in ${directory}`)
       printNote(
-        `Start its service: askee fleet serve ${folder}${agentOptionsOf(process.argv, KEY_OPTIONS)}\nLet machines in: askee fleet code ${folder} --machines 5`,
+        asStarted(
+          `Start its service: askee fleet serve ${folder}${authorityOptionsOf(process.argv)}\nLet machines in: askee fleet code ${folder} --machines 5`,
+        ),
       )
     })
 }
@@ -48,6 +42,7 @@ export function serveCommand(): Command {
       atAddress,
     )
     .action(async (directory: string, options: AuthorityOptions & { listen?: string }) => {
+      makeStdoutOptional()
       const { openFleet, serveFleet } = await import('@askee/agent/fleet')
       const { at } = openFleet(directory)
       const listen = options.listen ?? `0.0.0.0:${at.slice(at.lastIndexOf(':') + 1)}`
@@ -118,7 +113,8 @@ export function policyCommand(): Command {
         for (const link of links) readLink(link)
         const { readRules } = await import('@askee/governor/rules')
         const rules = options.rules === undefined ? null : await textIn(options.rules)
-        if (rules !== null) readRules(rules)
+        const { rulesWarnings } = await import('../rules-lines.ts')
+        if (rules !== null) for (const warning of rulesWarnings(readRules(rules))) printNote(warning)
         const { number } = await publishPolicy(initOf(directory, options), {
           rules,
           invitations: links,
@@ -126,7 +122,7 @@ export function policyCommand(): Command {
         })
         if (options.json === true) return printJson({ number })
         printData(`policy ${number} is signed`)
-        printNote(`Machines have it within a minute: askee fleet machines ${shellWord(directory)}`)
+        printNote(asStarted(`Machines have it within a minute: askee fleet machines ${shellWord(directory)}`))
       },
     )
 }

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fileStateSchema, monitorStateSchema } from '@askee/behavior/monitor'
 import { AskeeError, fileError, shellWord } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import envPaths from 'env-paths'
 import { z } from 'zod'
+import { normalizePath } from '../../paths.ts'
 
 /** What is known of a folder between two runs. */
 const stateSchema = z.object({
@@ -17,8 +18,12 @@ export type WatchState = z.output<typeof stateSchema>
 
 /** Where it is kept when nothing else is said: for each folder a file of its own. */
 export function defaultStatePath(folder: string): string {
-  const name = createHash('sha256').update(resolve(folder)).digest('hex').slice(0, 16)
-  return join(envPaths('askee', { suffix: '' }).log, 'monitor', `${name}.json`)
+  const logs = normalizePath(envPaths('askee', { suffix: '' }).log)
+  const pathFor = (absolute: string): string =>
+    join(logs, 'monitor', `${createHash('sha256').update(absolute).digest('hex').slice(0, 16)}.json`)
+  // Earlier versions did not resolve symbolic links.
+  const legacy = pathFor(resolve(folder))
+  return existsSync(legacy) || !existsSync(folder) ? legacy : pathFor(realpathSync(folder))
 }
 
 /**

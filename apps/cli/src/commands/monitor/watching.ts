@@ -1,7 +1,7 @@
 import { createMonitor, type FileDamage, type FileState, readFolder } from '@askee/behavior/monitor'
 import { errorCode, errorText, systemClock, systemTimers } from '@askee/core'
 import { count } from '../../terminal/count.ts'
-import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
+import { printable, printData, printJson, printNote, stdoutFailed } from '../../terminal/output.ts'
 import { damageLines, type SourceReport, sourceLines, sourceReport } from './report.ts'
 import { defaultStatePath, readState, writeState } from './state.ts'
 import type { WatchOptions } from './watch.ts'
@@ -51,7 +51,7 @@ export async function watch(folder: string, options: WatchOptions): Promise<void
   const states = new Map<string, string>()
   changed(first, states)
   let trouble = ''
-  for (let looks = 1; await hasSlept(stopped.signal); looks++) {
+  for (let looks = 1; await hasSlept(AbortSignal.any([stopped.signal, stdoutFailed])); looks++) {
     try {
       const next = changed(await look(), states)
       if (next.sources.length + next.damages.length > 0) print(next)

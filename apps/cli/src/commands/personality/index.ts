@@ -33,7 +33,7 @@ function showCommand(): Command {
       if (node === undefined) return showPersonality(await client.personality(), options)
       const other = await client.personalityOf(node)
       if (options.json === true) return printJson(other)
-      for (const line of announcedLines(other)) printData(line)
+      printData(announcedLines(other).join('\n'))
     })
 }
 
@@ -46,7 +46,7 @@ function partnersCommand(): Command {
       if (node !== undefined) {
         const partner = await client.partner(node)
         if (options.json === true) return printJson(partner)
-        for (const line of partnerLines(partner)) printData(line)
+        printData(partnerLines(partner).join('\n'))
         return
       }
       const partners = await client.partners()

@@ -12,7 +12,7 @@ import type { AgentOptions } from '../consent/options.ts'
 
 export function showPersonality(view: PersonalityView, { json }: AgentOptions): void {
   if (json === true) printJson(view)
-  else for (const line of personalityLines(view)) printData(line)
+  else printData(personalityLines(view).join('\n'))
 }
 
 const WHY: Readonly<Record<ExchangeRequest['setting'], string>> = {

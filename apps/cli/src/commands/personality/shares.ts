@@ -1,4 +1,5 @@
 import { Command } from 'commander'
+import { asTyped } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { assertEmptyFolder, readShareFile, writeShareFiles } from '../keys/root/share-files.ts'
@@ -56,7 +57,9 @@ export function restoreCommand(): Command {
       const shares = files.map(({ share }) => share)
       showPersonality(await controlClient(options).restorePersonality(shares), options)
       printNote(
-        'For one day the agent asks its former partners about it. askee personality shows what they remember.',
+        asTyped(
+          'For one day the agent asks its former partners about it. askee personality shows what they remember.',
+        ),
       )
     })
 }

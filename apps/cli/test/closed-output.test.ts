@@ -1,0 +1,72 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createControlClient } from '@askee/client'
+import { afterAll, describe, expect, it } from 'vitest'
+import { ended, MAIN } from '../../../test/e2e/askee.ts'
+import { writeNamedFile } from '../src/commands/files.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'askee-closed-output-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+type Sink = 'open' | 'closed' | 'full'
+
+function start(args: readonly string[], stdout: Sink, stderr: Sink = 'open'): ChildProcess {
+  const full = openSync('/dev/full', 'w')
+  const sinks = [stdout, stderr].map((sink) => (sink === 'full' ? full : 'pipe'))
+  const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', ...sinks] })
+  closeSync(full)
+  if (stdout === 'closed') child.stdout?.destroy()
+  if (stderr === 'closed') child.stderr?.destroy()
+  return child
+}
+
+describe.skipIf(!existsSync('/dev/full'))('output that cannot be written', () => {
+  const DISK_FULL = /^askee: cannot write to standard output: the disk is full[^\n]*\n$/
+
+  // Commander writes help through process.stdout; commands write through terminal/output.ts.
+  it('CLI-1 a closed pipe ends a command silently with exit code 141', async () => {
+    expect(await ended(start(['--help'], 'closed'))).toMatchObject({ code: 141, stderr: '' })
+  })
+
+  it('CLI-1 a full disk gives one line and exit code 1', async () => {
+    const { code, stderr } = await ended(start(['--help'], 'full'))
+    expect([code, stderr]).toEqual([1, expect.stringMatching(DISK_FULL)])
+  })
+
+  it('CLI-1 a failed command keeps its exit code when it can print nothing', async () => {
+    const { code } = await ended(start(['status', '--json', '--data', folder], 'full', 'full'))
+    expect(code).toBe(3)
+  })
+
+  it('CLI-1 a command that would print forever stops when its reader is gone', async () => {
+    const telemetry = join(folder, 'telemetry')
+    mkdirSync(telemetry)
+    const args = ['monitor', 'watch', telemetry, '--json', '--state', join(folder, 'state.json')]
+    expect(await ended(start(args, 'closed'))).toMatchObject({ code: 141, stderr: '' })
+  })
+
+  it('CLI-1 a full disk under an output file is reported with the path', async () => {
+    await expect(writeNamedFile('/dev/full', 'x')).rejects.toThrow('/dev/full: the disk is full')
+  })
+
+  it.each([['full', 'closed']] as const)(
+    'CLI-1 an agent keeps running with its output %s and its log %s',
+    async (stdout, stderr) => {
+      const data = join(folder, stdout)
+      const network = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
+      const agent = start(['agent', '--data', data, '--executor', 'portable', ...network], stdout, stderr)
+      const exited = once(agent, 'exit')
+      try {
+        const client = createControlClient(join(data, 'control.sock'))
+        await expect.poll(() => client.status(), { timeout: 60_000 }).toHaveProperty('node')
+        await client.stop()
+        expect(await exited).toEqual([0, null])
+      } finally {
+        agent.kill()
+      }
+    },
+  )
+})

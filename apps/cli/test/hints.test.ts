@@ -1,0 +1,40 @@
+import type { Command } from 'commander'
+import { expect, it } from 'vitest'
+import { createProgram } from '../src/program.ts'
+import { withAgentNamed } from '../src/terminal/hints.ts'
+
+/** Meant for another machine or a new directory; `askee run` appears in messages only as prose. */
+const INHERIT_NOTHING = ['run', 'fleet join', 'recovery keep-for', 'recovery restore', 'trust verify']
+
+function leaves(command: Command, path: string[] = []): [string, Command][] {
+  if (command.commands.length === 0) return [[path.join(' '), command]]
+  return command.commands.flatMap((inner) => leaves(inner, [...path, inner.name()]))
+}
+
+it('CLI-1 every suggested command inherits --data and --control exactly if it accepts them', () => {
+  const argv = ['--data', 'D', '--control', 'C']
+  const commands = leaves(createProgram()).filter(([name]) => !INHERIT_NOTHING.includes(name))
+  const expected = commands.map(([name, { options }]) => {
+    const has = (flag: string): boolean => options.some(({ long }) => long === flag)
+    return `askee ${name}${has('--data') ? ' --data D' : ''}${has('--control') ? ' --control C' : ''}`
+  })
+  expect(commands.map(([name]) => withAgentNamed(`askee ${name}`, argv))).toEqual(expected)
+})
+
+it.each([
+  ['an option that it already has', 'askee agent --data /new', ['--data', '/old']],
+  ["a program's own arguments", 'askee agent', ['run', 'p.wasm', '--', '--data', 'x']],
+  ['options when it is for another machine', 'theirs: askee status --id', ['--data', '/a']],
+  ['options when it is part of a path', '/opt/askee agent is missing', ['--data', '/a']],
+])('CLI-1 a suggested command does not inherit %s', (_what, text, argv) => {
+  expect(withAgentNamed(text, argv)).toBe(text)
+})
+
+it('CLI-1 a suggested command inherits the last --data, with dollar signs intact', () => {
+  expect(withAgentNamed('askee why', ['--data', '/a', '--data=/$&b'])).toBe("askee why --data '/$&b'")
+})
+
+it('CLI-1 a suggested command that opens keys inherits the options that unlock them', () => {
+  const argv = ['--device-key', 'passphrase', '--device-passphrase-file', 'p']
+  expect(withAgentNamed('askee authority lists ca', argv)).toBe(`askee authority lists ${argv.join(' ')} ca`)
+})
