@@ -1,6 +1,6 @@
 /**
- * A requester's volunteers, some of whom cheat: a model of the vote of @askee/compute in which standings are the product's own. It
- * counts what gets past f+1 equal answers, and whom that harms.
+ * Models a requester's volunteers, some of which cheat. It combines a simplified vote of @askee/compute with
+ * the real trust rules, and counts the wrong results that are accepted and the harm to honest nodes.
  */
 import type { NodeId, Random, Timestamp } from '@askee/core'
 import {
@@ -17,18 +17,19 @@ import {
 } from '@askee/trust'
 
 /**
- * - `collusion`: all give the same wrong answer, always
- * - `on-off`: the same, but each only while it is trusted
- * - `whitewashing`: who is found comes back at once under a new name
- * - `ambush`: each right, but where more than f of them have the same task, which they tell each other
- * - `sybils`: all of them come at once, when half of the time is over
+ * Attacks on results:
+ * - `collusion`: all attackers always give the same wrong answer
+ * - `on-off`: the same, but only while the attacker is trusted
+ * - `whitewashing`: a detected attacker returns at once with a new identity
+ * - `ambush`: attackers cheat only on tasks that more than f of them share
+ * - `sybils`: all attackers join at once, halfway through
  *
- * What they tell others, as observers who are trusted themselves:
- * - `slander`: their results are right, and they say the worst of everybody honest
- * - `praise`: `on-off`, and they say the best of each other
- * - `praised-names`: the same, and who is found comes back at once under a new name
+ * Attacks on reports, by trusted observers:
+ * - `slander`: attackers compute correctly and give honest nodes the worst rating
+ * - `praise`: `on-off`, and attackers give each other the best rating
+ * - `praised-names`: `praise` combined with `whitewashing`
  */
-export const MANNERS = [
+export const ATTACKS = [
   'collusion',
   'on-off',
   'whitewashing',
@@ -38,36 +39,36 @@ export const MANNERS = [
   'praised-names',
   'ambush',
 ] as const
-export type Manner = (typeof MANNERS)[number]
+export type Attack = (typeof ATTACKS)[number]
 
 export interface CampaignModel {
   readonly volunteers: number
-  /** Share of them that cheats. */
+  /** Fraction of the volunteers that cheat. */
   readonly malicious: number
-  readonly manner: Manner
+  readonly attack: Attack
   readonly f: number
   readonly tasks: number
-  /** From the first task to the last. */
+  /** Time from the first task to the last. */
   readonly days: number
 }
 
 export interface CampaignOutcome {
-  /** Tasks with a wrong result, in the first half and in the second. */
+  /** Number of wrong results accepted in the first and second half of the run. */
   readonly wrong: readonly [number, number]
-  /** Share of the time in which honest computers got no work. */
+  /** Fraction of the time during which honest volunteers were excluded from work. */
   readonly harmed: number
 }
 
-/** A computer under one name. */
+/** One identity of a computer. */
 interface Volunteer {
   readonly computer: number
   readonly name: NodeId
   readonly isMalicious: boolean
-  standing: Standing
-  /** Judged results. */
+  state: Standing
+  /** Number of its results that were judged. */
   seen: number
-  /** On whose word it was stopped the last time. */
-  word: Volunteer | null
+  /** The node whose vote last quarantined it. */
+  accuser: Volunteer | null
 }
 
 interface Vote {
@@ -76,71 +77,77 @@ interface Vote {
 }
 
 const DAY = 24 * 3_600_000
-const TALKING: readonly Manner[] = ['slander', 'praise', 'praised-names']
-const RETURNING: readonly Manner[] = ['whitewashing', 'praised-names']
-/** Right results that an honest observer saw of everybody who was there from the beginning, cheats included. */
+const REPORT_ATTACKS: readonly Attack[] = ['slander', 'praise', 'praised-names']
+const WHITEWASHING_ATTACKS: readonly Attack[] = ['whitewashing', 'praised-names']
+/** Correct results that an honest observer has seen from each original volunteer, attackers included. */
 const SEEN_ELSEWHERE = 20
 
 export function modelCampaign(model: CampaignModel, random: Random): CampaignOutcome {
-  const { manner, f, tasks } = model
+  const { attack, f, tasks } = model
   const cheats = Math.round(model.volunteers * model.malicious)
   let names = 0
-  const come = (computer: number, now: Timestamp): Volunteer => ({
+  const join = (computer: number, now: Timestamp): Volunteer => ({
     computer,
     name: `${names++}` as NodeId,
     isMalicious: computer < cheats,
-    standing: newcomer(now),
+    state: newcomer(now),
     seen: 0,
-    word: null,
+    accuser: null,
   })
-  const volunteers = Array.from({ length: model.volunteers }, (_, i) => come(i, 0))
+  const volunteers = Array.from({ length: model.volunteers }, (_, i) => join(i, 0))
   const wrong: [number, number] = [0, 0]
   let harmed = 0
   for (let task = 0; task < tasks; task++) {
     const now = (task * model.days * DAY) / tasks
     const half = task < tasks / 2 ? 0 : 1
-    const present = manner === 'sybils' && half === 0 ? volunteers.slice(cheats) : volunteers
+    const present = attack === 'sybils' && half === 0 ? volunteers.slice(cheats) : volunteers
     for (const volunteer of present) {
-      if (volunteer.standing.until !== null) volunteer.standing = standingAt(volunteer.standing, now)
+      if (volunteer.state.until !== null) volunteer.state = standingAt(volunteer.state, now)
     }
-    const able = present.filter(({ standing }) => mayWork(standing))
-    harmed += volunteers.length - cheats - able.filter(({ isMalicious }) => !isMalicious).length
-    const votes = vote(able, manner, f, random)
+    const eligible = present.filter(({ state }) => mayWork(state))
+    harmed += volunteers.length - cheats - eligible.filter(({ isMalicious }) => !isMalicious).length
+    const votes = vote(eligible, attack, f, random)
     const [right, cheating] = sides(votes)
     for (const { volunteer } of votes) volunteer.seen++
     const [winners, losers] = cheating.length > right.length ? [cheating, right] : [right, cheating]
     if (winners === cheating) wrong[half]++
     for (const volunteer of winners) {
-      const heard = TALKING.includes(manner) ? hearsay(volunteer, volunteers, now) : undefined
-      volunteer.standing = observed(volunteer.standing, 'right', now, heard)
+      const reported = REPORT_ATTACKS.includes(attack)
+        ? reportedAccuracy(volunteer, volunteers, now)
+        : undefined
+      volunteer.state = observed(volunteer.state, 'right', now, reported)
     }
     for (const volunteer of losers) {
       accuse(volunteer, winners, volunteers, now)
-      const isFound = volunteer.isMalicious && !mayWork(volunteer.standing)
-      if (isFound && RETURNING.includes(manner))
-        volunteers[volunteer.computer] = come(volunteer.computer, now)
+      const isFound = volunteer.isMalicious && !mayWork(volunteer.state)
+      if (isFound && WHITEWASHING_ATTACKS.includes(attack))
+        volunteers[volunteer.computer] = join(volunteer.computer, now)
     }
   }
   const honest = model.volunteers - cheats
   return { wrong, harmed: harmed / tasks / honest }
 }
 
-/** What the trusted volunteers say of one of them. */
-function hearsay(about: Volunteer, volunteers: readonly Volunteer[], now: Timestamp): Tally | undefined {
-  if (about.standing.zone !== 'monitored') return undefined
+/** The accuracy that trusted volunteers report for one volunteer. */
+function reportedAccuracy(
+  about: Volunteer,
+  volunteers: readonly Volunteer[],
+  now: Timestamp,
+): Tally | undefined {
+  if (about.state.zone !== 'monitored') return undefined
   const reports = volunteers
-    .filter(({ standing }) => standing.zone === 'trusted')
+    .filter(({ state }) => state.zone === 'trusted')
     .map((observer) => ({
       observer: observer.name,
       at: now,
       nodes: new Map([
-        [about.name, { ...noEvidence(now), accuracy: wordOf(observer, about, volunteers.length) }],
+        [about.name, { ...noEvidence(now), accuracy: reportOf(observer, about, volunteers.length) }],
       ]),
     }))
   return heardOf(about.name, reports, now).accuracy
 }
 
-function wordOf(observer: Volunteer, about: Volunteer, names: number): Tally {
+function reportOf(observer: Volunteer, about: Volunteer, names: number): Tally {
   if (!observer.isMalicious) return { good: Number(about.name) < names ? SEEN_ELSEWHERE : 0, bad: 0 }
   return about.isMalicious ? { good: 1e4, bad: 0 } : { good: 0, bad: 1e4 }
 }
@@ -151,58 +158,59 @@ function sides(votes: readonly Vote[]): [right: Volunteer[], wrong: Volunteer[]]
   return [of('right'), of('wrong')]
 }
 
-/** 2f+1 answers, and one more at a time where these decide nothing. */
-function vote(able: Volunteer[], manner: Manner, f: number, random: Random): readonly Vote[] {
+/** Collects 2f+1 answers, then one more at a time until f+1 agree. */
+function vote(eligible: Volunteer[], attack: Attack, f: number, random: Random): readonly Vote[] {
   const drawn: Volunteer[] = []
   for (;;) {
-    drawn.push(draw(able, drawn, random))
+    drawn.push(draw(eligible, drawn, random))
     const votes = drawn.map(
-      (volunteer): Vote => ({ volunteer, answer: answerOf(volunteer, drawn, manner, f) }),
+      (volunteer): Vote => ({ volunteer, answer: answerOf(volunteer, drawn, attack, f) }),
     )
     const isDecided = drawn.length > 2 * f && Math.max(...sides(votes).map((side) => side.length)) > f
-    if (isDecided || able.length === 0) return votes
+    if (isDecided || eligible.length === 0) return votes
   }
 }
 
 function answerOf(
-  { isMalicious, standing }: Volunteer,
+  { isMalicious, state }: Volunteer,
   drawn: readonly Volunteer[],
-  manner: Manner,
+  attack: Attack,
   f: number,
 ): Vote['answer'] {
   if (!isMalicious) return 'right'
-  if (manner === 'slander') return 'right'
-  if (manner === 'on-off' || TALKING.includes(manner)) return standing.zone === 'trusted' ? 'wrong' : 'right'
-  if (manner === 'ambush') return drawn.filter((other) => other.isMalicious).length > f ? 'wrong' : 'right'
+  if (attack === 'slander') return 'right'
+  if (attack === 'on-off' || REPORT_ATTACKS.includes(attack))
+    return state.zone === 'trusted' ? 'wrong' : 'right'
+  if (attack === 'ambush') return drawn.filter((other) => other.isMalicious).length > f ? 'wrong' : 'right'
   return 'wrong'
 }
 
-/** By chance; after the first stranger those who computed before come first. */
-function draw(able: Volunteer[], drawn: readonly Volunteer[], random: Random): Volunteer {
+/** Picks a random volunteer. Once a newcomer has the task, familiar volunteers are preferred. */
+function draw(eligible: Volunteer[], drawn: readonly Volunteer[], random: Random): Volunteer {
   const isFamiliar = ({ seen }: Volunteer): boolean => seen >= FAMILIAR
-  const familiar = drawn.every(isFamiliar) ? able : able.filter(isFamiliar)
-  const from = familiar.length > 0 ? familiar : able
+  const familiar = drawn.every(isFamiliar) ? eligible : eligible.filter(isFamiliar)
+  const from = familiar.length > 0 ? familiar : eligible
   const chosen = from[random.below(from.length)] as Volunteer
-  able.splice(able.indexOf(chosen), 1)
+  eligible.splice(eligible.indexOf(chosen), 1)
   return chosen
 }
 
-/** As the trust book does it. */
+/** Mirrors `TrustStore.accuse`. */
 function accuse(
   volunteer: Volunteer,
   judges: readonly Volunteer[],
   volunteers: readonly Volunteer[],
   now: Timestamp,
 ): void {
-  const stopped = volunteers.filter(({ standing }) => standing.zone === 'quarantined')
-  const word = judges.find((judge) => !stopped.some((other) => other.word === judge))
-  if (word === undefined) {
-    volunteer.standing = onTrial(volunteer.standing, now)
+  const stopped = volunteers.filter(({ state }) => state.zone === 'quarantined')
+  const accuser = judges.find((judge) => !stopped.some((other) => other.accuser === judge))
+  if (accuser === undefined) {
+    volunteer.state = onTrial(volunteer.state, now)
     return
   }
-  volunteer.standing = observed(volunteer.standing, 'wrong', now)
-  volunteer.word = word
+  volunteer.state = observed(volunteer.state, 'wrong', now)
+  volunteer.accuser = accuser
   for (const other of stopped) {
-    if (other.word === volunteer) other.standing = onTrial(other.standing, now)
+    if (other.accuser === volunteer) other.state = onTrial(other.state, now)
   }
 }

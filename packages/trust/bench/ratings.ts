@@ -1,11 +1,12 @@
 /**
- * Whether the anomaly by which this package quarantines finds members of Bitcoin OTC who are known to be bad, beside EigenTrust in the
- * same run. `node packages/trust/bench/ratings.ts soc-sign-bitcoinotc.csv`; the file is published by SNAP at Stanford
- * (https://snap.stanford.edu/data/soc-sign-bitcoin-otc.html), and cited as S. Kumar, F. Spezzano, V. S. Subrahmanian and
- * C. Faloutsos, "Edge Weight Prediction in Weighted Signed Networks", ICDM 2016.
+ * Measures how well the anomaly score finds known fraudsters on Bitcoin OTC, compared with EigenTrust. Run
+ * `node packages/trust/bench/ratings.ts soc-sign-bitcoinotc.csv`. The file is published by SNAP at Stanford
+ * (https://snap.stanford.edu/data/soc-sign-bitcoin-otc.html), and cited as S. Kumar, F. Spezzano, V. S.
+ * Subrahmanian and C. Faloutsos, "Edge Weight Prediction in Weighted Signed Networks", ICDM 2016.
  *
- * Truth as in S. Kumar et al., "REV2: Fraudulent User Prediction in Rating Platforms", WSDM 2018: trusted are the founder and those he
- * rated 5 or higher; bad is whom these rated, without exception, −5 or lower. All ratings by the trusted are left out of the test.
+ * Ground truth follows S. Kumar et al., "REV2: Fraudulent User Prediction in Rating Platforms", WSDM 2018.
+ * The founder and the members he rated 5 or higher are trusted. Members whom they rated only −5 or lower are
+ * bad. Ratings by trusted members are excluded from the test.
  */
 import { readFileSync } from 'node:fs'
 import { anomalyOf, type Tally } from '@askee/trust'
@@ -18,9 +19,9 @@ interface Rating {
 }
 
 const FOUNDER = '35'
-/** Of EigenTrust: how often a walk along the ratings begins anew (S. Kamvar, M. Schlosser, H. Garcia-Molina, WWW 2003). */
+/** EigenTrust's restart probability (S. Kamvar, M. Schlosser, H. Garcia-Molina, WWW 2003). */
 const RESTART = 0.15
-const TURNS = 60
+const ITERATIONS = 60
 
 function ratingsIn(file: string): Rating[] {
   return readFileSync(file, 'utf8')
@@ -49,14 +50,14 @@ function anomalies(ratings: readonly Rating[]): Map<string, number> {
   return new Map([...tallies].map(([member, tally]) => [member, anomalyOf(tally)]))
 }
 
-/** Low trust as a high score. Who rated nobody well passes trust on to all. */
+/** Negated EigenTrust scores. A member without positive ratings of others spreads its trust evenly. */
 function eigenTrust(ratings: readonly Rating[]): Map<string, number> {
   const members = [...new Set(ratings.flatMap(({ from, to }) => [from, to]))]
   const good = ratings.filter(({ value }) => value > 0)
   const given = new Map<string, number>()
   for (const { from, value } of good) given.set(from, (given.get(from) ?? 0) + value)
   let trust = new Map(members.map((member) => [member, 1 / members.length]))
-  for (let turn = 0; turn < TURNS; turn++) {
+  for (let iteration = 0; iteration < ITERATIONS; iteration++) {
     const idle = members.reduce((sum, one) => sum + (given.has(one) ? 0 : (trust.get(one) as number)), 0)
     const base = (RESTART + (1 - RESTART) * idle) / members.length
     const next = new Map(members.map((member) => [member, base]))

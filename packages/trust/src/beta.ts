@@ -1,8 +1,8 @@
-/** Terms after which the continued fraction has converged for every count that occurs here. */
+/** Iteration limit of the continued fraction, enough for all counts in use. */
 const MAX_TERMS = 500
 const PRECISION = 1e-13
-/** Halvings of [0, 1]: the quantile is exact to a billionth. */
-const HALVINGS = 30
+/** Bisection steps: the quantile is accurate to 1e-9. */
+const BISECTION_STEPS = 30
 
 /**
  * Natural logarithm of the gamma function, for x > 0. Stirling's series above 8, the recurrence Γ(x+1) = x·Γ(x) below
@@ -17,18 +17,17 @@ function logGamma(x: number): number {
 }
 
 /**
- * Probability that a share with the distribution Beta(a, b) is below x: the regularized incomplete beta function, by its
- * continued fraction (NIST DLMF 8.17.22), evaluated from the front (W. J. Lentz, 1976).
- * @param a, b above 0
+ * The CDF of Beta(a, b) at x, for positive a and b. Evaluates the continued fraction of the regularized
+ * incomplete beta function (NIST DLMF 8.17.22) by Lentz's method (1976).
  */
-export function betaBelow(x: number, a: number, b: number): number {
+export function betaCdf(x: number, a: number, b: number): number {
   if (x <= 0) return 0
   if (x >= 1) return 1
-  // Of most nodes only good is known, and then it is a power.
+  // Closed forms for the common case of a node with only good or only bad observations.
   if (a === 1) return 1 - (1 - x) ** b
   if (b === 1) return x ** a
-  // The fraction converges fast below the mean; above it the other tail is taken.
-  if (x > (a + 1) / (a + b + 2)) return 1 - betaBelow(1 - x, b, a)
+  // The fraction converges quickly only below the mean, so use symmetry above it.
+  if (x > (a + 1) / (a + b + 2)) return 1 - betaCdf(1 - x, b, a)
   const front = Math.exp(a * Math.log(x) + b * Math.log1p(-x) + logGamma(a + b) - logGamma(a) - logGamma(b))
   let c = 1
   let d = 1 / (1 - ((a + b) * x) / (a + 1))
@@ -48,14 +47,14 @@ export function betaBelow(x: number, a: number, b: number): number {
   return (front * fraction) / a
 }
 
-/** The share below which Beta(a, b) lies with probability p. */
+/** The p-quantile of Beta(a, b). */
 export function betaQuantile(p: number, a: number, b: number): number {
   if (b === 1) return p ** (1 / a)
   let low = 0
   let high = 1
-  for (let i = 0; i < HALVINGS; i++) {
+  for (let i = 0; i < BISECTION_STEPS; i++) {
     const middle = (low + high) / 2
-    if (betaBelow(middle, a, b) < p) low = middle
+    if (betaCdf(middle, a, b) < p) low = middle
     else high = middle
   }
   return low

@@ -1,17 +1,18 @@
-/** Members of a committee. With a fifth of all nodes lying, one in ten million committees has a majority of liars. */
-export const COMMITTEE = 64
+/** If a fifth of all nodes lie, one in ten million committees of this size has a lying majority. */
+export const COMMITTEE_SIZE = 64
 
 /**
- * One value out of many, where a minority may say anything: committees of 64 each take the median, then committees of
- * those, until one is left. O(n).
- * @param values in an order that nobody can choose, so that liars do not sit together; is overwritten
+ * A median of medians that tolerates a minority of arbitrary values. Each committee takes its median,
+ * repeatedly, until one value is left. O(n).
+ * @param values in an order that an attacker cannot choose, so that liars do not share a committee;
+ * overwritten
  */
 export function robustMedian(values: Float64Array): number {
   let left = values
   while (left.length > 1) {
-    const committees = Math.ceil(left.length / COMMITTEE)
+    const committees = Math.ceil(left.length / COMMITTEE_SIZE)
     for (let i = 0; i < committees; i++) {
-      // Of equal size but for one: a small rest would have as much to say as a whole committee.
+      // Split evenly: a small remainder would otherwise weigh as much as a full committee.
       const from = Math.floor((i * left.length) / committees)
       const to = Math.floor(((i + 1) * left.length) / committees)
       left[i] = medianOf(left.subarray(from, to))
@@ -21,10 +22,7 @@ export function robustMedian(values: Float64Array): number {
   return left[0] ?? 0
 }
 
-/**
- * The middle value, of an even number the lower one of the two. Changes the order of `values`. O(n): only the side in which the middle
- * lies is looked at again (C. A. R. Hoare, Algorithm 65, 1961).
- */
+/** The lower median, by quickselect (C. A. R. Hoare, Algorithm 65, 1961). Reorders `values`. O(n). */
 export function medianOf(values: Float64Array): number {
   const middle = (values.length - 1) >> 1
   let [low, high] = [0, values.length - 1]
@@ -35,9 +33,9 @@ export function medianOf(values: Float64Array): number {
       while ((values[i] as number) < pivot) i++
       while ((values[j] as number) > pivot) j--
       if (i > j) break
-      const held = values[i] as number
+      const swapped = values[i] as number
       values[i++] = values[j] as number
-      values[j--] = held
+      values[j--] = swapped
     }
     if (middle <= j) high = j
     else if (middle >= i) low = i

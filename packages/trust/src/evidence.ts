@@ -1,46 +1,52 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 
-/** How often something went well and how often it did not, as decayed counts. */
+/** Decayed counts of successes and failures. */
 export interface Tally {
   readonly good: number
   readonly bad: number
 }
 
-/** What is judged of a node. */
-export const RESPECTS = ['completion', 'accuracy', 'uptime', 'participation'] as const
-export type Respect = (typeof RESPECTS)[number]
+/** The criteria on which a node is rated. */
+export const CRITERIA = ['completion', 'accuracy', 'uptime', 'participation'] as const
+export type Criterion = (typeof CRITERIA)[number]
 
-/** What others observed of a node, as it weighed at the time `at`. */
-export interface Evidence extends Readonly<Record<Respect, Tally>> {
+/** The observations of one node, decayed to the time `at`. */
+export interface Evidence extends Readonly<Record<Criterion, Tally>> {
   readonly at: Timestamp
 }
 
-/** One thing that an observer saw a node do. A node's word about itself is none. */
+/** One action of a node as seen by another node. Self-reports are never observations. */
 export type Observation =
-  /** It took a task, was there and finished it in time. */
+  /** The node finished a task in time. */
   | 'finished'
-  /** It was there, and the task was not finished. */
+  /** The node was reachable but did not finish its task. */
   | 'late'
-  /** It could not be reached while it had a task. */
+  /** The node was unreachable while it had a task. */
   | 'absent'
-  /** It wanted no task although it had offered itself. */
+  /** The node declined a task after offering to work. */
   | 'declined'
-  /** Enough others gave the same result. */
+  /** A quorum agreed with the node's result. */
   | 'right'
-  /** Enough others agreed on another result. */
+  /** A quorum agreed on a different result. */
   | 'wrong'
 
-/** Time after which evidence weighs half: the first quarantine takes a week with it (see `zones.ts`). */
+/** Half-life of evidence. It makes a first quarantine last a week (see `zones.ts`). */
 export const HALF_LIFE: Milliseconds = 4 * 24 * 3_600_000
 
-export const NOTHING: Tally = { good: 0, bad: 0 }
+export const EMPTY_TALLY: Tally = { good: 0, bad: 0 }
 
-/** Of a node that nobody has seen do anything. */
+/** Empty evidence, for a node that has not been observed. */
 export function noEvidence(at: Timestamp): Evidence {
-  return { at, completion: NOTHING, accuracy: NOTHING, uptime: NOTHING, participation: NOTHING }
+  return {
+    at,
+    completion: EMPTY_TALLY,
+    accuracy: EMPTY_TALLY,
+    uptime: EMPTY_TALLY,
+    participation: EMPTY_TALLY,
+  }
 }
 
-/** The same evidence as it weighs at `now`. A clock that was put back changes nothing. */
+/** Decays evidence to the time `now`. A clock that went backwards changes nothing. */
 export function decayed(evidence: Evidence, now: Timestamp): Evidence {
   if (now <= evidence.at) return evidence
   const weight = 2 ** ((evidence.at - now) / HALF_LIFE)
@@ -55,36 +61,36 @@ export function decayed(evidence: Evidence, now: Timestamp): Evidence {
   }
 }
 
-/** The evidence with one more observation. A wrong result makes every right one before it worthless. */
+/** Adds an observation. A wrong result cancels all earlier right ones. */
 export function withObservation(evidence: Evidence, observation: Observation, now: Timestamp): Evidence {
-  const held = decayed(evidence, now)
+  const current = decayed(evidence, now)
   switch (observation) {
     case 'finished':
       return {
-        ...held,
-        completion: well(held.completion),
-        uptime: well(held.uptime),
-        participation: well(held.participation),
+        ...current,
+        completion: addGood(current.completion),
+        uptime: addGood(current.uptime),
+        participation: addGood(current.participation),
       }
     case 'late':
-      return { ...held, completion: badly(held.completion), uptime: well(held.uptime) }
+      return { ...current, completion: addBad(current.completion), uptime: addGood(current.uptime) }
     case 'absent':
-      return { ...held, uptime: badly(held.uptime) }
+      return { ...current, uptime: addBad(current.uptime) }
     case 'declined':
-      return { ...held, participation: badly(held.participation) }
+      return { ...current, participation: addBad(current.participation) }
     case 'right':
-      return { ...held, accuracy: well(held.accuracy) }
+      return { ...current, accuracy: addGood(current.accuracy) }
     case 'wrong':
-      return { ...held, accuracy: { good: 0, bad: held.accuracy.bad + 1 } }
+      return { ...current, accuracy: { good: 0, bad: current.accuracy.bad + 1 } }
     default:
       return observation satisfies never
   }
 }
 
-function well({ good, bad }: Tally): Tally {
+function addGood({ good, bad }: Tally): Tally {
   return { good: good + 1, bad }
 }
 
-function badly({ good, bad }: Tally): Tally {
+function addBad({ good, bad }: Tally): Tally {
   return { good, bad: bad + 1 }
 }

@@ -1,39 +1,42 @@
 import type { NodeId, TaskId, Timestamp } from '@askee/core'
-import type { KnownNode } from './pages.ts'
-import { mayWork, observed, onTrial, proven } from './standing.ts'
+import type { KnownNode } from './node-table.ts'
+import { applyObservation, applyProof, mayWork, resetAccuracy } from './trust-state.ts'
 
-/** Something that a node did wrong. */
+/** A node's misbehavior on one task. */
 export interface Fault {
-  /** `wrong-result`: others agreed on another, or it is proven. `broken-commitment`: its own signed documents contradict each other. */
+  /** `wrong-result`: outvoted or disproved. `broken-commitment`: the node signed contradictory documents. */
   readonly offence: 'wrong-result' | 'broken-commitment'
   readonly task: TaskId
-  /** Who agreed on another result; nobody where none was needed. */
+  /** The nodes that agreed on another result. Empty if no vote was needed. */
   readonly judges: readonly NodeId[]
-  /** Whether a document shows anybody that the result is wrong. */
+  /** Whether a publicly verifiable proof shows that the result is wrong. */
   readonly isProven?: boolean
 }
 
-/** Whether anybody can check it, and nobody's word is needed. */
-export function isProof({ offence, isProven = false }: Fault): boolean {
+/** Whether anyone can verify the fault without trusting a vote. */
+export function isProvenFault({ offence, isProven = false }: Fault): boolean {
   return offence === 'broken-commitment' || isProven
 }
 
 /**
- * What is thought of a node after a fault, and on whose word. A node's word stops one other at a time: computers that conspire cannot
- * shut out more than they are, and so never take over who votes.
- * @param before as it stands at `now`
- * @param isStopping whether somebody is in quarantine on this node's word
+ * Returns the trust state after a fault, and the accuser. Each accuser quarantines at most one node at a
+ * time, so colluders cannot exclude more nodes than they number and take over the vote.
+ * @param before the node's record as of `now`
+ * @param hasQuarantined whether a node's vote currently holds another in quarantine
  */
-export function afterFault(
+export function applyFault(
   { standing, word: earlier }: Pick<KnownNode, 'standing' | 'word'>,
   fault: Fault,
-  isStopping: (judge: NodeId) => boolean,
+  hasQuarantined: (judge: NodeId) => boolean,
   now: Timestamp,
 ): Pick<KnownNode, 'standing' | 'word'> {
-  if (isProof(fault)) return { standing: proven(standing, now), word: null }
-  // Who gets no work already stays away for the same reason as before.
+  if (isProvenFault(fault)) return { standing: applyProof(standing, now), word: null }
+  // A node that is already excluded keeps its original accuser.
   const isNew = mayWork(standing)
-  const word = (isNew ? fault.judges.find((judge) => !isStopping(judge)) : earlier) ?? null
+  const word = (isNew ? fault.judges.find((judge) => !hasQuarantined(judge)) : earlier) ?? null
   const isBelieved = word !== null || !isNew
-  return { standing: isBelieved ? observed(standing, 'wrong', now) : onTrial(standing, now), word }
+  return {
+    standing: isBelieved ? applyObservation(standing, 'wrong', now) : resetAccuracy(standing, now),
+    word,
+  }
 }

@@ -1,26 +1,52 @@
 /**
- * Floor 6: whom to trust. What others observed of a node becomes a reputation and one of four zones, by pure functions: evidence
- * and time go in, a standing comes out. The trust book keeps what one node observed itself.
+ * Decides which nodes to trust. Pure functions turn observations of a node into a reputation and one of four
+ * zones. The trust store persists this node's own observations.
  */
-export { createTrustBook, FAMILIAR, type TrustBook, type TrustBookComponents } from './book.ts'
-export * from './committees.ts'
-export * from './evidence.ts'
-export { afterFault, type Fault } from './fault.ts'
-export type { Cause, Change, KnownNode } from './pages.ts'
+
+export { detectAnomalies, observerCount, type ReportMatrix } from './anomaly-detection.ts'
+export { COMMITTEE_SIZE, medianOf, robustMedian } from './committees.ts'
+export * from './deprecated.ts'
+export {
+  CRITERIA,
+  type Criterion,
+  decayed,
+  EMPTY_TALLY,
+  type Evidence,
+  HALF_LIFE,
+  noEvidence,
+  type Observation,
+  type Tally,
+  withObservation,
+} from './evidence.ts'
+export { applyFault, type Fault } from './fault.ts'
+export type { KnownNode, ZoneChange, ZoneChangeCause } from './node-table.ts'
 export {
   createProofExchange,
   PROOFS_TOPIC,
   type ProofExchange,
-  type ProofTopicParts,
+  type ProofTopicComponents,
   proofTopics,
 } from './proofs/exchange.ts'
 export type { Conviction, Proof, ProofKinds } from './proofs/proof.ts'
+export { combineEvidence, MAX_REPORTED_WEIGHT, reportedEvidence } from './reports/aggregate.ts'
 export { createReportExchange, type ReportExchange, reportTopics } from './reports/exchange.ts'
-export { HEARD_AT_MOST, heardOf, together } from './reports/heard.ts'
-export type { Library } from './reports/library.ts'
 export { type Report, verifyTwoReports } from './reports/report.ts'
-export { leastShare, reputationOf } from './reputation.ts'
+export type { ReportStore } from './reports/report-store.ts'
+export { reputationOf, successRateLowerBound } from './reputation.ts'
 export { TRUST_MIGRATIONS } from './schema.ts'
-export { mayWork, newcomer, observed, onTrial, proven, type Standing, standingAt } from './standing.ts'
-export { detect, partnersOf, type Reports } from './watch.ts'
+export {
+  applyObservation,
+  applyProof,
+  initialTrustState,
+  mayWork,
+  resetAccuracy,
+  type TrustState,
+  trustStateAt,
+} from './trust-state.ts'
+export {
+  createTrustStore,
+  MIN_FAMILIAR_RESULTS,
+  type TrustStore,
+  type TrustStoreComponents,
+} from './trust-store.ts'
 export { anomalyOf, nextZone, ZONES, type Zone } from './zones.ts'

@@ -1,25 +1,28 @@
 import { betaQuantile } from './beta.ts'
-import { type Evidence, RESPECTS, type Respect, type Tally } from './evidence.ts'
+import { CRITERIA, type Criterion, type Evidence, type Tally } from './evidence.ts'
 
-/** How much each respect counts; together 1. */
-const WEIGHTS: Readonly<Record<Respect, number>> = {
+/** The weight of each criterion. They sum to 1. */
+const WEIGHTS: Readonly<Record<Criterion, number>> = {
   completion: 0.4,
   accuracy: 0.3,
   uptime: 0.2,
   participation: 0.1,
 }
-/** How sure it is that the true share is not lower than what is counted: 95 %. */
-const DOUBT = 0.05
+/** One minus the confidence level of 95 %. */
+const ALPHA = 0.05
 
 /**
- * The share of times that it goes well, at least: the 5 % quantile of Beta(1 + good, 1 + bad). Without evidence 0.05, so that
- * nobody gains by a new name.
+ * Lower confidence bound of a success rate: the 5 % quantile of Beta(1 + good, 1 + bad). It is 0.05 without
+ * evidence, so a new identity gains nothing.
  */
-export function leastShare({ good, bad }: Tally): number {
-  return betaQuantile(DOUBT, 1 + good, 1 + bad)
+export function successRateLowerBound({ good, bad }: Tally): number {
+  return betaQuantile(ALPHA, 1 + good, 1 + bad)
 }
 
-/** Reputation from 0 to 1. @param evidence decayed to the time that matters */
+/** Reputation from 0 to 1. The caller decays the evidence first. */
 export function reputationOf(evidence: Evidence): number {
-  return RESPECTS.reduce((sum, respect) => sum + WEIGHTS[respect] * leastShare(evidence[respect]), 0)
+  return CRITERIA.reduce(
+    (sum, criterion) => sum + WEIGHTS[criterion] * successRateLowerBound(evidence[criterion]),
+    0,
+  )
 }

@@ -1,6 +1,6 @@
 import type { Migration } from '@askee/store'
 
-/** The tables of the trust book. */
+/** Database migrations of the trust store. */
 export const TRUST_MIGRATIONS: readonly Migration[] = [
   {
     version: 1,
@@ -9,15 +9,15 @@ export const TRUST_MIGRATIONS: readonly Migration[] = [
         node TEXT PRIMARY KEY,
         -- when something was last observed
         seen INTEGER NOT NULL,
-        -- JSON: what is thought of it, and how often each observation was made
+        -- JSON: the trust state, and how often each observation was made
         standing TEXT NOT NULL,
         counts TEXT NOT NULL,
-        -- on whose word it is in quarantine
+        -- the accuser whose vote quarantined it
         word TEXT
       ) STRICT, WITHOUT ROWID;
       CREATE INDEX nodes_by_seen ON nodes (seen);
       CREATE INDEX nodes_by_word ON nodes (word) WHERE word IS NOT NULL;
-      -- why a node is in its zone, the oldest first
+      -- zone changes, oldest first
       CREATE TABLE changes (
         number INTEGER PRIMARY KEY,
         node TEXT NOT NULL,
@@ -33,7 +33,7 @@ export const TRUST_MIGRATIONS: readonly Migration[] = [
   {
     version: 2,
     sql: `
-      -- signed documents that contradict each other, as they travel
+      -- encoded proofs of contradictory signed documents
       CREATE TABLE proofs (
         node TEXT PRIMARY KEY,
         until INTEGER NOT NULL,
@@ -45,13 +45,13 @@ export const TRUST_MIGRATIONS: readonly Migration[] = [
   {
     version: 3,
     sql: `
-      -- what others saw: the newest report of each observer, as it was signed
+      -- the newest signed report of each observer
       CREATE TABLE reports (
         observer TEXT PRIMARY KEY,
         at INTEGER NOT NULL,
         bytes BLOB NOT NULL
       ) STRICT, WITHOUT ROWID;
-      -- under which consent a node agreed that others are told how reliable it is
+      -- consents that allow reporting a node's reliability to others
       CREATE TABLE agreements (
         node TEXT PRIMARY KEY,
         consent TEXT NOT NULL,

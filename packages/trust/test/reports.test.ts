@@ -7,14 +7,14 @@ import { afterEach, describe, expect, it } from 'vitest'
 import {
   createProofExchange,
   createReportExchange,
-  createTrustBook,
-  HEARD_AT_MOST,
-  heardOf,
+  createTrustStore,
+  MAX_REPORTED_WEIGHT,
   noEvidence,
   proofTopics,
+  reportedEvidence,
   reportTopics,
   TRUST_MIGRATIONS,
-  type TrustBook,
+  type TrustStore,
   verifyTwoReports,
 } from '../src/index.ts'
 import { encodeProof, MAX_PROOF_BYTES } from '../src/proofs/proof.ts'
@@ -37,24 +37,24 @@ const times = (count: number, act: () => void): void => {
   for (let i = 0; i < count; i++) act()
 }
 
-function bookOf(): TrustBook {
+function createStore(): TrustStore {
   const database = openDatabase(':memory:', TRUST_MIGRATIONS)
   stops.push(async () => void database.close())
-  return createTrustBook({ database, clock: time, timers: time, logger: silentLogger })
+  return createTrustStore({ database, clock: time, timers: time, logger: silentLogger })
 }
 
-/** Some whose results were right here, and who saw as many right results of the newcomer. */
-function heardFrom(book: TrustBook, observers: readonly Identity[], good: number, bad = 0): void {
+/** Makes the observers trusted, and stores a report about the newcomer from each. */
+function addReports(store: TrustStore, observers: readonly Identity[], good: number, bad = 0): void {
   for (const observer of observers) {
-    times(11, () => book.observe(observer.id, 'right'))
-    book.reports.take(signReport(observer, time.now(), [{ node: NEWCOMER, evidence: saw(good, bad) }]))
+    times(11, () => store.observe(observer.id, 'right'))
+    store.reports.take(signReport(observer, time.now(), [{ node: NEWCOMER, evidence: saw(good, bad) }]))
   }
 }
 
-describe('what others saw', () => {
+describe('reported evidence', () => {
   const observers = Array.from({ length: 5 }, () => createIdentity(random))
 
-  it('TRU-3 is not changed by a minority, whatever it says', () => {
+  it('TRU-3 is unaffected by a lying minority', () => {
     const any = fc.record({ good: fc.nat(65_535), bad: fc.nat(65_535) })
     const report = (observer: string, accuracy: { good: number; bad: number }) => ({
       observer: observer as NodeId,
@@ -67,96 +67,96 @@ describe('what others saw', () => {
           report(`honest ${i}`, { good, bad: 0 }),
         )
         const liars = lies.map((lie, i) => report(`liar ${i}`, lie))
-        const { accuracy } = heardOf(NEWCOMER, [...liars, ...honest], time.now())
-        expect(accuracy).toEqual({ good: Math.min(HEARD_AT_MOST, good), bad: 0 })
+        const { accuracy } = reportedEvidence(NEWCOMER, [...liars, ...honest], time.now())
+        expect(accuracy).toEqual({ good: Math.min(MAX_REPORTED_WEIGHT, good), bad: 0 })
       }),
     )
   })
 
-  it('TRU-3 brings trust after six right results instead of eleven, and none to whom this node saw err', () => {
-    const [alone, together, wronged] = [bookOf(), bookOf(), bookOf()]
-    heardFrom(together, observers, 20)
-    heardFrom(wronged, observers, 20)
+  it('TRU-3 brings trust after six right results instead of eleven, except after a wrong result', () => {
+    const [alone, withReports, wronged] = [createStore(), createStore(), createStore()]
+    addReports(withReports, observers, 20)
+    addReports(wronged, observers, 20)
     const fault = { offence: 'wrong-result', task: 'c/1' as never, judges: ['J' as NodeId] } as const
     wronged.accuse(NEWCOMER, fault)
-    const needed = (book: TrustBook): number => {
+    const needed = (store: TrustStore): number => {
       let count = 0
-      while (!book.trusted.has(NEWCOMER) && count < 12) {
-        book.observe(NEWCOMER, 'right')
+      while (!store.trusted.has(NEWCOMER) && count < 12) {
+        store.observe(NEWCOMER, 'right')
         count++
       }
       return count
     }
-    expect([alone, together, wronged].map(needed)).toEqual([11, 6, 12])
+    expect([alone, withReports, wronged].map(needed)).toEqual([11, 6, 12])
   })
 
-  it('TRU-1 TRU-5 counts only from those who gave right results here, and less than what was seen here', () => {
-    const book = bookOf()
-    const before = book.reputation(NEWCOMER)
+  it('TRU-1 TRU-5 counts only from trusted observers, and less than direct observations', () => {
+    const store = createStore()
+    const before = store.reputation(NEWCOMER)
     const strangers = Array.from({ length: 50 }, () => createIdentity(random))
     for (const stranger of strangers) {
-      book.reports.take(signReport(stranger, time.now(), [{ node: NEWCOMER, evidence: saw(60_000) }]))
+      store.reports.take(signReport(stranger, time.now(), [{ node: NEWCOMER, evidence: saw(60_000) }]))
     }
-    expect(book.reputation(NEWCOMER)).toBe(before)
-    heardFrom(book, observers, 60_000)
-    const heard = book.reputation(NEWCOMER)
-    expect(heard).toBeGreaterThan(before)
-    expect(heard).toBeLessThan(book.reputation(observers[0]?.id as NodeId))
+    expect(store.reputation(NEWCOMER)).toBe(before)
+    addReports(store, observers, 60_000)
+    const reported = store.reputation(NEWCOMER)
+    expect(reported).toBeGreaterThan(before)
+    expect(reported).toBeLessThan(store.reputation(observers[0]?.id as NodeId))
   })
 
-  it('TRU-3 lowers no reputation, whatever all of them say', () => {
-    const book = bookOf()
-    times(11, () => book.observe(NEWCOMER, 'right'))
-    const before = book.reputation(NEWCOMER)
-    heardFrom(book, observers, 0, 60_000)
-    expect(book.reports.heard().of(NEWCOMER).accuracy.bad).toBe(HEARD_AT_MOST)
-    expect(book.reputation(NEWCOMER)).toBe(before)
+  it('TRU-3 never lowers a reputation', () => {
+    const store = createStore()
+    times(11, () => store.observe(NEWCOMER, 'right'))
+    const before = store.reputation(NEWCOMER)
+    addReports(store, observers, 0, 60_000)
+    expect(store.reports.heard().of(NEWCOMER).accuracy.bad).toBe(MAX_REPORTED_WEIGHT)
+    expect(store.reputation(NEWCOMER)).toBe(before)
   })
 })
 
-describe('reports between nodes', () => {
+describe('the report exchange', () => {
   const network = createMemoryMeshNetwork({ timers: time, clock: time })
   async function join() {
     const identity = createIdentity(random)
-    const book = bookOf()
-    const parts = { book, kinds: KINDS }
+    const store = createStore()
+    const parts = { book: store, kinds: KINDS }
     const mesh = network.node(identity.id, {
       topics: new Map([...proofTopics(parts), ...reportTopics(time)]),
     })
     const proofs = createProofExchange({ ...parts, mesh, timers: time, logger: silentLogger })
     const exchange = createReportExchange({
-      ...{ mesh, identity, book, proofs },
+      ...{ mesh, identity, book: store, proofs },
       ...{ clock: time, timers: time, logger: silentLogger },
     })
-    for (const part of [book, mesh, proofs, exchange]) {
+    for (const part of [store, mesh, proofs, exchange]) {
       await part.start()
       stops.push(() => part.stop())
     }
-    return { identity, book, mesh, exchange }
+    return { identity, book: store, mesh, exchange }
   }
 
-  it('CON-1 TRU-3 tell once an hour of those who agreed to it, while they do, and of nobody else', async () => {
-    const [teller, listener] = [await join(), await join()]
+  it('CON-1 TRU-3 reports hourly, and only on nodes that currently consent to it', async () => {
+    const [publisher, listener] = [await join(), await join()]
     const [agreed, silent] = [createIdentity(random).id, createIdentity(random).id]
-    const told: NodeId[][] = []
-    listener.mesh.subscribe(REPORTS_TOPIC, ({ body }) => told.push([...openReport(body).nodes.keys()]))
-    for (const node of [agreed, silent]) teller.book.observe(node, 'right')
-    teller.exchange.news()
+    const published: NodeId[][] = []
+    listener.mesh.subscribe(REPORTS_TOPIC, ({ body }) => published.push([...openReport(body).nodes.keys()]))
+    for (const node of [agreed, silent]) publisher.book.observe(node, 'right')
+    publisher.exchange.news()
     await time.advance(HOUR)
-    expect(told).toEqual([])
-    teller.book.reports.agree(agreed, { consent: 'a', expires: time.now() + 10 * HOUR })
-    teller.exchange.news()
-    teller.exchange.news()
+    expect(published).toEqual([])
+    publisher.book.reports.agree(agreed, { consent: 'a', expires: time.now() + 10 * HOUR })
+    publisher.exchange.news()
+    publisher.exchange.news()
     await time.advance(1)
-    expect(told).toEqual([[agreed]])
+    expect(published).toEqual([[agreed]])
     await time.advance(HOUR)
-    expect(told).toEqual([[agreed], [agreed]])
-    teller.book.reports.withdraw(agreed, 'a')
+    expect(published).toEqual([[agreed], [agreed]])
+    publisher.book.reports.withdraw(agreed, 'a')
     await time.advance(2 * HOUR)
-    expect(told).toHaveLength(2)
+    expect(published).toHaveLength(2)
   })
 
-  it('TRU-2 TRU-3 isolate everywhere who tells some this and others that', async () => {
+  it('TRU-2 TRU-3 isolates an observer that signs two different reports with one timestamp', async () => {
     const [anna, bert, carl] = [await join(), await join(), await join()]
     times(11, () => anna.book.observe(bert.identity.id, 'right'))
     const [first, second] = [1, 2].map((good) =>
@@ -165,7 +165,7 @@ describe('reports between nodes', () => {
     for (const report of [first, first, second]) await bert.mesh.publish(REPORTS_TOPIC, report)
     await time.advance(10)
     await eventually(() => !carl.book.mayWork(bert.identity.id))
-    expect([anna, carl].map(({ book }) => book.standing(bert.identity.id).zone)).toEqual([
+    expect([anna, carl].map(({ book: store }) => store.standing(bert.identity.id).zone)).toEqual([
       'isolated',
       'isolated',
     ])
@@ -174,7 +174,7 @@ describe('reports between nodes', () => {
     }
   })
 
-  it('NET-3 fit into one message, and two of them into a proof, with as much as one can say', () => {
+  it('NET-3 fits two reports of maximum size into one proof', () => {
     const identity = createIdentity(random)
     const evidence = {
       ...noEvidence(0),

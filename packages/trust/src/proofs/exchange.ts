@@ -16,51 +16,58 @@ import {
   type TopicRules,
 } from '@askee/core'
 import { z } from 'zod'
-import type { TrustBook } from '../book.ts'
+import type { TrustStore } from '../trust-store.ts'
 import { encodeProof, MAX_PROOF_BYTES, openProof, type ProofKinds } from './proof.ts'
-import { MAX_PROOFS } from './shelf.ts'
+import { MAX_PROOFS } from './proof-table.ts'
 
-/** Where proofs are told. */
+/** Gossip topic for proofs of misbehavior. */
 export const PROOFS_TOPIC: TopicName = '/askee/topic/proofs/1'
-/** Asks a node for the proofs that the asking one does not have. */
+/** Protocol for requesting the proofs that the caller lacks. */
 export const PROOFS_PROTOCOL: ProtocolName = '/askee/trust/proofs/1'
 
-/** Proofs in one answer: 1 MiB at most. */
-const MAX_TOLD = 16
-/** Answers that hold all proofs there can be. */
-const MAX_ANSWERS = Math.ceil(MAX_PROOFS / MAX_TOLD)
-/** Of a node's name, so that what is known fits into a small question. */
-const NAME_BYTES = 8
+/** Maximum proofs per response, which keeps it within 1 MiB. */
+const MAX_PROOFS_PER_RESPONSE = 16
+/** Number of responses needed to transfer a full proof table. */
+const MAX_RESPONSES = Math.ceil(MAX_PROOFS / MAX_PROOFS_PER_RESPONSE)
+/** Length of the hashed node ids in a request, short enough to list all known proofs. */
+const SHORT_ID_BYTES = 8
 const LIMITS: ProtocolLimits = {
-  maxRequestBytes: 64 + MAX_PROOFS * (NAME_BYTES + 1),
-  maxResponseBytes: 64 + MAX_TOLD * (MAX_PROOF_BYTES + 8),
+  maxRequestBytes: 64 + MAX_PROOFS * (SHORT_ID_BYTES + 1),
+  maxResponseBytes: 64 + MAX_PROOFS_PER_RESPONSE * (MAX_PROOF_BYTES + 8),
   ratePerSecond: 1,
-  burst: 2 * MAX_ANSWERS,
+  burst: 2 * MAX_RESPONSES,
   concurrency: 1,
 }
-/** Until a peer that did not answer is asked again: it may be starting. Each time twice as long, a minute in all. */
-const FIRST_PAUSE: Milliseconds = 1000
-const LAST_PAUSE: Milliseconds = 32_000
-/** Who finds one node out after the other. */
+/** Initial retry delay for a peer that may still be starting. It doubles, for a minute in total. */
+const INITIAL_RETRY_DELAY: Milliseconds = 1000
+const MAX_RETRY_DELAY: Milliseconds = 32_000
+/** Per-author rate limit, enough for a requester that detects several nodes in a row. */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
 
-const questionSchema = z.strictObject({
+const requestSchema = z.strictObject({
   v: z.literal(1),
-  known: z.array(z.instanceof(Uint8Array).refine((name) => name.byteLength === NAME_BYTES)).max(MAX_PROOFS),
+  known: z
+    .array(z.instanceof(Uint8Array).refine((name) => name.byteLength === SHORT_ID_BYTES))
+    .max(MAX_PROOFS),
 })
-const answerSchema = z.strictObject({ proofs: z.array(z.instanceof(Uint8Array)).max(MAX_TOLD) })
+const responseSchema = z.strictObject({
+  proofs: z.array(z.instanceof(Uint8Array)).max(MAX_PROOFS_PER_RESPONSE),
+})
 
-export interface ProofTopicParts {
-  readonly book: Pick<TrustBook, 'wants'>
+export interface ProofTopicComponents {
+  readonly book: Pick<TrustStore, 'wants'>
   readonly kinds: ProofKinds
 }
 
 /**
- * The topic of proofs with its rules, to be declared when the mesh is made. What proves nothing is rejected at its author's cost. What is known, over, or
- * of a kind that is unknown here goes no further, without blame.
+ * The proof topic and its validation rules, to declare when the mesh is created. An invalid proof is rejected
+ * and penalized. A known or expired proof, or one of an unknown kind, is dropped without penalty.
  */
-export function proofTopics({ book, kinds }: ProofTopicParts): ReadonlyMap<TopicName, TopicRules> {
+export function proofTopics({
+  book: store,
+  kinds,
+}: ProofTopicComponents): ReadonlyMap<TopicName, TopicRules> {
   const rules: TopicRules = {
     maxBytes: MAX_PROOF_BYTES,
     expectedRatePerSecond: 0.1,
@@ -68,7 +75,7 @@ export function proofTopics({ book, kinds }: ProofTopicParts): ReadonlyMap<Topic
     authorBurst: AUTHOR_BURST,
     validate: ({ body }) => {
       try {
-        return book.wants(openProof(body, kinds)) ? 'accept' : 'ignore'
+        return store.wants(openProof(body, kinds)) ? 'accept' : 'ignore'
       } catch (error) {
         if (!(error instanceof AskeeError)) throw error
         return error.code === 'trust/unknown-proof' ? 'ignore' : 'reject'
@@ -78,57 +85,61 @@ export function proofTopics({ book, kinds }: ProofTopicParts): ReadonlyMap<Topic
   return new Map([[PROOFS_TOPIC, rules]])
 }
 
-export interface ProofExchangeComponents extends ProofTopicParts {
+export interface ProofExchangeComponents extends ProofTopicComponents {
   readonly mesh: Mesh
-  readonly book: Pick<TrustBook, 'wants' | 'isolate' | 'convicted' | 'proofsOf'>
+  readonly book: Pick<TrustStore, 'wants' | 'isolate' | 'convicted' | 'proofsOf'>
   readonly timers: Timers
   readonly logger: Logger
 }
 
-/** Carries proofs between nodes: news by gossip, and to those who come later when they ask. */
+/** Spreads proofs: new ones by gossip, older ones on request when peers connect. */
 export interface ProofExchange extends Startable {
-  /** Tells everybody, if the documents prove something to others. Never rejects. */
+  /** Publishes the documents if they form a valid proof. Never rejects. */
   tell(kind: string, documents: readonly Uint8Array[]): Promise<void>
 }
 
 export function createProofExchange(components: ProofExchangeComponents): ProofExchange {
-  const { mesh, book, kinds, timers, logger } = components
+  const { mesh, book: store, kinds, timers, logger } = components
   const cleanup: (() => void)[] = []
   const stopping = new AbortController()
   const running = new Set<Promise<void>>()
 
-  /** Whether it was new. */
-  const take = (bytes: Uint8Array): boolean => {
+  /** Applies a proof and returns whether it was new. */
+  const accept = (bytes: Uint8Array): boolean => {
     const proof = openProof(bytes, kinds)
-    if (!book.isolate(proof)) return false
+    if (!store.isolate(proof)) return false
     logger.info({ node: proof.node, kind: proof.kind }, 'a node was proven to contradict itself')
     return true
   }
 
-  const askFor = async (peer: NodeId): Promise<void> => {
+  const fetchProofs = async (peer: NodeId): Promise<void> => {
     const { signal } = stopping
     const { maxResponseBytes } = LIMITS
     let isNew = true
-    for (let answers = 0; isNew && answers < MAX_ANSWERS && !signal.aborted; answers++) {
-      const known = book.convicted().map(nameOf)
+    for (let responses = 0; isNew && responses < MAX_RESPONSES && !signal.aborted; responses++) {
+      const known = store.convicted().map(shortIdOf)
       const body = encode({ v: 1, known })
-      const answer = await mesh.request(peer, PROOFS_PROTOCOL, body, { signal, maxResponseBytes })
-      const { proofs } = decode(answer, answerSchema, maxResponseBytes)
-      isNew = proofs.map(take).includes(true)
+      const response = await mesh.request(peer, PROOFS_PROTOCOL, body, { signal, maxResponseBytes })
+      const { proofs } = decode(response, responseSchema, maxResponseBytes)
+      isNew = proofs.map(accept).includes(true)
     }
   }
-  const askUntilAnswered = async (peer: NodeId): Promise<void> => {
-    for (let pause = FIRST_PAUSE; pause <= LAST_PAUSE && mesh.peers().includes(peer); pause *= 2) {
+  const fetchWithRetry = async (peer: NodeId): Promise<void> => {
+    for (
+      let delay = INITIAL_RETRY_DELAY;
+      delay <= MAX_RETRY_DELAY && mesh.peers().includes(peer);
+      delay *= 2
+    ) {
       try {
-        return await askFor(peer)
+        return await fetchProofs(peer)
       } catch (error) {
         logger.debug({ peer, error: errorText(error) }, 'a peer did not answer the request for proofs')
       }
-      await timers.sleep(pause, stopping.signal)
+      await timers.sleep(delay, stopping.signal)
     }
   }
-  const ask = (peer: NodeId): void => {
-    const done = askUntilAnswered(peer)
+  const startFetch = (peer: NodeId): void => {
+    const done = fetchWithRetry(peer)
       .catch(() => undefined)
       .finally(() => running.delete(done))
     running.add(done)
@@ -137,20 +148,20 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
   return {
     async start() {
       cleanup.push(
-        mesh.subscribe(PROOFS_TOPIC, ({ body }) => void take(body)),
+        mesh.subscribe(PROOFS_TOPIC, ({ body }) => void accept(body)),
         mesh.handle(PROOFS_PROTOCOL, LIMITS, async ({ body }) => {
-          const { known } = decode(body, questionSchema, LIMITS.maxRequestBytes)
+          const { known } = decode(body, requestSchema, LIMITS.maxRequestBytes)
           const names = new Set(known.map((name) => Buffer.from(name).toString('hex')))
-          const missing = book
+          const missing = store
             .convicted()
-            .filter((node) => !names.has(Buffer.from(nameOf(node)).toString('hex')))
-          return encode({ proofs: [...book.proofsOf(missing.slice(0, MAX_TOLD))] })
+            .filter((node) => !names.has(Buffer.from(shortIdOf(node)).toString('hex')))
+          return encode({ proofs: [...store.proofsOf(missing.slice(0, MAX_PROOFS_PER_RESPONSE))] })
         }),
         mesh.onPeer((peer, state) => {
-          if (state === 'connected') ask(peer)
+          if (state === 'connected') startFetch(peer)
         }),
       )
-      for (const peer of mesh.peers()) ask(peer)
+      for (const peer of mesh.peers()) startFetch(peer)
     },
     async stop() {
       for (const clean of cleanup.splice(0)) clean()
@@ -160,14 +171,14 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
     async tell(kind, documents) {
       try {
         const bytes = encodeProof(kind, documents)
-        if (!book.wants(openProof(bytes, kinds))) return
+        if (!store.wants(openProof(bytes, kinds))) return
         await mesh.publish(PROOFS_TOPIC, bytes).catch((error: unknown) => {
           logger.debug(
             { error: errorText(error) },
             'a proof could not be published; peers can still request it',
           )
         })
-        take(bytes)
+        accept(bytes)
       } catch (error) {
         logger.debug(
           { kind, error: errorText(error) },
@@ -178,6 +189,6 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
   }
 }
 
-function nameOf(node: NodeId): Uint8Array {
-  return Uint8Array.from(createHash('sha256').update(node).digest().subarray(0, NAME_BYTES))
+function shortIdOf(node: NodeId): Uint8Array {
+  return Uint8Array.from(createHash('sha256').update(node).digest().subarray(0, SHORT_ID_BYTES))
 }

@@ -1,7 +1,7 @@
 import { AskeeError, decode, encode, type NodeId, type Timestamp } from '@askee/core'
 import { z } from 'zod'
 
-/** A proof travels in one gossip message. Bytes. */
+/** A proof must fit in one gossip message. */
 export const MAX_PROOF_BYTES = 62 * 1024
 const MAX_DOCUMENTS = 4
 
@@ -11,22 +11,22 @@ const proofSchema = z.strictObject({
   documents: z.array(z.instanceof(Uint8Array)).min(1).max(MAX_DOCUMENTS),
 })
 
-/** Whom documents convict, and when they were signed at the latest. */
+/** The node that a proof convicts, and the latest time at which it can have signed the documents. */
 export interface Conviction {
   readonly node: NodeId
   readonly at: Timestamp
 }
 
 /**
- * Every kind of proof with what verifies it, from its documents alone. A verifier throws an AskeeError where they prove nothing. It takes only what
- * no honest node can be brought to sign.
+ * A verifier for each kind of proof. A verifier uses only the documents, and throws an AskeeError if they
+ * prove nothing. It must accept only documents that no honest node can be tricked into signing.
  */
 export type ProofKinds = Readonly<Record<string, (documents: readonly Uint8Array[]) => Conviction>>
 
-/** A verified proof that a node signed what contradicts itself. */
+/** A verified proof that a node signed contradictory documents. */
 export interface Proof extends Conviction {
   readonly kind: string
-  /** As it travels. */
+  /** The wire encoding. */
   readonly bytes: Uint8Array
 }
 
@@ -34,7 +34,11 @@ export function encodeProof(kind: string, documents: readonly Uint8Array[]): Uin
   return encode({ v: 1, kind, documents: [...documents] })
 }
 
-/** @throws AskeeError `trust/unknown-proof` for a kind of a newer version, `codec/*`, and what its verifier throws */
+/**
+ * Decodes and verifies a proof.
+ * @throws AskeeError `trust/unknown-proof` for a kind from a newer version, `codec/*`, or the verifier's
+ * error
+ */
 export function openProof(bytes: Uint8Array, kinds: ProofKinds): Proof {
   const { kind, documents } = decode(bytes, proofSchema, MAX_PROOF_BYTES)
   const verify = Object.hasOwn(kinds, kind) ? kinds[kind] : undefined

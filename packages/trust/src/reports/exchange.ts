@@ -11,31 +11,34 @@ import {
   type TopicRules,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { TrustBook } from '../book.ts'
 import type { ProofExchange } from '../proofs/exchange.ts'
+import type { TrustStore } from '../trust-store.ts'
 import { MAX_REPORT_BYTES, openReport, signReport } from './report.ts'
 
-/** Where requesters tell what they saw of volunteers who agreed to it. */
+/** Gossip topic on which requesters report on volunteers that consented to it. */
 export const REPORTS_TOPIC: TopicName = '/askee/topic/reports/1'
 
-const ENVELOPE = 256
-/** Between two reports of one observer. */
-const PERIOD: Milliseconds = 3_600_000
-/** Clocks may differ. */
-const MAX_AHEAD: Milliseconds = 300_000
+const ENVELOPE_BYTES = 256
+/** Interval between two reports of one observer. */
+const REPORT_INTERVAL: Milliseconds = 3_600_000
+/** Tolerated clock skew. */
+const MAX_CLOCK_SKEW: Milliseconds = 300_000
 
-/** The topic of reports with its rules, to be declared when the mesh is made. Each tells its own alone; what is old or of the future goes no further. */
+/**
+ * The report topic and its validation rules, to declare when the mesh is created. A node may publish only its
+ * own reports. Stale and future-dated reports are dropped.
+ */
 export function reportTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   const rules: TopicRules = {
-    maxBytes: MAX_REPORT_BYTES + ENVELOPE,
-    // Of a thousand requesters.
+    maxBytes: MAX_REPORT_BYTES + ENVELOPE_BYTES,
+    // About a thousand requesters, each reporting once an hour.
     expectedRatePerSecond: 0.3,
-    authorRatePerSecond: 2000 / PERIOD,
+    authorRatePerSecond: 2000 / REPORT_INTERVAL,
     authorBurst: 3,
     validate: ({ from, body }) => {
       try {
         const { at } = openReport(body, from)
-        return Math.abs(clock.now() - at) <= MAX_AHEAD ? 'accept' : 'ignore'
+        return Math.abs(clock.now() - at) <= MAX_CLOCK_SKEW ? 'accept' : 'ignore'
       } catch (error) {
         if (error instanceof AskeeError) return 'reject'
         throw error
@@ -48,28 +51,31 @@ export function reportTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
 export interface ReportExchangeComponents {
   readonly mesh: Mesh
   readonly identity: Identity
-  readonly book: Pick<TrustBook, 'reports' | 'list'>
+  readonly book: Pick<TrustStore, 'reports' | 'list'>
   readonly proofs: Pick<ProofExchange, 'tell'>
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
 }
 
-/** Tells others what this node saw of those who agreed to it, and keeps what others tell. */
+/** Publishes this node's observations of consenting volunteers, and stores the reports of others. */
 export interface ReportExchange extends Startable {
-  /** Something was seen: it is told now, or with the next report an hour after the last. */
+  /**
+   * Signals new observations. They are published now, or with the next report if the last is under an hour
+   * old.
+   */
   news(): void
 }
 
 export function createReportExchange(components: ReportExchangeComponents): ReportExchange {
-  const { mesh, identity, book, proofs, clock, timers, logger } = components
+  const { mesh, identity, book: store, proofs, clock, timers, logger } = components
   const cleanup: (() => void)[] = []
 
   let last = Number.NEGATIVE_INFINITY
 
-  const tell = async (): Promise<void> => {
-    const agreed = book.reports.agreed()
-    const seen = book
+  const publish = async (): Promise<void> => {
+    const agreed = store.reports.agreed()
+    const seen = store
       .list()
       .filter(({ node, counts }) => agreed.has(node) && (counts.right ?? 0) + (counts.wrong ?? 0) > 0)
       .map(({ node, standing }) => ({ node, evidence: standing.evidence }))
@@ -87,14 +93,14 @@ export function createReportExchange(components: ReportExchangeComponents): Repo
       cleanup.push(
         mesh.subscribe(REPORTS_TOPIC, ({ from, body }) => {
           if (from === mesh.self) return
-          const other = book.reports.take(body)
+          const other = store.reports.take(body)
           if (other !== undefined) void proofs.tell('two-reports', [other, body])
         }),
-        timers.every(PERIOD, () => void tell()),
+        timers.every(REPORT_INTERVAL, () => void publish()),
       )
     },
     news() {
-      if (clock.monotonic() - last >= PERIOD) void tell()
+      if (clock.monotonic() - last >= REPORT_INTERVAL) void publish()
     },
     async stop() {
       for (const clean of cleanup.splice(0)) clean()

@@ -2,15 +2,15 @@ import type { NodeId, Timestamp } from '@askee/core'
 import { AskeeError } from '@askee/core'
 import { type Identity, signDocument, signerOf, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { type Evidence, RESPECTS, type Tally } from '../evidence.ts'
+import { CRITERIA, type Evidence, type Tally } from '../evidence.ts'
 import type { Conviction } from '../proofs/proof.ts'
 
 const DOMAIN = 'askee/report/1'
-/** Nodes in one report. */
+/** Maximum number of nodes in one report. */
 export const MAX_REPORTED = 300
-/** Two reports fit into a proof. Bytes. */
+/** Small enough that two reports fit in a proof. */
 export const MAX_REPORT_BYTES = 30 * 1024
-/** Above it more says nothing more. */
+/** Counts saturate here; larger ones add no information. */
 const MAX_COUNT = 65_535
 
 const count = z.number().int().min(0).max(MAX_COUNT)
@@ -18,18 +18,18 @@ const reportSchema = z.strictObject({
   v: z.literal(1),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
   nodes: z
-    .array(z.strictObject({ node: z.string().max(64), counts: z.array(count).length(2 * RESPECTS.length) }))
+    .array(z.strictObject({ node: z.string().max(64), counts: z.array(count).length(2 * CRITERIA.length) }))
     .max(MAX_REPORTED),
 })
 
-/** What one observer saw of others, at one time. A later one of the same observer takes its place. */
+/** One observer's evidence about other nodes. A later report of the same observer replaces it. */
 export interface Report {
   readonly observer: NodeId
   readonly at: Timestamp
   readonly nodes: ReadonlyMap<NodeId, Evidence>
 }
 
-/** Signs what was seen. Counts are whole: they need not say when each result came. */
+/** Signs a report. Counts are rounded so that their decay does not reveal when each result arrived. */
 export function signReport(
   identity: Identity,
   at: Timestamp,
@@ -38,7 +38,10 @@ export function signReport(
   const whole = (value: number): number => Math.min(MAX_COUNT, Math.round(value))
   const nodes = seen.slice(0, MAX_REPORTED).map(({ node, evidence }) => ({
     node,
-    counts: RESPECTS.flatMap((respect) => [whole(evidence[respect].good), whole(evidence[respect].bad)]),
+    counts: CRITERIA.flatMap((criterion) => [
+      whole(evidence[criterion].good),
+      whole(evidence[criterion].bad),
+    ]),
   }))
   return signDocument(identity, DOMAIN, { v: 1, at, nodes })
 }
@@ -49,11 +52,11 @@ export function openReport(bytes: Uint8Array, observer?: NodeId): Report {
   const { signer, value } = verifyDocument(bytes, DOMAIN, reportSchema, options)
   const nodes = new Map<NodeId, Evidence>()
   for (const { node, counts } of value.nodes) {
-    const tally = (respect: number): Tally => ({
-      good: counts[2 * respect] as number,
-      bad: counts[2 * respect + 1] as number,
+    const tally = (criterion: number): Tally => ({
+      good: counts[2 * criterion] as number,
+      bad: counts[2 * criterion + 1] as number,
     })
-    // Nobody's word about himself counts.
+    // Ignore self-reports.
     if (node === signer) continue
     nodes.set(node as NodeId, {
       at: value.at,
@@ -67,7 +70,7 @@ export function openReport(bytes: Uint8Array, observer?: NodeId): Report {
 }
 
 /**
- * Whether two reports of one observer and time say different things: it told some this and others that.
+ * Verifies that an observer equivocated: it signed two different reports with the same timestamp.
  * @throws AskeeError `trust/no-proof`, `codec/*`, `signature/*`
  */
 export function verifyTwoReports(documents: readonly Uint8Array[]): Conviction {

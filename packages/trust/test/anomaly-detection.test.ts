@@ -1,17 +1,17 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { detect, nextZone, partnersOf, type Reports, robustMedian } from '../src/index.ts'
+import { detectAnomalies, nextZone, observerCount, type ReportMatrix, robustMedian } from '../src/index.ts'
 
-/** Reports about nodes, each a list of [good, bad] by distinct observers. */
-function reports(nodes: readonly (readonly (readonly [number, number])[])[]): Reports {
+/** Builds a matrix from one list per node, with a [good, bad] pair per observer. */
+function reports(nodes: readonly (readonly (readonly [number, number])[])[]): ReportMatrix {
   const from = new Uint32Array(nodes.length + 1)
   for (const [i, about] of nodes.entries()) from[i + 1] = (from[i] as number) + about.length
   const all = nodes.flat()
   return { from, good: Float64Array.from(all, ([g]) => g), bad: Float64Array.from(all, ([, b]) => b) }
 }
 
-describe('what many observed', () => {
-  it('TRU-3 a minority that slanders quarantines nobody, and one that flatters saves nobody', () => {
+describe('anomaly detection from reports', () => {
+  it('TRU-3 ignores a minority that slanders or flatters', () => {
     const observers = 20
     const number = fc.double({ min: 0, max: 1e12, noNaN: true })
     const liars = fc.array(fc.tuple(number, number), { maxLength: observers / 2 - 1 })
@@ -22,14 +22,14 @@ describe('what many observed', () => {
           ...Array.from({ length: observers - lies.length }, () => seen),
         ]
         const good = Array.from({ length: 8 }, () => honest([30, 0], slander))
-        const [first, ...others] = [...detect(reports([honest([0, 3], flattery), ...good]))]
+        const [first, ...others] = [...detectAnomalies(reports([honest([0, 3], flattery), ...good]))]
         expect(nextZone('trusted', first as number)).toBe('quarantined')
         for (const anomaly of others) expect(nextZone('monitored', anomaly)).toBe('trusted')
       }),
     )
   })
 
-  it('TRU-4 committees agree on a value that honest members gave, whatever a fifth of all nodes says', () => {
+  it('TRU-4 returns a committee median in the honest range when a fifth of the nodes lie', () => {
     const nodes = 5000
     const lies = fc.constantFrom(-1e300, 1e300, 0, Number.MAX_VALUE)
     fc.assert(
@@ -48,14 +48,14 @@ describe('what many observed', () => {
     )
   })
 
-  it('TRU-4 needs a number of observations that grows with n log n', () => {
-    expect([10, 500, 100_000].map(partnersOf)).toEqual([9, 28, 50])
+  it('TRU-4 needs a logarithmic number of observers per node', () => {
+    expect([10, 500, 100_000].map(observerCount)).toEqual([9, 28, 50])
   })
 
-  it('TRU-4 where everybody errs a little, only who errs more stands out', () => {
+  it('TRU-4 flags only outliers when all nodes have some errors', () => {
     const rate = (share: number) => Array.from({ length: 20 }, () => [100 - share, share] as const)
     const mesh = [10, 11, 12, 13, 14, 15, 16, 17, 18, 60].map(rate)
-    const anomalies = [...detect(reports(mesh))]
+    const anomalies = [...detectAnomalies(reports(mesh))]
     expect(anomalies.findIndex((anomaly) => anomaly > 0.95)).toBe(9)
   })
 })

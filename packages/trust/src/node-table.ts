@@ -1,21 +1,21 @@
 import type { NodeId, TaskId, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { Observation } from './evidence.ts'
-import type { Standing } from './standing.ts'
+import type { TrustState } from './trust-state.ts'
 import type { Zone } from './zones.ts'
 
-/** What is known of a node. */
+/** The stored record of one node. */
 export interface KnownNode {
   readonly node: NodeId
-  readonly standing: Standing
+  readonly standing: TrustState
   /** How often each observation was made. */
   readonly counts: Readonly<Partial<Record<Observation, number>>>
-  /** On whose word it is in quarantine; null while it is not. */
+  /** The accuser: the node whose vote quarantined this one. Null outside quarantine. */
   readonly word: NodeId | null
 }
 
-/** Why a node came into a zone, or was put there once more. */
-export type Cause =
+/** Why a node entered or re-entered a zone. */
+export type ZoneChangeCause =
   | 'first-seen'
   | 'right-results'
   | 'time'
@@ -25,31 +25,31 @@ export type Cause =
   | 'accepted'
   | 'pardoned'
 
-export interface Change {
+export interface ZoneChange {
   readonly at: Timestamp
   readonly zone: Zone
-  readonly cause: Cause
-  /** Of a fault: where it was found. */
+  readonly cause: ZoneChangeCause
+  /** The task on which a fault was found. */
   readonly task: TaskId | null
-  /** Of a wrong result: how many others agreed on another one. */
+  /** For a wrong result, how many nodes agreed on another one. */
   readonly against: number | null
 }
 
-/** The book's pages on disk. */
-export interface Pages {
+/** Database access to node records and their zone changes. */
+export interface NodeTable {
   read(node: NodeId): KnownNode | undefined
   all(): readonly KnownNode[]
-  /** Those who were put into quarantine on this node's word; some may have left it. */
-  stoppedBy(node: NodeId): readonly KnownNode[]
-  changes(node: NodeId): readonly Change[]
-  /** In one transaction. */
+  /** Nodes that this node's vote quarantined. Some may have been released since. */
+  quarantinedBy(node: NodeId): readonly KnownNode[]
+  changes(node: NodeId): readonly ZoneChange[]
+  /** Writes all records and changes in one transaction. */
   write(
     nodes: Iterable<KnownNode>,
-    changes: readonly (Change & { readonly node: NodeId })[],
+    changes: readonly (ZoneChange & { readonly node: NodeId })[],
     now: Timestamp,
   ): void
-  /** Drops nodes of which nothing was seen since `before`, and those of which only a proof was known that is over at `now`. */
-  forget(before: Timestamp, now: Timestamp): void
+  /** Deletes nodes not seen since `before`, and nodes known only from a proof that has expired at `now`. */
+  prune(before: Timestamp, now: Timestamp): void
 }
 
 interface Row {
@@ -60,7 +60,7 @@ interface Row {
 }
 
 /** @param database opened with TRUST_MIGRATIONS */
-export function openPages(database: Database): Pages {
+export function openNodeTable(database: Database): NodeTable {
   const select = database.prepare('SELECT * FROM nodes WHERE node = ?')
   const selectAll = database.prepare('SELECT * FROM nodes ORDER BY seen DESC')
   const selectStopped = database.prepare('SELECT * FROM nodes WHERE word = ?')
@@ -73,12 +73,12 @@ export function openPages(database: Database): Pages {
   const insertChange = database.prepare(
     'INSERT INTO changes (node, at, zone, cause, task, against) VALUES (?, ?, ?, ?, ?, ?)',
   )
-  const isOver = `seen < ? OR (counts = '{}' AND standing ->> 'until' <= ?)`
-  const forgetChanges = database.prepare(
-    `DELETE FROM changes WHERE node IN (SELECT node FROM nodes WHERE ${isOver})`,
+  const isExpired = `seen < ? OR (counts = '{}' AND standing ->> 'until' <= ?)`
+  const deleteChanges = database.prepare(
+    `DELETE FROM changes WHERE node IN (SELECT node FROM nodes WHERE ${isExpired})`,
   )
-  const forgetNodes = database.prepare(`DELETE FROM nodes WHERE ${isOver}`)
-  const known = ({ node, standing, counts, word }: Row): KnownNode => ({
+  const deleteNodes = database.prepare(`DELETE FROM nodes WHERE ${isExpired}`)
+  const fromRow = ({ node, standing, counts, word }: Row): KnownNode => ({
     node,
     standing: JSON.parse(standing),
     counts: JSON.parse(counts),
@@ -87,20 +87,20 @@ export function openPages(database: Database): Pages {
   return {
     read(node) {
       const row = select.get(node) as Row | undefined
-      return row && known(row)
+      return row && fromRow(row)
     },
-    all: () => (selectAll.all() as Row[]).map(known),
-    stoppedBy: (node) => (selectStopped.all(node) as Row[]).map(known),
-    changes: (node) => selectChanges.all(node) as Change[],
+    all: () => (selectAll.all() as Row[]).map(fromRow),
+    quarantinedBy: (node) => (selectStopped.all(node) as Row[]).map(fromRow),
+    changes: (node) => selectChanges.all(node) as ZoneChange[],
     write: database.transaction((nodes, changes, now) => {
       for (const { node, standing, counts, word } of nodes)
         put.run(node, now, JSON.stringify(standing), JSON.stringify(counts), word)
       for (const { node, at, zone, cause, task, against } of changes)
         insertChange.run(node, at, zone, cause, task, against)
-    }) as Pages['write'],
-    forget: database.transaction((before: Timestamp, now: Timestamp) => {
-      forgetChanges.run(before, now)
-      forgetNodes.run(before, now)
+    }) as NodeTable['write'],
+    prune: database.transaction((before: Timestamp, now: Timestamp) => {
+      deleteChanges.run(before, now)
+      deleteNodes.run(before, now)
     }),
   }
 }

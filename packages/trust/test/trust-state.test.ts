@@ -2,50 +2,50 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   anomalyOf,
-  leastShare,
+  applyObservation,
+  applyProof,
+  initialTrustState,
   mayWork,
-  newcomer,
   nextZone,
   type Observation,
-  observed,
-  proven,
   reputationOf,
-  type Standing,
-  standingAt,
+  successRateLowerBound,
+  type TrustState,
+  trustStateAt,
 } from '../src/index.ts'
 
 const DAY = 24 * 3_600_000
 
-/** A standing after so many of the same. */
-function after(standing: Standing, observation: Observation, times: number, now: number): Standing {
-  let next = standing
-  for (let i = 0; i < times; i++) next = observed(next, observation, now)
+/** Applies the same observation several times. */
+function after(state: TrustState, observation: Observation, times: number, now: number): TrustState {
+  let next = state
+  for (let i = 0; i < times; i++) next = applyObservation(next, observation, now)
   return next
 }
 const count = fc.double({ min: 0, max: 500, noNaN: true })
 const tally = fc.record({ good: count, bad: count })
 
 describe('reputation', () => {
-  it('TRU-1 starts low, so that a new name gains nothing, and rises with good work', () => {
-    const { evidence } = newcomer(0)
+  it('TRU-1 starts low and rises with good work', () => {
+    const { evidence } = initialTrustState(0)
     expect(reputationOf(evidence)).toBeCloseTo(0.05, 6)
-    let standing = newcomer(0)
+    let state = initialTrustState(0)
     let last = 0
     for (let i = 0; i < 30; i++) {
-      standing = observed(observed(standing, 'finished', 0), 'right', 0)
-      const reputation = reputationOf(standing.evidence)
+      state = applyObservation(applyObservation(state, 'finished', 0), 'right', 0)
+      const reputation = reputationOf(state.evidence)
       expect(reputation).toBeGreaterThan(last)
       last = reputation
     }
     expect(last).toBeGreaterThan(0.9)
   })
 
-  it('TRU-1 never falls by good and never rises by bad observations', () => {
+  it('TRU-1 never falls with a good observation or rises with a bad one', () => {
     fc.assert(
       fc.property(tally, ({ good, bad }) => {
-        const share = leastShare({ good, bad })
-        expect(leastShare({ good: good + 1, bad })).toBeGreaterThanOrEqual(share - 1e-8)
-        expect(leastShare({ good, bad: bad + 1 })).toBeLessThanOrEqual(share + 1e-8)
+        const share = successRateLowerBound({ good, bad })
+        expect(successRateLowerBound({ good: good + 1, bad })).toBeGreaterThanOrEqual(share - 1e-8)
+        expect(successRateLowerBound({ good, bad: bad + 1 })).toBeLessThanOrEqual(share + 1e-8)
       }),
     )
   })
@@ -53,14 +53,14 @@ describe('reputation', () => {
   it('TRU-1 weighs completion 0.4, accuracy 0.3, uptime 0.2 and participation 0.1', () => {
     const all = { good: 1e6, bad: 0 }
     const none = { good: 0, bad: 1e6 }
-    const only = (respect: string) =>
+    const only = (criterion: string) =>
       reputationOf({
         at: 0,
         completion: none,
         accuracy: none,
         uptime: none,
         participation: none,
-        [respect]: all,
+        [criterion]: all,
       })
     expect(['completion', 'accuracy', 'uptime', 'participation'].map((one) => +only(one).toFixed(3))).toEqual(
       [0.4, 0.3, 0.2, 0.1],
@@ -69,7 +69,7 @@ describe('reputation', () => {
 })
 
 describe('zones', () => {
-  it('TRU-2 follow the anomaly, and nothing changes between the bounds', () => {
+  it('TRU-2 follow the anomaly score, with hysteresis', () => {
     expect((['trusted', 'monitored', 'quarantined'] as const).map((zone) => nextZone(zone, 0.5))).toEqual([
       'trusted',
       'monitored',
@@ -83,67 +83,67 @@ describe('zones', () => {
     expect(nextZone('isolated', 0)).toBe('isolated')
   })
 
-  it('TRU-2 begin at monitored, and eleven right results bring trust', () => {
-    expect(after(newcomer(0), 'right', 10, 0).zone).toBe('monitored')
-    expect(after(newcomer(0), 'right', 11, 0).zone).toBe('trusted')
+  it('TRU-2 start at monitored and reach trusted after eleven right results', () => {
+    expect(after(initialTrustState(0), 'right', 10, 0).zone).toBe('monitored')
+    expect(after(initialTrustState(0), 'right', 11, 0).zone).toBe('trusted')
   })
 
-  it('TRU-2 a wrong result costs a week without work, however good the node was; then good work alone brings trust back', () => {
-    const faulty = observed(after(newcomer(0), 'right', 1000, 0), 'wrong', 0)
+  it('TRU-2 quarantine any node for a week after a wrong result, and restore trust after 14 right ones', () => {
+    const faulty = applyObservation(after(initialTrustState(0), 'right', 1000, 0), 'wrong', 0)
     expect(faulty.zone).toBe('quarantined')
     expect(mayWork(faulty)).toBe(false)
     const until = faulty.until as number
     expect(until / DAY).toBeGreaterThan(6.9)
     expect(until / DAY).toBeLessThan(7)
-    // What it had in hand when it was found helps it out no earlier.
-    expect(standingAt(after(faulty, 'right', 100, 1), until - 1).zone).toBe('quarantined')
-    const back = standingAt(faulty, until)
+    // Results of tasks that were already assigned do not shorten the quarantine.
+    expect(trustStateAt(after(faulty, 'right', 100, 1), until - 1).zone).toBe('quarantined')
+    const back = trustStateAt(faulty, until)
     expect(back).toMatchObject({ zone: 'monitored', since: until, until: null })
     expect(after(back, 'right', 13, until).zone).toBe('monitored')
     expect(after(back, 'right', 14, until).zone).toBe('trusted')
   })
 
-  it('TRU-2 being late, away or unwilling never quarantines: a person may use the own computer', () => {
+  it('TRU-2 never quarantine a node for being late, absent or declining', () => {
     const harmless = fc.constantFrom<Observation>('finished', 'late', 'absent', 'declined', 'right')
     fc.assert(
       fc.property(fc.array(fc.tuple(harmless, fc.nat(DAY)), { maxLength: 100 }), (seen) => {
         let now = 0
-        let standing = newcomer(now)
+        let state = initialTrustState(now)
         for (const [observation, pause] of seen) {
           now += pause
-          standing = observed(standing, observation, now)
+          state = applyObservation(state, observation, now)
         }
-        expect(mayWork(standing)).toBe(true)
+        expect(mayWork(state)).toBe(true)
       }),
     )
   })
 
-  it('TRU-2 isolation needs a proof, outlasts everything but its time, and heals', () => {
-    const standing = proven(newcomer(0), 0)
-    expect(standing.zone).toBe('isolated')
-    expect(standingAt(after(standing, 'right', 100, 0), 27 * DAY).zone).toBe('isolated')
-    expect(standingAt(standing, 28 * DAY).zone).toBe('monitored')
+  it('TRU-2 isolate a node for four weeks after a proof, regardless of later results', () => {
+    const state = applyProof(initialTrustState(0), 0)
+    expect(state.zone).toBe('isolated')
+    expect(trustStateAt(after(state, 'right', 100, 0), 27 * DAY).zone).toBe('isolated')
+    expect(trustStateAt(state, 28 * DAY).zone).toBe('monitored')
   })
 
-  it('TRU-2 trust that nothing renews fades at a time that does not depend on who looks when', () => {
-    const trusted = after(newcomer(0), 'right', 20, 0)
-    const [early, late] = [20, 40].map((days) => standingAt(trusted, days * DAY))
+  it('TRU-2 lose trust through decay at the same time whenever they are queried', () => {
+    const trusted = after(initialTrustState(0), 'right', 20, 0)
+    const [early, late] = [20, 40].map((days) => trustStateAt(trusted, days * DAY))
     expect(early?.zone).toBe('monitored')
     expect(Math.abs((early?.since ?? 0) - (late?.since ?? DAY))).toBeLessThanOrEqual(1000)
   })
 
-  it('TRU-2 looking in between changes nothing about where a node stands', () => {
+  it('TRU-2 do not depend on how often the state is queried', () => {
     const any = fc.constantFrom<Observation>('right', 'right', 'right', 'wrong', 'finished')
     const events = fc.array(fc.tuple(any, fc.nat(3 * DAY)), { maxLength: 60 })
     fc.assert(
       fc.property(events, (seen) => {
         let now = 0
-        let [watched, unwatched] = [newcomer(0), newcomer(0)]
+        let [watched, unwatched] = [initialTrustState(0), initialTrustState(0)]
         for (const [observation, pause] of seen) {
-          watched = standingAt(watched, now + pause / 2)
+          watched = trustStateAt(watched, now + pause / 2)
           now += pause
-          watched = observed(watched, observation, now)
-          unwatched = observed(unwatched, observation, now)
+          watched = applyObservation(watched, observation, now)
+          unwatched = applyObservation(unwatched, observation, now)
           expect(watched.zone).toBe(unwatched.zone)
           expect(anomalyOf(watched.evidence.accuracy)).toBeCloseTo(anomalyOf(unwatched.evidence.accuracy), 6)
         }

@@ -1,0 +1,55 @@
+import { medianOf, robustMedian } from './committees.ts'
+import { anomalyOf, TOLERATED_ERROR_RATE } from './zones.ts'
+
+/**
+ * Reports in compressed sparse row form. Those about node i are at indexes `from[i]` to `from[i + 1]`, one
+ * per observer.
+ */
+export interface ReportMatrix {
+  readonly from: Uint32Array
+  readonly good: Float64Array
+  readonly bad: Float64Array
+}
+
+/**
+ * Observers per node in a mesh of n nodes: about 3·log₂ n. That makes a lying majority rare while the total
+ * cost is O(n log n). The count is even, so that half of them are not a majority.
+ */
+export function observerCount(nodes: number): number {
+  return Math.min(nodes - 1, 2 * Math.ceil(1.5 * Math.log2(nodes)))
+}
+
+/** Outlier threshold, in median absolute deviations. Of a normal distribution, 0.1 % lies beyond it. */
+const OUTLIER_THRESHOLD = 4.6
+
+/**
+ * Computes each node's anomaly score, from 0 to 1. Medians make it robust to a minority that slanders or
+ * flatters, and the error rate typical of the whole mesh is tolerated. O(n log n) with `observerCount`
+ * observers per node.
+ */
+export function detectAnomalies({ from, good, bad }: ReportMatrix): Float64Array {
+  const nodes = from.length - 1
+  const goodMedians = new Float64Array(nodes)
+  const badMedians = new Float64Array(nodes)
+  const errorRates = new Float64Array(nodes)
+  let scratch = new Float64Array(0)
+  const median = (values: Float64Array): number => {
+    if (values.length > scratch.length) scratch = new Float64Array(2 * values.length)
+    scratch.set(values)
+    return medianOf(scratch.subarray(0, values.length))
+  }
+  for (let i = 0; i < nodes; i++) {
+    const [start, end] = [from[i] as number, from[i + 1] as number]
+    const goodMedian = median(good.subarray(start, end))
+    const badMedian = median(bad.subarray(start, end))
+    goodMedians[i] = goodMedian
+    badMedians[i] = badMedian
+    errorRates[i] = badMedian / Math.max(1, goodMedian + badMedian)
+  }
+  const typicalRate = robustMedian(errorRates.slice())
+  const spread = robustMedian(errorRates.map((rate) => Math.abs(rate - typicalRate)))
+  const tolerated = Math.min(0.5, Math.max(TOLERATED_ERROR_RATE, typicalRate + OUTLIER_THRESHOLD * spread))
+  return errorRates.map((_, i) =>
+    anomalyOf({ good: goodMedians[i] as number, bad: badMedians[i] as number }, tolerated),
+  )
+}

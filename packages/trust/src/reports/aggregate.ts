@@ -1,0 +1,50 @@
+import type { NodeId, Timestamp } from '@askee/core'
+import { medianOf } from '../committees.ts'
+import { CRITERIA, decayed, type Evidence, noEvidence, type Tally } from '../evidence.ts'
+import type { Report } from './report.ts'
+
+/** With fewer observers, one liar would be half of them. */
+const MIN_OBSERVERS = 3
+/** Reported evidence counts as at most this many direct observations. */
+export const MAX_REPORTED_WEIGHT = 5
+
+/**
+ * Aggregates reports about a node. Each count is the median over all observers, including those that did not
+ * see the node, so a minority cannot praise or slander it.
+ * @param reports one from each trusted observer
+ */
+export function reportedEvidence(node: NodeId, reports: readonly Report[], now: Timestamp): Evidence {
+  const observers = reports.filter(({ observer }) => observer !== node)
+  const none = noEvidence(now)
+  const saw = observers.filter(({ nodes }) => nodes.has(node)).length
+  // If half of the observers saw nothing, the median is zero.
+  if (observers.length < MIN_OBSERVERS || 2 * saw <= observers.length) return none
+  const seen = observers.map(({ nodes }) => {
+    const evidence = nodes.get(node)
+    return evidence === undefined ? none : decayed(evidence, now)
+  })
+  const values = new Float64Array(seen.length)
+  const median = (of: (evidence: Evidence) => number): number => {
+    seen.forEach((evidence, index) => {
+      values[index] = of(evidence)
+    })
+    return Math.min(MAX_REPORTED_WEIGHT, medianOf(values))
+  }
+  const tallies = CRITERIA.map((criterion): [string, Tally] => [
+    criterion,
+    { good: median((one) => one[criterion].good), bad: median((one) => one[criterion].bad) },
+  ])
+  return { ...none, ...Object.fromEntries(tallies) }
+}
+
+/** Adds reported evidence to this node's own. */
+export function combineEvidence(own: Evidence, reported: Evidence): Evidence {
+  const tallies = CRITERIA.map((criterion): [string, Tally] => [
+    criterion,
+    {
+      good: own[criterion].good + reported[criterion].good,
+      bad: own[criterion].bad + reported[criterion].bad,
+    },
+  ])
+  return { ...own, ...Object.fromEntries(tallies) }
+}

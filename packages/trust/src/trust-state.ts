@@ -1,0 +1,129 @@
+import type { Milliseconds, Timestamp } from '@askee/core'
+import {
+  decayed,
+  EMPTY_TALLY,
+  type Evidence,
+  noEvidence,
+  type Observation,
+  withObservation,
+} from './evidence.ts'
+import { anomalyOf, isolatedUntil, nextZone, quarantineDuration, type Zone } from './zones.ts'
+
+/** An observer's evidence about one node, and the resulting zone. */
+export interface TrustState {
+  readonly evidence: Evidence
+  readonly zone: Zone
+  /** When the node entered its zone. */
+  readonly since: Timestamp
+  /** When the node's exclusion from work ends. Null if it is not excluded. */
+  readonly until: Timestamp | null
+}
+
+export function initialTrustState(now: Timestamp): TrustState {
+  return { evidence: noEvidence(now), zone: 'monitored', since: now, until: null }
+}
+
+/** Whether a node in this state may be given new work. */
+export function mayWork({ zone }: TrustState): boolean {
+  return zone === 'trusted' || zone === 'monitored'
+}
+
+/** Advances a state to `now`: applies decay and ends an expired exclusion. */
+export function trustStateAt(state: TrustState, now: Timestamp): TrustState {
+  if (state.until !== null) {
+    if (now < state.until) return state
+    return trustStateAt({ ...state, zone: 'monitored', since: state.until, until: null }, now)
+  }
+  const later = updateZone({ ...state, evidence: decayed(state.evidence, now) }, now)
+  return later.zone === state.zone ? later : { ...later, since: fadedAt(state, now) }
+}
+
+/** Finds, to the second, when decay moved the node out of its zone. */
+function fadedAt({ evidence, zone }: TrustState, now: Timestamp): Timestamp {
+  let [before, after] = [evidence.at, now]
+  while (after - before > 1000) {
+    const middle = (before + after) / 2
+    if (nextZone(zone, anomalyOf(decayed(evidence, middle).accuracy)) === zone) before = middle
+    else after = middle
+  }
+  return Math.round(after)
+}
+
+/**
+ * Returns the state after an observation.
+ * @param reported results that others saw; they can only bring trust sooner
+ */
+export function applyObservation(
+  before: TrustState,
+  observation: Observation,
+  now: Timestamp,
+  reported = EMPTY_TALLY,
+): TrustState {
+  const state = trustStateAt(before, now)
+  // The task was assigned before the fault was known. Good work counts again only after the exclusion.
+  if (!mayWork(state) && observation !== 'wrong') return state
+  const evidence = withObservation(state.evidence, observation, now)
+  if (state.zone === 'isolated') return { ...state, evidence }
+  const after = updateZone({ ...state, evidence }, now)
+  const { good, bad } = evidence.accuracy
+  // Reports do not help a node that gave this one a wrong result.
+  if (after.zone !== 'monitored' || observation !== 'right' || bad > 0) return after
+  const isTrusted =
+    nextZone(after.zone, anomalyOf({ good: good + reported.good, bad: reported.bad })) === 'trusted'
+  return isTrusted ? { ...after, zone: 'trusted', since: now } : after
+}
+
+/**
+ * Isolates a node after a publicly verifiable proof, such as two contradictory signed documents.
+ * @param at when they were signed, so that all nodes end the isolation at the same time
+ */
+export function applyProof(before: TrustState, now: Timestamp, at = now): TrustState {
+  const { evidence, zone, since, until } = applyObservation(before, 'wrong', now)
+  const isLonger = zone === 'isolated' && until !== null && until > isolatedUntil(at)
+  return {
+    evidence,
+    zone: 'isolated',
+    since: zone === 'isolated' ? since : now,
+    until: isLonger ? until : isolatedUntil(at),
+  }
+}
+
+/** How long a suspected impostor stays quarantined after the last alarm. */
+const SUSPICION_PERIOD: Milliseconds = 3_600_000
+
+/**
+ * Quarantines a node whose keys an impostor seems to use. Its evidence is unchanged, so it regains its former
+ * trust afterwards.
+ */
+export function applySuspicion(before: TrustState, now: Timestamp): TrustState {
+  const state = trustStateAt(before, now)
+  const until = Math.max(state.until ?? 0, now + SUSPICION_PERIOD)
+  return mayWork(state) ? { ...state, zone: 'quarantined', since: now, until } : { ...state, until }
+}
+
+/** Lifts an impostor quarantine. The node's results alone decide its zone again. */
+export function clearSuspicion({ evidence }: TrustState, now: Timestamp): TrustState {
+  return updateZone({ evidence: decayed(evidence, now), zone: 'monitored', since: now, until: null }, now)
+}
+
+/** Discards a node's judged results and makes it `monitored`, for when its accuser is in doubt too. */
+export function resetAccuracy({ evidence }: TrustState, now: Timestamp): TrustState {
+  return {
+    evidence: { ...decayed(evidence, now), accuracy: { good: 0, bad: 0 } },
+    zone: 'monitored',
+    since: now,
+    until: null,
+  }
+}
+
+function updateZone(state: TrustState, now: Timestamp): TrustState {
+  const { accuracy } = state.evidence
+  const zone = nextZone(state.zone, anomalyOf(accuracy))
+  const since = zone === state.zone ? state.since : now
+  return {
+    ...state,
+    zone,
+    since,
+    until: zone === 'quarantined' ? now + quarantineDuration(accuracy.bad) : null,
+  }
+}

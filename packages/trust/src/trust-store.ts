@@ -1,0 +1,380 @@
+import {
+  AskeeError,
+  type Clock,
+  errorText,
+  type Logger,
+  type Milliseconds,
+  type NodeId,
+  type Startable,
+  type Timers,
+} from '@askee/core'
+import { createLateLog, type Database, type LateLog } from '@askee/store'
+import { decayed, type Evidence, type Observation } from './evidence.ts'
+import { applyFault, type Fault, isProvenFault } from './fault.ts'
+import {
+  type KnownNode,
+  type NodeTable,
+  openNodeTable,
+  type ZoneChange,
+  type ZoneChangeCause,
+} from './node-table.ts'
+import type { Proof } from './proofs/proof.ts'
+import { openProofTable, type ProofTable } from './proofs/proof-table.ts'
+import { combineEvidence } from './reports/aggregate.ts'
+import { openReportStore, type ReportStore } from './reports/report-store.ts'
+import { reputationOf } from './reputation.ts'
+import {
+  applyObservation,
+  applyProof,
+  applySuspicion,
+  clearSuspicion,
+  initialTrustState,
+  mayWork,
+  resetAccuracy,
+  type TrustState,
+  trustStateAt,
+} from './trust-state.ts'
+import { isolatedUntil } from './zones.ts'
+
+/** This node's persistent record of how other nodes behaved. */
+export interface TrustStore extends Startable {
+  observe(node: NodeId, observation: Exclude<Observation, 'wrong'>): void
+  /** Records a fault. It is written to disk before this returns, unless the disk fails. */
+  accuse(node: NodeId, fault: Fault): void
+  /** Quarantines a known node because an impostor seems to be using its keys. */
+  suspect(node: NodeId): void
+  /** Dismisses an impostor alarm. The node gets work again unless it also gave wrong results. */
+  acquit(node: NodeId): void
+  /** Whether a proof is new, still valid, and worth storing. */
+  wants(proof: Proof): boolean
+  /** Isolates the node that a proof convicts. Returns false if `wants` rejects the proof. */
+  isolate(proof: Proof): boolean
+  /** Nodes with an unexpired proof against them, newest first. */
+  convicted(): readonly NodeId[]
+  /** The encoded proofs against these nodes, which must come from `convicted`. */
+  proofsOf(nodes: readonly NodeId[]): readonly Uint8Array[]
+  /** Reports from other nodes, and which nodes this one may report on. */
+  readonly reports: ReportStore
+  /**
+   * Reputation from 0 to 1, from own observations and others' reports.
+   * @param reported reported evidence; defaults to the current reports
+   */
+  reputation(node: NodeId, reported?: Evidence): number
+  /** Whether the node may be given new work. */
+  mayWork(node: NodeId): boolean
+  /** Nodes excluded from work. An expired entry remains until `mayWork` is called for it. */
+  readonly stopped: ReadonlySet<NodeId>
+  /** Registers a listener for nodes that are added to `stopped`. */
+  onStopped(listener: (node: NodeId) => void): void
+  /** The node's current trust state. An unknown node has the initial state. */
+  standing(node: NodeId): TrustState
+  /** Nodes in the `trusted` zone. Decay is applied once a day. */
+  readonly trusted: ReadonlySet<NodeId>
+  /** Nodes with enough judged results, right or wrong, that their identity cost work to build. */
+  readonly familiar: ReadonlySet<NodeId>
+  /** All known nodes, most recently seen first. */
+  list(): readonly KnownNode[]
+  /**
+   * Finds the only node whose id contains `id`.
+   * @throws AskeeError `trust/unknown-node`, `trust/ambiguous-node`
+   */
+  find(id: string): KnownNode
+  /** The node's zone changes, oldest first. */
+  history(node: NodeId): readonly ZoneChange[]
+}
+
+export interface TrustStoreComponents {
+  /** Opened with TRUST_MIGRATIONS. */
+  readonly database: Database
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly logger: Logger
+}
+
+/** Judged results after which a node is no longer a newcomer. The same number of right results earns trust. */
+export const MIN_FAMILIAR_RESULTS = 11
+/** Observations are batched for this long. A crash loses at most one batch, and never a fault. */
+const WRITE_PERIOD: Milliseconds = 1000
+const MINUTE: Milliseconds = 60_000
+const DAY: Milliseconds = 24 * 3_600_000
+/** Maximum duration of a campaign, plus an allowance for clock skew. */
+const MAX_CAMPAIGN_DURATION: Milliseconds = 2 * DAY + 300_000
+/** Retention period. Older evidence has decayed to less than a millionth. */
+const RETENTION: Milliseconds = 90 * DAY
+
+export function createTrustStore(components: TrustStoreComponents): TrustStore {
+  return new SqliteTrustStore(components)
+}
+
+class SqliteTrustStore implements TrustStore {
+  readonly #components: TrustStoreComponents
+  readonly #nodeTable: NodeTable
+  readonly #proofTable: ProofTable
+  readonly #log: LateLog
+  /** Changes that are not yet written to disk. */
+  readonly #dirty = new Map<NodeId, KnownNode>()
+  readonly reports: ReportStore
+  readonly trusted = new Set<NodeId>()
+  readonly familiar = new Set<NodeId>()
+  readonly stopped = new Set<NodeId>()
+  readonly #stopListeners: ((node: NodeId) => void)[] = []
+  #changes: (ZoneChange & { readonly node: NodeId })[] = []
+  #cancelRefresh = (): void => {}
+  #cancelWrite: (() => void) | null = null
+
+  constructor(components: TrustStoreComponents) {
+    this.#components = components
+    this.#nodeTable = openNodeTable(components.database)
+    this.#proofTable = openProofTable(components.database)
+    this.#log = createLateLog(components.database)
+    this.reports = openReportStore(components.database, components.clock, this.trusted)
+  }
+
+  async start(): Promise<void> {
+    const { clock, timers } = this.#components
+    const refresh = (): void => {
+      this.#tryWrite(() => this.#nodeTable.prune(clock.now() - RETENTION, clock.now()))
+      this.trusted.clear()
+      this.familiar.clear()
+      this.stopped.clear()
+      for (const known of this.list()) this.#updateIndexes(known)
+    }
+    refresh()
+    this.#cancelRefresh = timers.every(DAY, refresh)
+  }
+
+  async stop(): Promise<void> {
+    this.#cancelRefresh()
+    this.#flush()
+  }
+
+  observe(node: NodeId, observation: Exclude<Observation, 'wrong'>): void {
+    const now = this.#components.clock.now()
+    const before = this.#current(node)
+    const isWaiting = observation === 'right' && before.standing.zone === 'monitored'
+    const reported = isWaiting ? this.reports.heard().of(node).accuracy : undefined
+    const after = applyObservation(before.standing, observation, now, reported)
+    if (after.zone !== before.standing.zone) this.#recordChange(node, after, 'right-results')
+    this.#recordObservation(before, after, observation)
+  }
+
+  accuse(node: NodeId, fault: Fault): void {
+    const now = this.#components.clock.now()
+    const before = this.#current(node)
+    const { standing: after, word } = applyFault(before, fault, (judge) => this.#hasQuarantined(judge), now)
+    const { offence, task, judges } = fault
+    const about = { task, against: isProvenFault(fault) ? null : judges.length }
+    this.#changes.push({ node, at: now, zone: after.zone, cause: offence, ...about })
+    this.#recordObservation({ ...before, word }, after, 'wrong')
+    this.#flush()
+    if (!mayWork(after)) this.#pardonQuarantinedBy(node)
+  }
+
+  wants({ node, at }: Proof): boolean {
+    const now = this.#components.clock.now()
+    const left = isolatedUntil(at) - now
+    if (at > now + MAX_CAMPAIGN_DURATION || left <= 0 || this.#proofTable.has(node, now)) return false
+    // Reject nearly expired proofs about unknown nodes: they would free their slot at once and allow
+    // unbounded churn.
+    return (left > DAY && this.#proofTable.hasCapacity(now)) || this.#hasWorked(node)
+  }
+
+  isolate(proof: Proof): boolean {
+    if (!this.wants(proof)) return false
+    const { node, at } = proof
+    const now = this.#components.clock.now()
+    const known = this.#read(node)
+    const before = known?.standing ?? initialTrustState(now)
+    const standing = applyProof(before, now, at)
+    if (trustStateAt(before, now).zone !== 'isolated') this.#recordChange(node, standing, 'broken-commitment')
+    this.#dirty.set(node, { node, counts: known?.counts ?? {}, standing, word: null })
+    this.#updateIndexes({ node, counts: {}, standing, word: null })
+    this.#tryWrite(() => this.#proofTable.put(proof, isolatedUntil(at), now))
+    this.#flush()
+    this.#pardonQuarantinedBy(node)
+    return true
+  }
+
+  convicted(): readonly NodeId[] {
+    return this.#proofTable.nodes(this.#components.clock.now())
+  }
+
+  proofsOf(nodes: readonly NodeId[]): readonly Uint8Array[] {
+    return this.#proofTable.read(nodes)
+  }
+
+  /** Whether the node has worked for this one, as opposed to being known only from a proof. */
+  #hasWorked(node: NodeId): boolean {
+    const known = this.#read(node)
+    return known !== undefined && Object.keys(known.counts).length > 0
+  }
+
+  /** Releases the nodes that were quarantined by the vote of a node now found faulty. */
+  #pardonQuarantinedBy(node: NodeId): void {
+    for (const stopped of this.#quarantinedBy(node)) this.#pardon(stopped)
+    this.#flush()
+  }
+
+  #hasQuarantined(judge: NodeId): boolean {
+    return this.#quarantinedBy(judge).length > 0
+  }
+
+  #quarantinedBy(node: NodeId): readonly KnownNode[] {
+    return this.#nodeTable
+      .quarantinedBy(node)
+      .filter(({ standing }) => trustStateAt(standing, this.#components.clock.now()).zone === 'quarantined')
+  }
+
+  /** Releases a node whose accuser turned out to be faulty. */
+  #pardon(stopped: KnownNode): void {
+    const standing = resetAccuracy(stopped.standing, this.#components.clock.now())
+    this.#recordChange(stopped.node, standing, 'pardoned')
+    this.#dirty.set(stopped.node, { ...stopped, standing, word: null })
+  }
+
+  suspect(node: NodeId): void {
+    if (this.#read(node) === undefined) return
+    const now = this.#components.clock.now()
+    const before = this.#current(node)
+    const standing = applySuspicion(before.standing, now)
+    const isNew = standing.zone !== before.standing.zone
+    // Every message of an impostor repeats the alarm, so write at most once a minute.
+    if (!isNew && (standing.until ?? 0) - (before.standing.until ?? 0) < MINUTE) return
+    if (isNew) this.#recordChange(node, standing, 'unlike-itself')
+    this.#put({ ...before, standing })
+  }
+
+  acquit(node: NodeId): void {
+    if (this.standing(node).zone !== 'quarantined') return
+    const known = this.#current(node)
+    const standing = clearSuspicion(known.standing, this.#components.clock.now())
+    if (!mayWork(standing)) return
+    this.#recordChange(node, standing, 'accepted')
+    this.#put({ ...known, standing, word: null })
+  }
+
+  standing(node: NodeId): TrustState {
+    const now = this.#components.clock.now()
+    const known = this.#read(node)
+    return known === undefined ? initialTrustState(now) : trustStateAt(known.standing, now)
+  }
+
+  reputation(node: NodeId, reported = this.reports.heard().of(node)): number {
+    const own = decayed(this.standing(node).evidence, this.#components.clock.now())
+    // Reports are cheap to make, so they may raise a reputation but never lower it.
+    return Math.max(reputationOf(own), reputationOf(combineEvidence(own, reported)))
+  }
+
+  mayWork(node: NodeId): boolean {
+    const may = mayWork(this.standing(node))
+    if (may) this.stopped.delete(node)
+    return may
+  }
+
+  #read(node: NodeId): KnownNode | undefined {
+    return this.#dirty.get(node) ?? this.#nodeTable.read(node)
+  }
+
+  list(): readonly KnownNode[] {
+    this.#flush()
+    const now = this.#components.clock.now()
+    return this.#nodeTable.all().map((known) => ({ ...known, standing: trustStateAt(known.standing, now) }))
+  }
+
+  find(id: string): KnownNode {
+    const found = this.list().filter(({ node }) => node.includes(id))
+    const [first, second] = found
+    if (first === undefined)
+      throw new AskeeError('trust/unknown-node', `no node ${id} has computed for this one`)
+    if (second === undefined) return first
+    throw new AskeeError(
+      'trust/ambiguous-node',
+      `${id} matches ${found.length} nodes: ${first.node}, ${second.node}${found.length > 2 ? ' …' : ''}`,
+    )
+  }
+
+  history(node: NodeId): readonly ZoneChange[] {
+    this.#flush()
+    const known = this.#nodeTable.read(node)
+    if (known === undefined) return []
+    const { zone, since } = trustStateAt(known.standing, this.#components.clock.now())
+    const written = this.#nodeTable.changes(node)
+    if (zone === known.standing.zone) return written
+    return [...written, { at: since, zone, cause: 'time', task: null, against: null }]
+  }
+
+  onStopped(listener: (node: NodeId) => void): void {
+    this.#stopListeners.push(listener)
+  }
+
+  /** Returns the node's current record, and logs any zone change caused by the passage of time. */
+  #current(node: NodeId): KnownNode {
+    const now = this.#components.clock.now()
+    const known = this.#read(node)
+    if (known === undefined) {
+      const standing = initialTrustState(now)
+      this.#recordChange(node, standing, 'first-seen')
+      return { node, standing, counts: {}, word: null }
+    }
+    const standing = trustStateAt(known.standing, now)
+    if (standing.zone === known.standing.zone) return { ...known, standing }
+    this.#recordChange(node, standing, 'time')
+    return { ...known, standing, word: null }
+  }
+
+  #recordChange(node: NodeId, { zone, since }: TrustState, cause: ZoneChangeCause): void {
+    this.#changes.push({ node, at: since, zone, cause, task: null, against: null })
+  }
+
+  #recordObservation(
+    { node, counts, word }: KnownNode,
+    standing: TrustState,
+    observation: Observation,
+  ): void {
+    const count = (counts[observation] ?? 0) + 1
+    this.#put({ node, standing, counts: { ...counts, [observation]: count }, word })
+  }
+
+  #put(known: KnownNode): void {
+    this.#dirty.set(known.node, known)
+    this.#updateIndexes(known)
+    this.#cancelWrite ??= this.#components.timers.after(WRITE_PERIOD, () =>
+      // A power loss may drop the last 30 seconds of observations. Faults are written immediately instead.
+      this.#tryWrite(() => this.#log.late(() => this.#flush())),
+    )
+  }
+
+  #updateIndexes({ node, standing, counts }: KnownNode): void {
+    if (standing.zone === 'trusted') this.trusted.add(node)
+    else this.trusted.delete(node)
+    if (mayWork(standing)) this.stopped.delete(node)
+    else if (!this.stopped.has(node)) {
+      this.stopped.add(node)
+      for (const listener of this.#stopListeners) listener(node)
+    }
+    if ((counts.right ?? 0) + (counts.wrong ?? 0) >= MIN_FAMILIAR_RESULTS) this.familiar.add(node)
+  }
+
+  #flush(): void {
+    this.#cancelWrite?.()
+    this.#cancelWrite = null
+    if (this.#dirty.size === 0) return
+    this.#tryWrite(() => {
+      this.#nodeTable.write(this.#dirty.values(), this.#changes, this.#components.clock.now())
+      this.#dirty.clear()
+      this.#changes = []
+    })
+  }
+
+  /**
+   * Logs a write error instead of throwing, so that work continues on a full disk with changes held in
+   * memory.
+   */
+  #tryWrite(write: () => void): void {
+    try {
+      write()
+    } catch (error) {
+      this.#components.logger.warn({ error: errorText(error) }, 'the trust book could not be written')
+    }
+  }
+}
