@@ -1,13 +1,15 @@
-/** Floor 6: who is asked first. Who may be asked at all is decided elsewhere. */
+/** Ranks nodes for assignments and relays. Whether a node is eligible at all is decided elsewhere. */
+
+export * from './deprecated.ts'
 export { disjointPaths, type Path } from './paths.ts'
-export { type Experience, learned, nextStrategy } from './policy.ts'
-export type { Reason } from './reasons.ts'
+export { nextStrategy, recordReward, type StrategyStats } from './policy.ts'
+export type { RankReason } from './reasons.ts'
 export {
-  type CampaignRoutes,
-  createRoutes,
-  type Failures,
-  type Place,
-  type Route,
-  type Routes,
-} from './routes.ts'
-export { type Candidate, STRATEGIES, type Strategy, scoreOf, worthOf } from './score.ts'
+  type CampaignRouter,
+  createRouter,
+  type FailureStreak,
+  type Rank,
+  type Ranking,
+  type Router,
+} from './router.ts'
+export { type Candidate, STRATEGIES, type Strategy, scoreByStrategy, scoreOf } from './score.ts'

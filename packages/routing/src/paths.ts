@@ -1,17 +1,18 @@
 import type { NodeId } from '@askee/core'
 
-/** Somebody over whom something goes: a relay, or one of several who have what is wanted. */
+/** One way to reach something: a relay, or one of several providers. */
 export interface Path {
   readonly node: NodeId
-  /** From 0 (not to be used while there is another) to 1. */
+  /** Score from 0 to 1. A path with 0 is used only if there is no other. */
   readonly worth: number
-  /** What it has in common with others that may fail, listen or lie together with it: an operator, a network. */
+  /** Failure domains that the path may share with others, such as its operator and network. */
   readonly risks: readonly string[]
 }
 
 /**
- * The strategy `redundant`: first the best, then each time the best of those that have the least in common with the ones before.
- * @param taken paths in use already, which count as ones before
+ * The `redundant` strategy: repeatedly picks the path that shares the fewest risks with those already chosen,
+ * breaking ties by score.
+ * @param taken paths in use, which count as already chosen
  */
 export function disjointPaths<P extends Path>(
   paths: readonly P[],

@@ -1,39 +1,42 @@
 import type { Strategy } from './score.ts'
 
-interface Tries {
+interface Trials {
   readonly count: number
-  /** Mean of what they were worth, 0 to 1. */
+  /** Mean reward, from 0 to 1. */
   readonly mean: number
 }
 
-/** What came of each strategy, for one kind of content. */
-export type Experience = Readonly<Partial<Record<Strategy, Tries>>>
+/** The outcomes of each strategy, for one kind of content. */
+export type StrategyStats = Readonly<Partial<Record<Strategy, Trials>>>
 
-/** A thousand tries are remembered, so that another strategy has its chance when the mesh has changed. */
-const KEPT = 0.999
-/** How much is made of not knowing: gains of one strategy hardly differ by more. */
-const CURIOSITY = 0.2
+/** Discount per trial. About a thousand trials count, so the choice adapts when the mesh changes. */
+const DISCOUNT = 0.999
+/** Weight of the exploration term. Rewards of one strategy rarely vary by more. */
+const EXPLORATION = 0.2
 
-/** Experience after one more try. @param gain what it was worth, 0 to 1 */
-export function learned(experience: Experience, strategy: Strategy, gain: number): Experience {
-  const next: Partial<Record<Strategy, Tries>> = {}
-  for (const [name, { count, mean }] of Object.entries(experience))
-    next[name as Strategy] = { count: count * KEPT, mean }
+/**
+ * Updates the statistics with one trial of a strategy.
+ * @param reward from 0 to 1
+ */
+export function recordReward(stats: StrategyStats, strategy: Strategy, reward: number): StrategyStats {
+  const next: Partial<Record<Strategy, Trials>> = {}
+  for (const [name, { count, mean }] of Object.entries(stats))
+    next[name as Strategy] = { count: count * DISCOUNT, mean }
   const { count, mean } = next[strategy] ?? { count: 0, mean: 0 }
-  next[strategy] = { count: count + 1, mean: mean + (gain - mean) / (count + 1) }
+  next[strategy] = { count: count + 1, mean: mean + (reward - mean) / (count + 1) }
   return next
 }
 
 /**
- * The strategy to try next: the best so far, or one that was tried too rarely to know (UCB1: P. Auer, N. Cesa-Bianchi, P. Fischer,
+ * Chooses the strategy with the highest upper confidence bound (UCB1: P. Auer, N. Cesa-Bianchi, P. Fischer,
  * "Finite-time Analysis of the Multiarmed Bandit Problem", 2002).
  */
-export function nextStrategy(experience: Experience, among: readonly [Strategy, ...Strategy[]]): Strategy {
-  const all = among.reduce((sum, strategy) => sum + (experience[strategy]?.count ?? 0), 0)
-  const hope = (strategy: Strategy): number => {
-    const { count, mean } = experience[strategy] ?? { count: 0, mean: 0 }
+export function nextStrategy(stats: StrategyStats, among: readonly [Strategy, ...Strategy[]]): Strategy {
+  const all = among.reduce((sum, strategy) => sum + (stats[strategy]?.count ?? 0), 0)
+  const upperBound = (strategy: Strategy): number => {
+    const { count, mean } = stats[strategy] ?? { count: 0, mean: 0 }
     if (count < 1) return Number.POSITIVE_INFINITY
-    return mean + CURIOSITY * Math.sqrt((2 * Math.log(all)) / count)
+    return mean + EXPLORATION * Math.sqrt((2 * Math.log(all)) / count)
   }
-  return among.reduce((best, strategy) => (hope(strategy) > hope(best) ? strategy : best))
+  return among.reduce((best, strategy) => (upperBound(strategy) > upperBound(best) ? strategy : best))
 }

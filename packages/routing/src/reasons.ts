@@ -1,28 +1,28 @@
 import type { Candidate } from './score.ts'
 
 /**
- * What makes much of a difference to a node's score.
- * - `reliable`, `unreliable`: answers nearly always, or often does not
- * - `reputable`, `unproven`: many of its results were found right, or few were judged
- * - `quick`, `slow`: beside others with the same kind of task
+ * The factors that stand out in a node's score.
+ * - `reliable`, `unreliable`: nearly always returns a result, or often does not
+ * - `reputable`, `unproven`: has many right results, or few judged ones
+ * - `quick`, `slow`: compared with other nodes on the same kind of task
  */
-export type Reason = 'reliable' | 'unreliable' | 'reputable' | 'unproven' | 'quick' | 'slow'
+export type RankReason = 'reliable' | 'unreliable' | 'reputable' | 'unproven' | 'quick' | 'slow'
 
-/** Distance from 0.5 that is worth a word. */
-const MUCH = 0.15
+/** Minimum distance from 0.5 for a factor to be reported. */
+const MIN_DEVIATION = 0.15
 
 export function reasonsOf({
   affinity,
   trust,
   capability,
-}: Pick<Candidate, 'affinity' | 'trust' | 'capability'>): Reason[] {
-  const words = [
+}: Pick<Candidate, 'affinity' | 'trust' | 'capability'>): RankReason[] {
+  const factors = [
     [affinity, 'reliable', 'unreliable'],
     [trust, 'reputable', 'unproven'],
     [capability, 'quick', 'slow'],
   ] as const
-  return words.flatMap(([share, good, bad]) => {
-    if (Math.abs(share - 0.5) < MUCH) return []
+  return factors.flatMap(([share, good, bad]) => {
+    if (Math.abs(share - 0.5) < MIN_DEVIATION) return []
     return share > 0.5 ? good : bad
   })
 }

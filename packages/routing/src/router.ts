@@ -1,183 +1,195 @@
 import type { LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { disjointPaths, type Path } from './paths.ts'
-import { type Experience, learned, nextStrategy } from './policy.ts'
-import { type Reason, reasonsOf } from './reasons.ts'
-import { type Candidate, type Strategy, scoreOf, worthOf } from './score.ts'
+import { nextStrategy, recordReward, type StrategyStats } from './policy.ts'
+import { type RankReason, reasonsOf } from './reasons.ts'
+import { type Candidate, type Strategy, scoreByStrategy, scoreOf } from './score.ts'
 
-/** Who is asked first, as things stand. */
-export interface Route {
+/** The current strategy, with a function that scores nodes by it. */
+export interface Ranking {
   readonly strategy: Strategy
-  /** From 0 to 1. @param load how much of what it can take the node has, 0 to 1 */
+  /**
+   * Scores a node from 0 to 1.
+   * @param load fraction of the node's capacity in use
+   */
   worthOf(node: NodeId, load: number): number
 }
 
-/** What was seen of nodes and strategies since the start, over all campaigns. */
-export interface Routes {
+/** Tracks the performance of nodes and strategies over all campaigns, in memory. */
+export interface Router {
   /**
-   * The node offered itself.
-   * @param operator whose node it is; default: nobody knows
-   * @returns how it failed since its last answer; undefined if it did not
+   * Records a node's offer to work.
+   * @param operator the node's owner, if known
+   * @returns its failures since its last result, if any
    */
-  met(node: NodeId, operator?: NodeId): Failures | undefined
-  /** @param content the kind of content that the campaign's tasks have */
-  open(content: string): CampaignRoutes
-  /** Over which relays messages go: near ones of different operators and networks, and none that gets no work while there is another. */
+  met(node: NodeId, operator?: NodeId): FailureStreak | undefined
+  /** Creates the router for a campaign whose tasks have this kind of content. */
+  open(content: string): CampaignRouter
+  /** Chooses nearby relays of different operators and networks. Excluded nodes are a last resort. */
   relays(known: readonly Relay[], count: number, taken?: readonly Relay[]): readonly NodeId[]
-  /** Where the node stands among all that offered themselves; undefined when it did not. */
-  placeOf(node: NodeId): Place | undefined
+  /** The node's rank among all that offered to work. Undefined if it did not offer. */
+  placeOf(node: NodeId): Rank | undefined
 }
 
 export interface Relay {
   readonly node: NodeId
-  /** Of a message to it and back; null while nobody has measured it. */
+  /** Round-trip time. Null until measured. */
   readonly latency: Milliseconds | null
-  /** Its part of the internet. */
+  /** The relay's network prefix. */
   readonly network: string
   readonly isUsed: boolean
 }
 
-/** Whom a node comes before, by its score over all kinds of content. */
-export interface Place {
+/** A node's position by its score over all kinds of content: it ranks above `before` of the `others`. */
+export interface Rank {
   readonly before: number
   readonly others: number
-  readonly reasons: readonly Reason[]
-  /** Times that it gave no answer, in a row. */
+  readonly reasons: readonly RankReason[]
+  /** Consecutive failures to return a result. */
   readonly failures: number
 }
 
-/** The same for one campaign, whose tasks take about as long as each other. */
-export interface CampaignRoutes {
-  /** By the strategy that served this kind of content best, or that is to be tried. It counts for what is handed out until the next call. */
-  next(): Route
-  /** A message to the node was answered. */
+/** Ranks nodes for one campaign, whose tasks take roughly equal time. */
+export interface CampaignRouter {
+  /** Chooses a strategy. Leases assigned until the next call are attributed to it. */
+  next(): Ranking
+  /** Records the round-trip time of a request to the node. */
   reached(node: NodeId, latency: Milliseconds): void
   handedOut(lease: LeaseId, node: NodeId): void
   answered(lease: LeaseId, node: NodeId, took: Milliseconds): void
-  /** No answer will come, or none in time. */
+  /** Records that a lease was lost or timed out. */
   failed(lease: LeaseId, now: Timestamp): void
-  /** Nobody waits for the answer any more, and nobody waited in vain. */
+  /** Forgets a lease that is no longer needed, without penalty. */
   returned(lease: LeaseId): void
 }
 
-/** Times that a node gave no answer, in a row. */
-export interface Failures {
+/** A node's consecutive failures to return a result. */
+export interface FailureStreak {
   readonly count: number
   readonly last: Timestamp
 }
 
-/** What others think of a node's results. */
-export type Judgement = Pick<Candidate, 'trust' | 'anomaly'>
+/** A node's reputation and anomaly score. */
+export type TrustScores = Pick<Candidate, 'trust' | 'anomaly'>
 
-/** For one node at a time. That the copies of a task have little in common is a rule, whatever the strategy. */
-const FOR_WORK = ['semantic', 'trust-first', 'least-loaded', 'lowest-latency', 'capability-match'] as const
-/** Nodes remembered at most; who was met first is forgotten first. */
+/**
+ * Strategies that rank single nodes. `redundant` is absent because replicas are always spread over operators.
+ */
+const WORK_STRATEGIES = [
+  'semantic',
+  'trust-first',
+  'least-loaded',
+  'lowest-latency',
+  'capability-match',
+] as const
+/** Maximum number of tracked nodes. The oldest entry is evicted first. */
 const MAX_NODES = 20_000
-/** What a node loses within this time is one failure. */
-const TOGETHER: Milliseconds = 1000
-/** A relay is left for one that is worth so many times more: those who reach this node over it have to connect anew. */
-const MUCH_BETTER = 4
-/** Share of the newest observation in a mean. */
-const NEWEST = 0.125
+/** Leases that a node loses within this window count as one failure. */
+const FAILURE_WINDOW: Milliseconds = 1000
+/** A relay is replaced only by one that scores this many times higher, because peers must then reconnect. */
+const RELAY_SWITCH_FACTOR = 4
+/** Weight of the newest sample in the exponential moving averages. */
+const SMOOTHING = 0.125
 
 type Skill = Pick<Candidate, 'affinity' | 'capability'>
 const UNTRIED: Skill = { affinity: 0.5, capability: 0.5 }
 
-interface Seen {
-  judged: Judgement
+interface NodeStats {
+  judged: TrustScores
   operator?: NodeId | undefined
   latency: Milliseconds | null
-  failures?: Failures | undefined
-  /** By kind of content. */
+  failures?: FailureStreak | undefined
+  /** Keyed by kind of content. */
   readonly skills: Map<string, Skill>
 }
 
 /**
- * @param judge asked when a node offers itself; default: nobody is known
- * @param mayWork whether a node gets work at all; default: everybody
+ * @param judge called when a node offers to work; by default all nodes are unknown
+ * @param mayWork whether a node is eligible for work; by default all are
  */
-export function createRoutes(
-  judge: (node: NodeId) => Judgement = () => ({ trust: 0, anomaly: 1 }),
+export function createRouter(
+  judge: (node: NodeId) => TrustScores = () => ({ trust: 0, anomaly: 1 }),
   mayWork: (node: NodeId) => boolean = () => true,
-): Routes {
-  const nodes = new Map<NodeId, Seen>()
-  const experiences = new Map<string, Experience>()
+): Router {
+  const nodes = new Map<NodeId, NodeStats>()
+  const strategyStats = new Map<string, StrategyStats>()
 
-  const seenOf = (node: NodeId): Seen => {
+  const statsOf = (node: NodeId): NodeStats => {
     const known = nodes.get(node)
     if (known !== undefined) return known
-    const seen: Seen = { judged: judge(node), latency: null, skills: new Map() }
+    const stats: NodeStats = { judged: judge(node), latency: null, skills: new Map() }
     const [oldest] = nodes.keys()
     if (nodes.size >= MAX_NODES && oldest !== undefined) nodes.delete(oldest)
-    nodes.set(node, seen)
-    return seen
+    nodes.set(node, stats)
+    return stats
   }
 
-  /** @param quickness 0: no answer; 0.5: as quick as usual; below 1 */
-  const learn = (content: string, node: NodeId, strategy: Strategy, quickness: number): void => {
-    experiences.set(content, learned(experiences.get(content) ?? {}, strategy, quickness))
-    const { skills } = seenOf(node)
+  /** @param speed 0 for no result, 0.5 for average speed, always below 1 */
+  const learn = (content: string, node: NodeId, strategy: Strategy, speed: number): void => {
+    strategyStats.set(content, recordReward(strategyStats.get(content) ?? {}, strategy, speed))
+    const { skills } = statsOf(node)
     const { affinity, capability } = skills.get(content) ?? UNTRIED
     skills.set(content, {
-      affinity: mean(affinity, quickness > 0 ? 1 : 0),
-      capability: mean(capability, quickness),
+      affinity: movingAverage(affinity, speed > 0 ? 1 : 0),
+      capability: movingAverage(capability, speed),
     })
   }
 
-  const candidateOf = ({ judged, latency, skills }: Seen): Candidate => {
+  const candidateOf = ({ judged, latency, skills }: NodeStats): Candidate => {
     const all = skills.size === 0 ? [UNTRIED] : [...skills.values()]
     const over = (of: keyof Skill): number => all.reduce((sum, skill) => sum + skill[of], 0) / all.length
     return { ...judged, affinity: over('affinity'), capability: over('capability'), latency, load: 0 }
   }
 
-  const pathOver = ({ node, latency, network, isUsed }: Relay): Path => {
+  const relayPath = ({ node, latency, network, isUsed }: Relay): Path => {
     const { judged, operator } = nodes.get(node) ?? { judged: judge(node) }
-    const worth = worthOf('lowest-latency', { ...judged, ...UNTRIED, latency, load: 0 })
+    const worth = scoreByStrategy('lowest-latency', { ...judged, ...UNTRIED, latency, load: 0 })
     return {
       node,
-      worth: mayWork(node) ? worth * (isUsed ? MUCH_BETTER : 1) : 0,
+      worth: mayWork(node) ? worth * (isUsed ? RELAY_SWITCH_FACTOR : 1) : 0,
       risks: [network, ...(operator === undefined ? [] : [operator])],
     }
   }
 
   return {
     relays: (known, count, taken = []) =>
-      disjointPaths(known.map(pathOver), count, taken.map(pathOver)).map(({ node }) => node),
+      disjointPaths(known.map(relayPath), count, taken.map(relayPath)).map(({ node }) => node),
     placeOf(node) {
-      const seen = nodes.get(node)
-      if (seen === undefined) return undefined
-      const candidate = candidateOf(seen)
+      const stats = nodes.get(node)
+      if (stats === undefined) return undefined
+      const candidate = candidateOf(stats)
       const own = scoreOf(candidate)
       const before = [...nodes.values()].filter((other) => scoreOf(candidateOf(other)) < own).length
-      const failures = seen.failures?.count ?? 0
+      const failures = stats.failures?.count ?? 0
       return { before, others: nodes.size - 1, reasons: reasonsOf(candidate), failures }
     },
     met(node, operator) {
-      const seen = seenOf(node)
-      seen.judged = judge(node)
-      seen.operator = operator
-      return seen.failures
+      const stats = statsOf(node)
+      stats.judged = judge(node)
+      stats.operator = operator
+      return stats.failures
     },
     open(content) {
       const leases = new Map<LeaseId, { readonly node: NodeId; readonly strategy: Strategy }>()
-      let strategy: Strategy = FOR_WORK[0]
-      let usual: Milliseconds | null = null
-      const end = (lease: LeaseId, quickness: () => number): Seen | undefined => {
-        const handed = leases.get(lease)
-        if (!leases.delete(lease) || handed === undefined) return undefined
-        learn(content, handed.node, handed.strategy, quickness())
-        return seenOf(handed.node)
+      let strategy: Strategy = WORK_STRATEGIES[0]
+      let averageTime: Milliseconds | null = null
+      const end = (lease: LeaseId, speed: () => number): NodeStats | undefined => {
+        const assignment = leases.get(lease)
+        if (!leases.delete(lease) || assignment === undefined) return undefined
+        learn(content, assignment.node, assignment.strategy, speed())
+        return statsOf(assignment.node)
       }
       return {
         next() {
-          strategy = nextStrategy(experiences.get(content) ?? {}, FOR_WORK)
+          strategy = nextStrategy(strategyStats.get(content) ?? {}, WORK_STRATEGIES)
           const by = strategy
           return {
             strategy: by,
             worthOf(node, load) {
-              const { judged, latency, skills } = seenOf(node)
+              const { judged, latency, skills } = statsOf(node)
               const { affinity, capability } = skills.get(content) ?? UNTRIED
-              // Field by field: it is asked of up to 64 nodes for each replica, and copies cost more than the score.
-              return worthOf(by, {
+              // Avoid object spread: this runs for up to 64 nodes per replica, and spreading costs more than
+              // scoring.
+              return scoreByStrategy(by, {
                 affinity,
                 capability,
                 trust: judged.trust,
@@ -189,24 +201,24 @@ export function createRoutes(
           }
         },
         reached(node, latency) {
-          const seen = seenOf(node)
-          seen.latency = mean(seen.latency ?? latency, latency)
+          const stats = statsOf(node)
+          stats.latency = movingAverage(stats.latency ?? latency, latency)
         },
         handedOut: (lease, node) => void leases.set(lease, { node, strategy }),
         answered(lease, node, took) {
-          // Also when nobody waited for it any more.
-          seenOf(node).failures = undefined
+          // Even a late result ends the failure streak.
+          statsOf(node).failures = undefined
           end(lease, () => {
-            usual = mean(usual ?? took, took)
-            // A millisecond more on both sides: tasks that take no time are all as usual.
-            return (usual + 1) / (usual + took + 2)
+            averageTime = movingAverage(averageTime ?? took, took)
+            // Add a millisecond to both times so that instant tasks score 0.5.
+            return (averageTime + 1) / (averageTime + took + 2)
           })
         },
         failed(lease, now) {
-          const seen = end(lease, () => 0)
-          if (seen === undefined) return
-          const { count, last } = seen.failures ?? { count: 0, last: 0 }
-          if (now - last >= TOGETHER) seen.failures = { count: count + 1, last: now }
+          const stats = end(lease, () => 0)
+          if (stats === undefined) return
+          const { count, last } = stats.failures ?? { count: 0, last: 0 }
+          if (now - last >= FAILURE_WINDOW) stats.failures = { count: count + 1, last: now }
         },
         returned: (lease) => void leases.delete(lease),
       }
@@ -214,6 +226,6 @@ export function createRoutes(
   }
 }
 
-function mean(before: number, now: number): number {
-  return before + NEWEST * (now - before)
+function movingAverage(before: number, now: number): number {
+  return before + SMOOTHING * (now - before)
 }

@@ -1,25 +1,25 @@
 import type { Milliseconds } from '@askee/core'
 
-/** What is known of somebody who could be asked. All but the latency are shares from 0 to 1. */
+/** The inputs to a node's score. All but the latency range from 0 to 1. */
 export interface Candidate {
-  /** How often it did well with this kind of content. */
+  /** Success rate with this kind of content. */
   readonly affinity: number
-  /** Its reputation. */
+  /** The node's reputation. */
   readonly trust: number
-  /** How much of what it can take it has. */
+  /** Fraction of the node's capacity in use. */
   readonly load: number
-  /** How quick it is at this kind of content; 0.5 is usual. */
+  /** Relative speed on this kind of content; 0.5 is average. */
   readonly capability: number
-  /** How likely it is that it gives wrong answers. */
+  /** Probability that the node gives wrong results. */
   readonly anomaly: number
-  /** Of a message to it and back; null while nobody has measured it. */
+  /** Round-trip time. Null until measured. */
   readonly latency: Milliseconds | null
 }
 
 /**
- * - `semantic`: the whole score
- * - `trust-first`, `least-loaded`, `lowest-latency`, `capability-match`: that alone
- * - `redundant`: the score, for several at a time that have as little in common as possible (`disjointPaths`)
+ * - `semantic`: the combined score
+ * - `trust-first`, `least-loaded`, `lowest-latency`, `capability-match`: one factor alone
+ * - `redundant`: the combined score, for several nodes that share few risks (`disjointPaths`)
  */
 export const STRATEGIES = [
   'semantic',
@@ -31,31 +31,33 @@ export const STRATEGIES = [
 ] as const
 export type Strategy = (typeof STRATEGIES)[number]
 
-/** How much an anomaly takes away: newcomers, of whom nothing is known, keep more than half. */
-export const SENSITIVITY = 0.5
-/** Latency that is worth half. */
-const USUAL_LATENCY: Milliseconds = 100
+/** The score that a certain anomaly removes. Newcomers, whose anomaly is high, keep more than half. */
+export const ANOMALY_PENALTY = 0.5
+/** The latency that scores 0.5, also assumed when none was measured. */
+const REFERENCE_LATENCY: Milliseconds = 100
 
-/** From 0 to 1: who has more is asked first. */
+/** The combined score, from 0 to 1. Higher scores get work first. */
 export function scoreOf({ affinity, trust, load, capability, anomaly }: Candidate): number {
-  const worth = 0.3 * affinity + 0.3 * trust + 0.2 * (1 - load) + 0.2 * capability
-  return worth * (1 - anomaly * SENSITIVITY)
+  const weighted = 0.3 * affinity + 0.3 * trust + 0.2 * (1 - load) + 0.2 * capability
+  return weighted * (1 - anomaly * ANOMALY_PENALTY)
 }
 
-/** From 0 to 1, by the strategy. Whichever it is, an anomaly makes less of it. */
-export function worthOf(strategy: Strategy, candidate: Candidate): number {
-  const calm = 1 - candidate.anomaly * SENSITIVITY
+/** Scores a candidate from 0 to 1 by one strategy. The anomaly penalty applies to all strategies. */
+export function scoreByStrategy(strategy: Strategy, candidate: Candidate): number {
+  const anomalyFactor = 1 - candidate.anomaly * ANOMALY_PENALTY
   switch (strategy) {
     case 'semantic':
     case 'redundant':
       return scoreOf(candidate)
     case 'trust-first':
-      return candidate.trust * calm
+      return candidate.trust * anomalyFactor
     case 'least-loaded':
-      return (1 - candidate.load) * calm
+      return (1 - candidate.load) * anomalyFactor
     case 'lowest-latency':
-      return (USUAL_LATENCY / (USUAL_LATENCY + (candidate.latency ?? USUAL_LATENCY))) * calm
+      return (
+        (REFERENCE_LATENCY / (REFERENCE_LATENCY + (candidate.latency ?? REFERENCE_LATENCY))) * anomalyFactor
+      )
     case 'capability-match':
-      return candidate.capability * calm
+      return candidate.capability * anomalyFactor
   }
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { createRoutes, disjointPaths, type Path } from '../src/index.ts'
+import { createRouter, disjointPaths, type Path } from '../src/index.ts'
 
 const path: fc.Arbitrary<Path> = fc.record({
   node: fc.string({ minLength: 1 }).map((name) => name as NodeId),
@@ -14,7 +14,7 @@ const inCommon = (one: Path, others: readonly Path[]): number =>
   one.risks.filter((risk) => others.some(({ risks }) => risks.includes(risk))).length
 
 describe('disjoint paths', () => {
-  it('RTE-2 RTE-3 have as little in common as there is a choice, the better first, and none that is not to be used', () => {
+  it('RTE-2 RTE-3 minimize shared risks, prefer higher scores, and avoid paths that score 0', () => {
     fc.assert(
       fc.property(paths, fc.nat(4), paths, (all, count, taken) => {
         const useful = all.filter(({ worth }) => worth > 0)
@@ -34,7 +34,7 @@ describe('disjoint paths', () => {
     )
   })
 
-  it('RTE-3 over relays are near, of different operators and networks, and avoid who gets no work', () => {
+  it('RTE-3 prefer nearby relays of different operators and networks, and avoid excluded nodes', () => {
     const [near, sibling, neighbour, far] = ['near', 'sibling', 'neighbour', 'far'] as NodeId[] as [
       NodeId,
       NodeId,
@@ -42,9 +42,9 @@ describe('disjoint paths', () => {
       NodeId,
     ]
     const stopped = new Set<NodeId>()
-    const routes = createRoutes(undefined, (node) => !stopped.has(node))
-    routes.met(near, 'anna' as NodeId)
-    routes.met(sibling, 'anna' as NodeId)
+    const router = createRouter(undefined, (node) => !stopped.has(node))
+    router.met(near, 'anna' as NodeId)
+    router.met(sibling, 'anna' as NodeId)
     const relay = (node: NodeId, latency: number, network: string, isUsed = false) => ({
       ...{ node, latency, network, isUsed },
     })
@@ -54,16 +54,16 @@ describe('disjoint paths', () => {
       relay(neighbour, 20, '8.8'),
       relay(far, 300, '9.9'),
     ]
-    expect(routes.relays(known, 2)).toEqual([near, far])
-    expect(routes.relays(known, 1, [relay(near, 10, '8.8')])).toEqual([far])
+    expect(router.relays(known, 2)).toEqual([near, far])
+    expect(router.relays(known, 1, [relay(near, 10, '8.8')])).toEqual([far])
     stopped.add(near)
-    expect(routes.relays(known, 2)).toEqual([sibling, neighbour])
+    expect(router.relays(known, 2)).toEqual([sibling, neighbour])
     for (const node of [sibling, neighbour]) stopped.add(node)
-    expect(routes.relays(known, 2)).toEqual([far])
+    expect(router.relays(known, 2)).toEqual([far])
     stopped.add(far)
-    expect(routes.relays(known, 2)).toHaveLength(2)
+    expect(router.relays(known, 2)).toHaveLength(2)
     stopped.clear()
     const inUse = [relay(far, 40, '9.9', true), relay(near, 10, '8.8')]
-    expect(routes.relays(inUse, 1)).toEqual([far])
+    expect(router.relays(inUse, 1)).toEqual([far])
   })
 })
