@@ -5,36 +5,36 @@ import { z } from 'zod'
 import { type FragmentKind, KIND_NAMES } from './kinds.ts'
 
 const DOMAIN = 'askee/fragment/1'
-/** Largest body of a fragment. */
+/** Maximum size of a fragment's body. */
 const MAX_BODY_BYTES = 16 * 1024
-/** With signer and signature. */
+/** Maximum size including signer and signature. */
 export const MAX_FRAGMENT_BYTES = MAX_BODY_BYTES + 256
 const MAX_FIELDS = 4
 
 const schema = z.strictObject({
   v: z.literal(1),
-  /** Who hands it in: nobody else can have it kept for longer. */
+  /** The only node that may submit the fragment, so that others cannot replay it to extend its lifetime. */
   node: z.string().max(64),
   kind: z.enum(KIND_NAMES),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
-  /** Each sealed with a key of its own. */
+  /** Each field is encrypted with its own key. */
   fields: z
     .record(z.string().regex(/^[a-z]{1,16}$/), z.instanceof(Uint8Array))
     .refine((fields) => Object.keys(fields).length <= MAX_FIELDS, `expected at most ${MAX_FIELDS} fields`),
 })
 
-/** A fragment whose signature was checked. */
+/** A fragment with a verified signature. */
 export interface Fragment {
   readonly owner: NodeId
   readonly node: NodeId
   readonly kind: FragmentKind
-  /** When it was signed. A later one takes the place of an earlier one. */
+  /** When it was signed. A later fragment replaces an earlier one. */
   readonly at: Timestamp
   readonly fields: Readonly<Record<string, Uint8Array>>
   readonly bytes: Uint8Array
 }
 
-/** @param owner key that signs all fragments of one owner, on whichever node it speaks */
+/** @param owner the owner's signing key, which is the same on every node that it uses */
 export function signFragment(
   owner: Identity,
   { node, kind, at, fields }: Pick<Fragment, 'node' | 'kind' | 'at' | 'fields'>,
@@ -48,7 +48,7 @@ export function verifyFragment(bytes: Uint8Array): Fragment {
   return { ...value, owner: signer, node: value.node as NodeId, bytes }
 }
 
-/** Where a fragment belongs: the nodes closest to these 32 bytes keep it. */
+/** A fragment's 32-byte DHT address. The closest nodes store it. */
 export function addressOf(owner: NodeId, kind: FragmentKind): Uint8Array {
   return createHash('sha256')
     .update(utf8(`${DOMAIN}\0${owner}\0${kind}`))

@@ -9,23 +9,23 @@ export type FragmentErrorCode =
   | 'fragments/too-many'
   | 'fragments/full'
 
-/** Memory that a node gives to all others together. */
-export const MAX_HELD_BYTES = 4 * 1024 * 1024
-/** Fragments of one node: two owners, for one that was restored there. */
+/** Total memory for other nodes' fragments. */
+export const MAX_STORED_FRAGMENT_BYTES = 4 * 1024 * 1024
+/** Maximum fragments per node: enough for two owners, in case one was restored onto that node. */
 const MAX_PER_NODE = 6
 
-interface Held {
+interface Entry {
   readonly fragment: Fragment
   readonly until: Milliseconds
 }
 
-/** The fragments that one node keeps for others, in memory. Times are those of a clock that never goes back. */
-export class Holdings {
-  readonly #held = new Map<string, Held>()
+/** In-memory store of other nodes' fragments. All times come from a monotonic clock. */
+export class FragmentStore {
+  readonly #entries = new Map<string, Entry>()
   #bytes = 0
 
   get count(): number {
-    return this.#held.size
+    return this.#entries.size
   }
 
   get bytes(): number {
@@ -33,41 +33,41 @@ export class Holdings {
   }
 
   /**
-   * Keeps a fragment for its lifetime, in the place of an earlier one.
-   * @throws AskeeError with a FragmentErrorCode; then nothing has changed
+   * Stores a fragment for its lifetime, replacing an earlier version.
+   * @throws AskeeError with a FragmentErrorCode, leaving the store unchanged
    */
   keep(fragment: Fragment, now: Milliseconds): void {
     this.expire(now)
     const address = toHex(addressOf(fragment.owner, fragment.kind))
-    const before = this.#held.get(address)?.fragment
-    // The same one again would live for ever without its owner.
+    const before = this.#entries.get(address)?.fragment
+    // Reject a replay, which would keep the fragment alive without its owner.
     if (before !== undefined && before.at >= fragment.at) {
       throw new AskeeError(
         'fragments/stale',
         'this node already holds the same or a newer fragment of this owner',
       )
     }
-    const others = [...this.#held.values()].filter(({ fragment: { node } }) => node === fragment.node)
+    const others = [...this.#entries.values()].filter(({ fragment: { node } }) => node === fragment.node)
     if (before?.node !== fragment.node && others.length >= MAX_PER_NODE) {
       throw new AskeeError('fragments/too-many', `expected at most ${MAX_PER_NODE} fragments of one node`)
     }
     const size = fragment.bytes.byteLength
-    this.#makeRoom(size, size - (before?.bytes.byteLength ?? 0))
+    this.#evictFor(size, size - (before?.bytes.byteLength ?? 0))
     this.#drop(address)
-    this.#held.set(address, { fragment, until: now + FRAGMENT_KINDS[fragment.kind].lifetime })
+    this.#entries.set(address, { fragment, until: now + FRAGMENT_KINDS[fragment.kind].lifetime })
     this.#bytes += size
   }
 
-  /** The fragment at an address while it lives. */
+  /** The unexpired fragment at an address. */
   find(address: Uint8Array, now: Milliseconds): Uint8Array | undefined {
-    const held = this.#held.get(toHex(address))
-    return held !== undefined && held.until > now ? held.fragment.bytes : undefined
+    const entry = this.#entries.get(toHex(address))
+    return entry !== undefined && entry.until > now ? entry.fragment.bytes : undefined
   }
 
-  /** Erases what is over. @returns when the next one will be; undefined when nothing is left */
+  /** Erases expired fragments. Returns the next expiry time, or undefined if the store is empty. */
   expire(now: Milliseconds): Milliseconds | undefined {
     let next: Milliseconds | undefined
-    for (const [address, { until }] of this.#held) {
+    for (const [address, { until }] of this.#entries) {
       if (until > now) next = Math.min(next ?? until, until)
       else this.#drop(address)
     }
@@ -75,14 +75,14 @@ export class Holdings {
   }
 
   clear(): void {
-    this.#held.clear()
+    this.#entries.clear()
     this.#bytes = 0
   }
 
-  /** A larger one makes way: few strangers cannot fill it all. */
-  #makeRoom(size: number, more: number): void {
-    if (this.#bytes + more <= MAX_HELD_BYTES) return
-    const sizes = [...this.#held].map(
+  /** Evicts a larger fragment if needed, so that a few peers cannot fill the store. */
+  #evictFor(size: number, growth: number): void {
+    if (this.#bytes + growth <= MAX_STORED_FRAGMENT_BYTES) return
+    const sizes = [...this.#entries].map(
       ([address, { fragment }]) => [fragment.bytes.byteLength, address] as const,
     )
     const [largest, address] = sizes.reduce((a, b) => (b[0] > a[0] ? b : a))
@@ -91,7 +91,7 @@ export class Holdings {
   }
 
   #drop(address: string): void {
-    this.#bytes -= this.#held.get(address)?.fragment.bytes.byteLength ?? 0
-    this.#held.delete(address)
+    this.#bytes -= this.#entries.get(address)?.fragment.bytes.byteLength ?? 0
+    this.#entries.delete(address)
   }
 }

@@ -1,44 +1,44 @@
 import { AskeeError, type Clock, type Mesh, type Startable, type Timers } from '@askee/core'
 import { verifyFragment } from './document.ts'
-import { Holdings } from './holdings.ts'
+import { FragmentStore } from './fragment-store.ts'
 import { FIND, FIND_LIMITS, KEEP, KEEP_LIMITS } from './protocol.ts'
 
 export interface FragmentHolderComponents {
   readonly mesh: Pick<Mesh, 'handle'>
   readonly clock: Clock
   readonly timers: Timers
-  /** Whether this machine's owner agrees to keep anything for others; asked each time. */
+  /** Whether the user allows storing fragments for others. Called for each request. */
   readonly mayKeep: () => boolean
 }
 
-/** Keeps fragments of others: in memory alone, for their lifetime. */
+/** Stores other nodes' fragments in memory until they expire. */
 export interface FragmentHolder extends Startable {
-  /** What is kept now. */
+  /** The number and total size of stored fragments. */
   holds(): { readonly count: number; readonly bytes: number }
-  /** Erases everything at once: the owner does not agree any more. */
+  /** Erases all fragments, for when the user withdraws permission. */
   clear(): void
 }
 
 export function createFragmentHolder(components: FragmentHolderComponents): FragmentHolder {
   const { mesh, clock, timers, mayKeep } = components
-  const holdings = new Holdings()
+  const store = new FragmentStore()
   let cancelExpiry = (): void => {}
-  let ends: readonly (() => void)[] = []
+  let unregister: readonly (() => void)[] = []
 
   const expire = (): void => {
     cancelExpiry()
     const now = clock.monotonic()
-    const next = holdings.expire(now)
+    const next = store.expire(now)
     cancelExpiry = next === undefined ? () => {} : timers.after(next - now, expire)
   }
   return {
-    holds: () => ({ count: holdings.count, bytes: holdings.bytes }),
+    holds: () => ({ count: store.count, bytes: store.bytes }),
     clear() {
-      holdings.clear()
+      store.clear()
       expire()
     },
     async start() {
-      ends = [
+      unregister = [
         mesh.handle(KEEP, KEEP_LIMITS, async ({ from, body }) => {
           if (!mayKeep()) throw new AskeeError('fragments/declined', 'this machine keeps nothing for others')
           const fragment = verifyFragment(body)
@@ -48,21 +48,21 @@ export function createFragmentHolder(components: FragmentHolderComponents): Frag
               `expected a fragment of ${from}, received one of another node`,
             )
           }
-          holdings.keep(fragment, clock.monotonic())
+          store.keep(fragment, clock.monotonic())
           expire()
           return new Uint8Array(0)
         }),
         mesh.handle(
           FIND,
           FIND_LIMITS,
-          async ({ body }) => holdings.find(body, clock.monotonic()) ?? new Uint8Array(0),
+          async ({ body }) => store.find(body, clock.monotonic()) ?? new Uint8Array(0),
         ),
       ]
     },
     async stop() {
-      for (const end of ends) end()
-      ends = []
-      holdings.clear()
+      for (const end of unregister) end()
+      unregister = []
+      store.clear()
       cancelExpiry()
     },
   }

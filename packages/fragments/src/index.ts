@@ -1,14 +1,16 @@
 /**
- * Floor 4: small encrypted fragments that other nodes keep in memory for a short time. `createOwnFragments` places what this node
- * wants kept, refreshes and repairs it, and finds it again; `createFragmentHolder` keeps those of others, within limits.
+ * Small encrypted fragments that other nodes hold in memory for a short time. `createFragmentPublisher`
+ * places, refreshes and retrieves this node's fragments. `createFragmentHolder` stores those of other nodes.
  */
+
+export * from './deprecated.ts'
+export { type FragmentErrorCode, MAX_STORED_FRAGMENT_BYTES } from './fragment-store.ts'
 export { createFragmentHolder, type FragmentHolder, type FragmentHolderComponents } from './holder.ts'
-export { type FragmentErrorCode, MAX_HELD_BYTES } from './holdings.ts'
 export { FRAGMENT_KINDS, type FragmentKind } from './kinds.ts'
 export {
-  createOwnFragments,
-  type Fields,
-  type OwnFragments,
-  type OwnFragmentsComponents,
-  type Placement,
+  createFragmentPublisher,
+  type FragmentFields,
+  type FragmentPlacement,
+  type FragmentPublisher,
+  type FragmentPublisherComponents,
 } from './own-fragments.ts'

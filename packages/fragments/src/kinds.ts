@@ -1,18 +1,18 @@
 import type { Milliseconds } from '@askee/core'
 
 interface Kind {
-  /** From its receipt on; then its holders erase it. */
+  /** How long a holder stores the fragment after receiving it. */
   readonly lifetime: Milliseconds
-  /** Nodes that are to keep it. */
+  /** Target number of holders. */
   readonly copies: number
 }
 
-/** What is kept, for how long, and by how many. */
+/** The lifetime and replication factor of each kind of fragment. */
 export const FRAGMENT_KINDS = {
-  /** Who somebody is. Read with three of five holders dead or lying. */
+  /** The owner's identity. Still readable when three of the five holders are down or lying. */
   core: { lifetime: 3_600_000, copies: 5 },
   relationships: { lifetime: 300_000, copies: 3 },
-  /** What somebody does right now. */
+  /** The owner's current activity. */
   behavior: { lifetime: 30_000, copies: 2 },
 } as const satisfies Record<string, Kind>
 

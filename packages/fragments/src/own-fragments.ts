@@ -18,77 +18,79 @@ import type { Identity } from '@askee/keys'
 import { fileSealing } from '@askee/store'
 import { z } from 'zod'
 import { addressOf, type Fragment, MAX_FRAGMENT_BYTES, signFragment, verifyFragment } from './document.ts'
-import { search } from './finding.ts'
 import { FRAGMENT_KINDS, type FragmentKind, KIND_NAMES } from './kinds.ts'
 import { FIND, KEEP } from './protocol.ts'
+import { search } from './search.ts'
 
-export interface OwnFragmentsComponents {
+export interface FragmentPublisherComponents {
   readonly mesh: Pick<Mesh, 'self' | 'request' | 'closestPeers' | 'closestKnown' | 'onPeer'>
-  /** Signs the fragments. Who has it finds them from any node. */
+  /** Signs the fragments. With this identity they can be found from any node. */
   readonly owner: Identity
-  /** 32 bytes. Each field is sealed with a key of its own that comes from it. */
+  /** A 32-byte secret from which each field's encryption key is derived. */
   readonly secret: Uint8Array
-  /** What is to be kept, asked at each refresh. Null: nothing, until `changed` is called. */
-  readonly fields: { readonly [Kind in FragmentKind]?: () => Fields | null }
+  /**
+   * Supplies each kind's content at every refresh. Returning null stops publishing until `changed` is called.
+   */
+  readonly fields: { readonly [Kind in FragmentKind]?: () => FragmentFields | null }
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
 }
 
-/** Values by the name of their field, lower-case letters. */
-export type Fields = Readonly<Record<string, unknown>>
+/** A fragment's values by field name. Names consist of lowercase letters. */
+export type FragmentFields = Readonly<Record<string, unknown>>
 
-/** How well a fragment is kept now. */
-export interface Placement {
+/** Which nodes currently hold one of this node's fragments. */
+export interface FragmentPlacement {
   readonly kind: FragmentKind
   readonly holders: readonly NodeId[]
-  /** When it was last handed in; null when nobody took it yet. */
+  /** When it was last stored. Null if no node holds it. */
   readonly at: Timestamp | null
 }
 
-/** What this node has kept by others. */
-export interface OwnFragments extends Startable {
-  /** There is something new: it is placed soon where nothing is kept now, and else with the next refresh. */
+/** Keeps this node's fragments replicated on other nodes, and retrieves them. */
+export interface FragmentPublisher extends Startable {
+  /** Signals new content. It is published soon if that kind is idle, and otherwise at the next refresh. */
   changed(kind: FragmentKind): void
-  placements(): readonly Placement[]
+  placements(): readonly FragmentPlacement[]
   /**
-   * The newest that any honest holder has.
-   * @throws AskeeError `mesh/*` when nobody can be asked, `codec/schema` when it was written by another version
+   * Retrieves the newest version that an honest holder has.
+   * @throws AskeeError `mesh/*` if the lookup fails, `codec/schema` if an incompatible version wrote it
    */
   find<S extends z.ZodType>(kind: FragmentKind, schema: S): Promise<z.output<S> | undefined>
 }
 
-/** So many nodes near an address are tried when the closest do not do: a bucket of Kademlia. */
+/** Nodes to try when the closest ones are not enough: one Kademlia bucket. */
 const CANDIDATES = 20
-/** Where fragments belong changes as nodes come and go. */
+/** How often to look up the closest nodes again, since they change with churn. */
 const LOOKUP_PERIOD: Milliseconds = 1_500_000
-/** A fragment without enough holders is placed again after so long, and then after twice as long each time. */
+/** Initial retry delay for a fragment with too few holders. It doubles on each retry. */
 const FIRST_RETRY: Milliseconds = 30_000
-/** Peers come in crowds. */
-const SETTLING: Milliseconds = 2000
-/** Who declined, or does not know the protocol, is left alone for so long. */
-const DECLINED_FOR: Milliseconds = 60_000
+/** Debounces peer events, which arrive in bursts. */
+const DEBOUNCE: Milliseconds = 2000
+/** How long to skip a node that declined or does not support the protocol. */
+const DECLINE_BACKOFF: Milliseconds = 60_000
 const MAX_DECLINED = 1000
 const TIMEOUT: Milliseconds = 3000
-/** How far the clocks of two machines of one owner may differ. */
+/** Tolerated clock skew between two machines of one owner. */
 const CLOCK_TOLERANCE: Milliseconds = 60_000
 
-interface Kept {
-  readonly fields: () => Fields | null
+interface Publication {
+  readonly fields: () => FragmentFields | null
   holders: readonly NodeId[]
   at: Timestamp | null
-  /** When it was last asked which nodes are closest. */
+  /** When the closest nodes were last looked up. */
   lookedUp: Milliseconds
   retry: Milliseconds
-  /** When it is placed next; never, while there is nothing to keep. */
+  /** When the fragment is next published. Infinite while there is no content. */
   due: Milliseconds
   cancel: () => void
-  /** `again`: something happened meanwhile. */
+  /** `again`: another run was requested while this one was in progress. */
   placing: 'no' | 'yes' | 'again'
 }
 
-const NOWHERE = {
+const UNPUBLISHED = {
   holders: [],
   at: null,
   lookedUp: Number.NEGATIVE_INFINITY,
@@ -98,60 +100,60 @@ const NOWHERE = {
   placing: 'no',
 } as const
 
-export function createOwnFragments(components: OwnFragmentsComponents): OwnFragments {
-  return new FragmentsByOthers(components)
+export function createFragmentPublisher(components: FragmentPublisherComponents): FragmentPublisher {
+  return new MeshFragmentPublisher(components)
 }
 
-class FragmentsByOthers implements OwnFragments {
-  readonly #components: OwnFragmentsComponents
-  readonly #kept = new Map<FragmentKind, Kept>()
+class MeshFragmentPublisher implements FragmentPublisher {
+  readonly #components: FragmentPublisherComponents
+  readonly #publications = new Map<FragmentKind, Publication>()
   readonly #declined = new Map<NodeId, Milliseconds>()
   #isRunning = false
-  #endPeers = (): void => {}
+  #unsubscribe = (): void => {}
 
-  constructor(components: OwnFragmentsComponents) {
+  constructor(components: FragmentPublisherComponents) {
     this.#components = components
     for (const kind of KIND_NAMES) {
       const fields = components.fields[kind]
-      if (fields !== undefined) this.#kept.set(kind, { fields, ...NOWHERE })
+      if (fields !== undefined) this.#publications.set(kind, { fields, ...UNPUBLISHED })
     }
   }
 
   async start(): Promise<void> {
     this.#isRunning = true
-    this.#endPeers = this.#components.mesh.onPeer((peer, state) => {
-      for (const [kind, kept] of this.#kept) {
-        const isShort = kept.holders.length < FRAGMENT_KINDS[kind].copies
-        const isLost = state === 'disconnected' && kept.holders.includes(peer)
-        if (isIdle(kept) || !(isLost || (state === 'connected' && isShort))) continue
-        kept.lookedUp = Number.NEGATIVE_INFINITY
-        kept.retry = FIRST_RETRY
-        this.#placeWithin(kind, kept, SETTLING)
+    this.#unsubscribe = this.#components.mesh.onPeer((peer, state) => {
+      for (const [kind, publication] of this.#publications) {
+        const needsHolders = publication.holders.length < FRAGMENT_KINDS[kind].copies
+        const isLost = state === 'disconnected' && publication.holders.includes(peer)
+        if (isIdle(publication) || !(isLost || (state === 'connected' && needsHolders))) continue
+        publication.lookedUp = Number.NEGATIVE_INFINITY
+        publication.retry = FIRST_RETRY
+        this.#schedule(kind, publication, DEBOUNCE)
       }
     })
-    for (const [kind, kept] of this.#kept) this.#placeWithin(kind, kept, 0)
+    for (const [kind, publication] of this.#publications) this.#schedule(kind, publication, 0)
   }
 
   async stop(): Promise<void> {
     this.#isRunning = false
-    this.#endPeers()
-    for (const kept of this.#kept.values()) {
-      kept.cancel()
-      kept.due = Number.POSITIVE_INFINITY
+    this.#unsubscribe()
+    for (const publication of this.#publications.values()) {
+      publication.cancel()
+      publication.due = Number.POSITIVE_INFINITY
     }
   }
 
   changed(kind: FragmentKind): void {
-    const kept = this.#kept.get(kind)
-    if (kept !== undefined && isIdle(kept)) this.#placeWithin(kind, kept, SETTLING)
+    const publication = this.#publications.get(kind)
+    if (publication !== undefined && isIdle(publication)) this.#schedule(kind, publication, DEBOUNCE)
   }
 
-  placements(): readonly Placement[] {
+  placements(): readonly FragmentPlacement[] {
     const now = this.#components.clock.now()
     return KIND_NAMES.map((kind) => {
-      const { holders = [], at = null } = this.#kept.get(kind) ?? {}
-      const isOver = at === null || at + FRAGMENT_KINDS[kind].lifetime <= now
-      return isOver ? { kind, holders: [], at: null } : { kind, holders, at }
+      const { holders = [], at = null } = this.#publications.get(kind) ?? {}
+      const isExpired = at === null || at + FRAGMENT_KINDS[kind].lifetime <= now
+      return isExpired ? { kind, holders: [], at: null } : { kind, holders, at }
     })
   }
 
@@ -167,7 +169,7 @@ class FragmentsByOthers implements OwnFragments {
       const isOwn = fragment.owner === owner.id && fragment.kind === kind
       return isOwn && fragment.at + lifetime + CLOCK_TOLERANCE > clock.now() ? fragment : undefined
     }
-    // A core never changes. Of the others the newest may be with any of those who were near and willing.
+    // A core fragment is immutable. For other kinds, any nearby node may have the newest version.
     const wanted = kind === 'core' ? 'first' : 'newest'
     const lookup = (count: number) => () => mesh.closestPeers(address, count)
     const rounds =
@@ -188,60 +190,67 @@ class FragmentsByOthers implements OwnFragments {
     return undefined
   }
 
-  #placeWithin(kind: FragmentKind, kept: Kept, delay: Milliseconds): void {
+  #schedule(kind: FragmentKind, publication: Publication, delay: Milliseconds): void {
     const due = this.#components.clock.monotonic() + delay
-    if (kept.placing !== 'no') kept.placing = 'again'
-    else if (this.#isRunning && due < kept.due) {
-      kept.cancel()
-      kept.due = due
-      kept.cancel = this.#components.timers.after(delay, () => void this.#place(kind, kept))
+    if (publication.placing !== 'no') publication.placing = 'again'
+    else if (this.#isRunning && due < publication.due) {
+      publication.cancel()
+      publication.due = due
+      publication.cancel = this.#components.timers.after(delay, () => void this.#publish(kind, publication))
     }
   }
 
-  async #place(kind: FragmentKind, kept: Kept): Promise<void> {
+  async #publish(kind: FragmentKind, publication: Publication): Promise<void> {
     const { copies, lifetime } = FRAGMENT_KINDS[kind]
-    kept.due = Number.POSITIVE_INFINITY
-    let fields: Fields | null
+    publication.due = Number.POSITIVE_INFINITY
+    let fields: FragmentFields | null
     try {
-      fields = kept.fields()
+      fields = publication.fields()
     } catch (error) {
-      // A disk that fails, for instance. What a timer throws would end the agent.
+      // For example a disk error. An exception in a timer callback would crash the agent.
       this.#components.logger.warn(
         { kind, error: errorText(error) },
         'the content of a fragment cannot be read',
       )
-      this.#placeWithin(kind, kept, LOOKUP_PERIOD)
+      this.#schedule(kind, publication, LOOKUP_PERIOD)
       return
     }
     if (fields === null) return
-    kept.placing = 'yes'
-    await this.#hand(kind, kept, fields).catch((error: unknown) => {
+    publication.placing = 'yes'
+    await this.#replicate(kind, publication, fields).catch((error: unknown) => {
       this.#components.logger.debug({ kind, error: errorText(error) }, 'a fragment could not be placed')
     })
-    const isShort = kept.holders.length < copies
-    const isAgain = (kept.placing as Kept['placing']) === 'again'
+    const needsHolders = publication.holders.length < copies
+    const isAgain = (publication.placing as Publication['placing']) === 'again'
     const refresh = lifetime / 2
-    kept.placing = 'no'
-    this.#placeWithin(kind, kept, isAgain ? SETTLING : isShort ? Math.min(kept.retry, refresh) : refresh)
-    kept.retry = isShort ? 2 * kept.retry : FIRST_RETRY
+    publication.placing = 'no'
+    this.#schedule(
+      kind,
+      publication,
+      isAgain ? DEBOUNCE : needsHolders ? Math.min(publication.retry, refresh) : refresh,
+    )
+    publication.retry = needsHolders ? 2 * publication.retry : FIRST_RETRY
   }
 
-  /** At once to those who have it already, or are the closest known; where others turn out to be closer, to these as well. */
-  async #hand(kind: FragmentKind, kept: Kept, fields: Fields): Promise<void> {
+  /**
+   * Sends the fragment to its current holders or the closest known nodes, then to any closer nodes that a
+   * lookup finds.
+   */
+  async #replicate(kind: FragmentKind, publication: Publication, fields: FragmentFields): Promise<void> {
     const { mesh, owner, clock } = this.#components
     const { copies } = FRAGMENT_KINDS[kind]
     const address = addressOf(owner.id, kind)
-    const at = Math.max(clock.now(), (kept.at ?? -1) + 1)
+    const at = Math.max(clock.now(), (publication.at ?? -1) + 1)
     const fragment = this.#seal(kind, at, fields)
-    const likely = kept.holders.length > 0 ? kept.holders : mesh.closestKnown(address, copies)
+    const likely = publication.holders.length > 0 ? publication.holders : mesh.closestKnown(address, copies)
     const asked = new Set(likely)
     let holders = await this.#offer(fragment, likely, copies)
     try {
       for (const count of [copies, CANDIDATES]) {
-        const isSure = clock.monotonic() - kept.lookedUp < LOOKUP_PERIOD
-        if (isSure && holders.length >= copies) break
+        const isLookupFresh = clock.monotonic() - publication.lookedUp < LOOKUP_PERIOD
+        if (isLookupFresh && holders.length >= copies) break
         const near = await mesh.closestPeers(address, count)
-        kept.lookedUp = clock.monotonic()
+        publication.lookedUp = clock.monotonic()
         const others = near.filter((node) => !asked.has(node))
         for (const node of others) asked.add(node)
         const close = holders.filter((node) => near.includes(node))
@@ -250,25 +259,25 @@ class FragmentsByOthers implements OwnFragments {
         holders = [...close, ...more, ...far].slice(0, copies)
       }
     } finally {
-      kept.holders = holders
-      if (holders.length > 0) kept.at = at
+      publication.holders = holders
+      if (holders.length > 0) publication.at = at
     }
   }
 
-  /** Hands it in at so many of these, the first ones first. @returns who keeps it */
+  /** Offers the fragment to the nodes in order until `copies` of them accept. Returns those that did. */
   async #offer(fragment: Uint8Array, nodes: readonly NodeId[], copies: number): Promise<NodeId[]> {
     const now = this.#components.clock.monotonic()
     const queue = nodes.filter((node) => (this.#declined.get(node) ?? Number.NEGATIVE_INFINITY) <= now)
     const holders: NodeId[] = []
     while (holders.length < copies && queue.length > 0) {
       const asked = queue.splice(0, copies - holders.length)
-      const answers = await Promise.all(asked.map((node) => this.#handIn(node, fragment)))
+      const answers = await Promise.all(asked.map((node) => this.#storeAt(node, fragment)))
       holders.push(...asked.filter((_, i) => answers[i]))
     }
     return holders
   }
 
-  async #handIn(node: NodeId, fragment: Uint8Array): Promise<boolean> {
+  async #storeAt(node: NodeId, fragment: Uint8Array): Promise<boolean> {
     const { mesh, clock } = this.#components
     try {
       await mesh.request(node, KEEP, fragment, { timeout: TIMEOUT, maxResponseBytes: 0 })
@@ -277,7 +286,7 @@ class FragmentsByOthers implements OwnFragments {
       const code = error instanceof AskeeError ? error.code : ''
       if (code === 'mesh/unsupported-protocol' || code === 'mesh/refused') {
         this.#declined.delete(node)
-        this.#declined.set(node, clock.monotonic() + DECLINED_FOR)
+        this.#declined.set(node, clock.monotonic() + DECLINE_BACKOFF)
         if (this.#declined.size > MAX_DECLINED) {
           this.#declined.delete(this.#declined.keys().next().value as NodeId)
         }
@@ -286,7 +295,7 @@ class FragmentsByOthers implements OwnFragments {
     }
   }
 
-  #seal(kind: FragmentKind, at: Timestamp, fields: Fields): Uint8Array {
+  #seal(kind: FragmentKind, at: Timestamp, fields: FragmentFields): Uint8Array {
     const { mesh, owner } = this.#components
     const sealed = Object.entries(fields).map(([name, value]) => [
       name,
@@ -308,7 +317,7 @@ class FragmentsByOthers implements OwnFragments {
   }
 }
 
-/** Nothing of it is kept, or about to be. */
-function isIdle({ due, placing }: Kept): boolean {
+/** Whether the fragment is neither scheduled nor being published. */
+function isIdle({ due, placing }: Publication): boolean {
   return due === Number.POSITIVE_INFINITY && placing === 'no'
 }

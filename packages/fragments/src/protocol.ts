@@ -1,12 +1,12 @@
 import type { ProtocolLimits, ProtocolName } from '@askee/core'
 import { MAX_FRAGMENT_BYTES } from './document.ts'
 
-/** The request is a fragment, the answer empty once it is kept. */
+/** Stores the fragment in the request. The response is empty. */
 export const KEEP: ProtocolName = '/askee/fragments/keep/1'
-/** The request is an address of 32 bytes, the answer the fragment that is kept there, or nothing. */
+/** Requests the fragment at a 32-byte address. The response is empty if there is none. */
 export const FIND: ProtocolName = '/askee/fragments/find/1'
 
-/** An owner has three fragments, of which the quickest is refreshed every 15 seconds. */
+/** An owner has three fragments; the shortest-lived is refreshed every 15 seconds. */
 export const KEEP_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_FRAGMENT_BYTES,
   maxResponseBytes: 0,

@@ -1,21 +1,24 @@
 import type { Milliseconds, NodeId, Timers } from '@askee/core'
 import type { Fragment } from './document.ts'
 
-/** Who has not answered by then is not waited for alone: the next one is asked too. */
-const PATIENCE: Milliseconds = 300
+/** How long to wait for responses before querying further nodes as well. */
+const HEDGE_DELAY: Milliseconds = 300
 
 export interface Search {
-  /** Those who may have it, the likeliest first. */
+  /** Nodes that may have the fragment, most likely first. */
   readonly candidates: readonly NodeId[]
-  /** How many are asked at once. */
+  /** Number of nodes queried in parallel. */
   readonly width: number
-  /** `first`: the first good answer will do, as it never changes. `newest`: those asked beside it are heard too. */
+  /**
+   * `first`: return the first valid response, for immutable fragments. `newest`: also wait for parallel
+   * queries.
+   */
   readonly wanted: 'first' | 'newest'
-  /** A fragment that was checked; undefined for everything else, refusals, silence and lies alike. */
+  /** Queries one node. Returns undefined unless it responds with a valid fragment. */
   readonly ask: (node: NodeId) => Promise<Fragment | undefined>
 }
 
-/** Asks until somebody has it: one honest answer is enough, whatever the others say. */
+/** Queries candidates until one has the fragment. One honest response is enough. */
 export function search(
   { candidates, width, wanted, ask }: Search,
   timers: Timers,
@@ -23,32 +26,32 @@ export function search(
   const { promise, resolve } = Promise.withResolvers<Fragment | undefined>()
   const queue = [...candidates]
   let best: Fragment | undefined
-  let asked = 0
-  let isOver = false
-  let cancelPatience = (): void => {}
+  let pending = 0
+  let isDone = false
+  let cancelHedge = (): void => {}
 
   const end = (): void => {
-    isOver = true
-    cancelPatience()
+    isDone = true
+    cancelHedge()
     resolve(best)
   }
-  const askNext = (): void => {
+  const queryNext = (): void => {
     const node = queue.shift()
-    if (node === undefined || isOver) return
-    asked += 1
-    const answered = (found?: Fragment): void => {
-      asked -= 1
+    if (node === undefined || isDone) return
+    pending += 1
+    const onResponse = (found?: Fragment): void => {
+      pending -= 1
       if (found !== undefined && found.at > (best?.at ?? -1)) best = found
-      if (best === undefined) askNext()
-      if (asked === 0 || (best !== undefined && wanted === 'first')) end()
+      if (best === undefined) queryNext()
+      if (pending === 0 || (best !== undefined && wanted === 'first')) end()
     }
-    ask(node).then(answered, () => answered())
+    ask(node).then(onResponse, () => onResponse())
   }
-  const askMore = (): void => {
-    for (let i = 0; i < width; i += 1) askNext()
-    cancelPatience = timers.after(PATIENCE, () => (best === undefined ? askMore() : end()))
+  const queryBatch = (): void => {
+    for (let i = 0; i < width; i += 1) queryNext()
+    cancelHedge = timers.after(HEDGE_DELAY, () => (best === undefined ? queryBatch() : end()))
   }
-  askMore()
-  if (asked === 0) end()
+  queryBatch()
+  if (pending === 0) end()
   return promise
 }

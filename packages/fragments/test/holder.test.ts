@@ -2,7 +2,7 @@ import { errorCode, type NodeId, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
 import { signFragment, verifyFragment } from '../src/document.ts'
-import { Holdings, MAX_HELD_BYTES } from '../src/holdings.ts'
+import { FragmentStore, MAX_STORED_FRAGMENT_BYTES } from '../src/fragment-store.ts'
 import type { FragmentKind } from '../src/kinds.ts'
 import { KEEP } from '../src/protocol.ts'
 import { holders, type TestHolder } from './nodes.ts'
@@ -28,8 +28,8 @@ function refusal(act: () => void): string | undefined {
   }
 }
 
-describe('what a node keeps for others', () => {
-  it('CON-1 is nothing without the consent of its owner, and gone at once when that ends', async () => {
+describe('the fragment holder', () => {
+  it('CON-1 stores fragments only while the user allows it, and only from the node that they name', async () => {
     const { all, node, owner, time } = await holders(1)
     const [one] = [...all.values()] as [TestHolder]
     const asker = await node('asker')
@@ -48,33 +48,33 @@ describe('what a node keeps for others', () => {
     await time.advance(1)
   })
 
-  it('PER-2 lives as long as its owner says so again, and not longer by being handed in twice', () => {
-    const holdings = new Holdings()
+  it('PER-2 expires a fragment after its lifetime, and rejects a replay', () => {
+    const store = new FragmentStore()
     const first = fragment(5)
-    holdings.keep(first, 0)
-    expect(refusal(() => holdings.keep(first, 1000))).toBe('fragments/stale')
-    expect(holdings.expire(3_599_999)).toBe(3_600_000)
-    expect(holdings.expire(3_600_000)).toBeUndefined()
-    expect([holdings.count, holdings.bytes]).toEqual([0, 0])
+    store.keep(first, 0)
+    expect(refusal(() => store.keep(first, 1000))).toBe('fragments/stale')
+    expect(store.expire(3_599_999)).toBe(3_600_000)
+    expect(store.expire(3_600_000)).toBeUndefined()
+    expect([store.count, store.bytes]).toEqual([0, 0])
   })
 
-  it('PER-2 is bounded for each node and in all, and small ones displace large ones', () => {
-    const holdings = new Holdings()
-    for (let i = 0; i < 6; i += 1) holdings.keep(fragment(i), 0)
-    expect(refusal(() => holdings.keep(fragment(9), 0))).toBe('fragments/too-many')
+  it('PER-2 enforces per-node and total limits, evicting large fragments for small ones', () => {
+    const store = new FragmentStore()
+    for (let i = 0; i < 6; i += 1) store.keep(fragment(i), 0)
+    expect(refusal(() => store.keep(fragment(9), 0))).toBe('fragments/too-many')
     let nodes = 0
-    for (; holdings.bytes < MAX_HELD_BYTES - 16_500; nodes += 1) {
-      holdings.keep(fragment(1, 16_000, `node-${100 + nodes}` as NodeId), 0)
+    for (; store.bytes < MAX_STORED_FRAGMENT_BYTES - 16_500; nodes += 1) {
+      store.keep(fragment(1, 16_000, `node-${100 + nodes}` as NodeId), 0)
     }
-    const before = holdings.count
-    expect(refusal(() => holdings.keep(fragment(1, 16_000, 'last-one' as NodeId), 0))).toBe('fragments/full')
-    expect(holdings.count).toBe(before)
-    for (let i = 0; i < 300; i += 1) holdings.keep(fragment(1, 100, `small-${i}` as NodeId), 0)
-    expect(holdings.bytes).toBeLessThanOrEqual(MAX_HELD_BYTES)
-    expect(holdings.count).toBeGreaterThan(before + 250)
+    const before = store.count
+    expect(refusal(() => store.keep(fragment(1, 16_000, 'last-one' as NodeId), 0))).toBe('fragments/full')
+    expect(store.count).toBe(before)
+    for (let i = 0; i < 300; i += 1) store.keep(fragment(1, 100, `small-${i}` as NodeId), 0)
+    expect(store.bytes).toBeLessThanOrEqual(MAX_STORED_FRAGMENT_BYTES)
+    expect(store.count).toBeGreaterThan(before + 250)
   })
 
-  it('PER-2 has a size that nobody can exceed', () => {
+  it('PER-2 rejects an oversized fragment', () => {
     expect(() => fragment(1, 17_000)).toThrow('expected at most')
   })
 })

@@ -4,10 +4,10 @@ import { createIdentity } from '@askee/keys'
 import { z } from 'zod'
 import {
   createFragmentHolder,
-  createOwnFragments,
+  createFragmentPublisher,
   type FragmentHolder,
-  type OwnFragments,
-  type OwnFragmentsComponents,
+  type FragmentPublisher,
+  type FragmentPublisherComponents,
 } from '../src/index.ts'
 
 export interface TestHolder {
@@ -16,10 +16,10 @@ export interface TestHolder {
   agrees: boolean
 }
 
-/** Fields that say how often their fragment was placed. */
+/** Schema of a fragment whose only field counts its publications. */
 export const VERSIONED = z.strictObject({ version: z.number() })
 
-/** Holders around one owner, on a virtual clock. */
+/** Creates one owner and `count` holders on a virtual clock. */
 export async function holders(count: number) {
   const time = new VirtualTime()
   const network = createMemoryMeshNetwork({ clock: time, timers: time })
@@ -43,18 +43,18 @@ export async function holders(count: number) {
     return one
   }
   for (let i = 0; i < count; i += 1) await add(`holder-${i}`)
-  /** @param known the only nodes that it knows before it asks for others; all when left out */
+  /** @param known the nodes in the publisher's routing table before any lookup; defaults to all */
   const own = async (
     name: string,
-    fields: OwnFragmentsComponents['fields'],
+    fields: FragmentPublisherComponents['fields'],
     known?: readonly NodeId[],
-  ): Promise<OwnFragments> => {
+  ): Promise<FragmentPublisher> => {
     const all = await node(name)
     const mesh = known === undefined ? all : decorate(all, { closestKnown: () => [...known] })
     const base = { clock: time, timers: time, random: systemRandom, logger: silentLogger }
-    return createOwnFragments({ ...base, mesh, owner, secret, fields })
+    return createFragmentPublisher({ ...base, mesh, owner, secret, fields })
   }
-  /** Names of those who have anything now. */
+  /** Names of the holders that currently store a fragment. */
   const holding = (): string[] =>
     [...all].flatMap(([name, { holder }]) => (holder.holds().count > 0 ? [name] : [])).sort()
   return { time, network, node, owner, all, add, own, holding }

@@ -10,8 +10,8 @@ const MINUTE = 60_000
 const traits = { patience: 0.25 }
 const schema = z.strictObject({ traits: z.strictObject({ patience: z.number() }) })
 
-/** The node answers every search with this from now on. */
-async function answers(one: TestHolder, bytes: () => Uint8Array): Promise<void> {
+/** Makes a holder return these bytes for every lookup. */
+async function respondWith(one: TestHolder, bytes: () => Uint8Array): Promise<void> {
   await one.holder.stop()
   const limits = {
     maxRequestBytes: 32,
@@ -23,8 +23,8 @@ async function answers(one: TestHolder, bytes: () => Uint8Array): Promise<void> 
   one.mesh.handle(FIND, limits, async () => bytes())
 }
 
-describe('own fragments', () => {
-  it('PER-2 are with the five closest nodes for an hour, refreshed while their owner lives', async () => {
+describe('the fragment publisher', () => {
+  it('PER-2 keeps a core fragment on the five closest nodes until it stops', async () => {
     const { time, own, holding, all } = await holders(12)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()
@@ -40,7 +40,7 @@ describe('own fragments', () => {
     expect([...all.values()].every(({ holder }) => holder.holds().bytes === 0)).toBe(true)
   })
 
-  it('PER-2 are placed later when what they hold cannot be read now', async () => {
+  it('PER-2 retries later if reading the content fails', async () => {
     const { time, own, holding } = await holders(5)
     let isBroken = true
     const core = () => {
@@ -57,11 +57,11 @@ describe('own fragments', () => {
     await fragments.stop()
   })
 
-  it('PER-2 go at once to whom their owner knows, and to those who turn out to be closer; from there others find them', async () => {
+  it('PER-2 publishes to known nodes first, then to closer nodes found by lookup', async () => {
     const { time, own, owner, node, holding } = await holders(12)
     const onlooker = await node('onlooker')
     const byDistance = await onlooker.closestPeers(addressOf(owner.id, 'core'), 12)
-    // It keeps nothing for others, and would be among the closest in every third run.
+    // Stop it: it stores no fragments, and would be among the closest nodes in a third of the runs.
     await onlooker.stop()
     const [close, far] = [byDistance.slice(0, 5), byDistance.slice(-5)]
     const fragments = await own('owner', { core: () => ({ traits }) }, far)
@@ -74,7 +74,7 @@ describe('own fragments', () => {
     expect(await search).toEqual({ traits })
   })
 
-  it('PER-2 are found from another node with three of five holders dead or lying', async () => {
+  it('PER-2 finds a fragment from another node when three of five holders are down or lying', async () => {
     const { time, own, owner, network, node, all } = await holders(5)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()
@@ -83,16 +83,16 @@ describe('own fragments', () => {
     const elsewhere = await own('elsewhere', {})
     const [dead, forger, mute] = [...all.values()] as [TestHolder, TestHolder, TestHolder]
     await dead.mesh.stop()
-    // Of somebody else, which is signed rightly, and later than the owner's.
+    // A validly signed and newer fragment, but of another owner.
     const thief = createIdentity(systemRandom)
     const forged = { node: 'thief' as NodeId, kind: 'core', at: time.now() + 1000, fields: {} } as const
-    await answers(forger, () => signFragment(thief, forged))
-    await answers(mute, () => new Uint8Array(0))
+    await respondWith(forger, () => signFragment(thief, forged))
+    await respondWith(mute, () => new Uint8Array(0))
     const search = elsewhere.find('core', schema)
     await time.advance(4000)
     expect(await search).toEqual({ traits })
 
-    // With all holders gone there is nothing, and no error.
+    // With no holder reachable, the result is undefined and not an error.
     network.partition(['elsewhere' as NodeId, (await node('stranger')).self])
     const nothing = elsewhere.find('core', schema)
     await time.advance(4000)
@@ -100,7 +100,7 @@ describe('own fragments', () => {
     expect(addressOf(owner.id, 'core')).not.toEqual(addressOf(thief.id, 'core'))
   })
 
-  it('PER-2 are read in their newest version, though a holder has an older one and another a forged one', async () => {
+  it('PER-2 returns the newest version despite stale and forged responses', async () => {
     const { time, own, all, node, owner } = await holders(3)
     let tally = 1
     const fragments = await own('owner', { relationships: () => ({ tally }) })
@@ -110,7 +110,7 @@ describe('own fragments', () => {
     const reader = await node('reader')
     const older = await reader.request(stuck.mesh.self, FIND, addressOf(owner.id, 'relationships'))
     expect(verifyFragment(older).kind).toBe('relationships')
-    await answers(stuck, () => older)
+    await respondWith(stuck, () => older)
     tally = 2
     await time.advance(3 * MINUTE)
     const later = {
@@ -119,13 +119,13 @@ describe('own fragments', () => {
       at: time.now() + 1000,
       fields: {},
     } as const
-    await answers(forger, () => signFragment(createIdentity(systemRandom), later))
+    await respondWith(forger, () => signFragment(createIdentity(systemRandom), later))
     const search = (await own('elsewhere', {})).find('relationships', z.strictObject({ tally: z.number() }))
     await time.advance(400)
     expect(await search).toEqual({ tally: 2 })
   })
 
-  it('PER-2 get another holder when one vanishes, long before their next refresh', async () => {
+  it('PER-2 replaces a disconnected holder without waiting for the next refresh', async () => {
     const { time, own, holding, all } = await holders(8)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()
@@ -138,7 +138,7 @@ describe('own fragments', () => {
     expect(now).not.toContain(lost)
   })
 
-  it('PER-2 find more holders as nodes arrive, and leave alone those that decline or are older', async () => {
+  it('PER-2 adds holders as nodes join, skipping those that decline or lack the protocol', async () => {
     const { time, own, holding, add, node, all } = await holders(3)
     const old = await node('old')
     const [unwilling] = [...all.values()] as [TestHolder]
@@ -153,7 +153,7 @@ describe('own fragments', () => {
     expect(fragments.placements()[0]?.holders).not.toContain(old.self)
   })
 
-  it('PER-2 keep nobody busy while there is nothing to keep', async () => {
+  it('PER-2 stays idle while there is no content', async () => {
     const { time, own, holding } = await holders(3)
     let isActive = false
     let asked = 0
@@ -174,7 +174,7 @@ describe('own fragments', () => {
     expect(holding()).toEqual([])
   })
 
-  it('PER-3 are opened field by field by their owner alone, and a field in the place of another is refused', async () => {
+  it('PER-3 encrypts each field separately and rejects swapped fields', async () => {
     const { time, own, owner, node, all } = await holders(1)
     const fragments = await own('owner', { core: () => ({ traits, quirks: traits }) })
     await fragments.start()
@@ -186,7 +186,7 @@ describe('own fragments', () => {
     expect(Buffer.from(held.bytes).includes('patience')).toBe(false)
     const { traits: a, quirks: b } = held.fields as Record<string, Uint8Array>
     const swapped = { traits: b as Uint8Array, quirks: a as Uint8Array }
-    await answers(one, () => signFragment(owner, { ...held, fields: swapped }))
+    await respondWith(one, () => signFragment(owner, { ...held, fields: swapped }))
     const elsewhere = await own('elsewhere', {})
     await expect(elsewhere.find('core', z.unknown())).rejects.toMatchObject({ code: 'store/damaged' })
   })
