@@ -1,17 +1,17 @@
 /**
- * Runs in a process of its own, with o1js and nothing else of Askee: proves and verifies that somebody knows two whole numbers greater
- * than 1 whose product is a given number.
+ * Proves and verifies knowledge of two integers greater than 1 with a given product. Runs in its own process,
+ * which loads o1js and no other Askee code.
  */
 import { createRequire } from 'node:module'
 
-export type Doing =
+export type CircuitOperation =
   | {
       readonly do: 'prove'
-      /** The smaller one first. */
+      /** The smaller factor first. */
       readonly factors: readonly [string, string]
-      /** Keys are kept there: the next proof takes less time. */
+      /** Directory that caches proving keys, to speed up later proofs. */
       readonly cache: string
-      /** Hash of the verification key that the circuit must have. */
+      /** Expected hash of the circuit's verification key. */
       readonly keyHash: string
     }
   | {
@@ -21,16 +21,16 @@ export type Doing =
       readonly key: string
     }
 
-/** What the process is asked. Numbers are decimal digits. */
-export type CircuitTask = Doing & {
-  /** Main file of o1js, as a URL. */
+/** The request to the circuit process. Numbers are decimal strings. */
+export type CircuitTask = CircuitOperation & {
+  /** URL of the o1js entry file. */
   readonly o1js: string
   readonly number: string
-  /** What the proof is bound to, below 2^248. */
+  /** The hash that binds the proof to its claim, below 2^248. */
   readonly binding: string
 }
 
-/** What this file uses of o1js, which is not there where Askee is built. */
+/** The parts of o1js used here. They are declared locally because o1js is not installed at build time. */
 interface O1js {
   readonly Field: (value: bigint) => Field
   readonly Provable: { Array(type: O1js['Field'], length: number): unknown }
@@ -50,17 +50,17 @@ interface Program {
   prove(...inputs: unknown[]): Promise<{ readonly proof: { toJSON(): { readonly proof: string } } }>
 }
 
-/** @returns the proof, or `right` or `wrong` */
+/** @returns the proof when proving; `right` or `wrong` when verifying */
 export async function run(input: Uint8Array): Promise<Uint8Array> {
   const task = JSON.parse(Buffer.from(input).toString()) as CircuitTask
   const o1js = (await import(task.o1js)) as O1js
-  // What strangers send is read in WebAssembly alone.
+  // Parse untrusted proofs only with the WebAssembly backend.
   if (task.do === 'verify') return Buffer.from(await verify(o1js, task))
   if (hasNative(task.o1js)) o1js.setBackend('native')
   return Buffer.from(await prove(o1js, task))
 }
 
-/** Whether npm found a build of its backend for this system: it takes a third of the time. */
+/** Whether the native backend, which is three times faster, is installed for this platform. */
 function hasNative(o1js: string): boolean {
   try {
     createRequire(o1js).resolve(`@o1js/native-${process.platform}-${process.arch}`)
@@ -88,11 +88,11 @@ async function verify(
   { number, binding, proof, key }: CircuitTask & { do: 'verify' },
 ): Promise<string> {
   const claimed = { publicInput: [number, binding], publicOutput: [], maxProofsVerified: 0, proof }
-  // What fails here says nothing about the proof: who asks tries again.
+  // An exception here does not mean that the proof is wrong: the caller retries.
   return (await o1js.verify(claimed, key)) ? 'right' : 'wrong'
 }
 
-/** Any change here changes the verification key, and so the statement. */
+/** Any change here changes the verification key, and therefore the statement's name. */
 function programOf({ Field, ZkProgram, Provable }: O1js): Program {
   return ZkProgram({
     name: 'askee-factors',
@@ -101,7 +101,8 @@ function programOf({ Field, ZkProgram, Provable }: O1js): Program {
       prove: {
         privateInputs: [Field, Field],
         async method([number]: readonly [Field, Field], smaller: Field, larger: Field) {
-          // At least 2 each, and so small that their product cannot wrap around in the field of 254 bits.
+          // Both factors are at least 2, and small enough that their product cannot overflow the 254-bit
+          // field.
           smaller.sub(2).toBits(64)
           larger.sub(2).toBits(128)
           smaller.mul(larger).assertEquals(number)

@@ -3,9 +3,9 @@ import { z } from 'zod'
 import { FACTORS_STATEMENT } from './key.ts'
 import { type Claim, numberOf } from './statement.ts'
 
-/** A proof of o1js has some 25,000. */
+/** An o1js proof has about 25,000 characters. */
 const MAX_PROOF_CHARACTERS = 60_000
-/** The largest answer that holds a proof. */
+/** Maximum size of a task output that contains a proof. */
 export const MAX_ANSWER_BYTES = 65_536
 
 const documentSchema = z.strictObject({
@@ -21,7 +21,7 @@ const documentSchema = z.strictObject({
     .regex(/^[A-Za-z0-9+/=_-]+$/),
 })
 
-/** A proof as an answer: in words that a person can read, for whom and about what it is. */
+/** Encodes a proof and its claim as readable JSON, to be a task's output. */
 export function encodeProof({ campaign, task, input, node, deadline }: Claim, proof: string): Uint8Array {
   const number = String(numberOf(input))
   const document = { statement: FACTORS_STATEMENT, number, campaign, task, node, deadline, proof }
@@ -31,8 +31,8 @@ export function encodeProof({ campaign, task, input, node, deadline }: Claim, pr
 type Document = z.output<typeof documentSchema>
 
 /**
- * What an answer says to prove, to whoever has nothing else.
- * @throws AskeeError `proofs/refused` when it is no proof
+ * Reads the claim from a proof document, for a verifier that has only that document.
+ * @throws AskeeError `proofs/refused` if it is not a proof document
  */
 export function claimOf(answer: Uint8Array): Claim {
   const { number, campaign, task, node, deadline } = documentOf(answer)
@@ -40,8 +40,8 @@ export function claimOf(answer: Uint8Array): Claim {
 }
 
 /**
- * The proof in an answer that says to be for this claim. Whether it holds is still to be verified.
- * @throws AskeeError `proofs/refused` naming what is wrong
+ * Checks that a document is for this claim and returns its proof, still unverified.
+ * @throws AskeeError `proofs/refused` with the reason
  */
 export function decodeProof({ campaign, task, input, node, deadline }: Claim, answer: Uint8Array): string {
   if (answer.byteLength === 0) {

@@ -1,8 +1,11 @@
 /**
- * Floor 3: answers that are shown to be known without being shown. One statement so far: two factors of a number. What has to be proven is
- * plain code (`statement.ts`, `document.ts`); o1js proves and verifies it (`circuit.ts`) in a process of its own.
+ * Zero-knowledge proofs that a node knows a task's answer. The only statement is knowledge of two factors of
+ * a number. `statement.ts` and `document.ts` define what is proven; `circuit.ts` proves and verifies it with
+ * o1js in a separate process.
  */
+
+export * from './deprecated.ts'
 export { claimOf, MAX_ANSWER_BYTES } from './document.ts'
 export { FACTORS_STATEMENT } from './key.ts'
-export { createProver, PROVING_BYTES, type Prover } from './prover.ts'
+export { createProver, PROVING_MEMORY_BYTES, type Prover } from './prover.ts'
 export { type Claim, numberOf } from './statement.ts'

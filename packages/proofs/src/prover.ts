@@ -8,33 +8,34 @@ import {
   type PortableExecutorComponents,
   runOwnProgram,
 } from '@askee/sandbox'
-import type { CircuitTask, Doing } from './circuit.ts'
+import type { CircuitOperation, CircuitTask } from './circuit.ts'
 import { decodeProof, encodeProof, MAX_ANSWER_BYTES } from './document.ts'
 import { VERIFICATION_KEY } from './key.ts'
 import { bindingOf, type Claim, factorsOf, numberOf } from './statement.ts'
 
-/** The version whose circuits have the pinned key. */
-const O1JS = '3.1.0'
+/** The o1js version that produces the pinned key. */
+const O1JS_VERSION = '3.1.0'
 const MIB = 1024 * 1024
-/** Memory that a consent must allow a task whose answer is proven. Bytes. */
-export const PROVING_BYTES = 1024 * MIB
+/** Memory that a consent must allow for a task whose answer is proven. */
+export const PROVING_MEMORY_BYTES = 1024 * MIB
 const VERIFYING_LIMITS: OwnProgramLimits = {
   outputBytes: 16,
-  // Beside busy programs it hardly runs.
+  // Generous, because the process gets little CPU on a busy machine.
   wallTime: 1_800_000,
   cpuPercent: 100,
   processBytes: 2048 * MIB,
 }
 
-/** Shows that an answer is known, and not the answer; and checks what others show. With o1js, which its person installs. */
+/** Generates and verifies zero-knowledge proofs. Requires o1js, which the user installs. */
 export interface Prover {
-  /** Why this machine can do neither, and what to do about it; null when it can. */
+  /** Why proofs are unavailable on this machine and how to fix it, or null if they are available. */
   hindrance(): string | null
   /**
-   * An answer that shows that the factors of the claim's number are known. Empty when `factor` is none: then there is nothing to show.
-   * @param factor what the task found, in decimal digits
-   * @param follow carries the process through to its end, and gives its output
-   * @throws AskeeError `proofs/unavailable`, `proofs/number`, `sandbox/start`, and what `follow` throws
+   * Proves knowledge of the factors of the claim's number. Returns an empty output if `factor` is not a
+   * factor.
+   * @param factor the task's result, in decimal digits
+   * @param follow supervises the process until it ends, and returns its output
+   * @throws AskeeError `proofs/unavailable`, `proofs/number`, `sandbox/start`, or the error of `follow`
    */
   generateZKProof(
     claim: Claim,
@@ -43,42 +44,49 @@ export interface Prover {
     follow: (execution: Execution) => Promise<Uint8Array>,
   ): Promise<Uint8Array>
   /**
-   * Resolves when the answer proves the claim.
-   * @throws AskeeError `proofs/refused` saying why it does not; `proofs/unavailable`, `proofs/failed` when that could not be found out
+   * Resolves if the answer proves the claim.
+   * @throws AskeeError `proofs/refused` if it does not; `proofs/unavailable` or `proofs/failed` if
+   * verification could not run
    */
   verifyZKProof(claim: Claim, answer: Uint8Array, signal: AbortSignal): Promise<void>
 }
 
 export type ProvingLimits = Omit<OwnProgramLimits, 'outputBytes'>
 
-/** @param folder where `npm install --prefix` puts o1js, and where its keys are kept */
+/** @param folder the `npm install --prefix` directory of o1js, which also holds its key cache */
 export function createProver(components: PortableExecutorComponents, folder: string): Prover {
-  const package_ = join(folder, 'node_modules/o1js')
+  const o1jsFolder = join(folder, 'node_modules/o1js')
   const cache = join(folder, 'keys')
 
-  const hindrance = (): string | null => {
-    const version = installedVersion(package_)
-    if (version === O1JS) return null
+  const unavailableReason = (): string | null => {
+    const version = installedVersion(o1jsFolder)
+    if (version === O1JS_VERSION) return null
     const found =
-      version === null ? 'o1js is not installed for this agent' : `expected o1js ${O1JS}, found ${version}`
-    return `${found}. It takes 193 MB of disk. A proof takes up to two minutes of processor time and 1 GB of memory. To install it: npm install --prefix ${shellWord(folder)} o1js@${O1JS}`
+      version === null
+        ? 'o1js is not installed for this agent'
+        : `expected o1js ${O1JS_VERSION}, found ${version}`
+    return `${found}. It takes 193 MB of disk. A proof takes up to two minutes of processor time and 1 GB of memory. To install it: npm install --prefix ${shellWord(folder)} o1js@${O1JS_VERSION}`
   }
 
-  const begin = (claim: Claim, task: Doing, limits: OwnProgramLimits): Promise<Execution> => {
-    const problem = hindrance()
+  const startCircuit = (
+    claim: Claim,
+    task: CircuitOperation,
+    limits: OwnProgramLimits,
+  ): Promise<Execution> => {
+    const problem = unavailableReason()
     if (problem !== null) throw new AskeeError('proofs/unavailable', problem)
     mkdirSync(cache, { recursive: true, mode: 0o700 })
-    const o1js = pathToFileURL(join(package_, 'dist/node/index.js')).href
+    const o1js = pathToFileURL(join(o1jsFolder, 'dist/node/index.js')).href
     const [number, binding] = [numberOf(claim.input), bindingOf(claim)].map(String) as [string, string]
     const module = new URL('./circuit.ts', import.meta.url)
     const reads = [fileURLToPath(new URL('.', module)), join(folder, 'node_modules/')]
     const program = { module: module.href, reads, writes: [join(cache, '/')] }
-    const whole: CircuitTask = { ...task, o1js, number, binding }
-    return runOwnProgram(components, program, utf8(JSON.stringify(whole)), limits)
+    const request: CircuitTask = { ...task, o1js, number, binding }
+    return runOwnProgram(components, program, utf8(JSON.stringify(request)), limits)
   }
 
   return {
-    hindrance,
+    hindrance: unavailableReason,
     async generateZKProof(claim, factor, limits, follow) {
       const factors = factorsOf(numberOf(claim.input), factor)?.map(String)
       if (factors === undefined) return new Uint8Array()
@@ -88,13 +96,13 @@ export function createProver(components: PortableExecutorComponents, folder: str
         cache,
         keyHash: VERIFICATION_KEY.hash,
       } as const
-      const execution = await begin(claim, task, { ...limits, outputBytes: MAX_ANSWER_BYTES })
+      const execution = await startCircuit(claim, task, { ...limits, outputBytes: MAX_ANSWER_BYTES })
       return encodeProof(claim, Buffer.from(await follow(execution)).toString())
     },
     async verifyZKProof(claim, answer, signal) {
       const proof = decodeProof(claim, answer)
       signal.throwIfAborted()
-      const execution = await begin(
+      const execution = await startCircuit(
         claim,
         { do: 'verify', proof, key: VERIFICATION_KEY.data },
         VERIFYING_LIMITS,

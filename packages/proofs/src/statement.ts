@@ -1,27 +1,27 @@
 import { checkPrimeSync } from 'node:crypto'
 import { AskeeError, domainHash, utf8 } from '@askee/core'
 
-/** Numbers have at most so many bits. */
-const MOST_BITS = 120n
-/** Digits of the largest one, and a line's end. */
-const MOST_BYTES = 39
+/** Maximum size of the number to factor. */
+const MAX_BITS = 120n
+/** The digits of the largest number, plus a line ending. */
+const MAX_INPUT_BYTES = 39
 
-/** What a proof is about and whom it serves: nobody else can hand it in, nor for another task. */
+/** What a proof is bound to, so that it cannot be reused by another node or for another task. */
 export interface Claim {
   readonly campaign: string
   /** Index of the task. */
   readonly task: number
-  /** Of the task: the number, in decimal digits. */
+  /** The task's input: the number, in decimal digits. */
   readonly input: Uint8Array
-  /** Who computed it. */
+  /** The node that computed the task. */
   readonly node: string
-  /** Of the campaign: milliseconds since 1970. */
+  /** The campaign's deadline, in Unix milliseconds. */
   readonly deadline: number
 }
 
 /**
- * The number that a task's input names.
- * @throws AskeeError `proofs/number` when it has no two factors that could be shown, saying why
+ * Parses the number in a task's input.
+ * @throws AskeeError `proofs/number` if it is malformed, too large or not composite
  */
 export function numberOf(input: Uint8Array): bigint {
   const refuse = (why: string): never => {
@@ -30,8 +30,8 @@ export function numberOf(input: Uint8Array): bigint {
   const digits = digitsOf(input)
   if (digits === null) return refuse('expected a whole number in decimal digits, and nothing else')
   const number = BigInt(digits)
-  if (number >= 1n << MOST_BITS)
-    return refuse(`expected a number of at most ${MOST_BITS} bits, received ${digits}`)
+  if (number >= 1n << MAX_BITS)
+    return refuse(`expected a number of at most ${MAX_BITS} bits, received ${digits}`)
   if (number < 4n || checkPrimeSync(number)) {
     return refuse(
       `${digits} is not a product of two numbers greater than 1, so it has no factors to prove. Leave it out`,
@@ -40,7 +40,7 @@ export function numberOf(input: Uint8Array): bigint {
   return number
 }
 
-/** Both factors, the smaller one first, or null when the answer is no factor between 1 and the number, in decimal digits. */
+/** Both factors, the smaller first. Null unless the answer is a nontrivial factor in decimal digits. */
 export function factorsOf(number: bigint, answer: Uint8Array): readonly [bigint, bigint] | null {
   const factor = BigInt(digitsOf(answer) ?? 0)
   if (factor <= 1n || factor >= number || number % factor !== 0n) return null
@@ -48,14 +48,14 @@ export function factorsOf(number: bigint, answer: Uint8Array): readonly [bigint,
   return factor < other ? [factor, other] : [other, factor]
 }
 
-/** What a proof is bound to beside the claim's number, as a number that every field of the proof's curves holds. */
+/** Hashes the rest of the claim to 248 bits, which fit in every field of the proof's curves. */
 export function bindingOf({ campaign, task, node, deadline }: Omit<Claim, 'input'>): bigint {
   const digest = domainHash('askee/proof/1', utf8([campaign, task, node, deadline].join('/')))
   return BigInt(`0x${digest.slice(0, 62)}`)
 }
 
-/** A number is written in one way only; a line's end may follow. */
+/** Accepts only canonical decimal digits, with an optional line ending. */
 function digitsOf(bytes: Uint8Array): string | null {
-  if (bytes.byteLength > MOST_BYTES) return null
+  if (bytes.byteLength > MAX_INPUT_BYTES) return null
   return /^(0|[1-9]\d*)\r?\n?$/.exec(Buffer.from(bytes).toString('latin1'))?.[1] ?? null
 }

@@ -11,7 +11,7 @@ const CLAIM: Claim = {
   node: '12D3KooWGMiFJwgJdaHaq4vWTZfjeLDQJJxA7swNd4hAc4tkHRoz',
   deadline: 1_800_000_000_000,
 }
-/** The same claim but for one thing each. */
+/** Claims that differ in one field each, with the expected error. */
 const OTHERS: readonly (readonly [Partial<Claim>, string])[] = [
   [{ campaign: 'cd'.repeat(32) }, 'another task'],
   [{ task: 4 }, 'another task'],
@@ -20,8 +20,8 @@ const OTHERS: readonly (readonly [Partial<Claim>, string])[] = [
   [{ deadline: 1_800_000_000_001 }, 'another task'],
 ]
 
-describe('the statement about factors', () => {
-  it('CMP-7 is about a number of up to 120 bits that has some', () => {
+describe('the factoring statement', () => {
+  it('CMP-7 accepts only composite numbers of up to 120 bits', () => {
     expect(numberOf(CLAIM.input)).toBe(NUMBER)
     const refused = ['', '0', '1', '3', '007', '6 ', '0x0f', '-15', '15\n\n', '1e6', String(2n ** 120n)]
     for (const text of refused) expect(() => numberOf(utf8(text)), text).toThrow()
@@ -31,7 +31,7 @@ describe('the statement about factors', () => {
     expect(numberOf(utf8(String(2n ** 120n - 1n)))).toBe(2n ** 120n - 1n)
   })
 
-  it('CMP-7 takes a factor between 1 and the number, written in one way', () => {
+  it('CMP-7 accepts only a nontrivial factor in canonical decimal form', () => {
     expect(factorsOf(15n, utf8('5'))).toEqual([3n, 5n])
     expect(factorsOf(15n, utf8('3\n'))).toEqual([3n, 5n])
     for (const answer of ['1', '15', '0', '4', '30', '', '05', '3 of course', '-3']) {
@@ -44,15 +44,15 @@ describe('the statement about factors', () => {
     const publicInputs = claims.map((claim) => [numberOf(claim.input), bindingOf(claim)].join())
     expect(new Set(publicInputs).size).toBe(claims.length)
     for (const claim of claims) expect(bindingOf(claim) < 2n ** 248n).toBe(true)
-    // Both sides have to come to the same, whatever their versions.
+    // The binding must stay the same across versions.
     expect(bindingOf(CLAIM).toString(16)).toBe(
       '8d3b840600b5977dba0a860c09c1460495d8eea3006c81c70476ee8a39cb45',
     )
   })
 })
 
-describe('a proof as an answer', () => {
-  it('CMP-7 is for one claim alone, and says what is wrong', () => {
+describe('a proof document', () => {
+  it('CMP-7 decodes only for its own claim, and reports why it is rejected otherwise', () => {
     const answer = encodeProof(CLAIM, 'cHJvb2Y=')
     expect(decodeProof(CLAIM, answer)).toBe('cHJvb2Y=')
     expect(claimOf(answer)).toEqual({ ...CLAIM, input: utf8(String(NUMBER)) })

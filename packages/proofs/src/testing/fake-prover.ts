@@ -4,10 +4,10 @@ import { decodeProof, encodeProof } from '../document.ts'
 import type { Prover } from '../prover.ts'
 import { bindingOf, factorsOf, numberOf } from '../statement.ts'
 
-/** A prover whose proofs anybody could write, and that takes no time: for tests of what stands around proofs. */
-export function createOpenProver(hindrance: string | null = null): Prover {
+/** An instant prover with forgeable proofs, for testing code that handles proofs. */
+export function createFakeProver(unavailableReason: string | null = null): Prover {
   return {
-    hindrance: () => hindrance,
+    hindrance: () => unavailableReason,
     async generateZKProof(claim, factor, _limits, follow) {
       if (factorsOf(numberOf(claim.input), factor) === null) return new Uint8Array()
       const proof = await follow(executionOf(utf8(String(bindingOf(claim)))))

@@ -1,0 +1,2 @@
+/** @deprecated Use {@link PROVING_MEMORY_BYTES}. */
+export { PROVING_MEMORY_BYTES as PROVING_BYTES } from './prover.ts'

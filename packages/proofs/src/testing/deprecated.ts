@@ -1,0 +1,2 @@
+/** @deprecated Use {@link createFakeProver}. */
+export { createFakeProver as createOpenProver } from './fake-prover.ts'

@@ -1,0 +1,2 @@
+export * from './deprecated.ts'
+export { createFakeProver } from './fake-prover.ts'
