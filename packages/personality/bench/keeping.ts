@@ -2,32 +2,32 @@ import { type NodeId, silentLogger, systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import {
-  announce,
-  born,
+  createGenesis,
   createRelationships,
   PERSONALITY_MIGRATIONS,
   type Relationships,
+  signAnnouncement,
   verifyAnnouncement,
 } from '../src/index.ts'
 
 export interface KeepingFigures {
-  /** Personalities that are found again with their node. */
+  /** Number of personalities that map back to the right node. */
   readonly kept: number
-  /** Milliseconds of processor time for each: born, announced, verified and written. */
+  /** CPU milliseconds to create, announce, verify and store one personality. */
   readonly each: number
-  /** Percent of relationships that were in memory when a partner came, while few are active. */
+  /** Cache hit rate in percent when few partners are active. */
   readonly hits: number
-  /** The same, while everybody is as active as everybody else. */
+  /** Cache hit rate in percent when all partners are equally active. */
   readonly scattered: number
 }
 
 const INTERACTIONS = 50_000
-/** Of those that are active: who else comes, one time in twenty. */
+/** One interaction in twenty is with a random partner instead of an active one. */
 const OTHERS = 20
 
 /**
- * One agent comes to know so many others, of whom some are active.
- * @param active fewer than the cache holds
+ * Measures one agent that stores `count` relationships.
+ * @param active number of active partners; less than the cache's capacity
  */
 export function measureKeeping(count: number, active: number): KeepingFigures {
   const time = new VirtualTime()
@@ -42,9 +42,11 @@ export function measureKeeping(count: number, active: number): KeepingFigures {
   const before = process.cpuUsage()
   const personalities = nodes.map((node) => {
     relationships.observe(node, 'finished')
-    const said = verifyAnnouncement(announce(born(systemRandom, time.now()), node, 'self' as NodeId))
-    relationships.recognise(said)
-    return said.personality
+    const announced = verifyAnnouncement(
+      signAnnouncement(createGenesis(systemRandom, time.now()), node, 'self' as NodeId),
+    )
+    relationships.recognise(announced)
+    return announced.personality
   })
   const { user, system } = process.cpuUsage(before)
   return {

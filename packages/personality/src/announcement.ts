@@ -1,11 +1,11 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { type Genesis, genesisHash, voiceOf } from './genesis.ts'
+import { type Genesis, genesisHash, signingIdentityOf } from './genesis.ts'
 
 const DOMAIN = 'askee/personality/1'
 const MAX_BODY_BYTES = 384
-/** With signer and signature. */
+/** Maximum size including signer and signature. */
 export const MAX_ANNOUNCEMENT_BYTES = MAX_BODY_BYTES + 256
 
 const schema = z.strictObject({
@@ -17,23 +17,27 @@ const schema = z.strictObject({
   since: z.number().int().min(0),
 })
 
-/** What a personality says of itself. */
+/** A personality's signed statement of which node it runs on. */
 export interface Announcement {
   readonly personality: NodeId
-  /** On which node it lives, and since when. It lives on one: the latest counts. */
+  /** The personality's node. It has only one: the announcement with the latest `since` wins. */
   readonly node: NodeId
   readonly since: Timestamp
-  /** Whom it is for; null: everybody. Who shows one of before proves that it was known to the personality. */
+  /** The recipient, or null if public. A recipient can later show it to prove that it knew the personality. */
   readonly to: NodeId | null
   readonly birth: Timestamp | null
-  /** Of its genesis. */
+  /** The personality's `genesisHash`. */
   readonly hash: string
   readonly bytes: Uint8Array
 }
 
-export function announce({ seed, birth, since }: Genesis, node: NodeId, to: NodeId | null): Uint8Array {
+export function signAnnouncement(
+  { seed, birth, since }: Genesis,
+  node: NodeId,
+  to: NodeId | null,
+): Uint8Array {
   const hash = genesisHash(seed)
-  return signDocument(voiceOf(seed), DOMAIN, { v: 1, node, to, birth, hash, since })
+  return signDocument(signingIdentityOf(seed), DOMAIN, { v: 1, node, to, birth, hash, since })
 }
 
 /** @throws AskeeError `codec/*`, `signature/*` */

@@ -8,7 +8,7 @@ import {
   OwnRecords,
   type SignedRecord,
 } from '@askee/core'
-import { type Announcement, announce, verifyAnnouncement } from './announcement.ts'
+import { type Announcement, signAnnouncement, verifyAnnouncement } from './announcement.ts'
 import type { Genesis } from './genesis.ts'
 
 export interface AnnouncerComponents {
@@ -17,24 +17,27 @@ export interface AnnouncerComponents {
   readonly logger: Logger
 }
 
-/** Which personality lives on which node, as the DHT has it. */
+/** Publishes and looks up DHT records that map nodes to personalities. */
 export interface Announcer {
-  /** Tells the mesh, unless it stands there for half of its time yet. Never throws; call it again later. */
+  /** Publishes the record unless it has over half its lifetime left. Never throws; call it periodically. */
   announce(genesis: Genesis): Promise<void>
-  /** What a node announced, or undefined. @throws AskeeError `mesh/*` */
+  /**
+   * Looks up a node's announcement.
+   * @throws AskeeError `mesh/*`
+   */
   find(node: NodeId): Promise<Announcement | undefined>
 }
 
 const NAMESPACE = 'personality'
 const NAME = 'genesis'
-/** Of an agent that is gone, or silent by its owner's wish, nothing is left after it. */
+/** Record lifetime, after which no trace remains of an agent that is gone or has opted out. */
 const LIFETIME: Milliseconds = 48 * 3_600_000
-/** After a failure. */
-const REST: Milliseconds = 60_000
+/** Minimum delay between attempts. */
+const RETRY_DELAY: Milliseconds = 60_000
 
 export function createAnnouncer({ mesh, clock, logger }: AnnouncerComponents): Announcer {
   const records = new OwnRecords({ mesh, clock })
-  let standsUntil = 0
+  let publishedUntil = 0
   let notBefore = Number.NEGATIVE_INFINITY
 
   const read = ({ owner, value }: SignedRecord): Announcement | undefined => {
@@ -48,22 +51,22 @@ export function createAnnouncer({ mesh, clock, logger }: AnnouncerComponents): A
   return {
     async announce(genesis) {
       const now = clock.now()
-      if (clock.monotonic() < notBefore || standsUntil - now > LIFETIME / 2) return
-      notBefore = clock.monotonic() + REST
-      const value = announce(genesis, mesh.self, null)
+      if (clock.monotonic() < notBefore || publishedUntil - now > LIFETIME / 2) return
+      notBefore = clock.monotonic() + RETRY_DELAY
+      const value = signAnnouncement(genesis, mesh.self, null)
       const { personality, birth } = verifyAnnouncement(value)
       let expires = now + LIFETIME
-      const suffices = (standing: SignedRecord): boolean => {
-        const said = read(standing)
-        if (said?.personality !== personality || said.birth !== birth) return false
-        if (standing.expires - now <= LIFETIME / 2) return false
-        expires = standing.expires
+      const suffices = (existing: SignedRecord): boolean => {
+        const announced = read(existing)
+        if (announced?.personality !== personality || announced.birth !== birth) return false
+        if (existing.expires - now <= LIFETIME / 2) return false
+        expires = existing.expires
         return true
       }
       try {
         const draft = { namespace: NAMESPACE, name: NAME, value, expires }
         await records.putNext(draft, { quorum: 1, suffices })
-        standsUntil = expires
+        publishedUntil = expires
       } catch (error) {
         logger.debug({ error: errorText(error) }, 'the personality was not announced')
       }

@@ -1,7 +1,7 @@
 import type { Clock, Milliseconds } from '@askee/core'
 
 const HOUR: Milliseconds = 3_600_000
-/** What is used now, and what was used today. Everything else is cold: on disk. */
+/** The two in-memory tiers. All other entries are cold and read from disk. */
 const HOT = { entries: 100, lifetime: HOUR } as const
 const WARM = { entries: 1000, lifetime: 24 * HOUR } as const
 
@@ -10,22 +10,22 @@ interface Entry<V> {
   readonly used: Milliseconds
 }
 
-export interface CacheUse {
+export interface CacheStats {
   readonly hot: number
   readonly warm: number
   readonly cold: number
 }
 
-/** Values of a store behind two tiers in memory; a hit moves an entry up, and what is left alone cools down. */
+/** A read-through LRU cache with a hot and a warm tier. A hit promotes an entry to the hot tier. */
 export class TieredCache<K, V> {
   readonly #clock: Clock
   readonly #load: (key: K) => V | undefined
-  /** Both in the order of their last use. */
+  /** Both maps are ordered from least to most recently used. */
   readonly #hot = new Map<K, Entry<V>>()
   readonly #warm = new Map<K, Entry<V>>()
   readonly #use = { hot: 0, warm: 0, cold: 0 }
 
-  /** @param load reads the cold ones */
+  /** @param load reads a value on a cache miss */
   constructor(clock: Clock, load: (key: K) => V | undefined) {
     this.#clock = clock
     this.#load = load
@@ -34,10 +34,10 @@ export class TieredCache<K, V> {
   get(key: K): V | undefined {
     const now = this.#clock.monotonic()
     const hot = this.#hot.get(key)
-    const held = hot ?? this.#warm.get(key)
-    const age = held === undefined ? Number.POSITIVE_INFINITY : now - held.used
-    const isInMemory = held !== undefined && age < WARM.lifetime
-    const value = isInMemory ? held.value : this.#load(key)
+    const entry = hot ?? this.#warm.get(key)
+    const age = entry === undefined ? Number.POSITIVE_INFINITY : now - entry.used
+    const isInMemory = entry !== undefined && age < WARM.lifetime
+    const value = isInMemory ? entry.value : this.#load(key)
     if (value === undefined) return undefined
     this.#use[isInMemory ? (hot !== undefined && age < HOT.lifetime ? 'hot' : 'warm') : 'cold'] += 1
     this.set(key, value)
@@ -48,9 +48,9 @@ export class TieredCache<K, V> {
     this.delete(key)
     this.#hot.set(key, { value, used: this.#clock.monotonic() })
     if (this.#hot.size <= HOT.entries) return
-    const [coolest, entry] = this.#hot.entries().next().value as [K, Entry<V>]
-    this.#hot.delete(coolest)
-    this.#warm.set(coolest, entry)
+    const [oldestKey, oldest] = this.#hot.entries().next().value as [K, Entry<V>]
+    this.#hot.delete(oldestKey)
+    this.#warm.set(oldestKey, oldest)
     if (this.#warm.size > WARM.entries) this.#warm.delete(this.#warm.keys().next().value as K)
   }
 
@@ -59,8 +59,8 @@ export class TieredCache<K, V> {
     this.#warm.delete(key)
   }
 
-  /** Where values were found so far. */
-  use(): CacheUse {
+  /** The number of lookups served by each tier. */
+  use(): CacheStats {
     return { ...this.#use }
   }
 }

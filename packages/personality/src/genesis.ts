@@ -6,11 +6,11 @@ import { z } from 'zod'
 export const SEED_BYTES = 32
 const MAX_BYTES = 1024
 
-/** Each from 0 to 1, uniformly drawn, and never changed. */
+/** Each trait is uniformly distributed from 0 to 1 and never changes. */
 export const TRAITS = ['precision', 'paranoia', 'patience', 'formality', 'creativity'] as const
 export type Traits = { readonly [Name in (typeof TRAITS)[number]]: number }
 
-/** Habits without a better or a worse, one of each kind. */
+/** Neutral habits. A personality has one value from each list. */
 export const QUIRKS = {
   rhythm: ['even', 'long-short', 'short-long', 'in-bursts'],
   padding: ['tight', 'round', 'generous', 'changing'],
@@ -18,8 +18,8 @@ export const QUIRKS = {
 } as const
 export type Quirks = { readonly [Name in keyof typeof QUIRKS]: (typeof QUIRKS)[Name][number] }
 
-/** As coarse as a place can be told. */
-export const PLACES = [
+/** The only location that a user can set, deliberately coarse. */
+export const CONTINENTS = [
   'Africa',
   'Antarctica',
   'Asia',
@@ -28,18 +28,18 @@ export const PLACES = [
   'Oceania',
   'South America',
 ] as const
-export type Place = (typeof PLACES)[number]
+export type Continent = (typeof CONTINENTS)[number]
 
-/** What lasts of a personality; everything else follows from it. */
+/** The persistent part of a personality, from which everything else is derived. */
 export interface Genesis {
-  /** Secret. Whoever has it is this personality. */
+  /** Secret: anyone who has it can act as this personality. */
   readonly seed: Uint8Array
-  /** Null where a seed came back and nobody has told yet. */
+  /** Creation time. Null after a restore, until a fragment or partner supplies it. */
   readonly birth: Timestamp | null
-  /** Since when it lives on this node. */
+  /** When the personality moved to this node. */
   readonly since: Timestamp
-  /** Only what the person said. */
-  readonly place: Place | null
+  /** Set only by the user, never detected. */
+  readonly place: Continent | null
 }
 
 const genesisSchema = z.strictObject({
@@ -49,11 +49,11 @@ const genesisSchema = z.strictObject({
     .refine((seed) => seed.byteLength === SEED_BYTES, `expected ${SEED_BYTES} bytes`),
   birth: z.number().int().nullable(),
   since: z.number().int(),
-  place: z.enum(PLACES).nullable(),
+  place: z.enum(CONTINENTS).nullable(),
 })
 
-/** From entropy alone: what others know of a node says nothing about who it is. */
-export function born(random: Random, now: Timestamp): Genesis {
+/** Creates a personality from entropy alone, so that nothing public about a node reveals it. */
+export function createGenesis(random: Random, now: Timestamp): Genesis {
   return { seed: random.bytes(SEED_BYTES), birth: now, since: now, place: null }
 }
 
@@ -67,14 +67,14 @@ export function decodeGenesis(bytes: Uint8Array): Genesis {
   return genesis
 }
 
-/** 32 bytes for one use: HKDF-SHA256 (RFC 5869). Who has them learns nothing of the seed. */
-export function derived(seed: Uint8Array, use: string): Uint8Array {
+/** Derives 32 bytes for one purpose with HKDF-SHA256 (RFC 5869). They reveal nothing about the seed. */
+export function deriveKey(seed: Uint8Array, use: string): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', seed, new Uint8Array(0), `askee/personality/1/${use}`, 32))
 }
 
-/** Signs what the personality says, on whichever node it lives; its id is the personality's. */
-export function voiceOf(seed: Uint8Array): Identity {
-  return identityFromSeed(derived(seed, 'voice'))
+/** The personality's signing key, the same on every node. Its id identifies the personality. */
+export function signingIdentityOf(seed: Uint8Array): Identity {
+  return identityFromSeed(deriveKey(seed, 'voice'))
 }
 
 export function traitsOf(seed: Uint8Array): Traits {
@@ -84,13 +84,13 @@ export function traitsOf(seed: Uint8Array): Traits {
 export function quirksOf(seed: Uint8Array): Quirks {
   const chosen = Object.entries(QUIRKS).map(([name, kinds]) => [
     name,
-    // Below the number of kinds, as a draw is below 1.
+    // The index is in range because a draw is below 1.
     kinds[Math.floor(draw(seed, `quirk/${name}`) * kinds.length)],
   ])
   return Object.fromEntries(chosen) as Quirks
 }
 
-/** What is told of a genesis: it commits to the traits and shows none, as nobody can try 160 random bits. */
+/** A public commitment to the traits. It hides them, because they have 160 bits of entropy. */
 export function genesisHash(seed: Uint8Array): string {
   const content = encode({ v: 1, traits: traitsOf(seed), quirks: quirksOf(seed) })
   return createHash('sha256').update(content).digest('hex')
@@ -98,5 +98,5 @@ export function genesisHash(seed: Uint8Array): string {
 
 /** Uniform in [0, 1). */
 function draw(seed: Uint8Array, use: string): number {
-  return Buffer.from(derived(seed, use)).readUInt32BE() / 0x1_0000_0000
+  return Buffer.from(deriveKey(seed, use)).readUInt32BE() / 0x1_0000_0000
 }

@@ -14,8 +14,8 @@ import {
 } from '@askee/core'
 import { z } from 'zod'
 import { type Announcement, MAX_ANNOUNCEMENT_BYTES, verifyAnnouncement } from './announcement.ts'
-import type { Observation } from './recovery.ts'
-import { interactionsOf, type Relationship, recalled, trustOf } from './relationship.ts'
+import type { PartnerRecollection } from './recovery.ts'
+import { interactionsOf, type Relationship, restoredRelationship, trustOf } from './relationship.ts'
 import type { Relationships } from './relationships.ts'
 
 const GREET: ProtocolName = '/askee/personality/greet/1'
@@ -27,27 +27,27 @@ const LIMITS: ProtocolLimits = {
   burst: 5,
   concurrency: 1,
 }
-/** A partner sees what is known of it only above this. */
-const LEAST_TRUST = 0.5
-/** A refusal is written down once in so long for each partner, and for so many of them. */
+/** A partner receives this agent's record of it only if its trust exceeds this. */
+const MIN_TRUST = 0.5
+/** Each partner's refusals are logged at most once per period, for at most `MAX_REFUSALS` partners. */
 const REFUSAL_PERIOD: Milliseconds = 3_600_000
 const MAX_REFUSALS = 100
 
 const announcement = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_ANNOUNCEMENT_BYTES)
 const requestSchema = z.strictObject({ v: z.literal(1), announcement })
-const answerSchema = z.strictObject({
+const responseSchema = z.strictObject({
   v: z.literal(1),
   announcement,
-  /** What the one who answers remembers of the one who greets. */
+  /** The responder's record of the caller. */
   known: z
     .strictObject({
       since: z.number().int().min(0),
       interactions: z.number().int().min(0),
-      /** As the greeter had once signed it. */
+      /** An announcement that the caller signed earlier. */
       announcement,
     })
     .nullable(),
-  /** Only for who has it work. */
+  /** Sent only to requesters that the responder works for. */
   behavior: z
     .strictObject({
       interactions: z.number().int().min(0),
@@ -56,54 +56,54 @@ const answerSchema = z.strictObject({
     .nullable(),
 })
 
-/** All that a coordinator sees of how an agent behaves. */
-export interface LimitedBehavior {
-  /** With everybody, in the last half minute. */
+/** The only behavior data that a requester may see. */
+export interface BehaviorSummary {
+  /** Interactions with all partners in the last 30 seconds. */
   readonly interactions: number
-  /** In quarters. */
+  /** The patience trait, in steps of 0.25. */
   readonly patience: number
 }
 
-export interface GreetingComponents {
+export interface GreeterComponents {
   readonly mesh: Pick<Mesh, 'request' | 'handle'>
   readonly relationships: Relationships
-  /** What this personality says of itself now, to a partner. */
+  /** Signs this personality's current announcement for a partner. */
   readonly announcement: (to: NodeId) => Uint8Array
-  /** Null where the owner did not allow this node to see it. */
-  readonly behaviorFor: (node: NodeId) => LimitedBehavior | null
-  /** Whether the owner lets this agent speak of itself. */
+  /** Returns null if the user has not allowed that node to see it. */
+  readonly behaviorFor: (node: NodeId) => BehaviorSummary | null
+  /** Whether the user allows this agent to answer a greeting. */
   readonly mayAnswer: (isPartner: boolean) => boolean
   readonly audit: AuditSink
   readonly clock: Clock
 }
 
-/** What a partner remembers of this personality. */
-export interface Remembered extends Observation {
+/** A partner's record of this personality. */
+export interface RememberedRelationship extends PartnerRecollection {
   readonly since: Timestamp
-  /** When it was born, as it had once told the partner; null where nothing is proven. */
+  /** This personality's creation time, from an earlier announcement. Null if unproven. */
   readonly birth: Timestamp | null
 }
 
-/** What a partner said when it was greeted. */
-export interface Greeted {
-  /** Null where it knows nothing of this personality, or does not say. */
-  readonly known: Remembered | null
-  readonly behavior: LimitedBehavior | null
+/** A partner's response to a greeting. */
+export interface GreetingResult {
+  /** Null if the partner has no record of this personality, or withholds it. */
+  readonly known: RememberedRelationship | null
+  readonly behavior: BehaviorSummary | null
 }
 
-/** How two personalities come to know each other, and how one that was lost is known again. */
-export interface Greeting extends Startable {
+/** Exchanges announcements with partners, so that they recognize a personality even after a restore. */
+export interface Greeter extends Startable {
   /**
-   * Says who this agent is. What the partner remembers of it comes back into the relationships where it was lost.
+   * Introduces this agent to a partner. If the relationship was lost here, the partner's record restores it.
    * @throws AskeeError `mesh/*`, `codec/*`, `signature/*`
    */
-  greet(partner: NodeId): Promise<Greeted>
+  greet(partner: NodeId): Promise<GreetingResult>
 }
 
-export function createGreeting(components: GreetingComponents): Greeting {
+export function createGreeter(components: GreeterComponents): Greeter {
   const { mesh, relationships, audit, clock } = components
   const refused = new Map<NodeId, Milliseconds>()
-  let end = (): void => {}
+  let unregister = (): void => {}
 
   const writeRefusal = async (partner: NodeId): Promise<void> => {
     const now = clock.monotonic()
@@ -113,10 +113,10 @@ export function createGreeting(components: GreetingComponents): Greeting {
     const content = { asked: 'relationship' }
     await audit.append({ action: 'personality.asked', subject: partner, outcome: 'refused', content })
   }
-  /** @param earlier what is known, from before the greeting */
-  const toldOf = async (partner: NodeId, earlier: Relationship | undefined): Promise<unknown> => {
+  /** @param earlier the relationship as it was before this greeting */
+  const recordFor = async (partner: NodeId, earlier: Relationship | undefined): Promise<unknown> => {
     if (earlier?.announcement == null) return null
-    if (trustOf(earlier, clock.now()) > LEAST_TRUST) {
+    if (trustOf(earlier, clock.now()) > MIN_TRUST) {
       const { since, announcement: signed } = earlier
       return { since, interactions: interactionsOf(earlier), announcement: signed }
     }
@@ -125,42 +125,43 @@ export function createGreeting(components: GreetingComponents): Greeting {
   }
   return {
     async start() {
-      end = mesh.handle(GREET, LIMITS, async ({ from, body }) => {
-        const said = verifyAnnouncement(decode(body, requestSchema, MAX_BYTES).announcement)
-        if (said.node !== from)
-          throw new AskeeError('personality/foreign', `${from} sent the announcement of ${said.node}`)
-        const earlier = relationships.of(said.personality)
+      unregister = mesh.handle(GREET, LIMITS, async ({ from, body }) => {
+        const announced = verifyAnnouncement(decode(body, requestSchema, MAX_BYTES).announcement)
+        if (announced.node !== from)
+          throw new AskeeError('personality/foreign', `${from} sent the announcement of ${announced.node}`)
+        const earlier = relationships.of(announced.personality)
         if (!components.mayAnswer((earlier ?? relationships.get(from)) !== undefined))
           throw new AskeeError('personality/silent', 'this agent does not tell you who it is')
-        relationships.recognise(said)
+        relationships.recognise(announced)
         return encode({
           v: 1,
           announcement: components.announcement(from),
-          known: await toldOf(from, earlier),
+          known: await recordFor(from, earlier),
           behavior: components.behaviorFor(from),
         })
       })
     },
     async stop() {
-      end()
+      unregister()
     },
     async greet(partner) {
       const own = components.announcement(partner)
-      const answer = await mesh.request(partner, GREET, encode({ v: 1, announcement: own }), {
+      const response = await mesh.request(partner, GREET, encode({ v: 1, announcement: own }), {
         maxResponseBytes: MAX_BYTES,
       })
-      const { announcement: theirs, known, behavior } = decode(answer, answerSchema, MAX_BYTES)
-      const said = verifyAnnouncement(theirs)
-      if (said.node !== partner)
-        throw new AskeeError('personality/foreign', `${partner} sent the announcement of ${said.node}`)
+      const { announcement: theirs, known, behavior } = decode(response, responseSchema, MAX_BYTES)
+      const announced = verifyAnnouncement(theirs)
+      if (announced.node !== partner)
+        throw new AskeeError('personality/foreign', `${partner} sent the announcement of ${announced.node}`)
       if (known === null) {
-        relationships.recognise(said)
+        relationships.recognise(announced)
         return { known, behavior }
       }
       const shown = verifyAnnouncement(known.announcement)
-      const isProven = isOfBefore(shown, verifyAnnouncement(own))
-      if (isProven) relationships.recall(recalled(partner, known.since, known.interactions, clock.now()))
-      relationships.recognise(said)
+      const isProven = isEarlierAnnouncement(shown, verifyAnnouncement(own))
+      if (isProven)
+        relationships.recall(restoredRelationship(partner, known.since, known.interactions, clock.now()))
+      relationships.recognise(announced)
       const { since, interactions } = known
       const birth = isProven ? shown.birth : null
       return { known: { partner, since, interactions, isProven, birth }, behavior }
@@ -168,7 +169,7 @@ export function createGreeting(components: GreetingComponents): Greeting {
   }
 }
 
-/** The same personality said it to the same partner, before it came to this node. */
-function isOfBefore(shown: Announcement, own: Announcement): boolean {
+/** Whether this personality signed `shown` for the same partner before it moved to this node. */
+function isEarlierAnnouncement(shown: Announcement, own: Announcement): boolean {
   return shown.personality === own.personality && shown.to === own.to && shown.since < own.since
 }

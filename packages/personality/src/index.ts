@@ -1,40 +1,46 @@
-/** Floor 6: who an agent is, whom it knows, and how both come back after a loss. */
+/** An agent's personality and relationships, and their recovery after a machine is lost. */
 export {
   type Announcement,
-  announce,
   MAX_ANNOUNCEMENT_BYTES,
+  signAnnouncement,
   verifyAnnouncement,
 } from './announcement.ts'
 export { type Announcer, type AnnouncerComponents, createAnnouncer } from './announcer.ts'
+export * from './deprecated.ts'
 export {
-  born,
+  CONTINENTS,
+  type Continent,
+  createGenesis,
   decodeGenesis,
-  derived,
+  deriveKey,
   encodeGenesis,
   type Genesis,
   genesisHash,
-  PLACES,
-  type Place,
   QUIRKS,
   type Quirks,
   quirksOf,
+  signingIdentityOf,
   TRAITS,
   type Traits,
   traitsOf,
-  voiceOf,
 } from './genesis.ts'
-export { createGreeting, type Greeting, type GreetingComponents, type LimitedBehavior } from './greeting.ts'
-export type { PastInteraction } from './pages.ts'
-export { type Observation, type Outcome, type Recovery, recoveryOf } from './recovery.ts'
+export { type BehaviorSummary, createGreeter, type Greeter, type GreeterComponents } from './greeting.ts'
+export { assessRecovery, type PartnerRecollection, type Recovery, type RecoveryOutcome } from './recovery.ts'
 export {
-  type Counts,
-  comfortOf,
+  familiarityOf,
   INTERACTIONS,
   type Interaction,
+  type InteractionCounts,
   interactionsOf,
   type Relationship,
   trustOf,
 } from './relationship.ts'
+export {
+  decodeRelationshipFragment,
+  encodeRelationshipFragment,
+  MAX_FRAGMENT_RELATIONSHIPS,
+  relationshipFragmentSchema,
+} from './relationship-fragment.ts'
+export type { PastInteraction } from './relationship-table.ts'
 export { createRelationships, type Relationships, type RelationshipsComponents } from './relationships.ts'
 export { PERSONALITY_MIGRATIONS } from './schema.ts'
-export { fromShared, MAX_SHARED, sharedSchema, toShared } from './shared.ts'

@@ -2,8 +2,8 @@ import type { NodeId } from '@askee/core'
 import { z } from 'zod'
 import { INTERACTIONS, type Interaction, type Relationship } from './relationship.ts'
 
-/** Relationships in a fragment: what its size has room for. */
-export const MAX_SHARED = 40
+/** The number of relationships that fit in a fragment. */
+export const MAX_FRAGMENT_RELATIONSHIPS = 40
 
 const id = z
   .string()
@@ -13,8 +13,8 @@ const time = z.number().int().min(0)
 const evidence = z.number().min(0)
 const interaction = z.enum(Object.keys(INTERACTIONS) as [Interaction, ...Interaction[]])
 
-/** As others keep them, encrypted: whom this agent knows, and in a field of its own how far it trusts each. */
-export const sharedSchema = z.strictObject({
+/** The content of the `relationships` fragment. Partners and trust are separately encrypted fields. */
+export const relationshipFragmentSchema = z.strictObject({
   partners: z
     .array(
       z.strictObject({
@@ -25,11 +25,15 @@ export const sharedSchema = z.strictObject({
         counts: z.partialRecord(interaction, z.number().int().min(0)),
       }),
     )
-    .max(MAX_SHARED),
-  trust: z.array(z.strictObject({ met: evidence, good: evidence, bad: evidence })).max(MAX_SHARED),
+    .max(MAX_FRAGMENT_RELATIONSHIPS),
+  trust: z
+    .array(z.strictObject({ met: evidence, good: evidence, bad: evidence }))
+    .max(MAX_FRAGMENT_RELATIONSHIPS),
 })
 
-export function toShared(relationships: readonly Relationship[]): z.input<typeof sharedSchema> {
+export function encodeRelationshipFragment(
+  relationships: readonly Relationship[],
+): z.input<typeof relationshipFragmentSchema> {
   return {
     partners: relationships.map(({ partner, personality, since, seen, counts }) => ({
       partner,
@@ -42,8 +46,11 @@ export function toShared(relationships: readonly Relationship[]): z.input<typeof
   }
 }
 
-/** What partners said of themselves is not in it: they say it again. */
-export function fromShared({ partners, trust }: z.output<typeof sharedSchema>): readonly Relationship[] {
+/** Announcements are not included: partners send them again at the next greeting. */
+export function decodeRelationshipFragment({
+  partners,
+  trust,
+}: z.output<typeof relationshipFragmentSchema>): readonly Relationship[] {
   return partners.flatMap((partner, i) => {
     const weight = trust[i]
     return weight === undefined ? [] : [{ ...partner, announcement: null, weight }]

@@ -1,31 +1,31 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { type Database, purge } from '@askee/store'
-import type { Counts, Interaction, Relationship } from './relationship.ts'
+import type { Interaction, InteractionCounts, Relationship } from './relationship.ts'
 
-/** So many interactions of one kind, within a few seconds. */
+/** Interactions of one kind that occurred within a few seconds. */
 export interface PastInteraction {
   readonly at: Timestamp
   readonly interaction: Interaction
   readonly count: number
 }
 
-/** Relationships on disk. */
-export interface Pages {
+/** Database access to relationships and their history. */
+export interface RelationshipTable {
   read(partner: NodeId): Relationship | undefined
-  /** The one with this personality, on whichever node. */
+  /** Finds a relationship by personality id instead of node id. */
   of(personality: NodeId): Relationship | undefined
-  /** Those seen last first. */
+  /** Most recently seen first. */
   recent(count: number): readonly Relationship[]
-  /** At most three whose partner's id contains these characters, those seen last first. */
+  /** Up to three relationships whose partner id contains `part`, most recently seen first. */
   like(part: string): readonly Relationship[]
-  /** The oldest first. */
+  /** Oldest first. */
   history(partner: NodeId): readonly PastInteraction[]
-  /** In one transaction. */
-  write(changed: Iterable<readonly [Relationship, Counts]>, now: Timestamp): void
-  /** The relationship is with another node from now on, its history too. */
+  /** Writes all changes in one transaction. */
+  write(changed: Iterable<readonly [Relationship, InteractionCounts]>, now: Timestamp): void
+  /** Moves a relationship and its history to another node id. */
   move(from: NodeId, to: NodeId): void
-  /** Drops those of which nothing was seen since. */
-  forget(before: Timestamp, now: Timestamp): void
+  /** Deletes relationships with partners not seen since `before`. */
+  prune(before: Timestamp, now: Timestamp): void
 }
 
 interface Row extends Omit<Relationship, 'counts' | 'weight' | 'announcement'> {
@@ -34,12 +34,12 @@ interface Row extends Omit<Relationship, 'counts' | 'weight' | 'announcement'> {
   readonly weight: string
 }
 
-/** Rows of the history of one partner; it is cut to half of them. */
+/** Maximum history rows per partner. Beyond it, the older half is purged. */
 const MAX_HISTORY = 1000
 const COLUMNS = 'partner, personality, announcement, since, seen, counts, weight'
 
 /** @param database opened with PERSONALITY_MIGRATIONS */
-export function openPages(database: Database): Pages {
+export function openRelationshipTable(database: Database): RelationshipTable {
   const select = (rest: string) => database.prepare(`SELECT ${COLUMNS} FROM relationships ${rest}`)
   const read = select('WHERE partner = ?')
   const of = select('WHERE personality = ? ORDER BY seen DESC LIMIT 1')
@@ -68,7 +68,7 @@ export function openPages(database: Database): Pages {
   ): void => {
     purge(database, { table: 'interactions', where, parameters, reason, at })
   }
-  const cut = (relationship: unknown, now: Timestamp): void => {
+  const trimHistory = (relationship: unknown, now: Timestamp): void => {
     const newest = `SELECT number FROM interactions WHERE relationship = ? ORDER BY number DESC`
     const where = `relationship = ? AND number <= (${newest} LIMIT 1 OFFSET ${MAX_HISTORY / 2})`
     purgeHistory(where, [relationship, relationship], 'the history of one partner is bounded', now)
@@ -86,18 +86,18 @@ export function openPages(database: Database): Pages {
     write: database.transaction((changed, now) => {
       for (const [relationship, happened] of changed) {
         const { partner, personality, announcement, since, seen, counts, weight } = relationship
-        const told = announcement === null ? null : Buffer.from(announcement)
+        const blob = announcement === null ? null : Buffer.from(announcement)
         const evidence = [JSON.stringify(counts), JSON.stringify(weight)]
-        const number = put.get(partner, personality, told, since, seen, ...evidence)
+        const number = put.get(partner, personality, blob, since, seen, ...evidence)
         for (const [interaction, count] of Object.entries(happened)) add.run(number, now, interaction, count)
-        if ((size.get(number) as number) > MAX_HISTORY) cut(number, now)
+        if ((size.get(number) as number) > MAX_HISTORY) trimHistory(number, now)
       }
     }),
     move: database.transaction((from, to) => {
       database.prepare('DELETE FROM relationships WHERE partner = ?').run(to)
       database.prepare('UPDATE relationships SET partner = ? WHERE partner = ?').run(to, from)
     }),
-    forget(before, now) {
+    prune(before, now) {
       const { changes } = database.prepare('DELETE FROM relationships WHERE seen < ?').run(before)
       const where = 'relationship NOT IN (SELECT number FROM relationships)'
       if (changes > 0) purgeHistory(where, [], 'partners who were not seen for long', now)

@@ -1,21 +1,21 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Traits } from './genesis.ts'
 
-/** What happened between this agent and a partner, and how it counts. */
+/** The kinds of interaction with a partner, and their weights. */
 export const INTERACTIONS = {
-  /** It asked for a task, which began here. */
+  /** The partner assigned a task, which started here. */
   asked: { met: 1, good: 0, bad: 0 },
-  /** It owned up to work that was done for it. */
+  /** The partner credited work that this agent did for it. */
   settled: { met: 0, good: 1, bad: 0 },
-  /** It finished a task that it was given. */
+  /** The partner finished an assigned task. */
   finished: { met: 1, good: 0, bad: 0 },
   right: { met: 0, good: 1, bad: 0 },
   wrong: { met: 0, good: 0, bad: 20 },
   late: { met: 1, good: 0, bad: 0.5 },
-  /** It used its own computer, or was switched off: nobody is blamed for that. */
+  /** The partner's machine was in use or switched off, which carries no penalty. */
   absent: { met: 0, good: 0, bad: 0 },
   declined: { met: 0, good: 0, bad: 0 },
-  /** Its personality came back on another node. */
+  /** The partner's personality was restored on another node. */
   returned: { met: 0, good: 0, bad: 0 },
 } as const satisfies Record<string, Weight>
 
@@ -26,62 +26,64 @@ interface Weight {
 }
 
 export type Interaction = keyof typeof INTERACTIONS
-export type Counts = Readonly<Partial<Record<Interaction, number>>>
+export type InteractionCounts = Readonly<Partial<Record<Interaction, number>>>
 
-/** How this agent stands to another. */
+/** This agent's record of one partner. */
 export interface Relationship {
-  /** The node on which the partner lives now. */
+  /** The partner's current node. */
   readonly partner: NodeId
-  /** Id of its personality, and what it last said of itself; null where it told nothing. */
+  /** The id of the partner's personality. Null, like its latest announcement, until it sends one. */
   readonly personality: NodeId | null
   readonly announcement: Uint8Array | null
   readonly since: Timestamp
   readonly seen: Timestamp
-  readonly counts: Counts
-  /** Evidence as of `seen`; it halves every thirty days. */
+  readonly counts: InteractionCounts
+  /** Evidence as of `seen`, with a half-life of thirty days. */
   readonly weight: Weight
 }
 
 const HALF_LIFE: Milliseconds = 30 * 24 * 3_600_000
-/** Meetings after which half of the comfort is there. */
-const GETTING_USED = 20
+/** Number of meetings at which familiarity reaches 0.5. */
+const HALF_FAMILIARITY = 20
 
-export function stranger(partner: NodeId, now: Timestamp): Relationship {
+export function newRelationship(partner: NodeId, now: Timestamp): Relationship {
   const weight = { met: 0, good: 0, bad: 0 }
   return { partner, personality: null, announcement: null, since: now, seen: now, counts: {}, weight }
 }
 
-/** What an agent holds against others, by who it is. */
-export type Temper = Pick<Traits, 'paranoia' | 'patience'>
+/** The traits that scale the penalty for a partner's faults. */
+export type PenaltyTraits = Pick<Traits, 'paranoia' | 'patience'>
 
-/** After one more interaction. */
-export function evolved(
+export function applyInteraction(
   before: Relationship,
   interaction: Interaction,
   now: Timestamp,
-  temper: Temper,
+  temper: PenaltyTraits,
 ): Relationship {
-  const left = remaining(before, now)
+  const decay = decayFactor(before, now)
   const { met, good } = INTERACTIONS[interaction]
-  const bad = INTERACTIONS[interaction].bad * grudge(interaction, temper)
+  const bad = INTERACTIONS[interaction].bad * penaltyFactor(interaction, temper)
   const weight = {
-    met: before.weight.met * left + met,
-    good: before.weight.good * left + good,
-    bad: before.weight.bad * left + bad,
+    met: before.weight.met * decay + met,
+    good: before.weight.good * decay + good,
+    bad: before.weight.bad * decay + bad,
   }
   const counts = { ...before.counts, [interaction]: (before.counts[interaction] ?? 0) + 1 }
   return { ...before, seen: Math.max(before.seen, now), counts, weight }
 }
 
-/** A wrong result weighs up to twice as much for the paranoid; a late task up to twice as much for the impatient, and nothing for the patient. */
-function grudge(interaction: Interaction, { paranoia, patience }: Temper): number {
+/**
+ * Paranoia scales the penalty for a wrong result from 1 to 2. Patience scales that for a late task from 2 to
+ * 0.
+ */
+function penaltyFactor(interaction: Interaction, { paranoia, patience }: PenaltyTraits): number {
   if (interaction === 'wrong') return 1 + paranoia
   return interaction === 'late' ? 2 * (1 - patience) : 1
 }
 
-/** Of one partner who was met under two names. */
-export function merged(older: Relationship, newer: Relationship, now: Timestamp): Relationship {
-  const [a, b] = [remaining(older, now), remaining(newer, now)]
+/** Merges the records of one partner that was known under two node ids. */
+export function mergeRelationships(older: Relationship, newer: Relationship, now: Timestamp): Relationship {
+  const [a, b] = [decayFactor(older, now), decayFactor(newer, now)]
   const both = (name: keyof Weight): number => older.weight[name] * a + newer.weight[name] * b
   const counts = { ...older.counts }
   for (const [name, count] of Object.entries(newer.counts) as [Interaction, number][]) {
@@ -97,36 +99,36 @@ export function merged(older: Relationship, newer: Relationship, now: Timestamp)
 }
 
 /**
- * What a partner remembers, after this agent lost its own memory: how long they know each other, and no more than half of the
- * comfort. Trust is earned anew, for who is asked could say anything.
+ * Rebuilds a lost relationship from a partner's report: its age, and a familiarity of at most 0.5. Trust is
+ * not restored, because the partner could lie.
  */
-export function recalled(
+export function restoredRelationship(
   partner: NodeId,
   since: Timestamp,
   interactions: number,
   now: Timestamp,
 ): Relationship {
-  const weight = { met: Math.min(interactions, GETTING_USED), good: 0, bad: 0 }
-  return { ...stranger(partner, now), since: Math.min(since, now), weight }
+  const weight = { met: Math.min(interactions, HALF_FAMILIARITY), good: 0, bad: 0 }
+  return { ...newRelationship(partner, now), since: Math.min(since, now), weight }
 }
 
-/** 0 to 1: how used they are to each other. */
-export function comfortOf(relationship: Relationship, now: Timestamp): number {
-  const met = relationship.weight.met * remaining(relationship, now)
-  return met / (met + GETTING_USED)
+/** Familiarity from 0 to 1, which grows with the number of recent meetings. */
+export function familiarityOf(relationship: Relationship, now: Timestamp): number {
+  const met = relationship.weight.met * decayFactor(relationship, now)
+  return met / (met + HALF_FAMILIARITY)
 }
 
-/** 0 to 1: the mean of a Beta distribution that begins at one half, and returns there when nothing happens. */
+/** Trust from 0 to 1: the mean of a Beta distribution. It starts at 0.5 and decays back to it. */
 export function trustOf(relationship: Relationship, now: Timestamp): number {
-  const left = remaining(relationship, now)
+  const decay = decayFactor(relationship, now)
   const { good, bad } = relationship.weight
-  return (good * left + 1) / ((good + bad) * left + 2)
+  return (good * decay + 1) / ((good + bad) * decay + 2)
 }
 
 export function interactionsOf({ counts }: Pick<Relationship, 'counts'>): number {
   return Object.values(counts).reduce((sum, count) => sum + count, 0)
 }
 
-function remaining({ seen }: Relationship, now: Timestamp): number {
+function decayFactor({ seen }: Relationship, now: Timestamp): number {
   return 0.5 ** (Math.max(0, now - seen) / HALF_LIFE)
 }

@@ -10,60 +10,60 @@ import {
 } from '@askee/core'
 import { createLateLog, type Database, type LateLog } from '@askee/store'
 import { type Announcement, verifyAnnouncement } from './announcement.ts'
-import { type CacheUse, TieredCache } from './cache.ts'
-import { openPages, type Pages, type PastInteraction } from './pages.ts'
+import { type CacheStats, TieredCache } from './cache.ts'
 import {
-  type Counts,
-  evolved,
+  applyInteraction,
   type Interaction,
-  merged,
+  type InteractionCounts,
+  mergeRelationships,
+  newRelationship,
+  type PenaltyTraits,
   type Relationship,
-  stranger,
-  type Temper,
 } from './relationship.ts'
+import { openRelationshipTable, type PastInteraction, type RelationshipTable } from './relationship-table.ts'
 
 export interface RelationshipsComponents {
   /** Opened with PERSONALITY_MIGRATIONS. */
   readonly database: Database
-  readonly temper: () => Temper
+  readonly temper: () => PenaltyTraits
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
 }
 
-/** Everybody this agent had to do with. */
+/** The persistent records of all partners that this agent has worked with. */
 export interface Relationships extends Startable {
   observe(partner: NodeId, interaction: Interaction): void
   get(partner: NodeId): Relationship | undefined
-  /** The one with this personality, on whichever node. */
+  /** Finds a relationship by personality id instead of node id. */
   of(personality: NodeId): Relationship | undefined
   /**
-   * A partner's personality says where it lives. When that is another node than before, the relationship goes with it. A
-   * stranger is not remembered for that alone.
+   * Applies a partner's announcement. If the personality has moved to another node, its relationship moves
+   * too. An announcement alone does not create a relationship.
    */
   recognise(announcement: Announcement): void
-  /** Takes what was lost here and came back, unless there is something already. */
+  /** Restores a lost relationship, unless one with that partner exists. */
   recall(relationship: Relationship): void
-  /** Those seen last first, at most so many. */
+  /** Up to `count` relationships, most recently seen first. */
   recent(count: number): readonly Relationship[]
   /**
-   * The one with the node of this id, or the only one whose id contains these characters.
+   * Finds the only relationship whose partner id contains `id`.
    * @throws AskeeError `personality/unknown-partner`, `personality/ambiguous-partner`
    */
   find(id: string): Relationship
-  /** What happened, the oldest first. */
+  /** Past interactions, oldest first. */
   history(partner: NodeId): readonly PastInteraction[]
-  /** Where relationships were found so far: in memory or on disk. */
-  use(): CacheUse
-  /** Called for each interaction with somebody whose personality is not known. */
+  /** The number of lookups served by each cache tier. */
+  use(): CacheStats
+  /** Registers a listener for interactions with partners whose personality is unknown. */
   onStranger(listener: (partner: NodeId) => void): () => void
 }
 
-/** Interactions gather so long before they are written: a crash loses no more. */
+/** Interactions are batched for this long. A crash loses at most one batch. */
 const WRITE_PERIOD: Milliseconds = 5000
 const DAY: Milliseconds = 24 * 3_600_000
-/** Nothing is left of who was not seen for so long. */
-const KEPT_FOR: Milliseconds = 90 * DAY
+/** Partners not seen for this long are deleted. */
+const RETENTION: Milliseconds = 90 * DAY
 
 export function createRelationships(components: RelationshipsComponents): Relationships {
   return new StoredRelationships(components)
@@ -71,42 +71,45 @@ export function createRelationships(components: RelationshipsComponents): Relati
 
 class StoredRelationships implements Relationships {
   readonly #components: RelationshipsComponents
-  readonly #pages: Pages
+  readonly #table: RelationshipTable
   readonly #log: LateLog
   readonly #cache: TieredCache<NodeId, Relationship>
-  /** What is not on disk yet, with what happened since. */
-  readonly #changed = new Map<NodeId, readonly [Relationship, Counts]>()
+  /** Unwritten relationships, each with its interactions since the last write. */
+  readonly #changed = new Map<NodeId, readonly [Relationship, InteractionCounts]>()
   readonly #listeners = new Set<(partner: NodeId) => void>()
   #cancelWrite: (() => void) | null = null
-  #endForgetting = (): void => {}
+  #cancelPruning = (): void => {}
 
   constructor(components: RelationshipsComponents) {
     this.#components = components
-    this.#pages = openPages(components.database)
+    this.#table = openRelationshipTable(components.database)
     this.#log = createLateLog(components.database)
     this.#cache = new TieredCache(
       components.clock,
-      (partner) => this.#changed.get(partner)?.[0] ?? this.#pages.read(partner),
+      (partner) => this.#changed.get(partner)?.[0] ?? this.#table.read(partner),
     )
   }
 
   async start(): Promise<void> {
     const { clock, timers } = this.#components
-    const forget = (): void => this.#tryTo(() => this.#pages.forget(clock.now() - KEPT_FOR, clock.now()))
-    forget()
-    this.#endForgetting = timers.every(DAY, forget)
+    const prune = (): void => this.#tryWrite(() => this.#table.prune(clock.now() - RETENTION, clock.now()))
+    prune()
+    this.#cancelPruning = timers.every(DAY, prune)
   }
 
   async stop(): Promise<void> {
-    this.#endForgetting()
-    this.#write()
+    this.#cancelPruning()
+    this.#flush()
   }
 
   observe(partner: NodeId, interaction: Interaction): void {
     const { clock, temper } = this.#components
     const now = clock.now()
     const before = this.#cache.get(partner)
-    this.#keep(evolved(before ?? stranger(partner, now), interaction, now, temper()), interaction)
+    this.#put(
+      applyInteraction(before ?? newRelationship(partner, now), interaction, now, temper()),
+      interaction,
+    )
     if (before?.personality == null) for (const listener of this.#listeners) listener(partner)
   }
 
@@ -115,40 +118,40 @@ class StoredRelationships implements Relationships {
   }
 
   of(personality: NodeId): Relationship | undefined {
-    this.#write()
-    return this.#pages.of(personality)
+    this.#flush()
+    return this.#table.of(personality)
   }
 
   recognise({ node, personality, since, bytes }: Announcement): void {
     const { clock, temper } = this.#components
     const now = clock.now()
     const before = this.of(personality)
-    // An older word of it, told again.
+    // Ignore a replayed older announcement.
     if (before?.announcement != null && verifyAnnouncement(before.announcement).since > since) return
     const here = this.#cache.get(node)
     const known = { partner: node, personality, announcement: bytes }
     if (before === undefined || before.partner === node) {
-      if (here !== undefined) this.#keep({ ...here, ...known })
+      if (here !== undefined) this.#put({ ...here, ...known })
       return
     }
-    this.#pages.move(before.partner, node)
+    this.#table.move(before.partner, node)
     this.#cache.delete(before.partner)
-    const both = here === undefined ? before : merged(before, here, now)
-    this.#keep({ ...evolved(both, 'returned', now, temper()), ...known }, 'returned')
+    const both = here === undefined ? before : mergeRelationships(before, here, now)
+    this.#put({ ...applyInteraction(both, 'returned', now, temper()), ...known }, 'returned')
   }
 
   recall(relationship: Relationship): void {
-    if (this.#cache.get(relationship.partner) === undefined) this.#keep(relationship)
+    if (this.#cache.get(relationship.partner) === undefined) this.#put(relationship)
   }
 
   recent(count: number): readonly Relationship[] {
-    this.#write()
-    return this.#pages.recent(count)
+    this.#flush()
+    return this.#table.recent(count)
   }
 
   find(id: string): Relationship {
-    this.#write()
-    const found = this.#pages.like(id)
+    this.#flush()
+    const found = this.#table.like(id)
     const [first, second] = found
     if (first === undefined) {
       throw new AskeeError('personality/unknown-partner', `this agent has no relationship with ${id}`)
@@ -161,11 +164,11 @@ class StoredRelationships implements Relationships {
   }
 
   history(partner: NodeId): readonly PastInteraction[] {
-    this.#write()
-    return this.#pages.history(partner)
+    this.#flush()
+    return this.#table.history(partner)
   }
 
-  use(): CacheUse {
+  use(): CacheStats {
     return this.#cache.use()
   }
 
@@ -174,30 +177,30 @@ class StoredRelationships implements Relationships {
     return () => this.#listeners.delete(listener)
   }
 
-  #keep(relationship: Relationship, interaction?: Interaction): void {
+  #put(relationship: Relationship, interaction?: Interaction): void {
     const { partner } = relationship
-    const happened: Counts = this.#changed.get(partner)?.[1] ?? {}
+    const happened: InteractionCounts = this.#changed.get(partner)?.[1] ?? {}
     const more = interaction === undefined ? {} : { [interaction]: (happened[interaction] ?? 0) + 1 }
     this.#cache.set(partner, relationship)
     this.#changed.set(partner, [relationship, { ...happened, ...more }])
-    this.#cancelWrite ??= this.#components.timers.after(WRITE_PERIOD, () => this.#write())
+    this.#cancelWrite ??= this.#components.timers.after(WRITE_PERIOD, () => this.#flush())
   }
 
-  #write(): void {
+  #flush(): void {
     this.#cancelWrite?.()
     this.#cancelWrite = null
     if (this.#changed.size === 0) return
-    this.#tryTo(() => {
-      // A loss of power may take the last half a minute of it.
-      this.#log.late(() => this.#pages.write(this.#changed.values(), this.#components.clock.now()))
+    this.#tryWrite(() => {
+      // A power loss may drop the last 30 seconds of these writes.
+      this.#log.late(() => this.#table.write(this.#changed.values(), this.#components.clock.now()))
       this.#changed.clear()
     })
   }
 
-  /** With a full disk what happened waits in memory. */
-  #tryTo(act: () => void): void {
+  /** Logs a write error instead of throwing. On a full disk, changes stay in memory. */
+  #tryWrite(write: () => void): void {
     try {
-      act()
+      write()
     } catch (error) {
       this.#components.logger.warn({ error: errorText(error) }, 'relationships could not be written')
     }

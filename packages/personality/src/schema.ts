@@ -1,17 +1,17 @@
 import { appendOnly, type Migration } from '@askee/store'
 
-/** The tables of relationships. */
+/** Database migrations of the relationship store. */
 export const PERSONALITY_MIGRATIONS: readonly Migration[] = [
   {
     version: 1,
     sql: `
       CREATE TABLE relationships (
-        -- never given again: the history of who went away is nobody else's
+        -- never reused, so that a new partner cannot inherit a deleted one's history
         number INTEGER PRIMARY KEY AUTOINCREMENT,
-        -- the node on which the partner lives now
+        -- the partner's current node
         partner TEXT NOT NULL UNIQUE,
         personality TEXT,
-        -- signed by the personality when it was last heard of
+        -- the personality's latest signed announcement
         announcement BLOB,
         since INTEGER NOT NULL,
         seen INTEGER NOT NULL,
@@ -21,7 +21,7 @@ export const PERSONALITY_MIGRATIONS: readonly Migration[] = [
       ) STRICT;
       CREATE INDEX relationships_by_seen ON relationships (seen);
       CREATE INDEX relationships_by_personality ON relationships (personality) WHERE personality IS NOT NULL;
-      -- what happened, the oldest first; interactions of a few seconds stand together
+      -- history, oldest first; interactions within a few seconds share a row
       CREATE TABLE interactions (
         number INTEGER PRIMARY KEY,
         relationship INTEGER NOT NULL,

@@ -4,8 +4,8 @@ import { TieredCache } from '../src/cache.ts'
 
 const HOUR = 3_600_000
 
-describe('the tiers of the cache', () => {
-  it('PER-4 hold a hundred for an hour, a thousand for a day, and a hit moves an entry up', async () => {
+describe('the tiered cache', () => {
+  it('PER-4 holds 100 hot entries for an hour and 1,000 warm ones for a day, and promotes on a hit', async () => {
     const time = new VirtualTime()
     const cache = new TieredCache<number, string>(time, (key) =>
       key < 2000 ? `from disk ${key}` : undefined,
@@ -19,7 +19,7 @@ describe('the tiers of the cache', () => {
     cache.get(0)
     expect(cache.use()).toMatchObject({ hot: 2 })
     await time.advance(2 * HOUR)
-    // What was hot two hours ago is warm, and hot again after this.
+    // After two hours a hot entry counts as warm, and the hit promotes it again.
     cache.get(149)
     cache.get(149)
     expect(cache.use()).toEqual({ hot: 3, warm: 2, cold: 150 })
@@ -27,7 +27,7 @@ describe('the tiers of the cache', () => {
     cache.get(149)
     expect(cache.use()).toEqual({ hot: 3, warm: 2, cold: 151 })
     for (let key = 0; key < 1200; key += 1) cache.get(key)
-    // Eleven hundred are in memory, the last ones.
+    // The last 1,100 entries are in memory.
     cache.get(100)
     expect(cache.use().cold).toBe(151 + 1199)
     cache.get(99)

@@ -2,39 +2,39 @@ import { type NodeId, systemRandom } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import {
-  announce,
-  born,
+  createGenesis,
   decodeGenesis,
   encodeGenesis,
   genesisHash,
   QUIRKS,
   quirksOf,
+  signAnnouncement,
+  signingIdentityOf,
   TRAITS,
   traitsOf,
   verifyAnnouncement,
-  voiceOf,
 } from '../src/index.ts'
 
 const NOW = 1_790_000_000_000
 
 describe('genesis', () => {
-  it('PER-1 gives five traits, habits, a voice and a hash, always the same for one seed', () => {
-    const genesis = born(seededRandom(7), NOW)
+  it('PER-1 derives traits, signing key and hash deterministically from the seed', () => {
+    const genesis = createGenesis(seededRandom(7), NOW)
     const again = decodeGenesis(encodeGenesis(genesis))
     expect(again).toEqual(genesis)
     expect(traitsOf(again.seed)).toEqual(traitsOf(genesis.seed))
     expect(Object.keys(traitsOf(genesis.seed))).toEqual([...TRAITS])
-    expect(voiceOf(again.seed).id).toBe(voiceOf(genesis.seed).id)
-    const other = born(seededRandom(8), NOW)
+    expect(signingIdentityOf(again.seed).id).toBe(signingIdentityOf(genesis.seed).id)
+    const other = createGenesis(seededRandom(8), NOW)
     expect(genesisHash(other.seed)).not.toBe(genesisHash(genesis.seed))
-    expect(voiceOf(other.seed).id).not.toBe(voiceOf(genesis.seed).id)
+    expect(signingIdentityOf(other.seed).id).not.toBe(signingIdentityOf(genesis.seed).id)
   })
 
-  it('PER-1 spreads traits over their range and draws every habit', () => {
-    const seeds = Array.from({ length: 400 }, () => born(systemRandom, NOW).seed)
+  it('PER-1 distributes traits uniformly and produces every rhythm', () => {
+    const seeds = Array.from({ length: 400 }, () => createGenesis(systemRandom, NOW).seed)
     for (const name of TRAITS) {
       const values = seeds.map((seed) => traitsOf(seed)[name])
-      // The mean of 400 draws is off by 0.1 once in 10^11 times.
+      // The mean of 400 draws deviates by 0.1 with a probability of 10^-11.
       expect(Math.abs(values.reduce((a, b) => a + b) / values.length - 0.5)).toBeLessThan(0.1)
       expect(values.every((value) => value >= 0 && value < 1)).toBe(true)
     }
@@ -42,11 +42,11 @@ describe('genesis', () => {
     expect(drawn).toEqual(new Set(QUIRKS.rhythm))
   })
 
-  it('PER-1 is announced with its hash and node, and by nobody else', () => {
-    const genesis = born(systemRandom, NOW)
-    const bytes = announce(genesis, 'here' as NodeId, null)
+  it('PER-1 is announced with its hash and node under a signature that detects changes', () => {
+    const genesis = createGenesis(systemRandom, NOW)
+    const bytes = signAnnouncement(genesis, 'here' as NodeId, null)
     expect(verifyAnnouncement(bytes)).toMatchObject({
-      personality: voiceOf(genesis.seed).id,
+      personality: signingIdentityOf(genesis.seed).id,
       node: 'here',
       since: NOW,
       birth: NOW,

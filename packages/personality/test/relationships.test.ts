@@ -2,15 +2,15 @@ import { errorCode, systemRandom } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import {
-  announce,
-  born,
-  comfortOf,
+  createGenesis,
+  familiarityOf,
   type Genesis,
+  signAnnouncement,
+  signingIdentityOf,
   trustOf,
   verifyAnnouncement,
-  voiceOf,
 } from '../src/index.ts'
-import { idOf, knowing } from './support.ts'
+import { idOf, setupRelationships } from './support.ts'
 
 const DAY = 86_400_000
 
@@ -24,27 +24,27 @@ function code(act: () => unknown): string | undefined {
 }
 
 describe('relationships', () => {
-  it('PER-5 evolve: comfort by meeting, trust by right results, and a lie weighs more than many truths', () => {
-    const { time, relationships } = knowing()
+  it('PER-5 gain familiarity from meetings and trust from right results, and lose much trust from a wrong one', () => {
+    const { time, relationships } = setupRelationships()
     const anna = idOf('anna')
     const now = () => relationships.get(anna) as NonNullable<ReturnType<typeof relationships.get>>
     relationships.observe(anna, 'finished')
     expect(trustOf(now(), time.now())).toBe(0.5)
     for (let i = 1; i < 20; i += 1) relationships.observe(anna, 'finished')
-    expect(comfortOf(now(), time.now())).toBe(0.5)
+    expect(familiarityOf(now(), time.now())).toBe(0.5)
     for (let i = 0; i < 8; i += 1) relationships.observe(anna, 'right')
     expect(trustOf(now(), time.now())).toBeCloseTo(0.9)
-    // What is long ago counts less: 30 days halve it.
+    // Evidence has a half-life of 30 days.
     expect(trustOf(now(), time.now() + 30 * DAY)).toBeCloseTo(5 / 6)
-    expect(comfortOf(now(), time.now() + 30 * DAY)).toBeCloseTo(1 / 3)
+    expect(familiarityOf(now(), time.now() + 30 * DAY)).toBeCloseTo(1 / 3)
     relationships.observe(anna, 'wrong')
     expect(trustOf(now(), time.now())).toBeCloseTo(0.3)
     expect(now().counts).toEqual({ finished: 20, right: 8, wrong: 1 })
   })
 
-  it('PER-1 PER-5 evolve by who the agent is: the paranoid mind a lie more, and the impatient a late task', () => {
+  it('PER-1 PER-5 scale penalties by the paranoia and patience traits', () => {
     const trustAfter = (what: 'late' | 'wrong', paranoia: number, patience: number): number => {
-      const { time, relationships } = knowing(undefined, { paranoia, patience })
+      const { time, relationships } = setupRelationships(undefined, { paranoia, patience })
       const anna = idOf('anna')
       for (let i = 0; i < 40; i += 1) relationships.observe(anna, 'right')
       relationships.observe(anna, what)
@@ -56,24 +56,25 @@ describe('relationships', () => {
     expect(trustAfter('late', 0.5, 1)).toBeCloseTo(41 / 42)
   })
 
-  it('PER-5 leave nobody else their history', async () => {
-    const { time, relationships, open } = knowing()
+  it("PER-5 do not pass a deleted record's history to a new partner", async () => {
+    const { time, relationships, open } = setupRelationships()
     await relationships.start()
-    const genesis = born(systemRandom, time.now())
-    const said = (node: string) => verifyAnnouncement(announce(genesis, idOf(node), idOf('self')))
+    const genesis = createGenesis(systemRandom, time.now())
+    const announced = (node: string) =>
+      verifyAnnouncement(signAnnouncement(genesis, idOf(node), idOf('self')))
     relationships.observe(idOf('old'), 'right')
-    relationships.recognise(said('old'))
+    relationships.recognise(announced('old'))
     await time.advance(5000)
     relationships.observe(idOf('new'), 'wrong')
     await time.advance(5000)
-    relationships.recognise(said('new'))
+    relationships.recognise(announced('new'))
     relationships.observe(idOf('stranger'), 'asked')
     await relationships.stop()
     expect(open().history(idOf('stranger'))).toMatchObject([{ interaction: 'asked' }])
   })
 
-  it('PER-5 are there after a restart, with a history that only grows, within its bound', async () => {
-    const { time, relationships, open } = knowing()
+  it('PER-5 survive a restart, with an ordered and bounded history', async () => {
+    const { time, relationships, open } = setupRelationships()
     await relationships.start()
     for (let i = 0; i < 1100; i += 1) {
       relationships.observe(idOf('anna'), 'asked')
@@ -98,8 +99,8 @@ describe('relationships', () => {
     expect(code(() => again.find(''))).toBe('personality/ambiguous-partner')
   })
 
-  it('PER-5 leave nothing of who was not seen for ninety days', async () => {
-    const { time, relationships } = knowing()
+  it('PER-5 are deleted after 90 days without contact', async () => {
+    const { time, relationships } = setupRelationships()
     await relationships.start()
     relationships.observe(idOf('anna'), 'asked')
     await time.advance(89 * DAY)
@@ -110,31 +111,32 @@ describe('relationships', () => {
     await relationships.stop()
   })
 
-  it('PER-6 go with a personality to another node, and nobody takes them there without its seed', () => {
-    const { time, relationships } = knowing()
-    const genesis = born(systemRandom, time.now())
+  it('PER-6 follow a personality to a new node, but only with its key', () => {
+    const { time, relationships } = setupRelationships()
+    const genesis = createGenesis(systemRandom, time.now())
     const [old, next] = [idOf('old'), idOf('next')]
-    const say = (who: Genesis, node: typeof old) => verifyAnnouncement(announce(who, node, idOf('here')))
+    const announcementOf = (who: Genesis, node: typeof old) =>
+      verifyAnnouncement(signAnnouncement(who, node, idOf('here')))
     for (let i = 0; i < 6; i += 1) relationships.observe(old, 'right')
-    relationships.recognise(say(genesis, old))
+    relationships.recognise(announcementOf(genesis, old))
     const moved = { ...genesis, since: time.now() + 1000 }
     relationships.observe(next, 'asked')
-    relationships.recognise(say(moved, next))
+    relationships.recognise(announcementOf(moved, next))
     expect(relationships.get(old)).toBeUndefined()
     expect(relationships.get(next)).toMatchObject({
-      personality: voiceOf(genesis.seed).id,
+      personality: signingIdentityOf(genesis.seed).id,
       counts: { right: 6, asked: 1, returned: 1 },
     })
     expect(relationships.history(next).map(({ interaction }) => interaction)).toEqual(['right', 'returned'])
-    // The word of before, told again by whoever has the old machine.
-    relationships.recognise(say(genesis, old))
+    // A thief of the old machine replays the earlier announcement.
+    relationships.recognise(announcementOf(genesis, old))
     expect(relationships.get(next)?.counts.right).toBe(6)
-    relationships.recognise(say(born(systemRandom, time.now() + 5000), idOf('thief')))
+    relationships.recognise(announcementOf(createGenesis(systemRandom, time.now() + 5000), idOf('thief')))
     expect(relationships.get(idOf('thief'))).toBeUndefined()
   })
 
-  it('PER-4 are found in memory nine times in ten, where most interactions are with the same partners', () => {
-    const { relationships } = knowing()
+  it('PER-4 have a cache hit rate above 90 % under a Zipf distribution', () => {
+    const { relationships } = setupRelationships()
     const random = seededRandom(3)
     // Zipf's law: the hundredth partner is met a hundred times less often than the first.
     let all = 0

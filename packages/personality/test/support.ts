@@ -5,8 +5,11 @@ import { createRelationships, PERSONALITY_MIGRATIONS } from '../src/index.ts'
 
 export const idOf = (name: string): NodeId => name as NodeId
 
-/** Relationships in memory, on a clock that a test moves. */
-export function knowing(time = new VirtualTime(1_790_000_000_000), temper = { paranoia: 0, patience: 0.5 }) {
+/** Creates an in-memory relationship store on a virtual clock. */
+export function setupRelationships(
+  time = new VirtualTime(1_790_000_000_000),
+  temper = { paranoia: 0, patience: 0.5 },
+) {
   const database = openDatabase(':memory:', PERSONALITY_MIGRATIONS)
   const parts = { database, clock: time, timers: time, logger: silentLogger }
   const open = () => createRelationships({ ...parts, temper: () => temper })
