@@ -9,20 +9,20 @@ const DAY = 86_400_000
 
 function node(self: string, time: VirtualTime): Markers {
   const memory = { read: () => undefined, write: () => undefined }
-  const manner = () => ({ paranoia: 0.5, patience: 0.5, formality: 0.5 })
+  const traits = () => ({ paranoia: 0.5, patience: 0.5, formality: 0.5 })
   const parts = {
     clock: time,
     timers: time,
     random,
     logger: silentLogger,
     isKnown: () => true,
-    manner,
+    manner: traits,
     memory,
   }
   return createMarkers({ ...parts, self: self as NodeId }, 'watch')
 }
 
-/** Both ends of a session that opens. */
+/** Opens a session and returns the message codec of each end. */
 function forms(
   a: Markers,
   b: Markers,
@@ -35,25 +35,25 @@ function forms(
   return [end(a, nameOfB, 'initiator'), end(b, nameOfA, 'responder')]
 }
 
-/** Each says something to the other. */
-function talk([a, b]: readonly [MessageForm, MessageForm], time: VirtualTime, seq: number): void {
+/** Sends one message in each direction. */
+function exchange([a, b]: readonly [MessageForm, MessageForm], time: VirtualTime, seq: number): void {
   const content = { typ: `type ${seq % 6}`, checkpoint: undefined, body: new Uint8Array(16) }
-  const place = { kind: FRAME_KINDS.request, seq, ts: time.now(), checkpoint: false }
-  b.read(place, a.write(content, place))
-  a.read(place, b.write(content, place))
+  const header = { kind: FRAME_KINDS.request, seq, ts: time.now(), checkpoint: false }
+  b.read(header, a.write(content, header))
+  a.read(header, b.write(content, header))
 }
 
-/** The forms of a session between partners who have long known each other. */
+/** The two message codecs of a session between partners in the `active` phase. */
 export async function partnersForms(): Promise<readonly [MessageForm, MessageForm]> {
   const time = new VirtualTime(Date.now() - 2 * DAY)
   const [a, b] = [node('alice', time), node('bob', time)]
   const first = forms(a, b, 'alice', 'bob')
-  for (let seq = 1; seq < 5; seq++) talk(first, time, seq)
+  for (let seq = 1; seq < 5; seq++) exchange(first, time, seq)
   await time.advance(2 * DAY)
   return forms(a, b, 'alice', 'bob')
 }
 
-/** Megabytes that a node needs for what it knows of so many partners, who all speak to it. */
+/** Megabytes that one node needs to track this many active partners. */
 export async function measurePartners(partners: number): Promise<number> {
   setFlagsFromString('--expose-gc')
   const collect: () => void = runInNewContext('gc')
@@ -66,10 +66,10 @@ export async function measurePartners(partners: number): Promise<number> {
   const held: MessageForm[] = []
   for (let i = 0; i < partners; i++) {
     const [form, theirs] = forms(own, other, `own ${i}`, `partner ${i}`)
-    for (let seq = 1; seq < 8; seq++) talk([form, theirs], time, seq)
+    for (let seq = 1; seq < 8; seq++) exchange([form, theirs], time, seq)
     held.push(form)
   }
-  // Long enough for the workload of each to be judged once.
+  // Long enough for each partner's workload to be evaluated once.
   await time.advance(600_000)
   collect()
   const after = process.memoryUsage()
@@ -78,40 +78,40 @@ export async function measurePartners(partners: number): Promise<number> {
   return held.length > 0 ? taken / 1e6 : 0
 }
 
-/** How many messages a partner of a batch sent. */
-const IN_BATCH = 16
+/** Messages per partner in one batch. */
+const MESSAGES_PER_PARTNER = 16
 const BATCHES = 10
 
 /**
- * Processor time for reading a batch as it comes, each message of another partner, ÷ the same sorted by sender. `unprepared`: with
- * nothing held ready for a partner, which is what sorting could save.
+ * CPU time to read a batch with interleaved senders, relative to one sorted by sender. `unprepared` rebuilds
+ * the partner's state for each message, which is the cost that sorting could save.
  */
 export async function measureGrouping(partners: number): Promise<{ mixed: number; unprepared: number }> {
   const time = new VirtualTime()
   const [own, other] = [node('own', time), node('other', time)]
   const pairs = Array.from({ length: partners }, (_, i) => forms(own, other, `own ${i}`, `partner ${i}`))
-  for (let seq = 1; seq < 8; seq++) for (const pair of pairs) talk(pair, time, seq)
+  for (let seq = 1; seq < 8; seq++) for (const pair of pairs) exchange(pair, time, seq)
   await time.advance(2 * DAY)
   const content = { typ: 'batch', checkpoint: undefined, body: new Uint8Array(1024) }
   const spent = { sorted: 0, mixed: 0, unprepared: 0 }
   const ways = ['sorted', 'mixed', 'unprepared'] as const
   let next = 8
   for (let batch = 0; batch < BATCHES; batch++) {
-    // Each is first as often as the others: what was just written is in the processor's cache.
+    // Rotate the order, because the variant that runs first benefits from the CPU cache.
     for (const how of [...ways.slice(batch % 3), ...ways.slice(0, batch % 3)]) {
       const written = pairs.flatMap(([form, from], sender) =>
-        Array.from({ length: IN_BATCH }, (_, i) => {
-          const place = { kind: FRAME_KINDS.request, seq: next + i, ts: time.now(), checkpoint: false }
-          return { form, sender, place, bytes: from.write(content, place) }
+        Array.from({ length: MESSAGES_PER_PARTNER }, (_, i) => {
+          const header = { kind: FRAME_KINDS.request, seq: next + i, ts: time.now(), checkpoint: false }
+          return { form, sender, header, bytes: from.write(content, header) }
         }),
       )
-      next += IN_BATCH
-      if (how !== 'sorted') written.sort((a, b) => a.place.seq - b.place.seq)
+      next += MESSAGES_PER_PARTNER
+      if (how !== 'sorted') written.sort((a, b) => a.header.seq - b.header.seq)
       const before = process.cpuUsage()
-      for (const { form, sender, place, bytes } of written) {
+      for (const { form, sender, header, bytes } of written) {
         const reader =
           how === 'unprepared' ? forms(own, other, `own ${sender}`, `partner ${sender}`)[0] : form
-        reader.read(place, bytes)
+        reader.read(header, bytes)
       }
       const { user, system } = process.cpuUsage(before)
       // The first batch warms up.

@@ -1,14 +1,16 @@
 /**
- * Floor 5: how others behave. Markers in the messages of two partners show each that the other is who it was. What is usual of
- * each, and of web sites by their telemetry, is an entry of its own, `@askee/behavior/monitor`, which loads no keys.
+ * Detects impostors by secret markers in the messages between two partners. Anomaly detection for partners
+ * and web site telemetry has its own entry point, `@askee/behavior/monitor`, which loads no key code.
  */
+
+export * from './deprecated.ts'
 export {
   createMarkers,
   type Markers,
   type MarkersComponents,
   type MarkersCounts,
   type MarkersPolicy,
-  type PartnerStanding,
+  type PartnerStatus,
   partnersSchema,
 } from './markers/markers.ts'
 export type { Tier } from './monitor/records.ts'

@@ -5,29 +5,32 @@ export const MINUTE = 60_000
 export const DAY = 24 * 60 * MINUTE
 export const START = Date.UTC(2026, 0, 5)
 
-/** What a site does at a moment: events a minute, and how often each type occurs. */
-export interface Habit {
+/** A site's event rate, and the relative frequency of each event type. */
+export interface TrafficPattern {
   readonly perMinute: number
   readonly types: Readonly<Record<string, number>>
 }
 
-export const SHOP: Habit = { perMinute: 8, types: { page_view: 80, login: 10, login_failed: 4, comment: 6 } }
+export const SHOP: TrafficPattern = {
+  perMinute: 8,
+  types: { page_view: 80, login: 10, login_failed: 4, comment: 6 },
+}
 
-/** Events that come by chance, from `from` to `to`, as the habit of each moment says. */
+/** Generates events between `from` and `to` with Poisson arrivals, following a time-varying pattern. */
 export function eventsOf(
   agent: string,
   from: number,
   to: number,
-  habitAt: (at: number) => Habit,
+  patternAt: (at: number) => TrafficPattern,
   seed = 1,
 ): BehavioralEvent[] {
   const random = seededRandom(seed)
   const share = (): number => (random.below(2 ** 32) + 1) / 2 ** 32
   const events: BehavioralEvent[] = []
   for (let at = from; ; ) {
-    at += (-Math.log(share()) / habitAt(at).perMinute) * MINUTE
+    at += (-Math.log(share()) / patternAt(at).perMinute) * MINUTE
     if (at >= to) return events
-    const { types } = habitAt(at)
+    const { types } = patternAt(at)
     let left = share() * Object.values(types).reduce((sum, weight) => sum + weight, 0)
     const type =
       Object.entries(types).find(([, weight]) => {

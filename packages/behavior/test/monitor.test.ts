@@ -3,7 +3,7 @@ import { createMonitor, isLearning, isSilent, monitorStateSchema } from '../src/
 import { behaviorTier } from '../src/monitor/tiers.ts'
 import { DAY, eventsOf, MINUTE, SHOP, START } from './events.ts'
 
-function watched(events: ReturnType<typeof eventsOf>, init = {}) {
+function monitorOf(events: ReturnType<typeof eventsOf>, init = {}) {
   const monitor = createMonitor(init)
   for (const [i, event] of events.entries()) {
     monitor.record(event)
@@ -14,28 +14,28 @@ function watched(events: ReturnType<typeof eventsOf>, init = {}) {
 }
 
 describe('the monitor', () => {
-  it('MON-1 gives an unknown agent a fresh profile, which is learned before it is judged', () => {
-    const monitor = watched(eventsOf('shop', START, START + 30 * MINUTE, () => SHOP))
+  it('MON-1 creates a profile for a new agent, which starts by learning', () => {
+    const monitor = monitorOf(eventsOf('shop', START, START + 30 * MINUTE, () => SHOP))
     const [profile] = monitor.profiles()
     expect(profile).toMatchObject({ agent: 'shop', tier: 1, episodes: [] })
     expect(profile && isLearning(profile)).toBe(true)
   })
 
-  it('MON-1 goes on from its state as if it had never stopped', () => {
+  it('MON-1 resumes from saved state with identical results', () => {
     const events = eventsOf('shop', START, START + DAY, (at) =>
       at > START + 0.9 * DAY ? { perMinute: 200, types: { login_failed: 1 } } : SHOP,
     )
-    const whole = watched(events)
-    const half = watched(events.slice(0, 7000))
-    const kept = monitorStateSchema.parse(JSON.parse(JSON.stringify(half.state())))
-    const resumed = createMonitor({}, kept)
+    const whole = monitorOf(events)
+    const half = monitorOf(events.slice(0, 7000))
+    const saved = monitorStateSchema.parse(JSON.parse(JSON.stringify(half.state())))
+    const resumed = createMonitor({}, saved)
     for (const event of events.slice(7000)) resumed.record(event)
     resumed.judge()
     expect(whole.profiles()[0]?.episodes).toHaveLength(1)
     expect(resumed.state()).toEqual(whole.state())
   })
 
-  it('MON-2 finds a flood of failed logins, and says what is unusual in it', () => {
+  it('MON-2 detects a flood of failed logins and reports the evidence', () => {
     const attack = START + 2 * DAY
     const events = [
       ...eventsOf('shop', START, attack, () => SHOP),
@@ -44,7 +44,7 @@ describe('the monitor', () => {
         types: { login_failed: 1 },
       })),
     ]
-    const [profile] = watched(events).profiles()
+    const [profile] = monitorOf(events).profiles()
     expect(profile?.tier).toBe(3)
     const [episode] = profile?.episodes ?? []
     expect(episode?.since).toBeGreaterThanOrEqual(attack)
@@ -54,10 +54,10 @@ describe('the monitor', () => {
     expect(episode?.evidence.mostly?.type).toBe('login_failed')
   })
 
-  it('MON-2 is not blinded by an event of a clock that is ahead', () => {
+  it('MON-2 detects an attack despite a future-dated event', () => {
     const attack = START + 2 * DAY
     const end = attack + 20 * MINUTE
-    const monitor = watched(eventsOf('shop', START, attack, () => SHOP))
+    const monitor = monitorOf(eventsOf('shop', START, attack, () => SHOP))
     monitor.record({ agent: 'shop', type: 'page_view', at: attack + DAY, failed: false })
     monitor.judge(attack)
     const flood = eventsOf('shop', attack + MINUTE, end, () => ({
@@ -69,40 +69,42 @@ describe('the monitor', () => {
     expect(monitor.profiles()[0]).toMatchObject({ tier: 3, episodes: [{ isOver: false }] })
   })
 
-  it('MON-2 takes nights, mornings and busy days for what they are', () => {
-    const habit = (at: number) => ({
+  it('MON-2 reports no anomaly for daily and day-to-day variation', () => {
+    const pattern = (at: number) => ({
       ...SHOP,
       perMinute:
         1 + 12 * Math.max(0, Math.sin(((at % DAY) / DAY) * 2 * Math.PI)) * (1 + ((at / DAY) % 3) / 3),
     })
     const found = [1, 2, 3, 4, 5].flatMap((seed) =>
-      (watched(eventsOf('shop', START, START + 10 * DAY, habit, seed)).profiles()[0]?.episodes ?? []).filter(
-        // The first day teaches how different day and night are.
+      (
+        monitorOf(eventsOf('shop', START, START + 10 * DAY, pattern, seed)).profiles()[0]?.episodes ?? []
+      ).filter(
+        // The first day is needed to learn the difference between day and night.
         ({ since }) => since > START + DAY,
       ),
     )
     expect(found).toEqual([])
   })
 
-  it('MON-2 counts the three parts as its weights say', () => {
+  it('MON-2 applies the configured weights', () => {
     const events = [
       ...eventsOf('shop', START, START + DAY, () => SHOP),
       ...eventsOf('shop', START + DAY, START + DAY + 9 * MINUTE, () => ({ ...SHOP, perMinute: 80 })),
     ]
-    // More of the same is 40 % of the surprise by default.
-    expect(watched(events).profiles()[0]?.tier).toBe(1)
-    expect(watched(events, { weights: { rate: 1, mixture: 0, failures: 0 } }).profiles()[0]?.tier).toBe(3)
+    // The event rate is 40 % of the score by default.
+    expect(monitorOf(events).profiles()[0]?.tier).toBe(1)
+    expect(monitorOf(events, { weights: { rate: 1, mixture: 0, failures: 0 } }).profiles()[0]?.tier).toBe(3)
   })
 
-  it('MON-3 gives a tier by the score', () => {
+  it('MON-3 maps scores to tiers', () => {
     expect([0.5, 0.51, 0.79, 0.8].map(behaviorTier)).toEqual([1, 2, 2, 3])
   })
 
-  it('MON-3 lets an odd agent come back step by step, half an hour each', () => {
+  it('MON-3 lowers the tier by one for each half hour without anomalies', () => {
     const attack = START + DAY
     const end = attack + 10 * MINUTE
     const tierAfter = (minutes: number) =>
-      watched([
+      monitorOf([
         ...eventsOf('shop', START, attack, () => SHOP),
         ...eventsOf('shop', attack, end, () => ({ perMinute: 100, types: { login_failed: 1 } })),
         ...eventsOf('shop', end, end + minutes * MINUTE, () => SHOP),
@@ -110,23 +112,23 @@ describe('the monitor', () => {
     expect([tierAfter(20), tierAfter(50), tierAfter(80)]).toEqual([3, 2, 1])
   })
 
-  it('MON-5 hears a forecast if there is one, and does without when it fails', () => {
+  it('MON-5 uses an external forecast, and ignores one that fails', () => {
     const events = eventsOf('shop', START, START + DAY, () => SHOP)
-    const tierWith = (prognose: () => number) => watched(events, { prognose }).profiles()[0]?.tier
+    const tierWith = (prognose: () => number) => monitorOf(events, { prognose }).profiles()[0]?.tier
     const broken = (): number => {
       throw new Error('no forecast today')
     }
     expect([() => 0.9, () => 0.2, () => Number.NaN, broken].map(tierWith)).toEqual([3, 1, 1, 1])
   })
 
-  it('MON-1 knows silence by how long an agent usually pauses', () => {
-    const [profile] = watched(eventsOf('shop', START, START + DAY, () => SHOP)).profiles()
+  it('MON-1 reports an agent as silent after an hour without events', () => {
+    const [profile] = monitorOf(eventsOf('shop', START, START + DAY, () => SHOP)).profiles()
     if (profile === undefined) throw new Error('expected a profile')
     expect(isSilent(profile, START + DAY + 50 * MINUTE)).toBe(false)
     expect(isSilent(profile, START + DAY + 70 * MINUTE)).toBe(true)
   })
 
-  it('MON-1 keeps its memory small, whoever makes up names', () => {
+  it('MON-1 bounds the number of distinct event types', () => {
     const monitor = createMonitor()
     for (let i = 0; i < 5000; i++) {
       monitor.record({ agent: '__proto__', type: `type ${i}`, at: START + i, failed: false })

@@ -3,7 +3,7 @@ import { seededRandom, type VirtualTime } from '@askee/core/testing'
 import { type FormedSession, FRAME_KINDS, type FrameContent, type MessageForm } from '@askee/keys'
 import { createMarkers, type Markers, type MarkersPolicy } from '../src/index.ts'
 
-/** What a node keeps, as it could be copied. */
+/** A node's persistent state, which a test can copy. */
 export interface Disk {
   kept: Parameters<Parameters<typeof createMarkers>[0]['memory']['write']>[0] | undefined
 }
@@ -13,7 +13,7 @@ export interface Speaker {
   readonly markers: Markers
 }
 
-/** A node that speaks; with the disk of another it is its copy. */
+/** Creates a test node. Passing another node's disk makes it a clone. */
 export async function speaker(
   id: string,
   time: VirtualTime,
@@ -22,7 +22,7 @@ export async function speaker(
     seed = 1,
     policy = 'watch' as MarkersPolicy,
     isKnown = (): boolean => true,
-    manner = { paranoia: 0.5, patience: 0.5, formality: 0.5 },
+    manner: traits = { paranoia: 0.5, patience: 0.5, formality: 0.5 },
   } = {},
 ): Promise<Speaker> {
   const markers = createMarkers(
@@ -33,7 +33,7 @@ export async function speaker(
       random: seededRandom(seed),
       logger: silentLogger,
       isKnown,
-      manner: () => manner,
+      manner: () => traits,
       memory: {
         read: () => structuredClone(disk.kept),
         write(value) {
@@ -49,7 +49,7 @@ export async function speaker(
 
 /** Both ends of a session that `from` opens to `to`. */
 export interface Talk {
-  /** One message there and its answer back; returns what arrived. */
+  /** Sends a request and its response, and returns the text that arrived. */
   ask(text?: string): string
   readonly forms: readonly [MessageForm, MessageForm]
 }
@@ -67,17 +67,17 @@ export function talk(
   const own = from.markers.formOf({ ...session, peer: to.id, role: 'initiator' })
   const theirs = to.markers.formOf({ ...session, peer: as, role: 'responder' })
   let seq = 0
-  const carry = (sender: MessageForm, receiver: MessageForm, content: FrameContent): FrameContent => {
-    const place = { kind: FRAME_KINDS.request, seq, ts: time.now(), checkpoint: false }
-    return receiver.read(place, sender.write(content, place))
+  const deliver = (sender: MessageForm, receiver: MessageForm, content: FrameContent): FrameContent => {
+    const header = { kind: FRAME_KINDS.request, seq, ts: time.now(), checkpoint: false }
+    return receiver.read(header, sender.write(content, header))
   }
   return {
     forms: [own, theirs],
     ask(text = 'hello') {
       seq++
-      const heard = carry(own, theirs, { typ: 'test', checkpoint: undefined, body: utf8(text) })
-      carry(theirs, own, { typ: 'test', checkpoint: undefined, body: utf8('answer') })
-      return new TextDecoder().decode(heard.body)
+      const received = deliver(own, theirs, { typ: 'test', checkpoint: undefined, body: utf8(text) })
+      deliver(theirs, own, { typ: 'test', checkpoint: undefined, body: utf8('answer') })
+      return new TextDecoder().decode(received.body)
     },
   }
 }

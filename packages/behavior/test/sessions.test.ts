@@ -6,7 +6,7 @@ import { createMarkers, type Markers } from '../src/index.ts'
 
 keepNodes()
 
-async function marking({ time, node }: ReturnType<typeof house>): Promise<[SessionNode, Markers]> {
+async function nodeWithMarkers({ time, node }: ReturnType<typeof house>): Promise<[SessionNode, Markers]> {
   let markers: Markers | undefined
   const made = await node({
     formOf(self) {
@@ -29,16 +29,16 @@ async function marking({ time, node }: ReturnType<typeof house>): Promise<[Sessi
 }
 
 describe('markers in real sessions', () => {
-  it('BEH-1 travel in the messages that there are: requests, answers, refusals and checkpoints', async () => {
+  it('BEH-1 verify hundreds of messages in both directions without a false alarm', async () => {
     const mesh = house()
-    const [[alice, ofAlice], [bob, ofBob]] = [await marking(mesh), await marking(mesh)]
+    const [[alice, ofAlice], [bob, ofBob]] = [await nodeWithMarkers(mesh), await nodeWithMarkers(mesh)]
     echo(alice)
     echo(bob)
     const texts = Array.from({ length: 300 }, (_, i) => `message ${i}`)
     const both = texts.flatMap((text) => [say(alice, bob, text), say(bob, alice, text)])
     expect(await Promise.all(both)).toEqual(texts.flatMap((text) => [`${text} heard`, `${text} heard`]))
     await mesh.time.advance(26 * 3_600_000)
-    // Keys changed meanwhile, and the news of them takes real time.
+    // The keys rotated meanwhile, and announcing them takes real time.
     await vi.waitFor(() => say(alice, bob, 'a new day'), { timeout: 60_000 })
     for (const text of texts) await say(alice, bob, text)
     for (const markers of [ofAlice, ofBob]) {
@@ -48,9 +48,9 @@ describe('markers in real sessions', () => {
     }
   })
 
-  it('BEH-1 leave older agents alone, whoever speaks first', async () => {
+  it('BEH-1 interoperate with older agents, whichever side opens the session', async () => {
     const mesh = house()
-    const [[alice, markers], older] = [await marking(mesh), await mesh.node()]
+    const [[alice, markers], older] = [await nodeWithMarkers(mesh), await mesh.node()]
     echo(alice)
     echo(older)
     expect(await say(alice, older, 'new to old')).toBe('new to old heard')

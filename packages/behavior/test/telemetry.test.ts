@@ -39,7 +39,7 @@ async function readNext() {
 }
 
 describe('telemetry in a folder', () => {
-  it('MON-4 reads on where it stopped', async () => {
+  it('MON-4 resumes where the last read stopped', async () => {
     writeFileSync(path('a.jsonl'), `${line('one')}\n${line('two')}\n`)
     expect((await readNext()).types).toEqual(['one', 'two'])
     appendFileSync(path('a.jsonl'), `${line('three')}\n`)
@@ -47,7 +47,7 @@ describe('telemetry in a folder', () => {
     expect((await readNext()).types).toEqual([])
   })
 
-  it('MON-4 waits for the rest of a line, whose end may be missing for good', async () => {
+  it('MON-4 waits for an incomplete line, and reads a complete one without a line ending', async () => {
     const [start, end] = [line('two').slice(0, 20), line('two').slice(20)]
     writeFileSync(path('a.jsonl'), `${line('one')}\n${start}`)
     expect((await readNext()).types).toEqual(['one'])
@@ -57,8 +57,8 @@ describe('telemetry in a folder', () => {
     expect(await readNext()).toMatchObject({ types: ['three'], damages: [] })
   })
 
-  it.each(['renamed', 'copied and cut to nothing'])(
-    'MON-4 misses and repeats nothing when a log is %s',
+  it.each(['renamed', 'copied and truncated'])(
+    'MON-4 neither misses nor repeats events when a log is %s',
     async (how) => {
       writeFileSync(path('a.jsonl'), `${line('one')}\n`)
       await readNext()
@@ -71,7 +71,7 @@ describe('telemetry in a folder', () => {
     },
   )
 
-  it('MON-4 names file and line of what it does not understand, and reads the rest', async () => {
+  it('MON-4 reports invalid events with file and line, and reads the rest', async () => {
     writeFileSync(
       path('a.jsonl'),
       `${line('one')}\n{"type":\n${line('two', 'soon')}\n{"type":"x"}\n7\n${line('three')}\n`,
@@ -87,7 +87,7 @@ describe('telemetry in a folder', () => {
     ])
   })
 
-  it('MON-4 lives on when files and the folder vanish', async () => {
+  it('MON-4 resumes after files and the folder are deleted', async () => {
     writeFileSync(path('a.jsonl'), `${line('one')}\n`)
     await readNext()
     rmSync(path('a.jsonl'))
@@ -99,7 +99,7 @@ describe('telemetry in a folder', () => {
     expect((await readNext()).types).toEqual(['two'])
   })
 
-  it('MON-4 counts each entry of a list that is written anew once', async () => {
+  it('MON-4 counts each entry of a rewritten array once', async () => {
     const list = [line('one'), line('two'), line('three', '2026-12-20T10:01:00Z')]
     writeFileSync(path('a.json'), `[${list.slice(0, 1)}]`)
     expect((await readNext()).types).toEqual(['one'])
@@ -115,15 +115,15 @@ describe('telemetry in a folder', () => {
   const two = `${line('Anmeldung für')}\n${line('two')}\n`
   it.each<[string, string, string | Buffer]>([
     ['a byte-order mark', 'a.jsonl', `\uFEFF${two}`],
-    ['line ends of Windows', 'a.jsonl', two.replaceAll('\n', '\r\n')],
+    ['Windows line endings', 'a.jsonl', two.replaceAll('\n', '\r\n')],
     ['UTF-16', 'a.jsonl', utf16(two)],
-    ['UTF-16, the high byte first', 'a.jsonl', utf16(two, true)],
-    ['the old code page of western Europe', 'a.jsonl', Buffer.from(two, 'latin1')],
-    ['a list with an event a line', 'a.json', `[\n${two.trim().replace('\n', ',\n')}\n]\n`],
-    ['a list that nobody ended', 'a.json', `[\n${two.trim().replace('\n', ',\n')},\n`],
+    ['big-endian UTF-16', 'a.jsonl', utf16(two, true)],
+    ['Windows-1252', 'a.jsonl', Buffer.from(two, 'latin1')],
+    ['a list with one event per line', 'a.json', `[\n${two.trim().replace('\n', ',\n')}\n]\n`],
+    ['an unterminated list', 'a.json', `[\n${two.trim().replace('\n', ',\n')},\n`],
     ['an object that holds the list', 'a.json', `{"site":"x","events":[${two.trim().replace('\n', ',')}]}`],
     [
-      'an object that holds the list with an event a line',
+      'an object that holds the list with one event per line',
       'a.json',
       `{\n  "site": "x",\n  "events": [\n${two.trim().replace('\n', ',\n')}\n  ]\n}\n`,
     ],
@@ -144,7 +144,7 @@ describe('telemetry in a folder', () => {
     expect((await readNext()).types).toEqual([])
   })
 
-  it('MON-4 goes on in the middle of UTF-16', async () => {
+  it('MON-4 resumes in the middle of a UTF-16 file', async () => {
     writeFileSync(path('a.jsonl'), utf16(`${line('one')}\n`))
     await readNext()
     appendFileSync(path('a.jsonl'), Buffer.from(`${line('zweitens: \u0a0a')}\n`, 'utf16le'))
@@ -164,7 +164,7 @@ describe('telemetry in a folder', () => {
     ['12/20/2026 10:00:05'],
     ['Sun, 20 Dec 2026 10:00:05 GMT'],
     ['20/Dec/2026:12:00:05 +0200'],
-  ])('MON-4 understands the time %s', async (time) => {
+  ])('MON-4 parses the time %s', async (time) => {
     writeFileSync(path('a.jsonl'), line('one', time))
     expect((await readNext()).events[0]?.at).toBe(Date.parse(AT))
   })
@@ -174,7 +174,7 @@ describe('telemetry in a folder', () => {
     ['2026-02-30', 'neither a date'],
     ['2027-03-01', 'more than a day ahead'],
     ['12', 'neither a date'],
-  ])('MON-4 guesses no time from %s', async (time, why) => {
+  ])('MON-4 rejects the time %s with a reason', async (time, why) => {
     writeFileSync(path('a.jsonl'), line('one', time))
     expect(await readNext()).toMatchObject({ types: [], damages: [expect.stringContaining(why)] })
   })
@@ -187,12 +187,12 @@ describe('telemetry in a folder', () => {
     [true, 'backup', { data: { level: 'ERROR' } }],
     [false, 'view', { data: { status: 200, ok: true } }],
     [false, 'terror_film_bought', {}],
-  ])('MON-4 says %s to whether %s with %j failed', async (failed, type, more) => {
+  ])('MON-4 sets failed to %s for type %s with %j', async (failed, type, more) => {
     writeFileSync(path('a.jsonl'), line(type, AT, more))
     expect((await readNext()).events[0]?.failed).toBe(failed)
   })
 
-  it('MON-4 takes the file for the source when an event names none', async () => {
+  it('MON-4 uses the file name as the default source', async () => {
     mkdirSync(path('blog'))
     writeFileSync(path('blog/visits.jsonl'), `{"type":"view","timestamp":${seconds}}`)
     expect((await readNext()).events[0]?.agent).toBe('blog/visits')

@@ -1,22 +1,22 @@
-import { type Mode, ORDERS, PADDINGS, type Style } from './style.ts'
+import { type MessageStyle, type Mode, ORDER_COUNT, PADDINGS } from './style.ts'
 
-/** What one message says of who wrote it. */
+/** How well one message matches its supposed sender's style. */
 export interface Verification {
-  /** 0.5 × order + 0.5 × body language, 0 to 1. */
+  /** From 0 to 1: half for the section order, half for padding, precision and timing. */
   readonly score: number
-  /** Log-likelihood ratio in nats that somebody else wrote it; negative when it was the partner. */
+  /** Log-likelihood ratio, in nats, that an impostor wrote it. Negative values favor the real partner. */
   readonly evidence: number
 }
 
-/** Below this a message counts as unusual. */
-export const UNUSUAL_BELOW = 0.6
-/** How often a right partner gets a marker wrong: not by itself, but copies of files and faults of programs exist. */
-const SLIP = 0.001
-/** One message decides nothing, however unlikely it is. */
-const MOST = 3
+/** A message with a lower score counts as unusual. */
+export const UNUSUAL_SCORE_THRESHOLD = 0.6
+/** Assumed probability that a genuine partner gets a marker wrong, through restored files or bugs. */
+const MARKER_ERROR_RATE = 0.001
+/** Caps the evidence of one message, so that it cannot raise an alarm alone. */
+const MAX_EVIDENCE = 3
 
-/** Compares how a message was written with how its partner writes. */
-export function verify(expected: Style, seen: Style, mode: Mode): Verification {
+/** Compares a message's style with the style expected of the partner. */
+export function verify(expected: MessageStyle, seen: MessageStyle, mode: Mode): Verification {
   const inPlace =
     expected.order.filter((section, i) => seen.order[i] === section).length / expected.order.length
   const isOrder = inPlace === 1
@@ -24,28 +24,34 @@ export function verify(expected: Style, seen: Style, mode: Mode): Verification {
   const isPrecision = expected.precision === seen.precision
   const isTiming = expected.timing === seen.timing
   const body = (Number(isPadding) + Number(isPrecision) + Number(isTiming)) / 3
-  // In stealth everybody's body language is the same.
+  // In stealth mode, padding, precision and timing are the same for all nodes.
   const ofBody =
     mode === 'stealth'
       ? 0
-      : ratio(isPadding, 1 / PADDINGS.length) + ratio(isPrecision, 1 / 2) + ratio(isTiming, 1 / 2)
-  const evidence = ratio(isOrder, 1 / ORDERS) + ofBody
-  return { score: 0.5 * inPlace + 0.5 * body, evidence: Math.max(-MOST, Math.min(MOST, evidence)) }
+      : logRatio(isPadding, 1 / PADDINGS.length) + logRatio(isPrecision, 1 / 2) + logRatio(isTiming, 1 / 2)
+  const evidence = logRatio(isOrder, 1 / ORDER_COUNT) + ofBody
+  return {
+    score: 0.5 * inPlace + 0.5 * body,
+    evidence: Math.max(-MAX_EVIDENCE, Math.min(MAX_EVIDENCE, evidence)),
+  }
 }
 
-/** @param guessed chance that somebody gets it right who does not know it */
-function ratio(isRight: boolean, guessed: number): number {
-  return isRight ? Math.log(guessed / (1 - SLIP)) : Math.log((1 - guessed) / SLIP)
+/**
+ * The log-likelihood ratio of one marker.
+ * @param guessed probability of guessing the marker correctly
+ */
+function logRatio(isRight: boolean, guessed: number): number {
+  return isRight ? Math.log(guessed / (1 - MARKER_ERROR_RATE)) : Math.log((1 - guessed) / MARKER_ERROR_RATE)
 }
 
-/** Messages from one false alarm to the next, in the mean: a year at one message a second; while under attack a day. */
+/** Mean number of messages between false alarms. At one per second: a year, or a day while under attack. */
 const BETWEEN_ALARMS: Readonly<Record<Mode, number>> = { normal: 3.15e7, stealth: 3.15e7, attacked: 86_400 }
 
 /**
- * Adds up what messages say, and never goes below nothing (CUSUM, E. S. Page, 1954). With a threshold of ln n, n messages pass in the
- * mean before a right partner is taken for another.
+ * Accumulates evidence with a floor of zero (CUSUM, E. S. Page, 1954). A threshold of ln n gives on average
+ * one false alarm per n messages.
  */
-export function gathered(suspicion: number, evidence: number): number {
+export function updateCusum(suspicion: number, evidence: number): number {
   return Math.max(0, suspicion + evidence)
 }
 

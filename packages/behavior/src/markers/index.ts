@@ -1,4 +1,5 @@
-export type { Manner } from './manner.ts'
-/** How single messages are written and read, for whoever plays an impostor. */
+export * from './deprecated.ts'
+/** Low-level encoding of single messages, for simulating impostors. */
 export { type MarkedMessage, readSections, writeSections } from './sections.ts'
-export { SECTIONS, type Style } from './style.ts'
+export { type MessageStyle, SECTION_COUNT } from './style.ts'
+export type { MarkerTraits } from './traits.ts'

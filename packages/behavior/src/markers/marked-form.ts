@@ -8,158 +8,162 @@ import {
   type MessageForm,
   PLAIN_FORM,
 } from '@askee/keys'
-import { gathered, threshold, type Verification, verify } from './evidence.ts'
-import type { Manner } from './manner.ts'
+import { threshold, updateCusum, type Verification, verify } from './evidence.ts'
 import {
   type AlarmCause,
-  forget,
-  isStranger,
+  isReplaced,
   PAIR_SECRET_BYTES,
   type Partner,
   phaseOf,
+  resetSecret,
   TOKEN_BYTES,
 } from './partner.ts'
 import { firstKey, Ratchet } from './ratchet.ts'
 import { readSections, writeSections } from './sections.ts'
 import { type Mode, styleOf } from './style.ts'
+import type { MarkerTraits } from './traits.ts'
 
-/** What a session needs to know of the node and its partner. */
+/** The node and partner state that a session's codec needs. */
 export interface MarkedFormComponents {
   readonly partner: Partner
-  /** Whether this node makes the secret of the pair: one of the two does. */
+  /** Whether this node is the one of the pair that generates the shared secret. */
   readonly makesSecret: boolean
-  /** Whether this node has business with the partner; nothing is remembered of strangers. */
+  /** Whether this node works with the peer. No state is stored for other peers. */
   readonly isKnown: () => boolean
-  readonly manner: () => Manner
+  readonly manner: () => MarkerTraits
   readonly clock: Clock
   readonly random: Random
-  /** Where all sessions with the partner come together. */
+  /** Evidence shared by all sessions with this partner. */
   readonly shared: SharedEvidence
-  /** After an impostor was noticed anywhere. */
+  /** Whether an impostor of any partner was detected recently. */
   readonly isAttacked: () => boolean
-  /** What was remembered changed. */
+  /** Called when the partner's persistent state changes. */
   readonly changed: () => void
-  /** A message was written as only the partner can expect it. */
+  /** Called for each message written with the pair's secret. */
   readonly marked: () => void
-  /** @param took from the message to the verdict */
+  /** Called for each verified message, with the time that verification took. */
   readonly verified: (verification: Verification, took: Milliseconds) => void
-  /** A message of a partner, and whether it refused something. */
-  readonly heard: (type: string, isRefusal: boolean) => void
-  /** @throws to end the session */
+  /** Called for each message received from a partner. */
+  readonly received: (type: string, isRefusal: boolean) => void
+  /** Called when an impostor is detected. It may throw to end the session. */
   readonly alarm: (cause: AlarmCause) => void
 }
 
-/** Of one partner, in memory. */
+/** In-memory evidence about one partner, across its sessions. */
 export interface SharedEvidence {
-  /** The most that a session gathered: whoever begins a new one does not begin anew. */
+  /** The highest suspicion of any session, so that opening a new session does not reset it. */
   suspicion: number
   suspectedAt: Milliseconds
-  /** When its last alarm was told, and of what. */
-  told: { readonly at: Milliseconds; readonly cause: AlarmCause } | undefined
-  /** When a message last was another's for sure. */
+  /** The time and cause of the last logged alarm. */
+  lastLogged: { readonly at: Milliseconds; readonly cause: AlarmCause } | undefined
+  /** When a message last raised an alarm. */
   alarmedAt: Milliseconds
-  /** When it last showed a token that was not expected. */
+  /** When the partner last presented an unexpected token. */
   forkedAt: Milliseconds
-  /** The token that the partner shows next, and the one before if it did not hear the last answer. */
-  readonly shown: Map<string, readonly [Uint8Array, Uint8Array]>
+  /** Per conversation, the two acceptable tokens: the last one, in case a response was lost, and the next. */
+  readonly expectedTokens: Map<string, readonly [Uint8Array, Uint8Array]>
 }
 
-/** Messages that may overtake one: the most that any conversation allows. */
+/** Reordering window: the largest that any conversation allows. */
 const WINDOW = 1024
-/** Messages that a partner may leave out; to say how later ones should be written would take time. */
-const MOST_MISSING = 4096
-const SUSPICION_LASTS: Milliseconds = 86_400_000
-/** Of a session while this node is attacked: fresh keys sooner. */
+/** Maximum gap in sequence numbers. Advancing the ratchet further would be too costly. */
+const MAX_SEQUENCE_GAP = 4096
+const SUSPICION_LIFETIME: Milliseconds = 86_400_000
+/** Session key renewal interval while this node is under attack. */
 const ATTACKED_RENEWAL: Milliseconds = 300_000
-/** What a message says that is written plainly, by one who knew better. */
+/** The verdict for a message that should have had verifiable markers and did not. */
 const UNMARKED: Verification = { score: 0, evidence: 3 }
-const NOTHING = new Uint8Array(0)
+const EMPTY = new Uint8Array(0)
 
-/** Writes the messages of one session in the style that only this node and its partner can know, and verifies theirs. */
+/**
+ * A session's message codec. It writes messages in a style derived from the pair's secret, and verifies the
+ * style of those it reads.
+ */
 export class MarkedForm implements MessageForm {
-  readonly #parts: MarkedFormComponents
+  readonly #components: MarkedFormComponents
   readonly #session: FormedSession
-  /** For a partner with whom this node shares nothing but this session. */
+  /** Used until the pair shares a secret. It depends only on the session. */
   readonly #first: Ratchet
   #pair: (Ratchets & { readonly secret: Uint8Array }) | undefined
-  /** This node's next token, until the session has an answer; then it is kept. */
+  /** This node's next token. It is persisted once the session gets a response. */
   #token: Uint8Array | undefined
-  /** Whether this session's token was shown, or seen. */
-  #isShown = false
-  #isUnheard = false
-  /** The newest message that was read. */
-  #top = 0
+  /** Whether this session's token was sent or received. */
+  #tokenExchanged = false
+  #partnerLacksSecret = false
+  /** The highest sequence number read. */
+  #highestSeq = 0
   #suspicion: number
 
-  constructor(parts: MarkedFormComponents, session: FormedSession) {
-    this.#parts = parts
+  constructor(components: MarkedFormComponents, session: FormedSession) {
+    this.#components = components
     this.#session = session
-    this.#first = ratchetOf(session, session.role, NOTHING)
-    const { shared, clock } = parts
+    this.#first = ratchetOf(session, session.role, EMPTY)
+    const { shared, clock } = components
     this.#suspicion = isFresh(shared, clock) ? shared.suspicion : 0
-    if (session.role === 'initiator' && parts.partner.since !== null) this.#token = tokenOf(session)
+    if (session.role === 'initiator' && components.partner.since !== null) this.#token = tokenOf(session)
   }
 
   get renewAfter(): Milliseconds {
-    return this.#parts.isAttacked() ? ATTACKED_RENEWAL : Number.POSITIVE_INFINITY
+    return this.#components.isAttacked() ? ATTACKED_RENEWAL : Number.POSITIVE_INFINITY
   }
 
-  write(content: FrameContent, place: FramePlace): Uint8Array {
-    const { partner, makesSecret, isKnown, random, changed, manner } = this.#parts
-    if (!this.#session.isMutual) return PLAIN_FORM.write(content, place)
+  write(content: FrameContent, header: FramePlace): Uint8Array {
+    const { partner, makesSecret, isKnown, random, changed, manner: traits } = this.#components
+    if (!this.#session.isMutual) return PLAIN_FORM.write(content, header)
     if (makesSecret && partner.secret === null && isKnown()) {
       partner.secret = random.bytes(PAIR_SECRET_BYTES)
       changed()
     }
-    // Who made the secret writes by it once the other has shown to have it.
-    const isPair = partner.secret !== null && !(makesSecret && this.#isTelling)
-    if (isPair) this.#parts.marked()
+    // The node that generated the secret uses it only after the partner has demonstrated having it.
+    const isPair = partner.secret !== null && !(makesSecret && this.#isSendingSecret)
+    if (isPair) this.#components.marked()
     const own = isPair ? this.#pairRatchets(partner.secret as Uint8Array).own : this.#first
-    const style = styleOf(own.at(place.seq) as Uint8Array, this.#mode)
-    return writeSections({ content, mode: this.#mode, told: this.#told() }, place.ts, style, manner())
+    const style = styleOf(own.at(header.seq) as Uint8Array, this.#mode)
+    return writeSections({ content, mode: this.#mode, told: this.#controlData() }, header.ts, style, traits())
   }
 
-  read(place: FramePlace, bytes: Uint8Array): FrameContent {
-    const begun = this.#parts.clock.monotonic()
+  read(header: FramePlace, bytes: Uint8Array): FrameContent {
+    const startedAt = this.#components.clock.monotonic()
     if (!this.#session.isMutual) {
-      // Whoever has the partner's keys and an older program would get by.
-      const content = PLAIN_FORM.read(place, bytes)
-      if (this.#isActive) this.#weigh(UNMARKED, begun)
+      // Count this as evidence, or a key thief could evade detection by posing as an older version.
+      const content = PLAIN_FORM.read(header, bytes)
+      if (this.#isActive) this.#addEvidence(UNMARKED, startedAt)
       return content
     }
-    const { content, mode, told, style } = readSections(bytes, place)
-    const { partner, clock, changed } = this.#parts
+    const { content, mode, told: control, style } = readSections(bytes, header)
+    const { partner, clock, changed } = this.#components
     if (partner.secret !== null) {
-      this.#parts.heard(content.typ, place.kind === FRAME_KINDS.refusal)
-      const isAhead = place.seq - this.#top > MOST_MISSING
-      const secret = isAhead ? undefined : this.#pairRatchets(partner.secret).theirs.at(place.seq)
-      const found = secret === undefined ? UNMARKED : verify(styleOf(secret, mode), style, mode)
-      const isUsual = found.evidence < 0
-      if (isUsual && partner.since === null) {
+      this.#components.received(content.typ, header.kind === FRAME_KINDS.refusal)
+      const isAhead = header.seq - this.#highestSeq > MAX_SEQUENCE_GAP
+      const secret = isAhead ? undefined : this.#pairRatchets(partner.secret).theirs.at(header.seq)
+      const verification = secret === undefined ? UNMARKED : verify(styleOf(secret, mode), style, mode)
+      const isGenuine = verification.evidence < 0
+      if (isGenuine && partner.since === null) {
         partner.since = clock.now()
         changed()
       }
-      // Until both are sure of each other, one may not have heard the secret, or have lost it.
-      this.#isUnheard = !isUsual && !this.#isActive
-      if (isUsual || this.#isActive) this.#weigh(found, begun)
+      // Before the `active` phase, a mismatch may mean that the partner missed or lost the secret.
+      this.#partnerLacksSecret = !isGenuine && !this.#isActive
+      if (isGenuine || this.#isActive) this.#addEvidence(verification, startedAt)
     }
-    if (place.seq - this.#top <= MOST_MISSING) this.#top = Math.max(this.#top, place.seq)
-    this.#hear(told)
+    if (header.seq - this.#highestSeq <= MAX_SEQUENCE_GAP)
+      this.#highestSeq = Math.max(this.#highestSeq, header.seq)
+    this.#handleControl(control)
     return content
   }
 
   get #isActive(): boolean {
-    return phaseOf(this.#parts.partner, this.#parts.clock.now()) === 'active'
+    return phaseOf(this.#components.partner, this.#components.clock.now()) === 'active'
   }
 
-  /** Whether the partner is still to be told the secret. */
-  get #isTelling(): boolean {
-    return this.#parts.partner.since === null || this.#isUnheard
+  /** Whether the secret must still be sent to the partner. */
+  get #isSendingSecret(): boolean {
+    return this.#components.partner.since === null || this.#partnerLacksSecret
   }
 
   get #mode(): Mode {
     if (this.#session.layers === 'double') return 'stealth'
-    return this.#parts.isAttacked() ? 'attacked' : 'normal'
+    return this.#components.isAttacked() ? 'attacked' : 'normal'
   }
 
   #pairRatchets(secret: Uint8Array): Ratchets {
@@ -172,75 +176,83 @@ export class MarkedForm implements MessageForm {
     return this.#pair
   }
 
-  /** The secret until the partner has it, then a token until the session has an answer. */
-  #told(): Uint8Array {
-    const { partner, makesSecret } = this.#parts
-    if (this.#isTelling) return (makesSecret ? partner.secret : null) ?? NOTHING
-    if (this.#token === undefined) return NOTHING
-    this.#isShown = true
+  /**
+   * The control section: the secret until the partner has it, then a token until the session gets a response.
+   */
+  #controlData(): Uint8Array {
+    const { partner, makesSecret } = this.#components
+    if (this.#isSendingSecret) return (makesSecret ? partner.secret : null) ?? EMPTY
+    if (this.#token === undefined) return EMPTY
+    this.#tokenExchanged = true
     return (
       partner.tokens.find(({ conv }) => conv === this.#session.conv)?.token ?? new Uint8Array(TOKEN_BYTES)
     )
   }
 
-  /** @param begun when the message was taken up */
-  #weigh(found: Verification, begun: Milliseconds): void {
-    const { partner, clock, shared, verified, alarm, changed } = this.#parts
+  /**
+   * Adds a message's evidence, and raises an alarm at the threshold.
+   * @param startedAt when reading the message began
+   */
+  #addEvidence(verification: Verification, startedAt: Milliseconds): void {
+    const { partner, clock, shared, verified, alarm, changed } = this.#components
     const now = clock.now()
-    verified(found, clock.monotonic() - begun)
-    if (found.evidence < 0) partner.right = now
-    this.#suspicion = gathered(this.#suspicion, found.evidence)
-    if (found.evidence <= 0) return
+    verified(verification, clock.monotonic() - startedAt)
+    if (verification.evidence < 0) partner.right = now
+    this.#suspicion = updateCusum(this.#suspicion, verification.evidence)
+    if (verification.evidence <= 0) return
     shared.suspicion = isFresh(shared, clock) ? Math.max(shared.suspicion, this.#suspicion) : this.#suspicion
     shared.suspectedAt = clock.monotonic()
-    if (this.#suspicion < threshold(this.#parts.isAttacked() ? 'attacked' : this.#mode)) return
-    if (!isStranger(partner, now)) {
+    if (this.#suspicion < threshold(this.#components.isAttacked() ? 'attacked' : this.#mode)) return
+    if (!isReplaced(partner, now)) {
       alarm('impostor')
       return
     }
-    forget(partner)
+    resetSecret(partner)
     changed()
     this.#suspicion = 0
     shared.suspicion = 0
   }
 
-  #hear(told: Uint8Array): void {
-    const { partner, makesSecret, isKnown, changed } = this.#parts
+  #handleControl(control: Uint8Array): void {
+    const { partner, makesSecret, isKnown, changed } = this.#components
     const { role, conv } = this.#session
-    if (this.#token !== undefined && this.#isShown) {
-      // Answered: the partner has seen the token before it, and expects this one.
+    if (this.#token !== undefined && this.#tokenExchanged) {
+      // A response shows that the partner received the previous token and now expects this one.
       const others = partner.tokens.filter((one) => one.conv !== conv)
       partner.tokens = [...others, { conv, token: this.#token }]
       this.#token = undefined
       changed()
     }
-    if (told.byteLength === PAIR_SECRET_BYTES && !makesSecret && !this.#isActive && isKnown()) {
-      if (partner.secret !== null && bytesEqual(partner.secret, told)) return
-      forget(partner)
-      partner.secret = Uint8Array.from(told)
-      this.#parts.shared.shown.clear()
+    if (control.byteLength === PAIR_SECRET_BYTES && !makesSecret && !this.#isActive && isKnown()) {
+      if (partner.secret !== null && bytesEqual(partner.secret, control)) return
+      resetSecret(partner)
+      partner.secret = Uint8Array.from(control)
+      this.#components.shared.expectedTokens.clear()
       changed()
-    } else if (told.byteLength === TOKEN_BYTES && role === 'responder') this.#compare(told)
+    } else if (control.byteLength === TOKEN_BYTES && role === 'responder') this.#checkToken(control)
   }
 
-  /** A partner shows the token that it got last, or the one before when it heard no answer. Anything else was shown by a copy. */
-  #compare(told: Uint8Array): void {
-    const { partner, shared, clock, alarm } = this.#parts
-    if (this.#isShown || partner.since === null) return
-    this.#isShown = true
+  /**
+   * Detects clones. A partner presents its latest token, or the previous one if it missed a response. Any
+   * other token means that two copies are in use.
+   */
+  #checkToken(control: Uint8Array): void {
+    const { partner, shared, clock, alarm } = this.#components
+    if (this.#tokenExchanged || partner.since === null) return
+    this.#tokenExchanged = true
     const { conv } = this.#session
-    const expected = shared.shown.get(conv)
-    shared.shown.set(conv, [Uint8Array.from(told), tokenOf(this.#session)])
-    if (expected === undefined || expected.some((token) => bytesEqual(token, told))) return
+    const expected = shared.expectedTokens.get(conv)
+    shared.expectedTokens.set(conv, [Uint8Array.from(control), tokenOf(this.#session)])
+    if (expected === undefined || expected.some((token) => bytesEqual(token, control))) return
     const now = clock.monotonic()
-    // Once may be the trace of a crash on both sides.
-    if (this.#isActive && now - shared.forkedAt < SUSPICION_LASTS) alarm('copy')
+    // A single mismatch may come from a crash on both sides.
+    if (this.#isActive && now - shared.forkedAt < SUSPICION_LIFETIME) alarm('copy')
     shared.forkedAt = now
   }
 }
 
 function isFresh({ suspectedAt }: SharedEvidence, clock: Clock): boolean {
-  return clock.monotonic() - suspectedAt < SUSPICION_LASTS
+  return clock.monotonic() - suspectedAt < SUSPICION_LIFETIME
 }
 
 interface Ratchets {
@@ -248,17 +260,17 @@ interface Ratchets {
   readonly theirs: Ratchet
 }
 
-function ratchetOf({ secret }: FormedSession, speaker: FormedSession['role'], pair: Uint8Array): Ratchet {
-  return new Ratchet(firstKey(secret, pair, speaker), WINDOW)
+function ratchetOf({ secret }: FormedSession, role: FormedSession['role'], pair: Uint8Array): Ratchet {
+  return new Ratchet(firstKey(secret, pair, role), WINDOW)
 }
 
-/** What the initiator of this session shows when it opens the next one. */
+/** The token that this session's initiator presents when it opens the next session. */
 function tokenOf({ secret }: FormedSession): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', secret, '', 'askee/markers-token/1', TOKEN_BYTES))
 }
 
-/** Why a session with a partner ends that does not behave as the partner does. */
-export function unusual(cause: AlarmCause): AskeeError {
+/** The error that ends a session with an impostor or clone. */
+export function impostorError(cause: AlarmCause): AskeeError {
   return new AskeeError(
     'session/unusual',
     cause === 'copy'

@@ -13,22 +13,22 @@ import {
 import type { ChooseForm } from '@askee/keys'
 import { z } from 'zod'
 import { createMonitor } from '../monitor/monitor.ts'
-import type { Episode, Tier } from '../monitor/records.ts'
-import { UNUSUAL_BELOW } from './evidence.ts'
-import { careFor, type Manner } from './manner.ts'
-import { MarkedForm, type SharedEvidence, unusual } from './marked-form.ts'
+import type { AnomalyEpisode, Tier } from '../monitor/records.ts'
+import { UNUSUAL_SCORE_THRESHOLD } from './evidence.ts'
+import { impostorError, MarkedForm, type SharedEvidence } from './marked-form.ts'
 import {
   type AlarmCause,
-  forget,
-  isGone,
+  isSilentSinceAlarm,
   newPartner,
   type Partner,
   type Phase,
   partnerSchema,
   phaseOf,
+  resetSecret,
 } from './partner.ts'
+import { alertDuration, type MarkerTraits } from './traits.ts'
 
-/** What is kept of partners. Of those beyond, who spoke longest ago is forgotten. */
+/** Maximum number of persisted partners. The least recently verified are dropped first. */
 const MAX_PARTNERS = 10_000
 export const partnersSchema = z.object({
   v: z.literal(1),
@@ -41,92 +41,100 @@ export interface MarkersComponents {
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
-  /** Whether this node has business with a peer. Nothing is remembered of others. */
+  /** Whether this node works with a peer. No state is stored for other peers. */
   readonly isKnown: (peer: NodeId) => boolean
-  /** What shows of this node's personality. */
-  readonly manner: () => Manner
-  /** Keeps partners over restarts; undefined when there is nothing, or nothing that can be read. */
+  /** This node's personality traits. */
+  readonly manner: () => MarkerTraits
+  /** Persists partners across restarts. `read` returns undefined if the state is missing or unreadable. */
   readonly memory: {
     read(): z.output<typeof partnersSchema> | undefined
     write(value: z.output<typeof partnersSchema>): void
   }
 }
 
-/** - `watch`: an impostor is reported. - `enforce`: its conversations end as well. */
+/**
+ * - `watch`: report impostors
+ * - `enforce`: also end their sessions
+ */
 export type MarkersPolicy = 'watch' | 'enforce'
 
-export interface PartnerStanding {
+export interface PartnerStatus {
   readonly peer: NodeId
   readonly phase: Phase
   readonly since: Timestamp | null
   readonly alarm: { readonly at: Timestamp; readonly cause: AlarmCause } | null
-  /** When it sends other messages than usual, or more or fewer of them: since when, and why. Campaigns come and go, so it is no alarm. */
-  readonly odd: Episode | null
+  /**
+   * The current episode of unusual message types or rates, if any. It is no alarm: workloads vary by
+   * campaign.
+   */
+  readonly odd: AnomalyEpisode | null
   readonly tier: Tier
 }
 
-/** Since the start. */
+/** Counters since startup. */
 export interface MarkersCounts {
-  /** Messages written as only the partner can expect them. */
+  /** Messages written with a pair's secret. */
   readonly marked: number
   readonly verified: number
-  /** Messages below the score of 0.6. */
+  /** Messages that scored below 0.6. */
   readonly unusual: number
   readonly alarms: number
-  /** Alarms of which a person said that they were none. */
+  /** Alarms that the user dismissed as false. */
   readonly falseAlarms: number
-  /** Seconds that verifying took. */
+  /** Total time spent verifying. */
   readonly seconds: number
 }
 
-/** The behavior that this node shows each partner, and what it makes of theirs. */
+/** Marks this node's messages to each partner, and verifies the markers in theirs. */
 export interface Markers extends Startable {
   readonly formOf: ChooseForm
-  partners(): readonly PartnerStanding[]
+  partners(): readonly PartnerStatus[]
   /**
-   * How carefully a peer is to be treated: 3 for an hour after somebody else spoke with its keys, 2 while it sends other
-   * messages than usual. Campaigns come and go, so that these alone are no more.
+   * A peer's risk tier: 3 for an hour after an impostor used its keys, 2 while its workload is unusual, and
+   * otherwise 1.
    */
   tierOf(peer: NodeId): Tier
   /**
-   * Calls for every message that comes from another than the partner whose keys it has, once that is decided. Nobody without
-   * these keys can cause it. The returned function ends it.
+   * Registers a listener for each message of a detected impostor. Only a holder of the partner's keys can
+   * trigger it. Returns a function that unsubscribes.
    */
   onAlarm(listener: (peer: NodeId) => void): () => void
   /**
-   * A person knows that the alarm about a partner was none. Who lost what it shared with this node is learned anew.
-   * @param id of the partner, or a part of it that no other suspect has
-   * @returns the partner
+   * Dismisses an alarm as false. If the partner lost the shared secret, the pair starts over.
+   * @param id the partner's id, or a part of it that is unique among partners with alarms
+   * @returns the partner's full id
    * @throws AskeeError `behavior/no-alarm`, `behavior/ambiguous-node`
    */
   accept(id: string): NodeId
   counts(): MarkersCounts
 }
 
-/** What was learned is written so long after it changed. */
+/** Delay between a change and writing it to disk. */
 const WRITE_DELAY: Milliseconds = 30_000
-/** How long a node takes care after an alarm, by its manner: it decides sooner, and changes keys more often. */
-const ATTACKED_FOR: Milliseconds = 3_600_000
-/** One partner's alarm is told again after so long. */
-const TOLD_AGAIN: Milliseconds = 86_400_000
+/**
+ * Base duration of the alert after an alarm, during which the node decides sooner and renews keys more often.
+ */
+const ALERT_DURATION: Milliseconds = 3_600_000
+/** Minimum interval between logs of the same alarm. */
+const ALARM_LOG_INTERVAL: Milliseconds = 86_400_000
 
-/** What partners did is judged so often; their messages wait in the memory for it. */
-const JUDGING_PERIOD: Milliseconds = 600_000
+/** How often partners' buffered messages are evaluated for unusual workloads. */
+const EVALUATION_INTERVAL: Milliseconds = 600_000
 const NEVER = Number.NEGATIVE_INFINITY
 
 export function createMarkers(components: MarkersComponents, policy: MarkersPolicy): Markers {
-  const { self, clock, timers, random, logger, isKnown, manner, memory } = components
+  const { self, clock, timers, random, logger, isKnown, manner: traits, memory } = components
   const partners = new Map<string, Partner>()
   const shared = new Map<string, SharedEvidence>()
   const counts = { marked: 0, verified: 0, unusual: 0, alarms: 0, falseAlarms: 0, seconds: 0 }
   let attackedUntil = NEVER
   const workload = createMonitor()
   const listeners = new Set<(peer: NodeId) => void>()
-  let endJudging = (): void => undefined
+  let cancelEvaluation = (): void => undefined
   let cancelWrite: (() => void) | undefined
 
-  /** Those known for longest come before who came today: new names cost little. */
-  const foremost = (): Partner[] => {
+  /** The partners to retain. Established ones come before new ones, because new identities are cheap. */
+  const partnersToRetain = (): Partner[] => {
     const isActive = ({ since }: Partner): number => Number(phaseOf({ since }, clock.now()) === 'active')
     return [...partners.values()]
       .filter(isRemembered)
@@ -137,9 +145,9 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
     cancelWrite?.()
     cancelWrite = undefined
     try {
-      memory.write({ v: 1, partners: foremost() })
+      memory.write({ v: 1, partners: partnersToRetain() })
     } catch (error) {
-      // The next change is another attempt.
+      // The next change retries the write.
       logger.warn({ error: errorText(error) }, 'the behavior of partners could not be written')
     }
   }
@@ -148,41 +156,41 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
   }
   const alarm = (partner: Partner, evidence: SharedEvidence, cause: AlarmCause): void => {
     const [now, at] = [clock.monotonic(), clock.now()]
-    const { told } = evidence
-    if (told === undefined || told.cause !== cause || now - told.at > TOLD_AGAIN) {
-      evidence.told = { at: now, cause }
+    const { lastLogged } = evidence
+    if (lastLogged === undefined || lastLogged.cause !== cause || now - lastLogged.at > ALARM_LOG_INTERVAL) {
+      evidence.lastLogged = { at: now, cause }
       counts.alarms++
-      logger.warn({ peer: partner.peer, cause }, unusual(cause).message)
+      logger.warn({ peer: partner.peer, cause }, impostorError(cause).message)
     }
-    // The first one since the partner itself spoke.
+    // Record only the first alarm since the genuine partner's last message.
     if (partner.alarm === null || partner.alarm.cause !== cause || partner.right > partner.alarm.at) {
       partner.alarm = { at, cause }
       changed()
     }
-    attackedUntil = now + careFor(manner(), ATTACKED_FOR)
+    attackedUntil = now + alertDuration(traits(), ALERT_DURATION)
     evidence.alarmedAt = now
     for (const listener of listeners) listener(partner.peer as NodeId)
-    if (policy === 'enforce') throw unusual(cause)
+    if (policy === 'enforce') throw impostorError(cause)
   }
   const tierOf = (peer: string): Tier => {
     const alarmedAt = shared.get(peer)?.alarmedAt ?? NEVER
-    if (clock.monotonic() - alarmedAt < ATTACKED_FOR) return 3
+    if (clock.monotonic() - alarmedAt < ALERT_DURATION) return 3
     return workload.tierOf(peer) > 1 ? 2 : 1
   }
-  const makeRoom = (): void => {
+  const evictPartners = (): void => {
     if (partners.size < 2 * MAX_PARTNERS) return
-    const kept = foremost()
+    const retained = partnersToRetain()
     partners.clear()
-    for (const partner of kept) partners.set(partner.peer, partner)
+    for (const partner of retained) partners.set(partner.peer, partner)
     for (const peer of shared.keys()) if (!partners.has(peer)) shared.delete(peer)
   }
 
   return {
     formOf(session) {
       const { peer } = session
-      makeRoom()
+      evictPartners()
       const partner = partners.get(peer) ?? newPartner(peer)
-      const evidence = shared.get(peer) ?? unsuspected()
+      const evidence = shared.get(peer) ?? emptyEvidence()
       partners.set(peer, partner)
       shared.set(peer, evidence)
       return new MarkedForm(
@@ -190,7 +198,7 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
           partner,
           makesSecret: self < peer,
           isKnown: () => isKnown(peer),
-          manner,
+          manner: traits,
           clock,
           random,
           shared: evidence,
@@ -201,10 +209,10 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
           },
           verified({ score }, took) {
             counts.verified++
-            if (score < UNUSUAL_BELOW) counts.unusual++
+            if (score < UNUSUAL_SCORE_THRESHOLD) counts.unusual++
             counts.seconds += took / 1000
           },
-          heard: (type, failed) => workload.record({ agent: peer, type, at: clock.now(), failed }),
+          received: (type, failed) => workload.record({ agent: peer, type, at: clock.now(), failed }),
           alarm: (cause) => alarm(partner, evidence, cause),
         },
         session,
@@ -239,10 +247,10 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
         const names = suspects.map(({ peer }) => peer).slice(0, 2)
         throw new AskeeError('behavior/ambiguous-node', `${id} matches several nodes: ${names.join(', ')}`)
       }
-      if (isGone(partner)) forget(partner)
+      if (isSilentSinceAlarm(partner)) resetSecret(partner)
       partner.alarm = null
       const evidence = shared.get(partner.peer)
-      if (evidence !== undefined) Object.assign(evidence, unsuspected())
+      if (evidence !== undefined) Object.assign(evidence, emptyEvidence())
       counts.falseAlarms++
       changed()
       return partner.peer as NodeId
@@ -250,18 +258,18 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
     counts: () => ({ ...counts }),
     async start() {
       for (const partner of memory.read()?.partners ?? []) partners.set(partner.peer, partner)
-      endJudging = timers.every(JUDGING_PERIOD, () => workload.judge())
+      cancelEvaluation = timers.every(EVALUATION_INTERVAL, () => workload.judge())
     },
     async stop() {
-      endJudging()
+      cancelEvaluation()
       if (cancelWrite !== undefined) write()
     },
   }
 }
 
-function unsuspected(): SharedEvidence {
+function emptyEvidence(): SharedEvidence {
   const since = { suspectedAt: NEVER, alarmedAt: NEVER, forkedAt: NEVER }
-  return { suspicion: 0, ...since, told: undefined, shown: new Map() }
+  return { suspicion: 0, ...since, lastLogged: undefined, expectedTokens: new Map() }
 }
 
 function isRemembered({ secret, alarm }: Partner): boolean {

@@ -2,36 +2,43 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import { z } from 'zod'
 
 const DAY: Milliseconds = 86_400_000
-/** A pair that met so shortly ago begins anew when one of them lost what it knew. */
-const BASELINE = DAY
-/** Who speaks for so long without the behavior that was known is taken as somebody new. */
-const STRANGER_FOR: Milliseconds = 7 * DAY
+/** During this initial period, a pair starts over without an alarm if one side loses the secret. */
+const BASELINE_PERIOD = DAY
+/** If only mismatching messages arrive for this long, their sender is treated as a new partner. */
+const REPLACEMENT_DELAY: Milliseconds = 7 * DAY
 export const PAIR_SECRET_BYTES = 32
 export const TOKEN_BYTES = 8
 
 const bytes = (length: number): z.ZodType<Uint8Array> =>
   z.instanceof(Uint8Array).refine((value) => value.byteLength === length)
 
-/** - `impostor`: it does not write as the partner does. - `copy`: two write as the partner does. */
+/**
+ * - `impostor`: messages lack the partner's markers
+ * - `copy`: two nodes have the partner's secret
+ */
 const causeSchema = z.enum(['impostor', 'copy'])
 export type AlarmCause = z.output<typeof causeSchema>
 
-/** What a node remembers of one with whom it works. */
+/** The persistent state of one partner. */
 export const partnerSchema = z.object({
   peer: z.string(),
-  /** What the two draw their styles from; null before they met. */
+  /** The shared secret from which message styles are derived. Null until it is exchanged. */
   secret: bytes(PAIR_SECRET_BYTES).nullable(),
-  /** Since when both have it. */
+  /** When both sides were first known to have the secret. */
   since: z.number().nullable(),
-  /** The last message in the right style. */
+  /** When the last correctly marked message arrived. */
   right: z.number(),
   alarm: z.object({ at: z.number(), cause: causeSchema }).nullable(),
-  /** Of each conversation that this node opens: shown next time, and changed then. A copy of this node shows one that was shown. */
+  /** One single-use token per conversation that this node opens. A clone is detected when it reuses one. */
   tokens: z.array(z.object({ conv: z.string().max(64), token: bytes(TOKEN_BYTES) })).max(16),
 })
 export type Partner = z.output<typeof partnerSchema>
 
-/** - `genesis`: the two share no secret yet. - `baseline`: for a day nothing is decided. - `active`: impostors are noticed. */
+/**
+ * - `genesis`: no shared secret yet
+ * - `baseline`: the first day, without alarms
+ * - `active`: impostors raise alarms
+ */
 export type Phase = 'genesis' | 'baseline' | 'active'
 
 export function newPartner(peer: string): Partner {
@@ -40,20 +47,20 @@ export function newPartner(peer: string): Partner {
 
 export function phaseOf({ since }: Pick<Partner, 'since'>, now: Timestamp): Phase {
   if (since === null) return 'genesis'
-  return now - since < BASELINE ? 'baseline' : 'active'
+  return now - since < BASELINE_PERIOD ? 'baseline' : 'active'
 }
 
-/** They share nothing any more, and begin anew. What was noticed stays known. */
-export function forget(partner: Partner): void {
+/** Discards the shared secret so that the pair starts over. The alarm is retained. */
+export function resetSecret(partner: Partner): void {
   Object.assign(partner, { secret: null, since: null, tokens: [] })
 }
 
-/** Whether nobody spoke as the one who was known since another did. */
-export function isGone({ alarm, right }: Partner): boolean {
+/** Whether no correctly marked message has arrived since an impostor alarm. */
+export function isSilentSinceAlarm({ alarm, right }: Partner): boolean {
   return alarm !== null && alarm.cause === 'impostor' && right < alarm.at
 }
 
-/** Whether it has been long enough that the one who was known did not speak, and another did. */
-export function isStranger(partner: Partner, now: Timestamp): boolean {
-  return isGone(partner) && now - (partner.alarm?.at ?? now) > STRANGER_FOR
+/** Whether the original partner has been silent since an alarm for long enough to start over. */
+export function isReplaced(partner: Partner, now: Timestamp): boolean {
+  return isSilentSinceAlarm(partner) && now - (partner.alarm?.at ?? now) > REPLACEMENT_DELAY
 }

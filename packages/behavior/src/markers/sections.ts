@@ -1,27 +1,24 @@
 import { AskeeError, concat, fromUtf8, type Timestamp, utf8 } from '@askee/core'
 import type { FrameContent, FramePlace } from '@askee/keys'
-import { awayBy, coarsenessOf, type Manner } from './manner.ts'
-import { MODES, type Mode, PADDINGS, SECTIONS, type Style } from './style.ts'
+import { type MessageStyle, MODES, type Mode, PADDINGS, SECTION_COUNT } from './style.ts'
+import { type MarkerTraits, timestampGranularity, timestampOffset } from './traits.ts'
 
 /**
- * A message in sections, each
- *
- *     u8 number | u32 length | bytes
- *
- * in any order: 0 type, 1 checkpoint, 2 leaves, 3 body, 4 time (six bytes), 5 mode, 6 what partners tell each other, 7 padding.
+ * A message made of eight sections in any order. Each is `u8 number | u32 length | bytes`. The numbers are 0
+ * type, 1 checkpoint, 2 leaves, 3 body, 4 time (six bytes), 5 mode, 6 control data and 7 padding.
  */
 export interface MarkedMessage {
   readonly content: FrameContent
   readonly mode: Mode
-  /** Empty, or the secret of the pair, or a token (`partner.ts`). */
+  /** Control data: empty, the pair's secret, or a token (`partner.ts`). */
   readonly told: Uint8Array
 }
 
 const HEAD_BYTES = 5
 const TIME_BYTES = 6
-/** As in a message without markers, where one byte says how long it is. */
+/** The same limit as for unmarked messages, whose type has a one-byte length. */
 const MAX_TYPE_BYTES = 255
-/** How far the time that is given is from that of the header at least. */
+/** Minimum offset between the marker timestamp and the header's, in milliseconds. */
 const OFFSETS: Readonly<Record<Mode, number>> = { normal: 20, attacked: 40, stealth: 20 }
 const HUNDREDTH = 10
 const EMPTY = new Uint8Array(0)
@@ -29,8 +26,8 @@ const EMPTY = new Uint8Array(0)
 export function writeSections(
   { content, mode, told }: MarkedMessage,
   ts: Timestamp,
-  style: Style,
-  manner: Manner,
+  style: MessageStyle,
+  traits: MarkerTraits,
 ): Uint8Array {
   const { typ, checkpoint, body } = content
   const sections = [
@@ -38,7 +35,7 @@ export function writeSections(
     checkpoint?.document ?? EMPTY,
     checkpoint?.leaves ?? EMPTY,
     body,
-    timeBytes(ts, style, mode, manner),
+    timeBytes(ts, style, mode, traits),
     Uint8Array.of(MODES.indexOf(mode)),
     told,
     new Uint8Array(PADDINGS[style.padding] ?? 0),
@@ -55,20 +52,20 @@ export function writeSections(
 }
 
 /**
- * Reads a message, and how it was written.
+ * Parses a message and detects the style that it was written in.
  * @throws AskeeError `session/malformed`
  */
 export function readSections(
   bytes: Uint8Array,
-  place: FramePlace,
-): MarkedMessage & { readonly style: Style } {
+  header: FramePlace,
+): MarkedMessage & { readonly style: MessageStyle } {
   const order: number[] = []
   const sections: Uint8Array[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   let at = 0
   while (at < bytes.byteLength) {
     const number = bytes[at] as number
-    if (at + HEAD_BYTES > bytes.byteLength || number >= SECTIONS || sections[number] !== undefined)
+    if (at + HEAD_BYTES > bytes.byteLength || number >= SECTION_COUNT || sections[number] !== undefined)
       throw malformed()
     const end = at + HEAD_BYTES + view.getUint32(at + 1)
     if (end > bytes.byteLength) throw malformed()
@@ -79,15 +76,15 @@ export function readSections(
   const [typ, document, leaves, body, time, modeByte, told, filling] = sections
   const mode = MODES[modeByte?.[0] ?? MODES.length]
   const padding = PADDINGS.indexOf(filling?.byteLength as (typeof PADDINGS)[number])
-  const isWhole = order.length === SECTIONS && time?.byteLength === TIME_BYTES
-  if (!isWhole || (typ?.byteLength ?? 0) > MAX_TYPE_BYTES || mode === undefined || padding < 0) {
+  const isComplete = order.length === SECTION_COUNT && time?.byteLength === TIME_BYTES
+  if (!isComplete || (typ?.byteLength ?? 0) > MAX_TYPE_BYTES || mode === undefined || padding < 0) {
     throw malformed()
   }
-  const shown = Buffer.from(time.buffer, time.byteOffset, TIME_BYTES).readUIntBE(0, TIME_BYTES)
+  const markerTime = Buffer.from(time.buffer, time.byteOffset, TIME_BYTES).readUIntBE(0, TIME_BYTES)
   return {
     content: {
       typ: textOf(typ as Uint8Array),
-      checkpoint: place.checkpoint
+      checkpoint: header.checkpoint
         ? { document: document as Uint8Array, leaves: leaves as Uint8Array }
         : undefined,
       body: body as Uint8Array,
@@ -97,22 +94,27 @@ export function readSections(
     style: {
       order,
       padding,
-      precision: shown % HUNDREDTH === 0 ? 'coarse' : 'fine',
-      timing: shown < place.ts ? 'early' : 'late',
+      precision: markerTime % HUNDREDTH === 0 ? 'coarse' : 'fine',
+      timing: markerTime < header.ts ? 'early' : 'late',
     },
   }
 }
 
-function timeBytes(ts: Timestamp, { precision, timing }: Style, mode: Mode, manner: Manner): Uint8Array {
+function timeBytes(
+  ts: Timestamp,
+  { precision, timing }: MessageStyle,
+  mode: Mode,
+  traits: MarkerTraits,
+): Uint8Array {
   const isEarly = timing === 'early'
-  const offset = mode === 'stealth' ? OFFSETS[mode] : awayBy(manner, OFFSETS[mode])
-  const unit = mode === 'stealth' ? HUNDREDTH : coarsenessOf(manner)
-  const away = isEarly ? ts - offset : ts + offset
-  const coarse = unit * (isEarly ? Math.floor(away / unit) : Math.ceil(away / unit))
-  // A fine time that ends in a zero would pass for a coarse one.
-  const shown = precision === 'coarse' ? coarse : away % HUNDREDTH === 0 ? away + 1 : away
+  const offset = mode === 'stealth' ? OFFSETS[mode] : timestampOffset(traits, OFFSETS[mode])
+  const unit = mode === 'stealth' ? HUNDREDTH : timestampGranularity(traits)
+  const shifted = isEarly ? ts - offset : ts + offset
+  const coarse = unit * (isEarly ? Math.floor(shifted / unit) : Math.ceil(shifted / unit))
+  // A fine timestamp that ends in zero would be mistaken for a coarse one.
+  const markerTime = precision === 'coarse' ? coarse : shifted % HUNDREDTH === 0 ? shifted + 1 : shifted
   const out = Buffer.alloc(TIME_BYTES)
-  out.writeUIntBE(shown, 0, TIME_BYTES)
+  out.writeUIntBE(markerTime, 0, TIME_BYTES)
   return out
 }
 

@@ -1,32 +1,32 @@
-/** How a node writes: as usual, after it noticed an impostor, or so that lengths and times tell nobody anything. */
+/** `attacked` applies after an impostor was detected. In `stealth`, padding and timestamps reveal nothing. */
 export const MODES = ['normal', 'attacked', 'stealth'] as const
 export type Mode = (typeof MODES)[number]
 
-/** Parts of a message. Their order is the strongest marker: 40,320 are possible. */
-export const SECTIONS = 8
-export const ORDERS = 40_320
-/** Bytes that are added to a message, by its padding marker. */
+/** Sections per message. Their order is the strongest marker, with 40,320 possibilities. */
+export const SECTION_COUNT = 8
+export const ORDER_COUNT = 40_320
+/** The possible padding lengths, in bytes. */
 export const PADDINGS = [0, 24, 48, 96] as const
 
-/** How one message is written. */
-export interface Style {
-  /** Numbers of the sections, as they follow each other. */
+/** The markers of one message. */
+export interface MessageStyle {
+  /** The section numbers, in the order written. */
   readonly order: readonly number[]
   /** Index into PADDINGS. */
   readonly padding: number
-  /** Whether the time is given to the millisecond or to the hundredth of a second. */
+  /** Whether the marker timestamp is exact to the millisecond or rounded to at least 10 ms. */
   readonly precision: 'fine' | 'coarse'
-  /** Whether the time given is before or after that of the header. */
+  /** Whether the marker timestamp is before or after the header's. */
   readonly timing: 'early' | 'late'
 }
 
-/** Bytes of secret that a message's style is drawn from. */
+/** Secret bytes needed for one message's style. */
 export const STYLE_BYTES = 8
 
-/** The style that eight secret bytes stand for. In stealth only the order is theirs: whoever looks on sees no difference. */
-export function styleOf(secret: Uint8Array, mode: Mode): Style {
+/** Derives a style from secret bytes. In stealth mode only the order varies, which an observer cannot see. */
+export function styleOf(secret: Uint8Array, mode: Mode): MessageStyle {
   const view = new DataView(secret.buffer, secret.byteOffset, STYLE_BYTES)
-  const order = arrangement(view.getUint32(0) % ORDERS)
+  const order = permutation(view.getUint32(0) % ORDER_COUNT)
   if (mode === 'stealth') return { order, padding: PADDINGS.length - 1, precision: 'coarse', timing: 'late' }
   const bits = view.getUint8(4)
   return {
@@ -37,11 +37,11 @@ export function styleOf(secret: Uint8Array, mode: Mode): Style {
   }
 }
 
-/** The order with this number, from 0 to 40,319 (factorial number system). */
-function arrangement(number: number): readonly number[] {
-  const left = Array.from({ length: SECTIONS }, (_, section) => section)
+/** The permutation with this index, from 0 to 40,319 (factorial number system). */
+function permutation(number: number): readonly number[] {
+  const left = Array.from({ length: SECTION_COUNT }, (_, section) => section)
   const order: number[] = []
-  for (let size = SECTIONS; size > 0; size--) {
+  for (let size = SECTION_COUNT; size > 0; size--) {
     order.push(...left.splice(number % size, 1))
     number = Math.floor(number / size)
   }

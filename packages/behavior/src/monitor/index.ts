@@ -1,10 +1,11 @@
 /**
- * A monitor learns from events what is usual of each agent, and says who is odd, since when and why. Telemetry of web sites is read
- * into such events.
+ * Learns a baseline from each source's events and reports anomalies with their evidence. Also reads web site
+ * telemetry into such events.
  */
 export { type FileState, fileStateSchema } from '../telemetry/file.ts'
-export { type FileDamage, type FolderRead, readFolder } from '../telemetry/folder.ts'
+export { type FileErrors, type FolderReadResult, readFolder } from '../telemetry/folder.ts'
 export type { Weights } from './baseline.ts'
+export * from './deprecated.ts'
 export {
   createMonitor,
   type Monitor,
@@ -13,4 +14,4 @@ export {
   monitorStateSchema,
 } from './monitor.ts'
 export { isLearning, isSilent } from './profile.ts'
-export type { AgentBehavioralProfile, BehavioralEvent, Episode, Evidence, Tier } from './records.ts'
+export type { AgentBehavioralProfile, AnomalyEpisode, BehavioralEvent, Evidence, Tier } from './records.ts'

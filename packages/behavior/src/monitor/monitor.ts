@@ -1,18 +1,18 @@
 import { AskeeError, type Milliseconds, type Timestamp } from '@askee/core'
 import { z } from 'zod'
 import { DEFAULT_WEIGHTS, type Weights } from './baseline.ts'
-import { freshProfile, type Judging, judge, recordIn, WINDOW_STEPS } from './profile.ts'
+import { type EvaluationOptions, evaluateWindows, newProfile, recordEvent, WINDOW_STEPS } from './profile.ts'
 import { type AgentBehavioralProfile, type BehavioralEvent, profileSchema, type Tier } from './records.ts'
 
 export interface MonitorInit {
-  /** Length of the window that is judged; it moves on by a fifth of it. Default: five minutes. */
+  /** Length of the sliding window, which advances by a fifth at a time. Default: five minutes. */
   readonly window: Milliseconds
   readonly weights: Weights
-  readonly prognose?: Judging['prognose']
+  readonly prognose?: EvaluationOptions['prognose']
 }
 
 const DEFAULTS: MonitorInit = { window: 300_000, weights: DEFAULT_WEIGHTS }
-/** Agents remembered at once; for a new one, the one goes that was silent for longest. */
+/** Maximum number of tracked agents. The one that has been silent the longest is evicted first. */
 export const MAX_AGENTS = 10_000
 
 export const monitorStateSchema = z.object({
@@ -21,23 +21,23 @@ export const monitorStateSchema = z.object({
 })
 export type MonitorState = z.output<typeof monitorStateSchema>
 
-/** Learns how each agent usually behaves, and says who does not. Time is that of the events. */
+/** Learns each agent's baseline and detects deviations from it, using the events' own timestamps. */
 export interface Monitor {
-  /** Counts an event; an unknown agent gets a fresh profile. False when its time is judged already. */
+  /** Records an event, creating a profile if needed. Returns false if its time was already evaluated. */
   record(event: BehavioralEvent): boolean
-  /** Judges what was recorded up to now; of a clock that is ahead the rest waits, so that it hides nothing. */
+  /** Evaluates events up to `now`. Later ones wait, so that a clock that is ahead cannot mask an attack. */
   judge(now?: Timestamp): void
-  /** Of one agent as it was judged last; 1 for who is unknown. */
+  /** An agent's tier at its last evaluation, or 1 if it is unknown. */
   tierOf(agent: string): Tier
-  /** By name. */
+  /** All profiles, sorted by agent name. */
   profiles(): readonly AgentBehavioralProfile[]
-  /** What `createMonitor` goes on from. */
+  /** Serializable state that `createMonitor` can resume from. */
   state(): MonitorState
 }
 
 /**
- * @param state of an earlier monitor, which this one goes on from
- * @throws AskeeError `behavior/other-window` when the state was learned with another window
+ * @param state the state of an earlier monitor to resume from
+ * @throws AskeeError `behavior/other-window` if that state used another window length
  */
 export function createMonitor(init: Partial<MonitorInit> = {}, state?: MonitorState): Monitor {
   const { window, weights, prognose } = { ...DEFAULTS, ...init }
@@ -53,14 +53,14 @@ export function createMonitor(init: Partial<MonitorInit> = {}, state?: MonitorSt
     record(event) {
       let profile = profiles.get(event.agent)
       if (profile === undefined) {
-        if (profiles.size >= MAX_AGENTS) profiles.delete(mostSilent(profiles.values()))
-        profile = freshProfile(event.agent, event.at, step)
+        if (profiles.size >= MAX_AGENTS) profiles.delete(longestSilent(profiles.values()))
+        profile = newProfile(event.agent, event.at, step)
         profiles.set(event.agent, profile)
       }
-      return recordIn(profile, event, step)
+      return recordEvent(profile, event, step)
     },
     judge(now = Number.POSITIVE_INFINITY) {
-      for (const profile of profiles.values()) judge(profile, { step, weights, prognose }, now)
+      for (const profile of profiles.values()) evaluateWindows(profile, { step, weights, prognose }, now)
     },
     tierOf: (agent) => profiles.get(agent)?.tier ?? 1,
     profiles: () => [...profiles.values()].sort((a, b) => (a.agent < b.agent ? -1 : 1)),
@@ -68,7 +68,7 @@ export function createMonitor(init: Partial<MonitorInit> = {}, state?: MonitorSt
   }
 }
 
-function mostSilent(profiles: Iterable<AgentBehavioralProfile>): string {
+function longestSilent(profiles: Iterable<AgentBehavioralProfile>): string {
   let [agent, last] = ['', Number.POSITIVE_INFINITY]
   for (const profile of profiles) if (profile.last < last) [agent, last] = [profile.agent, profile.last]
   return agent

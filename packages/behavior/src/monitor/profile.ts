@@ -1,42 +1,41 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import {
-  LEARNING,
+  expectedEvents,
+  expectedFailureRate,
   learnWindow,
   NO_BASELINE,
   newTypes,
-  surpriseIn,
-  usualEvents,
-  usualFailures,
+  scoreWindow,
+  WARMUP_WINDOWS,
   type Weights,
 } from './baseline.ts'
 import type { AgentBehavioralProfile, BehavioralEvent, Evidence, Surprise, Tier } from './records.ts'
 import { behaviorTier } from './tiers.ts'
-import { countIn, stepAt, sumOf, type WindowSum } from './window.ts'
+import { addCount, stepAt, sumOf, type WindowSum } from './window.ts'
 
-/** Steps of a window: it moves on by one at a time. */
+/** Steps per window. The window slides by one step at a time. */
 export const WINDOW_STEPS = 5
-/** After so many steps without an odd window the tier falls by one: half an hour with windows of five minutes. */
+/** Steps without an anomaly after which the tier drops by one: half an hour, with five-minute windows. */
 const CALM_STEPS = 30
-/** Steps without an event at which nobody looks: beyond a day, with windows of five minutes. */
+/** Gaps longer than this many steps are skipped: a day, with five-minute windows. */
 const LONG_PAUSE = 1440
-/** Steps with events that may wait to be judged; the older ones do not count. */
+/** Maximum number of buffered steps. Older ones are dropped unevaluated. */
 const MAX_STEPS = 14_400
 const MAX_EPISODES = 20
 const HOUR: Milliseconds = 3_600_000
 
-/** How windows are judged. */
-export interface Judging {
-  /** By so much the window moves on at a time. */
+export interface EvaluationOptions {
+  /** How far the window slides at a time. */
   readonly step: Milliseconds
   readonly weights: Weights
   /**
-   * What else is known of an agent, such as a forecast of failures: 0 for nothing, 1 for certain trouble. The window's score is at least
-   * this. One that throws, or says no such number, is not heard.
+   * An optional external forecast for an agent, from 0 to 1 (certain trouble). It is a lower bound on the
+   * window's score. Exceptions and out-of-range values are ignored.
    */
   readonly prognose?: ((profile: Readonly<AgentBehavioralProfile>) => number) | undefined
 }
 
-export function freshProfile(agent: string, at: Timestamp, step: Milliseconds): AgentBehavioralProfile {
+export function newProfile(agent: string, at: Timestamp, step: Milliseconds): AgentBehavioralProfile {
   return {
     agent,
     first: at,
@@ -52,34 +51,38 @@ export function freshProfile(agent: string, at: Timestamp, step: Milliseconds): 
   }
 }
 
-/** Counts an event; false when its time is judged already. */
-export function recordIn(
+/** Records an event. Returns false if its time was already evaluated. */
+export function recordEvent(
   profile: AgentBehavioralProfile,
   { type, at, failed }: BehavioralEvent,
   step: Milliseconds,
 ): boolean {
   const number = Math.floor(at / step)
   if (number <= profile.judged) {
-    // Before anything is judged, files may come in any order.
+    // Until the first window is learned, files may arrive in any order.
     if (profile.baseline.rate.count > 0 || profile.steps.length >= MAX_STEPS) return false
     profile.judged = number - 1
   }
   profile.first = Math.min(profile.first, at)
-  countIn(stepAt(profile.steps, number).types, type, 1, failed ? 1 : 0)
+  addCount(stepAt(profile.steps, number).types, type, 1, failed ? 1 : 0)
   if (profile.steps.length > MAX_STEPS) profile.judged = profile.steps.shift()?.at ?? number
   profile.events++
   if (at > profile.last) {
-    // One long silence makes no rule, many do.
+    // Average long pauses in, so that a single one does not set the norm.
     if (at - profile.last > profile.pause) profile.pause = (profile.pause + at - profile.last) / 2
     profile.last = at
   }
   return true
 }
 
-/** Judges every window up to the last event, and not past `now`; the last one, which is not over yet, for the time being. */
-export function judge(profile: AgentBehavioralProfile, judging: Judging, now: Timestamp): void {
+/** Evaluates all windows up to the last event, but not past `now`. The incomplete last one is provisional. */
+export function evaluateWindows(
+  profile: AgentBehavioralProfile,
+  options: EvaluationOptions,
+  now: Timestamp,
+): void {
   const { steps } = profile
-  const { step } = judging
+  const { step } = options
   const current = Math.floor(Math.min(profile.last, now) / step)
   let [from, to] = [0, 0]
   for (let at = profile.judged + 1; at <= current; at++) {
@@ -88,7 +91,7 @@ export function judge(profile: AgentBehavioralProfile, judging: Judging, now: Ti
     if (next - at > LONG_PAUSE) at = next - 1
     while ((steps[to]?.at ?? current + 1) <= at) to++
     const window = sumOf(steps.slice(from, to))
-    look(profile, window, at, judging)
+    evaluateWindow(profile, window, at, options)
     if (at === current) break
     if (at % WINDOW_STEPS === WINDOW_STEPS - 1) profile.baseline = learnWindow(profile.baseline, window)
     profile.judged = at
@@ -96,24 +99,24 @@ export function judge(profile: AgentBehavioralProfile, judging: Judging, now: Ti
   profile.steps = steps.filter(({ at }) => at > profile.judged - WINDOW_STEPS)
 }
 
-/** Whether it is not known well enough to be judged. */
+/** Whether the profile is still learning its baseline, and so is not scored. */
 export function isLearning({ baseline }: AgentBehavioralProfile): boolean {
-  return baseline.rate.count < LEARNING
+  return baseline.rate.count < WARMUP_WINDOWS
 }
 
-/** Whether nothing was heard of it for much longer than usual. */
+/** Whether the agent has had no events for much longer than its typical pause. */
 export function isSilent(profile: AgentBehavioralProfile, now: Timestamp): boolean {
   return !isLearning(profile) && now - profile.last > Math.max(HOUR, 3 * profile.pause)
 }
 
-function look(
+function evaluateWindow(
   profile: AgentBehavioralProfile,
   window: WindowSum,
   at: number,
-  { step, weights, prognose }: Judging,
+  { step, weights, prognose }: EvaluationOptions,
 ): void {
-  const surprising = surpriseIn(profile.baseline, window, weights)
-  const found = { ...surprising, score: Math.max(surprising.score, foretold(profile, prognose)) }
+  const surprising = scoreWindow(profile.baseline, window, weights)
+  const found = { ...surprising, score: Math.max(surprising.score, forecastScore(profile, prognose)) }
   const tier = behaviorTier(found.score)
   if (tier > 1 && tier >= profile.tier) {
     profile.tier = tier
@@ -137,7 +140,7 @@ function look(
   if (found.score > last.evidence.score) Object.assign(last, { tier, evidence })
 }
 
-function foretold(profile: AgentBehavioralProfile, prognose: Judging['prognose']): number {
+function forecastScore(profile: AgentBehavioralProfile, prognose: EvaluationOptions['prognose']): number {
   try {
     const score = prognose?.(profile) ?? 0
     return score >= 0 && score <= 1 ? score : 0
@@ -151,19 +154,19 @@ function evidenceOf(
   window: WindowSum,
   found: Surprise,
 ): Evidence {
-  const usual = baseline.types.reduce((sum, one) => sum + one.events, 0)
+  const baselineEvents = baseline.types.reduce((sum, one) => sum + one.events, 0)
   const shares = window.types.map(({ type, events }) => ({
     type,
     share: events / window.events,
-    usualShare: (baseline.types.find((one) => one.type === type)?.events ?? 0) / Math.max(1, usual),
+    usualShare: (baseline.types.find((one) => one.type === type)?.events ?? 0) / Math.max(1, baselineEvents),
   }))
   const [mostly] = shares.toSorted((a, b) => b.share - b.usualShare - (a.share - a.usualShare))
   return {
     ...found,
     events: window.events,
-    usualEvents: usualEvents(baseline),
+    usualEvents: expectedEvents(baseline),
     failed: window.events === 0 ? 0 : window.failed / window.events,
-    usualFailed: usualFailures(baseline),
+    usualFailed: expectedFailureRate(baseline),
     newTypes: [...newTypes(baseline, window)],
     mostly: mostly ?? null,
   }

@@ -1,7 +1,7 @@
 import type { Timestamp } from '@askee/core'
 import { z } from 'zod'
 
-/** Something that an agent did. */
+/** One action of an agent, which is a peer or a telemetry source. */
 export interface BehavioralEvent {
   readonly agent: string
   readonly type: string
@@ -14,42 +14,42 @@ const amount = z.number().min(0)
 const share = amount.max(1)
 const name = z.string()
 
-/** How often something of one type happened, and how often it failed. */
+/** The number of events of one type, and how many of them failed. */
 const typeCount = z.object({ type: name, events: amount, failed: amount })
 export type TypeCount = z.output<typeof typeCount>
 
-/** What a number usually is: how many values were learned, their mean and variance. Old values fade. */
-const usual = z.object({ count: z.int().min(0), mean: z.number(), variance: amount })
-export type Usual = Readonly<z.output<typeof usual>>
+/** The count, and the exponentially weighted mean and variance, of a series of values. */
+const runningStats = z.object({ count: z.int().min(0), mean: z.number(), variance: amount })
+export type RunningStats = Readonly<z.output<typeof runningStats>>
 
-/** What is usual of one agent in a window. */
+/** One agent's learned statistics per window. */
 const baseline = z.object({
-  /** 2 √(events + 3/8), whose variance is 1 when events come by chance (F. J. Anscombe, 1948). */
-  rate: usual,
-  /** How far the entropy of types is from that of all windows together. */
-  mixture: usual,
-  /** How far the failed share, as an angle, is from that of all windows together. */
-  failures: usual,
-  /** Windows in which a type occurred that never had before. */
+  /** Statistics of 2 √(events + 3/8), which has variance 1 for Poisson arrivals (F. J. Anscombe, 1948). */
+  rate: runningStats,
+  /** Deviation of a window's type entropy from the long-term entropy. */
+  mixture: runningStats,
+  /** Deviation of a window's arcsine-transformed failure rate from the long-term rate. */
+  failures: runningStats,
+  /** Decayed count of windows that contained a previously unseen type. */
   novel: amount,
-  /** All windows together; old ones fade. */
+  /** Decayed counts by type, over all windows. */
   types: z.array(typeCount),
 })
 export type Baseline = Readonly<z.output<typeof baseline>>
 
-/** How surprising a window is, in all and in each part. */
+/** A window's anomaly score, overall and by part. */
 const surprise = {
   score: share,
-  /** More or fewer events. */
+  /** Score for the number of events. */
   rate: share,
-  /** Other types than usual (entropy). */
+  /** Score for the mix of event types (entropy). */
   mixture: share,
-  /** More failures, or types that never occurred before. */
+  /** Score for failures and previously unseen types. */
   failures: share,
 }
 export type Surprise = Readonly<Record<keyof typeof surprise, number>>
 
-/** Why a window was odd, as numbers beside the usual ones. */
+/** Why a window was anomalous: its measurements beside the baseline's. */
 const evidence = z.object({
   ...surprise,
   events: amount,
@@ -58,47 +58,47 @@ const evidence = z.object({
   usualFailed: share,
   /** Types that never occurred before. */
   newTypes: z.array(name),
-  /** The type that stands out most against its usual share. */
+  /** The type that exceeds its baseline share the most. */
   mostly: z.object({ type: name, share, usualShare: share }).nullable(),
 })
 export type Evidence = Readonly<z.output<typeof evidence>>
 
 const tier = z.union([z.literal(1), z.literal(2), z.literal(3)])
-/** How carefully somebody is treated: 1 as usual, 2 watched, 3 kept apart. */
+/** Risk tier: 1 is normal, 2 is watched, 3 is isolated. */
 export type Tier = z.output<typeof tier>
 
-/** A time of odd behavior, with the highest tier and the oddest window of it. */
+/** A period of anomalous behavior, with the tier and evidence of its worst window. */
 const episode = z.object({
   since: time,
-  /** The end of its last odd window so far. */
+  /** The end of its latest anomalous window. */
   until: time,
   isOver: z.boolean(),
   tier,
   evidence,
 })
-export type Episode = z.output<typeof episode>
+export type AnomalyEpisode = z.output<typeof episode>
 
-/** What happened in a part of a window; `at` counts such parts since 1970. */
+/** The events of one window step. `at` is the step's index since the Unix epoch. */
 const step = z.object({ at: z.int(), types: z.array(typeCount) })
 export type Step = z.output<typeof step>
 
-/** How one agent behaves: what is usual, and what is odd now. Plain data, so that it can be kept. */
+/** One agent's baseline and current anomalies, as serializable data. */
 export const profileSchema = z.object({
   agent: name,
   first: time,
   last: time,
   events: amount,
-  /** How long it usually pauses at most. */
+  /** The agent's typical longest pause between events. */
   pause: amount,
   baseline,
   tier,
-  /** The step in which it last deserved its tier. */
+  /** The last step that confirmed or changed the tier. */
   oddAt: z.int(),
-  /** The last ones, the oldest first. */
+  /** Recent episodes, oldest first. */
   episodes: z.array(episode),
-  /** Steps up to this one are judged for good. */
+  /** The last step whose evaluation is final. */
   judged: z.int(),
-  /** What is needed of them still, and those after them. */
+  /** The steps still needed for the current window, and all later ones. */
   steps: z.array(step),
 })
 export type AgentBehavioralProfile = z.output<typeof profileSchema>

@@ -1,56 +1,56 @@
-import type { Usual } from './records.ts'
+import type { RunningStats } from './records.ts'
 
-export const NOTHING_LEARNED: Usual = { count: 0, mean: 0, variance: 0 }
+export const EMPTY_STATS: RunningStats = { count: 0, mean: 0, variance: 0 }
 
-/** Values after which the oldest hardly count: a week of windows of five minutes, as people's weeks repeat. */
-const MEMORY = 2016
-/** A value further away, in standard deviations, is learned as if it were just so far: an attack teaches little. */
-const BOUND = 3
-/** Below, a bound would keep out what is usual. */
-const FIRST = 12
+/** Effective history length: a week of five-minute windows, to cover weekly patterns. */
+const HISTORY_LENGTH = 2016
+/** Outliers are clamped to this many standard deviations, so that an attack barely shifts the baseline. */
+const CLAMP_SIGMAS = 3
+/** Values to learn before clamping starts. Earlier, it would exclude normal values. */
+const MIN_SAMPLES = 12
 
 /**
- * Learns one more value (exponentially weighted mean and variance).
- * @param noise variance that the value has by chance alone
+ * Adds a value to the exponentially weighted mean and variance.
+ * @param noise the value's sampling variance
  */
-export function learn(usual: Usual, value: number, noise: number): Usual {
-  const { count, mean, variance } = usual
-  const reach = BOUND * Math.sqrt(Math.max(variance, noise))
-  const taken = count < FIRST ? value : Math.min(mean + reach, Math.max(mean - reach, value))
-  const weight = 1 / Math.min(count + 1, MEMORY)
-  const away = taken - mean
+export function updateStats(stats: RunningStats, value: number, noise: number): RunningStats {
+  const { count, mean, variance } = stats
+  const reach = CLAMP_SIGMAS * Math.sqrt(Math.max(variance, noise))
+  const clamped = count < MIN_SAMPLES ? value : Math.min(mean + reach, Math.max(mean - reach, value))
+  const weight = 1 / Math.min(count + 1, HISTORY_LENGTH)
+  const deviation = clamped - mean
   return {
     count: count + 1,
-    mean: mean + weight * away,
-    variance: (1 - weight) * (variance + weight * away * away),
+    mean: mean + weight * deviation,
+    variance: (1 - weight) * (variance + weight * deviation * deviation),
   }
 }
 
-/** The surprise of a chance of one in ten thousand, which is the whole surprise. */
+/** A probability of 10^-4 gives the maximum score. */
 const DECADES = 4
 
-/** 0 for what happens daily, 1 for a chance of one in ten thousand or less: min(1, −log₁₀ p ÷ 4). */
+/** Maps a probability p to a score from 0 to 1: min(1, −log₁₀ p ÷ 4). */
 export function surpriseOf(chance: number): number {
   return Math.min(1, Math.max(0, -Math.log10(chance) / DECADES))
 }
 
 /**
- * How surprising a value is, 0 to 1, by Student's distribution for what is known of the usual one.
- * @param noise variance that the value has by chance alone
+ * Scores a value from 0 to 1 by its two-sided tail probability under Student's t-distribution.
+ * @param noise the value's sampling variance
  */
-export function surprise({ count, mean, variance }: Usual, value: number, noise: number): number {
+export function surprise({ count, mean, variance }: RunningStats, value: number, noise: number): number {
   if (count < 2) return 0
   const distance = Math.abs(value - mean) / Math.sqrt(Math.max(variance, noise) * (1 + 1 / count))
-  return surpriseOf(outside(normalOf(distance, count - 1)))
+  return surpriseOf(tailProbability(normalOf(distance, count - 1)))
 }
 
-/** Student's t as the normal deviate of the same probability (D. L. Wallace, 1959); right to some percent. */
+/** Converts Student's t to the equivalent normal deviate (D. L. Wallace, 1959), within a few percent. */
 function normalOf(t: number, freedom: number): number {
   return ((8 * freedom + 1) / (8 * freedom + 3)) * Math.sqrt(freedom * Math.log1p((t * t) / freedom))
 }
 
-/** Probability that a normal deviate is further from 0 than z (Abramowitz and Stegun, 7.1.26): right to 1.5e-7. */
-function outside(z: number): number {
+/** Two-sided normal tail probability (Abramowitz and Stegun, 7.1.26), accurate to 1.5e-7. */
+function tailProbability(z: number): number {
   const x = z / Math.SQRT2
   const t = 1 / (1 + 0.3275911 * x)
   const series =

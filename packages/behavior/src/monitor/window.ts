@@ -1,19 +1,19 @@
 import type { Step, TypeCount } from './records.ts'
 
-/** Types that are told apart; whoever makes names up does not fill the memory. */
+/** Maximum number of distinct types, so that invented names cannot exhaust memory. */
 export const MAX_TYPES = 200
 const OTHERS = '(others)'
 
-export function countIn(types: TypeCount[], type: string, events: number, failed: number): void {
+export function addCount(types: TypeCount[], type: string, events: number, failed: number): void {
   const known = types.find((one) => one.type === type)
   if (known !== undefined) {
     known.events += events
     known.failed += failed
   } else if (types.length < MAX_TYPES || type === OTHERS) types.push({ type, events, failed })
-  else countIn(types, OTHERS, events, failed)
+  else addCount(types, OTHERS, events, failed)
 }
 
-/** The step of this number, which is put in its place when it is missing. */
+/** Finds the step with this index, inserting it in order if it is missing. */
 export function stepAt(steps: Step[], at: number): Step {
   let [low, high] = [0, steps.length]
   while (low < high) {
@@ -28,7 +28,7 @@ export function stepAt(steps: Step[], at: number): Step {
   return made
 }
 
-/** What happened in a whole window. */
+/** The event totals of one window. */
 export interface WindowSum {
   readonly events: number
   readonly failed: number
@@ -38,16 +38,16 @@ export interface WindowSum {
 export function sumOf(steps: readonly Step[]): WindowSum {
   const types: TypeCount[] = []
   for (const step of steps)
-    for (const { type, events, failed } of step.types) countIn(types, type, events, failed)
+    for (const { type, events, failed } of step.types) addCount(types, type, events, failed)
   const total = (of: (one: TypeCount) => number): number => types.reduce((sum, one) => sum + of(one), 0)
   return { events: total((one) => one.events), failed: total((one) => one.failed), types }
 }
 
-/** How evenly events spread over types. */
+/** The entropy of a distribution of event types. */
 export interface Mixture {
-  /** Shannon entropy in nats, corrected for few events (G. A. Miller, 1955). */
+  /** Shannon entropy in nats, with the small-sample correction of G. A. Miller (1955). */
   readonly entropy: number
-  /** Variance that the entropy of a single event adds: that of n events has an n-th of it. */
+  /** Variance of the entropy estimate for one event. Divide by n for n events. */
   readonly variance: number
 }
 

@@ -1,28 +1,28 @@
-/** Values of one line of a file that has an event a line, and why the rest of it is none. */
-export interface Line {
+/** The JSON values parsed from some text, and the reason if parsing stopped early. */
+export interface ParsedValues {
   readonly values: readonly unknown[]
   readonly why?: string
 }
 
-export function readLine(text: string): Line {
+export function readLine(text: string): ParsedValues {
   const values: unknown[] = []
-  // Old editors end lines by a carriage return alone.
+  // Classic Mac OS line endings are a lone carriage return.
   for (const part of text.split('\r')) {
     const line = part.replace(/^\uFEFF/, '').trim()
     if (line === '') continue
-    const value = parsed(line) ?? parsed(line.replace(/,$/, ''))
-    if (value === undefined) return { values, why: notJson(line) }
+    const value = tryParse(line) ?? tryParse(line.replace(/,$/, ''))
+    if (value === undefined) return { values, why: syntaxErrorOf(line) }
     values.push(value)
   }
   return { values }
 }
 
-/** Whether a text has an event a line, and is no document as a whole. */
-export function hasLines(text: string): boolean {
+/** Whether the text is JSON Lines rather than a single JSON document. */
+export function isJsonLines(text: string): boolean {
   const bare = text.replace(/^\uFEFF/, '').trim()
   if (bare.startsWith('[')) return false
-  // One value over several lines, in which an event may well have a line of its own.
-  if (bare.includes('\n') && (parsed(bare) !== undefined || isCutOff(bare))) return false
+  // A multi-line document may contain an event on a line of its own.
+  if (bare.includes('\n') && (tryParse(bare) !== undefined || isTruncated(bare))) return false
   return text
     .split('\n')
     .some((line) =>
@@ -36,11 +36,11 @@ function isEventField(name: string): boolean {
   return /^(?:type|timestamp)$/i.test(name)
 }
 
-/** Values of a whole document: a list, also one whose end is missing; one event; or an object that holds the list. */
-export function readDocument(text: string): Line {
+/** Parses a document: an array (possibly unterminated), a single event, or an object containing the array. */
+export function readDocument(text: string): ParsedValues {
   const bare = text.replace(/^\uFEFF/, '').replace(/,(\s*\]?\s*)$/, '$1')
-  const document = parsed(bare) ?? parsed(`${bare}]`)
-  if (document === undefined) return { values: [], why: notJson(bare) }
+  const document = tryParse(bare) ?? tryParse(`${bare}]`)
+  if (document === undefined) return { values: [], why: syntaxErrorOf(bare) }
   if (Array.isArray(document)) return { values: document }
   const holdsEvents =
     typeof document === 'object' && document !== null && !Object.keys(document).some(isEventField)
@@ -48,25 +48,28 @@ export function readDocument(text: string): Line {
   return { values: list ?? [document] }
 }
 
-/** The line of a document from which on it is no JSON: the first with which its beginning is wrong and not only cut off. */
-export function wrongLine(text: string): number {
+/**
+ * The line of a document's first syntax error, found by bisecting for the first prefix that is not just
+ * truncated.
+ */
+export function firstInvalidLine(text: string): number {
   const ends = [...text.matchAll(/\n|$/g)].map(({ index }) => index)
   let [low, high] = [0, ends.length - 1]
   while (low < high) {
     const middle = (low + high) >> 1
-    if (isCutOff(text.slice(0, ends[middle]).trimEnd())) low = middle + 1
+    if (isTruncated(text.slice(0, ends[middle]).trimEnd())) low = middle + 1
     else high = middle
   }
   return low + 1
 }
 
-function isCutOff(text: string): boolean {
-  const why = notJson(text)
+function isTruncated(text: string): boolean {
+  const why = syntaxErrorOf(text)
   const position = /at position (\d+)/.exec(why)?.[1]
   return /end of JSON input|Unterminated/.test(why) || Number(position) >= text.length
 }
 
-function parsed(text: string): unknown {
+function tryParse(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
@@ -74,12 +77,12 @@ function parsed(text: string): unknown {
   }
 }
 
-function notJson(text: string): string {
+function syntaxErrorOf(text: string): string {
   try {
     JSON.parse(text)
     return ''
   } catch (error) {
-    // The engine repeats the text around the place, which may be long or of many lines.
+    // Strip the source excerpt from V8's message: it can be long or span lines.
     const { message } = error as Error
     return `it is not JSON: ${message.replace(/, (?:\.{3})?"[\s\S]*$| \(line \d.*$/, '')}`
   }

@@ -16,16 +16,16 @@ const eventSchema = z.object({
   data: z.unknown().optional(),
 })
 
-/** Whether `type` says that something failed: login_failed, http.error, access-denied. */
+/** Matches event types that indicate failure, such as login_failed, http.error and access-denied. */
 const FAILED_TYPE =
   /(?:^|[^a-z])(?:fail(?:ed|ure|s)?|errors?|denied|refused|rejected|blocked|exception|fatal)(?:[^a-z]|$)/i
 const FAILED_WORD = /^(?:fail(?:ed|ure)?|error|denied|refused|rejected|blocked|critical|fatal)$/i
 const FIRST_HTTP_ERROR = 400
 
 /**
- * An event as a web site writes it. Names of fields may be in capitals.
- * @param source what it is of when it does not say
- * @returns the event, or why it is none
+ * Parses a telemetry event. Field names are case-insensitive.
+ * @param source the default if the event names none
+ * @returns the event, or the reason why it is invalid
  */
 export function eventOf(value: unknown, source: string, now: Timestamp): BehavioralEvent | string {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
@@ -45,7 +45,7 @@ export function eventOf(value: unknown, source: string, now: Timestamp): Behavio
   return { agent: read.data.source ?? source, type, at, failed: FAILED_TYPE.test(type) || hasFailed(data) }
 }
 
-/** What `data` says of the outcome, in the ways in which servers say it. */
+/** Whether `data` indicates failure by one of the common server conventions. */
 function hasFailed(data: unknown): boolean {
   if (typeof data !== 'object' || data === null) return false
   const { ok, success, status, level, outcome, result } = data as Record<string, unknown>

@@ -2,61 +2,61 @@ import { open, readdir, stat } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { fileError, hindranceText, type Timestamp } from '@askee/core'
 import type { BehavioralEvent } from '../monitor/records.ts'
-import { type Damage, type FileState, readFile, WHOLE } from './file.ts'
+import { DOCUMENT_ID, type FileState, type ParseError, readFile } from './file.ts'
 
-/** What was not understood in one file. */
-export interface FileDamage {
+/** The parse errors in one file. */
+export interface FileErrors {
   readonly file: string
-  /** All of it; only the first ones are in `first`. */
+  /** Total number of errors. `first` lists only a few. */
   count: number
-  readonly first: Damage[]
+  readonly first: ParseError[]
 }
 
-export interface FolderRead {
-  /** How far each file was read: for the next time. */
+export interface FolderReadResult {
+  /** Read positions, to pass to the next call. */
   readonly files: readonly FileState[]
-  readonly damages: readonly FileDamage[]
+  readonly damages: readonly FileErrors[]
 }
 
-/** Also under the names that rotation gives: events.jsonl.1, events.jsonl-20261220. */
+/** Also matches rotated names, such as events.jsonl.1 and events.jsonl-20261220. */
 const TELEMETRY = /\.jsonl?(?:[.-]\d+)?$/i
 const MAX_SHOWN = 3
-/** Files that are gone are remembered up to here, as they may come back under another name. */
-const MAX_GONE = 10_000
+/** Maximum number of missing files to remember, in case they reappear under another name. */
+const MAX_MISSING_FILES = 10_000
 
 /**
- * Reads what is new in the telemetry of a folder and those below it. Files may grow, be rotated, cut off or vanish meanwhile.
- * @param known `files` of the last time
- * @param take gets each event
- * @throws AskeeError `file/*` when the folder cannot be read
+ * Reads new telemetry from a folder, recursively. Files may grow, rotate, be truncated or vanish meanwhile.
+ * @param known `files` from the previous call
+ * @param onEvent called with each event
+ * @throws AskeeError `file/*` if the folder cannot be read
  */
 export async function readFolder(
   folder: string,
   known: readonly FileState[],
   now: Timestamp,
-  take: (event: BehavioralEvent) => void,
-): Promise<FolderRead> {
+  onEvent: (event: BehavioralEvent) => void,
+): Promise<FolderReadResult> {
   const paths = await telemetryIn(folder)
   const files = new Map<string, FileState>()
-  const damages: FileDamage[] = []
+  const damages: FileErrors[] = []
   const keyOf = (path: string, id: string): string => `${id} ${path}`
-  const there = new Map(known.map((one) => [keyOf(one.path, one.id), one]))
-  /** By id alone, the first one. */
+  const byPathAndId = new Map(known.map((one) => [keyOf(one.path, one.id), one]))
+  /** The first known state for each id, regardless of path. */
   const logs = new Map(known.toReversed().map((one) => [one.id, one]))
   for (const path of paths) {
-    const damage: FileDamage = { file: path, count: 0, first: [] }
-    const refuse = (one: Damage): void => {
-      if (++damage.count <= MAX_SHOWN) damage.first.push(one)
+    const errors: FileErrors = { file: path, count: 0, first: [] }
+    const onError = (one: ParseError): void => {
+      if (++errors.count <= MAX_SHOWN) errors.first.push(one)
     }
     const source = relative(folder, path).replace(TELEMETRY, '')
     const find = (id: string): FileState | undefined => {
-      // Rotation renames and copies: what begins with the same line is the same log.
-      return there.get(keyOf(path, id)) ?? (id === WHOLE ? undefined : logs.get(id))
+      // Rotation renames and copies files, so the same first line means the same log.
+      return byPathAndId.get(keyOf(path, id)) ?? (id === DOCUMENT_ID ? undefined : logs.get(id))
     }
     try {
       const file = await open(path, 'r')
       try {
-        const state = await readFile({ path, source, now, take, refuse }, file, find)
+        const state = await readFile({ path, source, now, onEvent, onError }, file, find)
         if (state !== undefined) {
           files.set(path, state)
           if (!logs.has(state.id)) logs.set(state.id, state)
@@ -65,14 +65,14 @@ export async function readFolder(
         await file.close()
       }
     } catch (error) {
-      // It went away since the folder was read.
+      // The file was deleted after the folder was listed.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') continue
-      refuse({ line: 0, why: hindranceText(error) })
+      onError({ line: 0, why: hindranceText(error) })
     }
-    if (damage.count > 0) damages.push(damage)
+    if (errors.count > 0) damages.push(errors)
   }
-  const gone = known.filter((one) => !files.has(one.path))
-  return { files: [...files.values(), ...gone.slice(0, MAX_GONE)], damages }
+  const missing = known.filter((one) => !files.has(one.path))
+  return { files: [...files.values(), ...missing.slice(0, MAX_MISSING_FILES)], damages }
 }
 
 async function telemetryIn(folder: string): Promise<readonly string[]> {

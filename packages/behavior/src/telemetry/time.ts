@@ -2,14 +2,14 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 
 const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
 const DAY: Milliseconds = 86_400_000
-/** Nothing that is watched is older than this; a smaller number counts something else than time. */
+/** The earliest plausible event time. A smaller number is probably not a timestamp. */
 const EARLIEST: Timestamp = Date.UTC(2000, 0, 1)
 
 const CLOCK = String.raw`(\d{1,2}):?(\d{2})(?::?(\d{2})(?:[.,](\d+))?)?`
 const ZONE = String.raw`\s*(Z|UTC|GMT|[+-]\d{2}(?::?\d{2})?)?`
-/** 2026-12-20T10:00:05.250+01:00 and what is near to it. */
+/** ISO 8601 and close variants, such as 2026-12-20T10:00:05.250+01:00. */
 const YEAR_FIRST = new RegExp(String.raw`^(\d{4})([-/.]?)(\d{1,2})\2(\d{1,2})(?:[T ]+${CLOCK}${ZONE})?$`, 'i')
-/** Of mail, HTTP and the logs of web servers: Sun, 20 Dec 2026 10:00:05 GMT and 20/Dec/2026:10:00:05 +0100. */
+/** Mail, HTTP and access log formats: Sun, 20 Dec 2026 10:00:05 GMT and 20/Dec/2026:10:00:05 +0100. */
 const MONTH_NAMED = new RegExp(
   String.raw`^(?:[a-z]{3},\s*)?(\d{1,2})[ /-]([a-z]{3})[ /-](\d{4})[: ]\s*${CLOCK}${ZONE}$`,
   'i',
@@ -18,9 +18,9 @@ const MONTH_NAMED = new RegExp(
 const YEAR_LAST = new RegExp(String.raw`^(\d{1,2})([-/.])(\d{1,2})\2(\d{4})(?:[T, ]+${CLOCK}${ZONE})?$`, 'i')
 
 /**
- * A time as telemetry writes it: Unix seconds, milliseconds, microseconds or nanoseconds, or a date. Without a zone it is UTC.
- * @param now what is more than a day later was not written by a right clock
- * @returns the time, or why it is none
+ * Parses a date, or Unix time in seconds, milliseconds, microseconds or nanoseconds. The default zone is UTC.
+ * @param now times more than a day after this are rejected
+ * @returns the time, or the reason why it is invalid
  */
 export function timeOf(value: number | string, now: Timestamp): Timestamp | string {
   const text = String(value).trim()
@@ -53,7 +53,7 @@ function dateOf(text: string): Timestamp | string {
   if (last === null) return Number.NaN
   const [, one, separator, other, year, ...rest] = last
   const [a, b] = [Number(one), Number(other)]
-  // With points the day comes first everywhere; otherwise only the numbers can tell.
+  // With dots, the day always comes first. Otherwise only a number above 12 resolves the order.
   if (separator === '.' || a > 12 || a === b) return utc(Number(year), b, a, rest)
   if (b > 12) return utc(Number(year), a, b, rest)
   return `${text} can mean two different dates. Write the time like 2026-12-20T10:00:05Z`
@@ -62,7 +62,7 @@ function dateOf(text: string): Timestamp | string {
 function utc(year: number, month: number, day: number, rest: readonly (string | undefined)[]): Timestamp {
   const [hours = '0', minutes = '0', seconds = '0', fraction = '', zone = ''] = rest
   const midnight = new Date(Date.UTC(year, month - 1, day))
-  // 31 February is no day, though it can be counted.
+  // Reject dates such as 31 February, which `Date.UTC` would roll over.
   const isDay = midnight.getUTCMonth() === month - 1 && midnight.getUTCDate() === day
   if (!isDay || Number(hours) > 24 || Number(minutes) > 59 || Number(seconds) > 60) return Number.NaN
   const clock = (Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds) + Number(`0.${fraction || 0}`)

@@ -1,0 +1,2 @@
+/** @deprecated Use {@link PartnerStatus}. */
+export type { PartnerStatus as PartnerStanding } from './markers/markers.ts'
