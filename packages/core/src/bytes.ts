@@ -1,7 +1,7 @@
 /** Small, allocation-conscious helpers over `Uint8Array`, the same in Node and in a browser. */
 
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
-/** Characters made at a time: more arguments overflow the stack. */
+/** Bytes converted per call. More arguments would overflow the stack. */
 const SLICE = 8192
 
 /** Lower-case hexadecimal text of `bytes`. */
@@ -24,7 +24,7 @@ export function fromHex(text: string): Uint8Array {
   return bytes
 }
 
-/** Letters are 64 and more, digits below; both count from there. */
+/** Returns the value of a hexadecimal digit: its low four bits, plus 9 for letters (codes from 64 up). */
 function hexDigit(text: string, at: number): number {
   const code = text.charCodeAt(at)
   return (code & 15) + 9 * (code >> 6)
@@ -38,7 +38,10 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(binary)
 }
 
-/** Bytes of a base64 text. @throws DOMException when it is none */
+/**
+ * Decodes base64 text.
+ * @throws DOMException if the text is not valid base64
+ */
 export function fromBase64(text: string): Uint8Array {
   return Uint8Array.from(atob(text), (character) => character.charCodeAt(0))
 }
@@ -53,7 +56,7 @@ export function fromUtf8(bytes: Uint8Array): string {
   return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
 }
 
-/** The parts one after the other in one new array. */
+/** Concatenates the parts into a new array. */
 export function concat(...parts: readonly Uint8Array[]): Uint8Array {
   let length = 0
   for (const part of parts) length += part.byteLength
@@ -69,7 +72,7 @@ export function concat(...parts: readonly Uint8Array[]): Uint8Array {
 /** Whether both arrays hold the same bytes. Not constant-time: never use it on secrets. */
 export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   if (a.byteLength !== b.byteLength) return false
-  // Fifty times faster for a megabyte, where there is one.
+  // Where `Buffer` exists, it is fifty times faster for a megabyte.
   if (typeof Buffer !== 'undefined') return Buffer.compare(a, b) === 0
   for (let at = 0; at < a.byteLength; at++) if (a[at] !== b[at]) return false
   return true

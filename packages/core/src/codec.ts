@@ -4,7 +4,7 @@ import type { z } from 'zod'
 import { bytesEqual } from './bytes.ts'
 import { AskeeError } from './errors.ts'
 
-/** Codes thrown while bytes from outside are parsed. */
+/** Error codes for untrusted bytes that fail to decode. */
 export type CodecErrorCode = 'codec/too-large' | 'codec/malformed' | 'codec/not-canonical' | 'codec/schema'
 
 /** Canonical dag-cbor of `value`: shortest integers, 64-bit floats, map keys by length and then by bytes. */
@@ -13,12 +13,11 @@ export function encode(value: unknown): Uint8Array {
 }
 
 /**
- * A value from bytes that came from a peer, a file or a person.
+ * Decodes untrusted dag-cbor, checking size, well-formedness, canonical form and the schema, in that order.
  *
- * Checked in this order: size, well-formedness, canonical form, schema. A whole number may come as an integer or as a
- * 64-bit float: languages that tell the two apart write `0.0` for a field of fractions. The bytes differ, so digests and
- * signatures of a document are over its bytes as received, never over the value encoded again.
- * @param maxBytes largest accepted size
+ * A whole number may be encoded as an integer or as a 64-bit float, because some languages write `0.0` for a float
+ * field. The bytes differ, so digests and signatures must cover the received bytes, never a re-encoded value.
+ * @param maxBytes maximum accepted size
  * @throws AskeeError `codec/*`
  */
 export function decode<S extends z.ZodType>(bytes: Uint8Array, schema: S, maxBytes: number): z.output<S> {
@@ -55,8 +54,8 @@ export function decode<S extends z.ZodType>(bytes: Uint8Array, schema: S, maxByt
 }
 
 /**
- * A value checked against its schema.
- * @throws AskeeError `codec/schema` naming the first offending field
+ * Validates a value against a schema.
+ * @throws AskeeError `codec/schema` naming the first invalid field
  */
 export function parse<S extends z.ZodType>(value: unknown, schema: S): z.output<S> {
   const result = schema.safeParse(value)
@@ -68,7 +67,7 @@ export function parse<S extends z.ZodType>(value: unknown, schema: S): z.output<
   return result.data
 }
 
-/** A number that was received as a float: JavaScript alone does not tell 0.0 from 0. */
+/** Marks a number that was encoded as a float, since JavaScript does not distinguish 0.0 from 0. */
 class Float {
   readonly value: number
   constructor(value: number) {
@@ -84,7 +83,7 @@ class FloatTokenizer extends cborg.Tokenizer {
   }
 }
 
-/** The canonical form of what `bytes` say, floats as floats. */
+/** Re-encodes `bytes` canonically, keeping floats as floats. */
 function encodeKeepingFloats(bytes: Uint8Array): Uint8Array {
   const { decodeOptions, encodeOptions } = dagCbor
   const tokenizer = new FloatTokenizer(bytes, decodeOptions)

@@ -14,7 +14,7 @@ export class AskeeError<Code extends string = string, Details extends object = o
   }
 }
 
-/** The code of an error, or undefined when it is none of ours. */
+/** Returns the code of an `AskeeError`, or undefined for any other value. */
 export function errorCode(error: unknown): string | undefined {
   return error instanceof AskeeError ? error.code : undefined
 }
@@ -23,14 +23,14 @@ const MAX_CODE_CHARACTERS = 64
 const CODE = /^(?:internal|[a-z][a-z0-9-]*\/[a-z0-9][a-z0-9-]*)$/
 
 /**
- * Whether a text can be a code: `area/what-happened`, or `internal` for what is told to nobody; 64 characters at most. What a
- * peer says is its reason is taken for nothing else: it goes to logs, to terminals and into decisions.
+ * Whether a string is a valid error code: `area/what-happened`, or `internal` for undisclosed errors, of at most 64
+ * characters. A reason sent by a peer must pass this check, because it reaches logs, terminals and decisions.
  */
 export function isErrorCode(text: string): boolean {
   return text.length <= MAX_CODE_CHARACTERS && CODE.test(text)
 }
 
-/** One line about any thrown value, for logs and messages. */
+/** Formats any thrown value for logs and messages. */
 export function errorText(error: unknown): string {
   if (error instanceof AskeeError) return `${error.code}: ${error.message}`
   if (error instanceof Error) return `${error.name}: ${error.message}`

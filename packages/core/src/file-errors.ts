@@ -1,7 +1,7 @@
 import { AskeeError } from './errors.ts'
 
-/** What hindered, by the code of Node or SQLite: our code, and the words for people. */
-const HINDRANCES: readonly [codes: RegExp, hindrance: string, text: string][] = [
+/** Maps Node and SQLite error codes to the suffix of a `file/*` code and a message for the user. */
+const FILE_ERRORS: readonly [codes: RegExp, kind: string, text: string][] = [
   [/^(ENOSPC|SQLITE_FULL)$/, 'disk-full', 'the disk is full. Free some space and try again'],
   [/^EDQUOT$/, 'disk-full', 'your disk quota is used up. Free some space and try again'],
   [/^(EACCES|EPERM|SQLITE_PERM)$/, 'no-permission', 'this user has no permission for it'],
@@ -17,36 +17,39 @@ const HINDRANCES: readonly [codes: RegExp, hindrance: string, text: string][] = 
 ]
 
 /**
- * An error of the file system or of SQLite as people understand it: which file, what hindered, and what helps.
- * @param path the file, where the error does not name it
- * @returns an error `file/*`; undefined when `error` is none of theirs, or nobody knows the file and it matters which
+ * Converts a file system or SQLite error into one that names the file, the cause and the remedy.
+ * @param path the file, if the error does not name it
+ * @returns a `file/*` error, or undefined if the error is not recognized or is useless without a path
  */
 export function fileError(error: unknown, path?: string): AskeeError | undefined {
   if (error instanceof AskeeError) return undefined
   const { path: named, dest } = (error ?? {}) as { path?: unknown; dest?: unknown }
   const where = path ?? dest ?? named
-  const found = hindranceOf(error)
+  const found = classify(error)
   if (found === undefined) return undefined
-  const [, hindrance, text] = found
+  const [, kind, text] = found
   if (typeof where === 'string') {
-    return new AskeeError(`file/${hindrance}`, `${where}: ${text}.`, { path: where }, { cause: error })
+    return new AskeeError(`file/${kind}`, `${where}: ${text}.`, { path: where }, { cause: error })
   }
-  // Whichever file it was, the remedy is the same.
-  return hindrance.startsWith('disk-') || hindrance === 'too-many-open'
-    ? new AskeeError(`file/${hindrance}`, `${text}.`, {}, { cause: error })
+  // These remedies do not depend on the file.
+  return kind.startsWith('disk-') || kind === 'too-many-open'
+    ? new AskeeError(`file/${kind}`, `${text}.`, {}, { cause: error })
     : undefined
 }
 
-/** What hindered alone, for a sentence that names the file itself; the system's code for what is rare. */
-export function hindranceText(error: unknown): string {
-  return hindranceOf(error)?.[2] ?? String((error as { code?: unknown } | undefined)?.code ?? error)
+/**
+ * Returns the cause of a file error without the path, for a message that already names the file. Falls back to the
+ * system's error code.
+ */
+export function fileErrorReason(error: unknown): string {
+  return classify(error)?.[2] ?? String((error as { code?: unknown } | undefined)?.code ?? error)
 }
 
-function hindranceOf(error: unknown): (typeof HINDRANCES)[number] | undefined {
+function classify(error: unknown): (typeof FILE_ERRORS)[number] | undefined {
   const { code, syscall } = (error ?? {}) as { code?: unknown; syscall?: unknown }
-  // To make a folder and all above it, Node is refused with other codes than the system's.
+  // Node's recursive mkdir reports different codes than the system call.
   const made = syscall === 'mkdir' ? MKDIR[String(code)] : undefined
-  return HINDRANCES.find(([codes]) => codes.test(made ?? String(code)))
+  return FILE_ERRORS.find(([codes]) => codes.test(made ?? String(code)))
 }
 
 const MKDIR: Readonly<Record<string, string>> = { EEXIST: 'ENOTDIR', ENOENT: 'EROFS' }

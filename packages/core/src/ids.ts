@@ -6,13 +6,13 @@ export type Brand<T, Name extends string> = T & { readonly [brand]: Name }
 
 /** libp2p peer id of an Ed25519 key in base58btc, e.g. `12D3KooW…`. */
 export type NodeId = Brand<string, 'NodeId'>
-/** SHA-256 in lower-case hexadecimal, 64 characters: the name of a block of bytes. */
+/** A SHA-256 hash as 64 lower-case hexadecimal characters. It identifies a block. */
 export type Digest = Brand<string, 'Digest'>
 /** Digest of a signed campaign manifest. */
 export type CampaignId = Brand<string, 'CampaignId'>
 /** `<campaign id>/<index of the input>`. */
 export type TaskId = Brand<string, 'TaskId'>
-/** One replica of one task given to one node; 128 random bits in hexadecimal. */
+/** Identifies the assignment of one task replica to one node: 128 random bits in hexadecimal. */
 export type LeaseId = Brand<string, 'LeaseId'>
 /** Unit of work done by instrumented WebAssembly; see docs/determinism.md. */
 export type Fuel = Brand<bigint, 'Fuel'>
@@ -21,7 +21,7 @@ export type Milliseconds = number
 /** Milliseconds since 1970-01-01T00:00:00Z, by this machine's wall clock. */
 export type Timestamp = number
 
-/** The 32 bytes that a digest names. */
+/** Returns the 32 raw bytes of a digest. */
 export function digestBytes(digest: Digest): Uint8Array {
   return fromHex(digest)
 }

@@ -1,7 +1,7 @@
 /**
- * Floor 0: what every package stands on. Ids, bytes, canonical encoding, errors with codes, the ports to the
- * outside (time, entropy, timers, log, mesh, blocks) with their adapters for the real machine, and life cycle.
- * Bundlers for a browser get `browser.ts` under the same name.
+ * The base layer of every package: ids, bytes, canonical encoding, coded errors, the start/stop life cycle, and the
+ * ports for time, randomness, logging, the mesh and block storage, with their Node adapters. Browser bundles resolve to
+ * `browser.ts` instead.
  */
 export * from './adapters/hash.ts'
 export * from './adapters/pino-logger.ts'

@@ -1,14 +1,15 @@
-/** A part with a life: created by a factory, started once, stopped once. */
+/** A component with a life cycle: created by a factory, started once and stopped once. */
 export interface Startable {
-  /** Resolves when the part is ready. An abort of `signal` gives up and leaves nothing behind. */
+  /** Resolves when the component is ready. Aborting `signal` cancels the start and releases all resources. */
   start(signal?: AbortSignal): Promise<void>
   /** Releases everything; safe to call when not started and more than once. */
   stop(): Promise<void>
 }
 
 /**
- * Starts parts in order; when one fails the started ones are stopped in reverse and the error is thrown.
- * @returns a function that stops all in reverse order, going on past errors and throwing the first
+ * Starts components in order. If one fails, those already started are stopped in reverse order and the error is
+ * rethrown.
+ * @returns a function that stops all components in reverse order, continuing past errors and then throwing the first
  */
 export async function startAll(
   parts: readonly Startable[],

@@ -5,8 +5,8 @@ import { bytesEqual, fromBase64, fromHex, toBase64, toHex } from '../src/index.t
 const bytes = fc.uint8Array({ maxLength: 20_000 })
 const options = { seed: 4, numRuns: 200 }
 
-describe('bytes as text', () => {
-  it('DSH-1 are written as Node writes them, and read back', () => {
+describe('byte helpers', () => {
+  it('DSH-1 encodes hex and base64 like Node and decodes them again', () => {
     fc.assert(
       fc.property(bytes, (given) => {
         expect(toHex(given)).toBe(Buffer.from(given).toString('hex'))
@@ -18,7 +18,7 @@ describe('bytes as text', () => {
     )
   })
 
-  it('DSH-1 are compared alike where there is no Buffer', () => {
+  it('DSH-1 compares bytes in an environment without Buffer', () => {
     const node = globalThis.Buffer
     const [a, b, c] = [Uint8Array.of(1, 2), Uint8Array.of(1, 2), Uint8Array.of(1, 3)]
     try {
@@ -29,7 +29,7 @@ describe('bytes as text', () => {
     }
   })
 
-  it.each(['abc', 'zz', '0x'])('CON-4 refuses %s, which is no hexadecimal text', (text) => {
+  it.each(['abc', 'zz', '0x'])('CON-4 rejects the invalid hexadecimal text %s', (text) => {
     expect(() => fromHex(text)).toThrow(RangeError)
   })
 })

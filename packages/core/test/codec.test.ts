@@ -11,8 +11,8 @@ const refusal = (hex: string): unknown => {
   }
 }
 
-describe('what is decoded', () => {
-  it('NET-6 takes a whole number as an integer and as the 64-bit float that other languages write', () => {
+describe('decoding', () => {
+  it('NET-6 accepts a whole number encoded as an integer or as a 64-bit float', () => {
     const schema = z.strictObject({ a: z.number(), leastReputation: z.number().min(0) })
     const value = { a: 1, leastReputation: 0 }
     // {"a": 1, "leastReputation": 0.0}, as go-ipld-prime writes it.
@@ -23,7 +23,7 @@ describe('what is decoded', () => {
     expect(decode(bytes('83fb3ff0000000000000fb3fe000000000000001'), z.unknown(), 100)).toEqual([1, 0.5, 1])
   })
 
-  it('NET-6 refuses every other second form of a value', () => {
+  it('NET-6 rejects all other non-canonical encodings', () => {
     const forms = {
       'a float of 16 bits': 'f90000',
       'a float of 32 bits': 'fa3f000000',

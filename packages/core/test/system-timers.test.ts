@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { systemTimers } from '../src/adapters/system.ts'
 
-describe('timers of the system', () => {
-  it('GOV-6 M-7 wake the process once for all that repeats each second', async () => {
+describe('system timers', () => {
+  it('GOV-6 M-7 runs all one-second intervals in a single wake-up', async () => {
     let calls = 0
     let isSameTurn = false
     const ends = [
@@ -25,13 +25,13 @@ describe('timers of the system', () => {
     expect(calls).toBe(before)
   })
 
-  it('GOV-6 go on at the next second when a callback begins itself anew', async () => {
+  it('GOV-6 defers an interval created by a callback to the next tick', async () => {
     let calls = 0
     let end = () => {}
     await new Promise<void>((resolve) => {
       const again = () => {
         end()
-        // Called again in the same turn, it would go on for ever.
+        // If the new interval ran in the same tick, this would loop forever.
         if (++calls < 5) end = systemTimers.every(1000, again)
         resolve()
       }

@@ -8,11 +8,11 @@ import {
   type Timers,
   type Timestamp,
 } from '@askee/core'
-import type { HeldProcess, InputSight, Order, TaskHold, Told } from './messages.ts'
+import type { InputSourceStatus, TaskHandle, TaskProcess, WatcherCommand, WatcherEvent } from './messages.ts'
 
-interface Held {
-  readonly process: HeldProcess
-  /** By the agent's own hand. */
+interface RegisteredTask {
+  readonly process: TaskProcess
+  /** Whether the agent froze this task individually. */
   isFrozen: boolean
 }
 
@@ -22,36 +22,39 @@ export interface FreezerComponents {
 }
 
 export interface FreezerInit {
-  /** How long the process stays when no task is left. Default 30 s. */
+  /** How long the watcher process stays alive after the last task ends. Default: 30 s. */
   readonly idle?: Milliseconds
 }
 
-/** Freezes all tasks at input, and thaws them when it is told to. */
+/** Freezes all tasks on user input, and thaws them on request. */
 export interface Freezer extends Startable {
-  /** A task begins in this process. It is frozen at once when all others are. */
-  hold(process: HeldProcess): TaskHold
-  /** Whether input freezes tasks; at first it does. */
+  /** Registers a task's process. It is frozen immediately if all tasks are frozen. */
+  hold(process: TaskProcess): TaskHandle
+  /** Sets whether user input freezes tasks. Initially it does. */
   heed(input: boolean): void
-  /** Freezes all tasks, also those that come. */
+  /** Freezes all tasks, including those registered later. */
   freeze(): void
-  /** Thaws all tasks. Input that nobody here has heard of yet wins. */
+  /** Thaws all tasks, unless there has been input that `onInput` has not yet reported. */
   thaw(): void
-  /** Told of input at most once a second. While it is heeded, tasks stand still by then. */
+  /**
+   * Subscribes to user input, reported at most once per second. If input freezes tasks, they are already frozen by
+   * then.
+   */
   onInput(listener: (at: Timestamp) => void): () => void
-  /** Told every few seconds, while tasks are there, how late other programs wake up. */
+  /** Subscribes to the system's wake-up latency, reported every five seconds while tasks run. */
   onLate(listener: (late: Milliseconds) => void): () => void
-  /** What is watched, and what cannot be; null while no task is there. */
-  sights(): readonly InputSight[] | null
+  /** Returns the status of each input source, or null while the watcher process is not running. */
+  sights(): readonly InputSourceStatus[] | null
 }
 
 const PROGRAM = fileURLToPath(new URL('../../../apps/cli/bin/freezer.js', import.meta.url))
-/** It does next to nothing: small heaps are enough. */
+/** Node flags for the watcher process, which needs only a small heap. */
 const FLAGS = ['--max-semi-space-size=1', '--max-old-space-size=32', '--no-warnings']
 const IDLE: Milliseconds = 30_000
-/** Before a process that died is started again. */
-const RESTART: Milliseconds = 1000
-/** Where a person's display is, and who may open it. */
-const SURROUNDINGS = [
+/** Delay before restarting a watcher process that died. */
+const RESTART_DELAY_MS: Milliseconds = 1000
+/** Environment variables that the watcher needs to connect to the user's display. */
+const DISPLAY_VARIABLES = [
   'DISPLAY',
   'WAYLAND_DISPLAY',
   'XAUTHORITY',
@@ -59,26 +62,26 @@ const SURROUNDINGS = [
   'DBUS_SESSION_BUS_ADDRESS',
   'HOME',
 ]
-/** A read of an input device keeps a thread. */
+/** Thread pool size. Each pending read of an input device blocks one thread. */
 const THREADS = '64'
 
-/** The process is there while tasks are: an idle agent pays nothing for it. */
+/** Creates a freezer. Its watcher process runs only while there are tasks, so it costs an idle agent nothing. */
 export function createFreezer(components: FreezerComponents, init: FreezerInit = {}): Freezer {
-  return new OutsideFreezer(components, init.idle ?? IDLE)
+  return new ProcessFreezer(components, init.idle ?? IDLE)
 }
 
-class OutsideFreezer implements Freezer {
+class ProcessFreezer implements Freezer {
   readonly #components: FreezerComponents
   readonly #idle: Milliseconds
-  readonly #held = new Map<number, Held>()
+  readonly #tasks = new Map<number, RegisteredTask>()
   readonly #listeners = new Set<(at: Timestamp) => void>()
   readonly #lateListeners = new Set<(late: Milliseconds) => void>()
   #process: ChildProcess | null = null
-  #sights: readonly InputSight[] | null = null
-  #heeds = true
-  #stand = false
+  #statuses: readonly InputSourceStatus[] | null = null
+  #freezesOnInput = true
+  #allFrozen = false
   #seen: Timestamp = 0
-  #cancelEnd = (): void => {}
+  #cancelTimer = (): void => {}
 
   constructor(components: FreezerComponents, idle: Milliseconds) {
     this.#components = components
@@ -88,37 +91,37 @@ class OutsideFreezer implements Freezer {
   async start(): Promise<void> {}
 
   async stop(): Promise<void> {
-    this.#cancelEnd()
-    this.#held.clear()
+    this.#cancelTimer()
+    this.#tasks.clear()
     this.#end()
   }
 
-  hold(process: HeldProcess): TaskHold {
-    const held: Held = { process, isFrozen: false }
-    this.#cancelEnd()
-    this.#held.set(process.pid, held)
-    if (this.#process === null) this.#begin()
-    else this.#order({ type: 'hold', process })
+  hold(process: TaskProcess): TaskHandle {
+    const task: RegisteredTask = { process, isFrozen: false }
+    this.#cancelTimer()
+    this.#tasks.set(process.pid, task)
+    if (this.#process === null) this.#spawn()
+    else this.#send({ type: 'hold', process })
     return {
-      freeze: () => this.#turn(held, true),
-      thaw: () => this.#turn(held, false),
-      release: () => this.#release(held),
+      freeze: () => this.#setFrozen(task, true),
+      thaw: () => this.#setFrozen(task, false),
+      release: () => this.#release(task),
     }
   }
 
   heed(input: boolean): void {
-    this.#heeds = input
-    this.#order({ type: 'heed', input })
+    this.#freezesOnInput = input
+    this.#send({ type: 'heed', input })
   }
 
   freeze(): void {
-    this.#stand = true
-    this.#order({ type: 'stand' })
+    this.#allFrozen = true
+    this.#send({ type: 'stand' })
   }
 
   thaw(): void {
-    this.#stand = false
-    this.#order({ type: 'go-on', seen: this.#seen })
+    this.#allFrozen = false
+    this.#send({ type: 'go-on', seen: this.#seen })
   }
 
   onInput(listener: (at: Timestamp) => void): () => void {
@@ -131,35 +134,35 @@ class OutsideFreezer implements Freezer {
     return () => this.#lateListeners.delete(listener)
   }
 
-  sights(): readonly InputSight[] | null {
-    return this.#sights
+  sights(): readonly InputSourceStatus[] | null {
+    return this.#statuses
   }
 
-  #turn(held: Held, isFrozen: boolean): void {
-    held.isFrozen = isFrozen
-    this.#order({ type: isFrozen ? 'freeze' : 'thaw', pid: held.process.pid })
+  #setFrozen(task: RegisteredTask, isFrozen: boolean): void {
+    task.isFrozen = isFrozen
+    this.#send({ type: isFrozen ? 'freeze' : 'thaw', pid: task.process.pid })
   }
 
-  #release(held: Held): void {
-    const { pid } = held.process
-    if (this.#held.get(pid) !== held) return
-    this.#held.delete(pid)
-    this.#order({ type: 'release', pid })
-    if (this.#held.size > 0) return
-    this.#cancelEnd()
-    this.#cancelEnd = this.#components.timers.after(this.#idle, () => this.#end())
+  #release(task: RegisteredTask): void {
+    const { pid } = task.process
+    if (this.#tasks.get(pid) !== task) return
+    this.#tasks.delete(pid)
+    this.#send({ type: 'release', pid })
+    if (this.#tasks.size > 0) return
+    this.#cancelTimer()
+    this.#cancelTimer = this.#components.timers.after(this.#idle, () => this.#end())
   }
 
-  #begin(): void {
+  #spawn(): void {
     const child = spawn(process.execPath, [...FLAGS, PROGRAM], {
       env: {
         UV_THREADPOOL_SIZE: THREADS,
         ...Object.fromEntries(
-          SURROUNDINGS.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : [])),
+          DISPLAY_VARIABLES.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : [])),
         ),
       },
       cwd: '/',
-      // In a session of its own: what keeps the agent's busy shall not keep it from freezing.
+      // A separate session has its own scheduling group, so load in the agent's session cannot delay freezing.
       detached: process.platform !== 'win32',
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       windowsHide: true,
@@ -167,46 +170,46 @@ class OutsideFreezer implements Freezer {
     const gone = (why: string): void => {
       if (this.#process !== child) return
       this.#process = null
-      this.#sights = null
+      this.#statuses = null
       this.#components.logger.warn({ why }, 'input is not being watched: the watcher process ended')
-      this.#cancelEnd()
-      this.#cancelEnd = this.#components.timers.after(RESTART, () => {
-        if (this.#held.size > 0 && this.#process === null) this.#begin()
+      this.#cancelTimer()
+      this.#cancelTimer = this.#components.timers.after(RESTART_DELAY_MS, () => {
+        if (this.#tasks.size > 0 && this.#process === null) this.#spawn()
       })
     }
     child.once('error', (error) => gone(errorText(error)))
     child.once('exit', (code, signal) => gone(`exit ${code ?? signal}`))
-    child.on('message', (told) => this.#hear(told as Told))
+    child.on('message', (event) => this.#onEvent(event as WatcherEvent))
     this.#process = child
-    this.#order({ type: 'heed', input: this.#heeds })
-    if (this.#stand) this.#order({ type: 'stand' })
-    for (const { process, isFrozen } of this.#held.values()) {
-      this.#order({ type: 'hold', process })
-      if (isFrozen) this.#order({ type: 'freeze', pid: process.pid })
+    this.#send({ type: 'heed', input: this.#freezesOnInput })
+    if (this.#allFrozen) this.#send({ type: 'stand' })
+    for (const { process, isFrozen } of this.#tasks.values()) {
+      this.#send({ type: 'hold', process })
+      if (isFrozen) this.#send({ type: 'freeze', pid: process.pid })
     }
   }
 
   #end(): void {
     const child = this.#process
     this.#process = null
-    this.#sights = null
+    this.#statuses = null
     if (child?.connected) child.disconnect()
   }
 
-  #order(order: Order): void {
-    if (this.#process?.connected) this.#process.send(order, () => undefined)
+  #send(command: WatcherCommand): void {
+    if (this.#process?.connected) this.#process.send(command, () => undefined)
   }
 
-  #hear(told: Told): void {
-    if (told.type === 'sights') {
-      this.#sights = told.sights
+  #onEvent(event: WatcherEvent): void {
+    if (event.type === 'sights') {
+      this.#statuses = event.sights
       return
     }
-    if (told.type === 'late') {
-      for (const listener of this.#lateListeners) listener(told.late)
+    if (event.type === 'late') {
+      for (const listener of this.#lateListeners) listener(event.late)
       return
     }
-    this.#seen = told.at
-    for (const listener of this.#listeners) listener(told.at)
+    this.#seen = event.at
+    for (const listener of this.#listeners) listener(event.at)
   }
 }

@@ -1,7 +1,14 @@
 /**
- * Floor 1: freezes all tasks the moment the person uses the machine. A small process of its own watches for input and signals the
- * tasks itself, so that nothing which keeps the agent busy delays it. It is there while tasks are.
+ * Freezes all tasks as soon as the user uses the machine. A small separate process watches for input and signals the
+ * tasks itself, so that a busy agent cannot delay it. That process runs only while there are tasks.
  */
+
+export * from './deprecated.ts'
 export { createFreezer, type Freezer, type FreezerComponents, type FreezerInit } from './freezer.ts'
-export { hurry } from './hurry.ts'
-export { type HeldProcess, type InputSight, type TaskHold, TOUCH } from './messages.ts'
+export {
+  type InputSourceStatus,
+  SIMULATED_INPUT_SIGNAL,
+  type TaskHandle,
+  type TaskProcess,
+} from './messages.ts'
+export { restorePriority } from './restore-priority.ts'

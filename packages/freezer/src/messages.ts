@@ -1,43 +1,43 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 
-/** A process of a task. A `warden` is asked to freeze what it holds; a `runner` is stopped itself. */
-export interface HeldProcess {
+/** The process of a task. A `warden` is signaled to freeze its children; a `runner` is stopped directly. */
+export interface TaskProcess {
   readonly pid: number
   readonly kind: 'warden' | 'runner'
 }
 
-/** The agent's own hand on one runner, beside what freezes all tasks. A warden has a pipe for that. */
-export interface TaskHold {
+/** Freezes or thaws one runner, independently of the global freeze. A warden is controlled through its pipe instead. */
+export interface TaskHandle {
   freeze(): void
   thaw(): void
   release(): void
 }
 
-/** One way to notice input, and whether it works here. */
-export interface InputSight {
+/** Whether an input source works on this machine. */
+export interface InputSourceStatus {
   readonly source: string
-  /** `absent`: this machine has no such thing. `unknown`: it has, and cannot be watched. */
+  /** `absent` if the machine has no such source, `unknown` if it has one that cannot be watched. */
   readonly state: 'watched' | 'absent' | 'unknown'
   readonly detail: string
 }
 
-/** What the agent says to the process. */
-export type Order =
-  | { readonly type: 'hold'; readonly process: HeldProcess }
+/** A message from the agent to the watcher process. */
+export type WatcherCommand =
+  | { readonly type: 'hold'; readonly process: TaskProcess }
   | { readonly type: 'release' | 'freeze' | 'thaw'; readonly pid: number }
   /** Whether input freezes tasks. */
   | { readonly type: 'heed'; readonly input: boolean }
-  /** All tasks. */
+  /** Freezes all tasks. */
   | { readonly type: 'stand' }
-  /** All tasks, unless there was input that the agent has not heard of: `seen` is the last that it has. */
+  /** Thaws all tasks, unless there was input after `seen`, the last input that the agent received. */
   | { readonly type: 'go-on'; readonly seen: Timestamp }
 
-/** What the process says to the agent. */
-export type Told =
-  | { readonly type: 'sights'; readonly sights: readonly InputSight[] }
+/** A message from the watcher process to the agent. */
+export type WatcherEvent =
+  | { readonly type: 'sights'; readonly sights: readonly InputSourceStatus[] }
   | { readonly type: 'input'; readonly at: Timestamp }
-  /** How late programs wake up, every few seconds. */
+  /** The system's wake-up latency, sent every five seconds. */
   | { readonly type: 'late'; readonly late: Milliseconds }
 
-/** Tells the process of input that nobody made: for measurements, also where no screen is. */
-export const TOUCH = 'SIGUSR2'
+/** The signal that simulates user input in the watcher process, for benchmarks on machines without a display. */
+export const SIMULATED_INPUT_SIGNAL = 'SIGUSR2'

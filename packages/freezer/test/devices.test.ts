@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { devicesIn, timeOf } from '../src/input/devices.ts'
+import { inputEventTime, parseInputDevices } from '../src/input/devices.ts'
 
-/** As the kernel writes it. */
+/** A sample of /proc/bus/input/devices. */
 const LIST = `I: Bus=0019 Vendor=0000 Product=0001 Version=0000
 N: Name="Power Button"
 H: Handlers=kbd event0 
@@ -20,15 +20,15 @@ H: Handlers=event9
 `
 
 describe('input devices', () => {
-  it('GOV-2 are those that people use', () => {
-    expect(devicesIn(LIST)).toEqual(['/dev/input/event0', '/dev/input/event3', '/dev/input/event4'])
-    expect(devicesIn('')).toEqual([])
+  it('GOV-2 selects keyboards and mice from the kernel’s device list', () => {
+    expect(parseInputDevices(LIST)).toEqual(['/dev/input/event0', '/dev/input/event3', '/dev/input/event4'])
+    expect(parseInputDevices('')).toEqual([])
   })
 
-  it('GOV-1 say when they were used', () => {
+  it('GOV-1 reads the timestamp of an input event', () => {
     const event = Buffer.alloc(24)
     event.writeBigInt64LE(1_700_000_000n, 0)
     event.writeBigInt64LE(250_999n, 8)
-    expect(timeOf(event)).toBe(1_700_000_000_250)
+    expect(inputEventTime(event)).toBe(1_700_000_000_250)
   })
 })

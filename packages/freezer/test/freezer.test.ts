@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs'
 import { silentLogger, systemTimers } from '@askee/core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { createFreezer, type Freezer } from '../src/index.ts'
-import { isXvfbThere, openTestDisplay, type TestDisplay } from '../src/testing/index.ts'
+import { isXvfbInstalled, openTestDisplay, type TestDisplay } from '../src/testing/index.ts'
 
 const stateOf = ({ pid }: ChildProcess): string => {
   const line = readFileSync(`/proc/${pid}/stat`, 'latin1')
   return line.slice(line.lastIndexOf(')') + 2, line.lastIndexOf(')') + 3)
 }
-/** A stopped process stands when it would have had its next turn: on a busy machine some 100 ms later. */
+/** A signaled process stops only when it is next scheduled, which takes some 100 ms on a busy machine. */
 const isStopped = (child: ChildProcess): boolean => stateOf(child) === 'T'
 
-describe.skipIf(!isXvfbThere())('the process that watches for input (needs Xvfb)', () => {
+describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
   let display: TestDisplay
   let freezer: Freezer
   let tasks: ChildProcess[]
@@ -39,7 +39,7 @@ describe.skipIf(!isXvfbThere())('the process that watches for input (needs Xvfb)
     display.close()
   })
 
-  /** Moves the mouse until that is heard: for a second after the last time nobody listens. */
+  /** Moves the mouse until input is reported. Sources are unarmed for a second after the previous input. */
   const touched = async (): Promise<void> => {
     const before = inputs
     const move = async (): Promise<number> => {
@@ -49,14 +49,14 @@ describe.skipIf(!isXvfbThere())('the process that watches for input (needs Xvfb)
     await expect.poll(move).toBeGreaterThan(before)
   }
 
-  it('GOV-2 says what it watches, and that this machine has no keyboard of its own or one that it may not read', () => {
+  it('GOV-2 reports the status of each input source', () => {
     expect(freezer.sights()).toMatchObject([
       { source: 'x11', state: 'watched', detail: display.name },
       { source: 'input devices', state: expect.stringMatching(/^(absent|unknown|watched)$/) },
     ])
   })
 
-  it('GOV-5 freezes all tasks at input and those that come later, once for many moves, until it is told to thaw', async () => {
+  it('GOV-5 freezes current and new tasks on input until they are thawed', async () => {
     await touched()
     await expect.poll(() => tasks.map(isStopped)).toEqual([true, true])
     const late = spawn('sleep', ['1000'], { stdio: 'ignore' })
@@ -66,7 +66,7 @@ describe.skipIf(!isXvfbThere())('the process that watches for input (needs Xvfb)
     for (let move = 0; move < 500; move++) await display.touch()
     expect(inputs).toBeLessThan(30)
     const thawed = (): boolean => {
-      // Input that was not heard of yet wins.
+      // Input that has not been reported yet overrides a thaw.
       freezer.thaw()
       return !tasks.some(isStopped)
     }
@@ -75,7 +75,7 @@ describe.skipIf(!isXvfbThere())('the process that watches for input (needs Xvfb)
     await expect.poll(() => tasks.every(isStopped)).toBe(true)
   })
 
-  it('GOV-5 leaves a task standing that the agent froze, and freezes nothing when input is not heeded', async () => {
+  it('GOV-5 keeps an individually frozen task frozen, and freezes no others while input is ignored', async () => {
     const [first] = tasks
     const hold = freezer.hold({ pid: first!.pid!, kind: 'runner' })
     hold.freeze()
@@ -89,7 +89,7 @@ describe.skipIf(!isXvfbThere())('the process that watches for input (needs Xvfb)
     await expect.poll(() => tasks.some(isStopped)).toBe(false)
   })
 
-  it('GOV-5 is started again when it dies, and keeps standing what stood', async () => {
+  it('GOV-5 restarts a watcher process that dies and keeps tasks frozen', async () => {
     await touched()
     freezer.freeze()
     const watcher = (): number => {

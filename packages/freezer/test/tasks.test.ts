@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { systemTimers } from '@askee/core'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { Tasks } from '../src/process/tasks.ts'
+import { TaskProcesses } from '../src/process/tasks.ts'
 
 const WARDEN = `
   process.on('SIGURG', () => console.log('stand')).on('SIGWINCH', () => console.log('go on'))
@@ -20,22 +20,22 @@ function waitingFor(pid: number | undefined): number {
   )
 }
 
-describe.skipIf(process.platform !== 'linux')('what a warden is told', () => {
-  it('GOV-5 comes in its order, also when the machine was too busy to hear the one before the other', async () => {
+describe.skipIf(process.platform !== 'linux')('signals to a warden', () => {
+  it('GOV-5 delays the thaw signal until a pending freeze signal has been handled', async () => {
     const warden = spawn(process.execPath, ['--eval', WARDEN], { stdio: ['ignore', 'pipe', 'inherit'] })
     onTestFinished(() => void warden.kill('SIGKILL'))
-    const heard: string[] = []
-    createInterface({ input: warden.stdout }).on('line', (line) => heard.push(line))
-    await expect.poll(() => heard).toEqual(['ready'])
-    const tasks = new Tasks(systemTimers)
+    const lines: string[] = []
+    createInterface({ input: warden.stdout }).on('line', (line) => lines.push(line))
+    await expect.poll(() => lines).toEqual(['ready'])
+    const tasks = new TaskProcesses(systemTimers)
     tasks.add({ pid: warden.pid ?? 0, kind: 'warden' })
-    // Signals wait until it runs again.
+    // Signals stay pending while it is stopped.
     warden.kill('SIGSTOP')
-    tasks.standAll(true)
-    tasks.standAll(false)
-    // A warden that finds both takes the standstill for the last word.
+    tasks.setAllFrozen(true)
+    tasks.setAllFrozen(false)
+    // A warden with both signals pending would end up frozen.
     expect(waitingFor(warden.pid) & (SIGURG | SIGWINCH)).toBe(SIGURG)
     warden.kill('SIGCONT')
-    await expect.poll(() => heard).toEqual(['ready', 'stand', 'go on'])
+    await expect.poll(() => lines).toEqual(['ready', 'stand', 'go on'])
   })
 })

@@ -1,6 +1,6 @@
 import {
   AskeeError,
-  authorBucket,
+  authorRateLimit,
   type Clock,
   errorText,
   type GossipMessage,
@@ -35,7 +35,7 @@ export class Gossip {
     this.#logger = logger
     for (const [topic, rules] of topics) {
       const { maxBytes } = rules
-      const bucket = authorBucket(rules)
+      const bucket = authorRateLimit(rules)
       if (bucket !== undefined) this.#authors.set(topic, new TokenBuckets(bucket, clock))
       if (maxBytes > MAX_GOSSIP_BYTES) {
         throw new AskeeError(

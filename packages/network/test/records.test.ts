@@ -3,7 +3,7 @@ import {
   concat,
   MAX_RECORD_BYTES,
   type NodeId,
-  OwnRecords,
+  RecordPublisher,
   silentLogger,
   systemClock,
   systemRandom,
@@ -91,7 +91,7 @@ describe('records against hostile peers', () => {
     await Promise.all([again, late].map((node) => node.start()))
     await connect([again, old, late])
     const { sequence: _, ...next } = draft(0, 'new')
-    await new OwnRecords({ mesh: again, clock: systemClock }).putNext(next, { quorum: 1 })
+    await new RecordPublisher({ mesh: again, clock: systemClock }).putNext(next, { quorum: 1 })
     for (const node of [old, late]) {
       const found = await node.getRecord({ namespace: 'test', owner: again.self, name: 'r' })
       expect(found?.value).toEqual(utf8('new'))

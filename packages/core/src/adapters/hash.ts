@@ -1,14 +1,14 @@
 import { hash } from 'node:crypto'
 import type { Digest } from '../ids.ts'
 
-/** SHA-256 of `bytes` as the name of a block. */
+/** Returns the SHA-256 digest of `bytes`, which is also their block id. */
 export function digestOf(bytes: Uint8Array): Digest {
   return hash('sha256', bytes, 'hex') as Digest
 }
 
 /** SHA-256 over a domain string, a zero byte, and the parts, each preceded by its length (u32, big endian). */
 export function domainHash(domain: string, ...parts: readonly Uint8Array[]): Digest {
-  // In one piece: each call of the hash costs more than to copy the parts.
+  // Hash one buffer: an extra call to the hash costs more than copying the parts.
   let length = Buffer.byteLength(domain) + 1
   for (const part of parts) length += 4 + part.byteLength
   const bytes = Buffer.alloc(length)

@@ -1,15 +1,16 @@
 import { createRequire } from 'node:module'
 import type { Logger } from '../ports/logger.ts'
 
-/** Field names whose values never reach a log, wherever they stand in the first two levels. */
+/** Field names whose values are redacted in the first two levels of a log entry. */
 const REDACTED = ['token', 'secret', 'privateKey', 'seed', 'passphrase', 'authorization']
 
 /**
- * JSON lines on a file descriptor (default 2, standard error: standard output belongs to data).
- * @param level lowest level written: debug, info, warn, error or silent
+ * Creates a logger that writes JSON lines to a file descriptor. The default is standard error, because standard output
+ * is for data.
+ * @param level minimum level: debug, info, warn, error or silent
  */
 export function createLogger(level: string, fields: object = {}, fd = 2): Logger {
-  // Only who writes a log loads it: that takes a tenth of the time in which a short command starts.
+  // Loaded lazily, because importing pino takes a tenth of a short command's start-up time.
   const pino: typeof import('pino').default = createRequire(import.meta.url)('pino')
   const paths = REDACTED.flatMap((name) => [name, `*.${name}`])
   return pino(

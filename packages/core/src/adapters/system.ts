@@ -4,7 +4,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Random } from '../ports/random.ts'
 import type { Timers } from '../ports/timers.ts'
 
-/** The machine's clocks. */
+/** The system's wall clock and monotonic clock. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
@@ -24,12 +24,12 @@ interface Repeated {
   left: number
 }
 
-/** What repeats every so many seconds: together, so that a quiet process wakes up once a second and not once for each. */
+/** Timers with whole-second periods. They share one interval, so that an idle process wakes only once per second. */
 const repeated = new Set<Repeated>()
 let ticking: NodeJS.Timeout | undefined
 
 function tick(): void {
-  // A copy: what a callback begins has its first turn at the next tick, and what it ends has none.
+  // Iterate over a copy: a timer added by a callback first runs at the next tick, and a cancelled one does not run.
   for (const one of [...repeated]) {
     if (!repeated.has(one) || --one.left > 0) continue
     one.left = one.seconds

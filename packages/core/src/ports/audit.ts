@@ -1,14 +1,14 @@
-/** One security-relevant act. */
+/** A security-relevant event for the audit log. */
 export interface AuditEvent {
-  /** What was done, `area.act`: `consent.granted`, `key.rotated`. */
+  /** The event type as `area.verb`, such as `consent.granted` or `key.rotated`. */
   readonly action: `${string}.${string}`
   /**
-   * Whose data `content` is: a consent's id, a node's id, `system`. Content is sealed with a key of its own for each
-   * subject, so that forgetting the subject makes it unreadable while the log stays whole.
+   * The data subject of `content`: a consent id, a node id or `system`. Each subject has its own encryption key, so
+   * erasing that key makes the content unreadable while the log stays verifiable.
    */
   readonly subject: string
   readonly outcome: 'done' | 'refused' | 'failed'
-  /** What else there is to know; at most 16 KiB in canonical encoding. Never keys, tokens or task data. */
+  /** Event details, at most 16 KiB when canonically encoded. Never include keys, tokens or task data. */
   readonly content: Readonly<Record<string, string | number | boolean | null>>
 }
 
@@ -19,8 +19,8 @@ export interface AuditReceipt {
   readonly leaf: string
 }
 
-/** Where every security-relevant act is written down (AUD-1). */
+/** Records security-relevant events in the audit log (AUD-1). */
 export interface AuditSink {
-  /** Resolves when the act is on disk: after that, no crash loses it. */
+  /** Resolves once the event is durable on disk. */
   append(event: AuditEvent): Promise<AuditReceipt>
 }

@@ -1,26 +1,29 @@
 import type { Digest } from '../ids.ts'
 
-/** Content-addressed bytes kept on this machine, within a limit. */
+/** Local content-addressed storage with a size limit. */
 export interface BlockStore {
   has(digest: Digest): Promise<boolean>
-  /** The bytes, verified against `digest`, or undefined when not held. A damaged block is dropped, not returned. */
+  /**
+   * Returns the block, verified against `digest`, or undefined if it is not stored. A corrupt block is deleted, not
+   * returned.
+   */
   get(digest: Digest): Promise<Uint8Array | undefined>
-  /** Bytes of a held block, or undefined when not held. Reads nothing of it. */
+  /** Returns the size of a block without reading it, or undefined if it is not stored. */
   sizeOf(digest: Digest): Promise<number | undefined>
   /**
-   * At most `length` bytes from `offset` on, fewer at the block's end, or undefined when not held. The whole block is
-   * verified when the first range of it is read after start, and damaged ones are dropped; later ranges are not
-   * verified again, so whoever puts them together must.
+   * Reads up to `length` bytes at `offset`, or returns undefined if the block is not stored. The first read after
+   * start-up verifies the whole block and deletes it if corrupt. Later ranges are not verified again, so a caller that
+   * reassembles them must check the digest.
    */
   readRange(digest: Digest, offset: number, length: number): Promise<Uint8Array | undefined>
   /**
-   * Keeps `bytes`; older unpinned blocks make room.
-   * @throws AskeeError `blocks/full` when it cannot fit
+   * Stores a block, evicting older unpinned blocks if necessary.
+   * @throws AskeeError `blocks/full` if it cannot fit
    */
   put(bytes: Uint8Array): Promise<Digest>
   /**
-   * Keeps a block that comes in pieces, as `put` does; no more than a piece of it is in memory.
-   * @throws AskeeError `blocks/full`, `blocks/other-bytes` when what comes is not that block
+   * Like `put`, but streams the block, holding only one piece in memory at a time.
+   * @throws AskeeError `blocks/full`, or `blocks/other-bytes` if the data does not match the digest and length
    */
   receive(
     digest: Digest,
@@ -28,21 +31,21 @@ export interface BlockStore {
     pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): Promise<void>
   /**
-   * Drops a block now, for its consent has ended.
-   * @returns `pinned` when it stays because somebody else here needs it, `absent` when it was not held
+   * Deletes a block immediately, such as when its consent has ended.
+   * @returns `pinned` if it stays because it is in use, or `absent` if it was not stored
    */
   remove(digest: Digest): Promise<'removed' | 'pinned' | 'absent'>
   /**
-   * Drops every block that is neither pinned nor named.
-   * @param kept asked when it is its turn, behind puts asked for before
-   * @returns how many were dropped
-   * @throws the first error of a block that could not be dropped, after all others
+   * Deletes every block that is neither pinned nor listed by `kept`.
+   * @param kept called when the operation runs, after all earlier puts
+   * @returns the number of deleted blocks
+   * @throws the first deletion error, after all other blocks have been tried
    */
   removeAllBut(kept: () => Iterable<Digest>): Promise<number>
-  /** Keeps a held block from being evicted until the returned function is called. */
+  /** Protects a block from eviction until the returned function is called. */
   pin(digest: Digest): () => void
-  /** Bytes held now. */
+  /** Returns the number of bytes stored. */
   size(): number
-  /** What a block of so many bytes takes on disk, seal and whole pages of the file system included. */
+  /** Returns the disk space that a block of this size takes, including encryption overhead and file system rounding. */
   diskBytes(bytes: number): number
 }

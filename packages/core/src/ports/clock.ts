@@ -1,9 +1,9 @@
 import type { Milliseconds, Timestamp } from '../ids.ts'
 
-/** Where time comes from. */
+/** A source of the current time. */
 export interface Clock {
-  /** Wall clock; may jump when the person or a time server sets it. */
+  /** Wall-clock time. It may jump when the user or a time server sets the clock. */
   now(): Timestamp
-  /** Never goes back; zero is arbitrary. For spans and deadlines. */
+  /** Monotonic time with an arbitrary origin, for durations and deadlines. */
   monotonic(): Milliseconds
 }

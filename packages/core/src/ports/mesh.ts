@@ -21,68 +21,68 @@ export type MeshErrorCode =
   | 'mesh/unknown-topic'
 
 export interface MeshRequest {
-  /** Proven by the secure channel, not claimed. */
+  /** The sender, authenticated by the secure channel. */
   readonly from: NodeId
   readonly body: Uint8Array
   /** Aborts when the requester goes away, the deadline passes or the mesh stops. */
   readonly signal: AbortSignal
 }
 
-/** Answers a request. An AskeeError thrown reaches the requester as `mesh/refused` with `details.code`. */
+/** Handles a request. A thrown `AskeeError` reaches the requester as `mesh/refused` with `details.code`. */
 export type RequestHandler = (request: MeshRequest) => Promise<Uint8Array>
 
 export interface ProtocolLimits {
   readonly maxRequestBytes: number
   readonly maxResponseBytes: number
-  /** Requests a second that one peer may send, averaged. */
+  /** Average requests per second allowed from one peer. */
   readonly ratePerSecond: number
-  /** Requests that one peer may send at once above the average. */
+  /** Maximum burst of requests from one peer. */
   readonly burst: number
-  /** Requests of one peer answered at the same time. */
+  /** Maximum concurrent requests from one peer. */
   readonly concurrency: number
 }
 
 export interface RequestOptions {
   readonly signal?: AbortSignal
-  /** From call to whole answer. Default 10 s. */
+  /** Timeout from the call to the complete response. Default: 10 s. */
   readonly timeout?: Milliseconds
-  /** Largest accepted answer; default 1 MiB. */
+  /** Maximum response size. Default: 1 MiB. */
   readonly maxResponseBytes?: number
   /**
-   * Whether it does no harm that the peer gets the request twice: where it is reached over a relay that keeps it back, it is sent over
-   * another one too. Default: no.
+   * Whether the request is idempotent. If so, it is resent over another relay when the first one stalls. Default:
+   * false.
    */
   readonly repeatable?: boolean
 }
 
-/** Seconds of the average that an author may send at once, unless the rules say otherwise. */
+/** Default burst size per author, in seconds of the average rate. */
 const AUTHOR_BURST_SECONDS = 10
 
-/** The bucket that the rules of a topic give every author, or undefined when they set no limit. */
-export function authorBucket(rules: TopicRules): { perSecond: number; burst: number } | undefined {
+/** Returns a topic's token bucket parameters per author, or undefined if it has no rate limit. */
+export function authorRateLimit(rules: TopicRules): { perSecond: number; burst: number } | undefined {
   const { authorRatePerSecond: perSecond, authorBurst } = rules
   if (perSecond === undefined) return undefined
   return { perSecond, burst: authorBurst ?? Math.max(1, AUTHOR_BURST_SECONDS * perSecond) }
 }
 
-/** How a block is to be had. */
+/** Options for fetching a block. */
 export interface BlockOptions {
-  /** Asked in this order. */
+  /** Nodes to fetch from, tried in order. */
   readonly providers?: readonly NodeId[]
   readonly maxBytes?: number
   readonly signal?: AbortSignal
-  /** False: a block that comes from a provider is the caller's alone. Default: it is kept here, and served from here. */
+  /** Whether a fetched block is stored locally and served to peers. Default: true. */
   readonly keep?: boolean
-  /** Told the block's size before anything of it is kept here. A rejection ends it all, and nothing is kept. */
+  /** Called with the block's size before any of it is stored. A rejection cancels the fetch and stores nothing. */
   admit?(bytes: number): Promise<void>
   /**
-   * Waited for before each request to a provider, with the most that the answer may have; the returned function is told how
-   * many bytes came.
+   * Throttles the download. It is awaited before each request with the maximum response size, and the returned function
+   * is called with the bytes actually received.
    */
-  pace?(bytes: number): Promise<(came: number) => void>
+  pace?(bytes: number): Promise<(received: number) => void>
 }
 
-/** What a node says of a gossip message: pass it on, drop it, or drop it and lower the sender's score. */
+/** The result of validating a gossip message: forward it, drop it, or drop it and lower the sender's score. */
 export type GossipVerdict = 'accept' | 'ignore' | 'reject'
 
 export interface GossipMessage {
@@ -93,18 +93,21 @@ export interface GossipMessage {
 
 export interface TopicRules {
   readonly maxBytes: number
-  /** Messages a second expected on the whole topic: peer scoring is derived from it. */
+  /** Expected messages per second on the whole topic. Peer scoring is derived from it. */
   readonly expectedRatePerSecond: number
   /**
-   * Messages a second that one author may send, averaged. More are ignored before `validate` is asked, so that heavy
-   * validation costs no more than this; own ones are refused. Default: no limit.
+   * Average messages per second allowed from one author. Excess messages are ignored before `validate` runs, which
+   * bounds validation cost. Publishing above this rate throws. Default: no limit.
    */
   readonly authorRatePerSecond?: number
-  /** Messages that one author may send at once above that average. Default: those of ten seconds, at least one. */
+  /** Maximum burst of messages from one author. Default: ten seconds' worth, and at least one. */
   readonly authorBurst?: number
-  /** Whether listeners will ask the author something: its addresses are told with its messages. Default: no. */
+  /**
+   * Whether subscribers send requests to the author. If so, the author's addresses are announced with its messages.
+   * Default: false.
+   */
   readonly answered?: boolean
-  /** Judges a message before it is passed on. A throw counts as `reject`. */
+  /** Validates a message before it is forwarded. An exception counts as `reject`. */
   validate(message: GossipMessage): GossipVerdict | Promise<GossipVerdict>
 }
 
@@ -118,7 +121,7 @@ export interface SignedRecord {
   readonly name: string
   readonly owner: NodeId
   readonly value: Uint8Array
-  /** Grows with every version; a lower one never replaces a higher one. */
+  /** Version number. A lower one never replaces a higher one. */
   readonly sequence: number
   /** Not served or accepted after this time (ms since 1970). */
   readonly expires: number
@@ -134,8 +137,8 @@ export interface RecordKey {
 export const MAX_RECORD_BYTES = 8192
 
 /**
- * The network as the rest of the house sees it. Implemented over libp2p (`@askee/network`) and in memory
- * (`@askee/core/testing`); both pass `meshAcceptance`.
+ * The peer-to-peer network interface used by all other packages. It is implemented over libp2p (`@askee/network`) and
+ * in memory (`@askee/core/testing`); both pass `meshAcceptance`.
  */
 export interface Mesh extends Startable {
   readonly self: NodeId
@@ -143,29 +146,29 @@ export interface Mesh extends Startable {
   addresses(): string[]
   /** Connected peers. */
   peers(): NodeId[]
-  /** Calls back on every connection made or lost; the returned function ends it. */
+  /** Calls `listener` whenever a peer connects or disconnects. The returned function unsubscribes. */
   onPeer(listener: (peer: NodeId, state: 'connected' | 'disconnected') => void): () => void
   /** Connects to an address and remembers the peer. */
   dial(address: string, signal?: AbortSignal): Promise<NodeId>
 
   /** @throws AskeeError with a MeshErrorCode */
   request(to: NodeId, protocol: ProtocolName, body: Uint8Array, options?: RequestOptions): Promise<Uint8Array>
-  /** The returned function removes the handler. */
+  /** Registers a protocol handler. The returned function removes it. */
   handle(protocol: ProtocolName, limits: ProtocolLimits, handler: RequestHandler): () => void
 
   /**
-   * Topics are declared before start, each with its rules; others are refused.
-   * @throws AskeeError `mesh/unknown-topic`, `mesh/too-large`, `mesh/rate-limited` above the author's rate, or
-   * `mesh/refused` by the own rules
+   * Publishes a message on a topic that was declared before `start`.
+   * @throws AskeeError `mesh/unknown-topic`, `mesh/too-large`, `mesh/rate-limited` above the author rate, or
+   * `mesh/refused` if the topic's validator rejects it
    */
   publish(topic: TopicName, body: Uint8Array): Promise<void>
-  /** Delivers accepted messages of others and of this node. The returned function unsubscribes. */
+  /** Subscribes to a topic's accepted messages, including this node's own. The returned function unsubscribes. */
   subscribe(topic: TopicName, listener: (message: GossipMessage) => void): () => void
 
   /**
-   * Signs and stores a record at the closest nodes.
-   * @returns how many nodes acknowledged; the own copy does not count
-   * @throws AskeeError `mesh/no-quorum` when fewer than `quorum` did, `mesh/invalid-record`, `mesh/stale-record`
+   * Signs a record and stores it at the closest nodes.
+   * @returns the number of other nodes that acknowledged it
+   * @throws AskeeError `mesh/no-quorum` if that is below `quorum`, `mesh/invalid-record`, `mesh/stale-record`
    */
   putRecord(
     record: Omit<SignedRecord, 'owner'>,
@@ -175,15 +178,15 @@ export interface Mesh extends Startable {
   getRecord(key: RecordKey, options?: { signal?: AbortSignal }): Promise<SignedRecord | undefined>
   /** Up to `count` nodes closest to `key` by XOR distance of SHA-256, nearest first, without this node. */
   closestPeers(key: Uint8Array, count: number, options?: { signal?: AbortSignal }): Promise<NodeId[]>
-  /** The same of those that this node knows, without asking anybody: in a large network others may be closer. */
+  /** Like `closestPeers`, but uses only the local routing table. A large network may have closer nodes. */
   closestKnown(key: Uint8Array, count: number): NodeId[]
 
-  /** Keeps a block here and serves it to those peers who may have it. */
+  /** Stores a block locally and serves it to authorized peers. */
   putBlock(bytes: Uint8Array): Promise<Digest>
   /**
-   * A block from here, else from the first of `providers` that gives it. Verified on arrival.
-   * @throws AskeeError `mesh/not-found` when all who were asked do not have it, `mesh/too-large`, else why a provider
-   * could not be asked: `mesh/rate-limited`, `mesh/unreachable`, `mesh/timeout`, `mesh/refused`, and whatever `admit` throws
+   * Returns a block from local storage, or else from the first provider that has it, verified against its digest.
+   * @throws AskeeError `mesh/not-found` if no provider has it; `mesh/too-large`; a provider's `mesh/rate-limited`,
+   * `mesh/unreachable`, `mesh/timeout` or `mesh/refused`; or whatever `admit` throws
    */
   getBlock(digest: Digest, options?: BlockOptions): Promise<Uint8Array>
 }

@@ -1,4 +1,4 @@
-/** Where entropy comes from. */
+/** A source of randomness. */
 export interface Random {
   /** `length` bytes, unpredictable in production, reproducible in tests. */
   bytes(length: number): Uint8Array

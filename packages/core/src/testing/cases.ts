@@ -1,4 +1,4 @@
-/** How many cases a test tries, or which: `quick` in `npm test`, `thorough` in CI and with `--heavy`. */
+/** Selects a test's case count or case list: `quick` in `npm test`, `thorough` in CI and with `--heavy`. */
 export function cases<T>(quick: T, thorough: T): T {
   return process.env.ASKEE_CASES === 'thorough' ? thorough : quick
 }

@@ -1,6 +1,6 @@
 /**
- * `part` with some of its methods replaced; the rest go to `part` itself, private state included. For faults and delays
- * put around a real part.
+ * Returns a proxy of `part` with some methods replaced, for injecting faults and delays. All other members go to `part`
+ * itself, so private fields keep working.
  */
 export function decorate<T extends object>(part: T, replaced: Partial<T>): T {
   return new Proxy(part, {

@@ -1,4 +1,4 @@
-/** Fakes of the ports that `core` owns, and the suites that every adapter of them must pass. */
+/** Fakes of the core ports, and the acceptance suites that every adapter must pass. */
 export { cases } from './cases.ts'
 export { decorate } from './decorate.ts'
 export * from './memory-block-store.ts'
@@ -7,9 +7,9 @@ export {
   type MemoryDropRule,
   type MemoryMeshInit,
   type MemoryMeshNetwork,
-  type MemoryMeshNodeInit,
-  type MemoryMessageKind,
 } from './memory-mesh.ts'
+export type { MemoryMeshNodeInit } from './memory-mesh-node.ts'
+export type { MemoryMessageKind } from './memory-transport.ts'
 export { meshAcceptance } from './mesh-acceptance.ts'
 export { eventually, type MeshTestNetwork, type TestFunctions } from './mesh-nodes.ts'
 export * from './virtual-time.ts'

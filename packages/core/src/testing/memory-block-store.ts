@@ -5,8 +5,8 @@ import type { Digest } from '../ids.ts'
 import type { BlockStore } from '../ports/blocks.ts'
 
 /**
- * Blocks in a map, the oldest unpinned one evicted first.
- * @param maxBytes largest sum of kept bytes
+ * Creates an in-memory block store that evicts the oldest unpinned block first.
+ * @param maxBytes maximum total size
  */
 export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore {
   const blocks = new Map<Digest, Uint8Array>()
@@ -17,7 +17,7 @@ export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore
     held -= blocks.get(digest)?.byteLength ?? 0
     blocks.delete(digest)
   }
-  const makeRoom = (needed: number): void => {
+  const evict = (needed: number): void => {
     for (const digest of [...blocks.keys()]) {
       if (held + needed <= maxBytes) return
       if (!pins.has(digest)) drop(digest)
@@ -40,7 +40,7 @@ export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore
   const put: BlockStore['put'] = async (bytes) => {
     const digest = digestOf(bytes)
     if (!blocks.has(digest)) {
-      makeRoom(bytes.byteLength)
+      evict(bytes.byteLength)
       blocks.set(digest, Uint8Array.from(bytes))
       held += bytes.byteLength
     }
@@ -51,7 +51,7 @@ export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore
     has: async (digest) => blocks.has(digest),
     get: async (digest) => verified(digest),
     sizeOf: async (digest) => blocks.get(digest)?.byteLength,
-    // What is in memory was verified when it was put.
+    // Blocks in memory were verified when they were stored.
     readRange: async (digest, offset, length) => blocks.get(digest)?.slice(offset, offset + length),
     put,
     receive: async (digest, length, pieces) => {

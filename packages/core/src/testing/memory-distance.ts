@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { utf8 } from '../bytes.ts'
 
-/** `nodes` by XOR distance of SHA-256 to the key, nearest first. */
+/** Sorts `nodes` by the XOR distance between the SHA-256 of their id and of the key, nearest first. */
 export function byDistance<T extends { readonly self: string }>(nodes: readonly T[], key: Uint8Array): T[] {
   const hash = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest()
   const target = hash(key)

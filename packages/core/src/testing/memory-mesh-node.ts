@@ -20,22 +20,40 @@ import type {
 import { MAX_RECORD_BYTES } from '../ports/mesh.ts'
 import { createMemoryBlockStore } from './memory-block-store.ts'
 import { byDistance } from './memory-distance.ts'
-import type { MemoryFabric, MemoryMeshNodeInit } from './memory-mesh.ts'
-import { admit, MemoryAuthors, MemoryRequests } from './memory-mesh-requests.ts'
+import { MemoryAuthorLimiter, MemoryRequests, validateMessage } from './memory-mesh-requests.ts'
+import type { MemoryTransport } from './memory-transport.ts'
 
 /** Nodes that hold a record (the bucket size k of Kademlia). */
 const REPLICATION = 20
-/** Room that a signature and its envelope take in the real encoding. */
-const SIGNATURE_ROOM_BYTES = 160
-/** What the real mesh asks for at once. */
+/** Space that the signature and its envelope take in the real encoding. */
+const SIGNATURE_BYTES = 160
+/** Chunk size of the libp2p mesh. */
 const CHUNK_BYTES = 1024 * 1024
 const DEFAULT_BLOCK_BYTES = 64 * 1024 * 1024
 
-/** As the real encoding has it. */
+/** The same key constraints as in the libp2p mesh. */
 const NAMESPACE = /^[a-z0-9-]{1,32}$/
 const NAME = /^[!-~]{1,128}$/
 
 type PeerListener = (peer: NodeId, state: 'connected' | 'disconnected') => void
+
+export interface MemoryMeshNodeInit {
+  readonly topics: ReadonlyMap<TopicName, TopicRules>
+  /** Default: a new in-memory store. */
+  readonly blocks?: BlockStore
+  /** Authorizes a peer to fetch a block. A refused peer gets `mesh/not-found`. Default: allow all. */
+  readonly mayFetch?: (peer: NodeId, digest: Digest) => boolean
+}
+
+/** The simulated network as seen by one of its nodes. */
+export interface MemoryNetworkView extends MemoryTransport {
+  /** Nodes that `from` can reach now. */
+  reachable(from: NodeId): MemoryMeshNode[]
+  /** Returns the target node if it is started and reachable. */
+  find(from: NodeId, to: NodeId): MemoryMeshNode | undefined
+  /** Notifies all nodes that reachability has changed. */
+  changed(): void
+}
 
 /** One node of a MemoryMeshNetwork; make it with `network.node`. */
 export class MemoryMeshNode implements Mesh {
@@ -44,35 +62,35 @@ export class MemoryMeshNode implements Mesh {
   readonly #topics: ReadonlyMap<TopicName, TopicRules>
   readonly #blocks: BlockStore
   readonly #mayFetch: (peer: NodeId, digest: Digest) => boolean
-  readonly #fabric: MemoryFabric
+  readonly #network: MemoryNetworkView
   readonly #requests: MemoryRequests
-  readonly #authors: MemoryAuthors
+  readonly #authors: MemoryAuthorLimiter
   readonly #records = new Map<string, SignedRecord>()
   readonly #subscribers = new Map<TopicName, Set<(message: GossipMessage) => void>>()
   readonly #peerListeners = new Set<PeerListener>()
   #peers = new Set<NodeId>()
 
-  constructor(self: NodeId, init: MemoryMeshNodeInit, fabric: MemoryFabric) {
+  constructor(self: NodeId, init: MemoryMeshNodeInit, view: MemoryNetworkView) {
     this.self = self
     this.#topics = init.topics
     this.#blocks = init.blocks ?? createMemoryBlockStore()
     this.#mayFetch = init.mayFetch ?? (() => true)
-    this.#fabric = fabric
-    this.#requests = new MemoryRequests(self, fabric)
-    this.#authors = new MemoryAuthors(fabric)
+    this.#network = view
+    this.#requests = new MemoryRequests(self, view)
+    this.#authors = new MemoryAuthorLimiter(view)
   }
 
   async start(signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted()
     this.started = true
-    this.#fabric.changed()
+    this.#network.changed()
   }
 
   async stop(): Promise<void> {
     if (!this.started) return
     this.started = false
     this.#requests.abortAll(new AskeeError('mesh/stopped', 'the mesh was stopped'))
-    this.#fabric.changed()
+    this.#network.changed()
   }
 
   addresses(): string[] {
@@ -90,7 +108,7 @@ export class MemoryMeshNode implements Mesh {
 
   /** Called by the network when reachability changed. */
   refreshPeers(): void {
-    const now = new Set(this.#fabric.reachable(this.self).map((node) => node.self))
+    const now = new Set(this.#network.reachable(this.self).map((node) => node.self))
     const before = this.#peers
     this.#peers = now
     for (const peer of before) {
@@ -107,7 +125,7 @@ export class MemoryMeshNode implements Mesh {
     this.#assertStarted()
     signal?.throwIfAborted()
     const id = /^\/memory\/([^/]+)\/p2p\/\1$/.exec(address)?.[1] as NodeId | undefined
-    if (id === undefined || this.#fabric.find(this.self, id) === undefined) {
+    if (id === undefined || this.#network.find(this.self, id) === undefined) {
       throw new AskeeError('mesh/unreachable', `nobody answers at ${address}`)
     }
     return id
@@ -120,7 +138,7 @@ export class MemoryMeshNode implements Mesh {
     options: RequestOptions = {},
   ): Promise<Uint8Array> {
     this.#assertStarted()
-    const peer = to === this.self ? this : this.#fabric.find(this.self, to)
+    const peer = to === this.self ? this : this.#network.find(this.self, to)
     if (peer === undefined) throw new AskeeError('mesh/unreachable', `${to} cannot be reached`)
     return this.#requests.send(peer.#requests, protocol, Uint8Array.from(body), options)
   }
@@ -142,14 +160,14 @@ export class MemoryMeshNode implements Mesh {
       throw new AskeeError('mesh/rate-limited', `the rules of ${topic} allow no more messages now`)
     }
     const message: GossipMessage = { from: this.self, body: Uint8Array.from(body) }
-    const verdict = await admit(rules, message)
+    const verdict = await validateMessage(rules, message)
     if (verdict === 'reject')
       throw new AskeeError('mesh/refused', `the rules of ${topic} refuse this message`)
     if (verdict === 'ignore') return
     this.#deliver(topic, message)
-    for (const peer of this.#fabric.reachable(this.self)) {
+    for (const peer of this.#network.reachable(this.self)) {
       const copy = { from: this.self, body: Uint8Array.from(body) }
-      this.#fabric.send(this.self, peer.self, 'gossip', () => void peer.#receive(topic, copy))
+      this.#network.send(this.self, peer.self, 'gossip', () => void peer.#receive(topic, copy))
     }
   }
 
@@ -169,14 +187,14 @@ export class MemoryMeshNode implements Mesh {
     const record: SignedRecord = { ...draft, owner: this.self, value: Uint8Array.from(draft.value) }
     this.#assertValid(record)
     const key = keyOf(record)
-    if (!this.#keep(key, record)) {
+    if (!this.#store(key, record)) {
       throw new AskeeError('mesh/stale-record', `a newer version of ${record.name} is already known here`)
     }
-    const holders = byDistance(this.#fabric.reachable(this.self), utf8(key)).slice(0, REPLICATION)
+    const holders = byDistance(this.#network.reachable(this.self), utf8(key)).slice(0, REPLICATION)
     let acknowledged = 0
     for (const holder of holders) {
-      this.#fabric.send(this.self, holder.self, 'record', () => {
-        if (holder.#keep(key, record)) acknowledged++
+      this.#network.send(this.self, holder.self, 'record', () => {
+        if (holder.#store(key, record)) acknowledged++
       })
     }
     await this.#settle(holders)
@@ -194,11 +212,11 @@ export class MemoryMeshNode implements Mesh {
     this.#assertStarted()
     options.signal?.throwIfAborted()
     const name = keyOf(key)
-    const holders = byDistance(this.#fabric.reachable(this.self), utf8(name)).slice(0, REPLICATION)
-    let best = this.#held(name)
+    const holders = byDistance(this.#network.reachable(this.self), utf8(name)).slice(0, REPLICATION)
+    let best = this.#stored(name)
     for (const holder of holders) {
-      this.#fabric.send(this.self, holder.self, 'record', () => {
-        const found = holder.#held(name)
+      this.#network.send(this.self, holder.self, 'record', () => {
+        const found = holder.#stored(name)
         if (found !== undefined && (best === undefined || found.sequence > best.sequence)) best = found
       })
     }
@@ -217,7 +235,7 @@ export class MemoryMeshNode implements Mesh {
 
   closestKnown(key: Uint8Array, count: number): NodeId[] {
     this.#assertStarted()
-    const near = byDistance(this.#fabric.reachable(this.self), key)
+    const near = byDistance(this.#network.reachable(this.self), key)
     return near.slice(0, count).map((node) => node.self)
   }
 
@@ -234,11 +252,11 @@ export class MemoryMeshNode implements Mesh {
     for (const id of options.providers ?? []) {
       if (found !== undefined) break
       options.signal?.throwIfAborted()
-      const provider = this.#fabric.find(this.self, id)
+      const provider = this.#network.find(this.self, id)
       if (provider === undefined) unreachable = id
-      const came = await options.pace?.(Math.min(maxBytes, CHUNK_BYTES))
+      const received = await options.pace?.(Math.min(maxBytes, CHUNK_BYTES))
       const bytes = await provider?.serveBlock(this.self, digest)
-      came?.(bytes?.byteLength ?? 0)
+      received?.(bytes?.byteLength ?? 0)
       if (bytes === undefined) continue
       if (bytes.byteLength > maxBytes) throw tooLarge(digest, bytes, maxBytes)
       if (digestOf(bytes) === digest) {
@@ -255,7 +273,7 @@ export class MemoryMeshNode implements Mesh {
     return found
   }
 
-  /** The block when held here and for the asker; what another node's getBlock asks for. */
+  /** Serves another node's `getBlock`. Returns undefined if the block is missing or the peer is not authorized. */
   async serveBlock(from: NodeId, digest: Digest): Promise<Uint8Array | undefined> {
     return this.#mayFetch(from, digest) ? this.#blocks.get(digest) : undefined
   }
@@ -264,7 +282,7 @@ export class MemoryMeshNode implements Mesh {
     const rules = this.#topics.get(topic)
     if (rules === undefined || message.body.byteLength > rules.maxBytes) return
     if (!this.#authors.take(topic, rules, message.from)) return
-    if ((await admit(rules, message)) === 'accept') this.#deliver(topic, message)
+    if ((await validateMessage(rules, message)) === 'accept') this.#deliver(topic, message)
   }
 
   #deliver(topic: TopicName, message: GossipMessage): void {
@@ -291,21 +309,21 @@ export class MemoryMeshNode implements Mesh {
     if (!Number.isSafeInteger(record.sequence) || record.sequence < 0) {
       throw new AskeeError('mesh/invalid-record', `expected a sequence from 0, received ${record.sequence}`)
     }
-    const size = encode(record).byteLength + SIGNATURE_ROOM_BYTES
+    const size = encode(record).byteLength + SIGNATURE_BYTES
     if (size > MAX_RECORD_BYTES) {
       throw new AskeeError(
         'mesh/invalid-record',
         `expected at most ${MAX_RECORD_BYTES} bytes, received ${size}`,
       )
     }
-    if (record.expires <= this.#fabric.clock.now()) {
+    if (record.expires <= this.#network.clock.now()) {
       throw new AskeeError('mesh/invalid-record', 'the record has expired')
     }
   }
 
-  /** Whether the record is now the one held: newer than what was there, or the same. */
-  #keep(key: string, record: SignedRecord): boolean {
-    const held = this.#held(key)
+  /** Stores the record if it is newer. Returns whether it is now the stored version. */
+  #store(key: string, record: SignedRecord): boolean {
+    const held = this.#stored(key)
     if (held !== undefined && held.sequence > record.sequence) return false
     if (held !== undefined && held.sequence === record.sequence) {
       return bytesEqual(encode(held), encode(record))
@@ -314,12 +332,12 @@ export class MemoryMeshNode implements Mesh {
     return true
   }
 
-  #held(key: string): SignedRecord | undefined {
+  #stored(key: string): SignedRecord | undefined {
     const record = this.#records.get(key)
-    return record !== undefined && record.expires > this.#fabric.clock.now() ? record : undefined
+    return record !== undefined && record.expires > this.#network.clock.now() ? record : undefined
   }
 
-  /** Resolves when what was sent to `holders` has arrived: a message sent after it, to each of them. */
+  /** Resolves once earlier messages to `holders` have arrived, by making a round trip to each. */
   async #settle(holders: readonly MemoryMeshNode[]): Promise<void> {
     await Promise.all(holders.map((holder) => this.#requests.roundTrip(holder.self)))
   }

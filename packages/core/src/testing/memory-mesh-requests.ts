@@ -10,8 +10,8 @@ import type {
   TopicName,
   TopicRules,
 } from '../ports/mesh.ts'
-import { authorBucket } from '../ports/mesh.ts'
-import type { MemoryFabric } from './memory-mesh.ts'
+import { authorRateLimit } from '../ports/mesh.ts'
+import type { MemoryTransport } from './memory-transport.ts'
 
 const DEFAULT_TIMEOUT_MS = 10_000
 const DEFAULT_RESPONSE_BYTES = 1024 * 1024
@@ -19,7 +19,7 @@ const DEFAULT_RESPONSE_BYTES = 1024 * 1024
 interface Handled {
   readonly limits: ProtocolLimits
   readonly handler: RequestHandler
-  /** Per peer: tokens left, when they were counted, and requests being answered. */
+  /** Token bucket and number of running requests, per peer. */
   readonly use: Map<NodeId, { tokens: number; at: number; running: number }>
 }
 
@@ -30,17 +30,17 @@ interface Pending {
 
 type Answer = { readonly body: Uint8Array } | { readonly error: AskeeError }
 
-/** The request half of a memory node. */
+/** Sends and serves requests for an in-memory mesh node. */
 export class MemoryRequests {
   readonly #self: NodeId
-  readonly #fabric: MemoryFabric
+  readonly #transport: MemoryTransport
   readonly #handlers = new Map<ProtocolName, Handled>()
   readonly #pending = new Set<Pending>()
   readonly #serving = new Map<AbortController, NodeId>()
 
-  constructor(self: NodeId, fabric: MemoryFabric) {
+  constructor(self: NodeId, transport: MemoryTransport) {
     this.#self = self
-    this.#fabric = fabric
+    this.#transport = transport
   }
 
   handle(protocol: ProtocolName, limits: ProtocolLimits, handler: RequestHandler): () => void {
@@ -73,7 +73,7 @@ export class MemoryRequests {
     const answer = Promise.withResolvers<Uint8Array>()
     const pending: Pending = { peer: to.#self, fail: answer.reject }
     const timeout = options.timeout ?? DEFAULT_TIMEOUT_MS
-    const cancelTimer = this.#fabric.timers.after(timeout, () =>
+    const cancelTimer = this.#transport.timers.after(timeout, () =>
       answer.reject(
         new AskeeError('mesh/timeout', `${to.#self} did not answer ${protocol} within ${timeout} ms`),
       ),
@@ -81,9 +81,9 @@ export class MemoryRequests {
     const onAbort = (): void => answer.reject(options.signal?.reason)
     options.signal?.addEventListener('abort', onAbort, { once: true })
     this.#pending.add(pending)
-    this.#fabric.send(this.#self, to.#self, 'request', () => {
+    this.#transport.send(this.#self, to.#self, 'request', () => {
       void to.#answer(this.#self, protocol, body, deadline).then((result) => {
-        this.#fabric.send(to.#self, this.#self, 'response', () => {
+        this.#transport.send(to.#self, this.#self, 'response', () => {
           if ('error' in result) answer.reject(result.error)
           else answer.resolve(Uint8Array.from(result.body))
         })
@@ -102,14 +102,14 @@ export class MemoryRequests {
     }
   }
 
-  /** Resolves when a message to `peer` and its answer would have arrived, or the peer is gone. */
+  /** Resolves after a round trip to `peer`, or when the peer disconnects or the request times out. */
   async roundTrip(peer: NodeId): Promise<void> {
     const done = Promise.withResolvers<void>()
     const pending: Pending = { peer, fail: () => done.resolve() }
-    const cancelTimer = this.#fabric.timers.after(DEFAULT_TIMEOUT_MS, done.resolve)
+    const cancelTimer = this.#transport.timers.after(DEFAULT_TIMEOUT_MS, done.resolve)
     this.#pending.add(pending)
-    this.#fabric.send(this.#self, peer, 'record', () =>
-      this.#fabric.send(peer, this.#self, 'record', done.resolve),
+    this.#transport.send(this.#self, peer, 'record', () =>
+      this.#transport.send(peer, this.#self, 'record', done.resolve),
     )
     await done.promise
     cancelTimer()
@@ -152,7 +152,7 @@ export class MemoryRequests {
   }
 
   #spend(entry: Handled, from: NodeId): { running: number } | undefined {
-    const now = this.#fabric.clock.monotonic()
+    const now = this.#transport.clock.monotonic()
     const { burst, ratePerSecond, concurrency } = entry.limits
     const use = entry.use.get(from) ?? { tokens: burst, at: now, running: 0 }
     entry.use.set(from, use)
@@ -164,20 +164,20 @@ export class MemoryRequests {
   }
 }
 
-/** Messages that authors may still send, by topic and author. */
-export class MemoryAuthors {
-  readonly #fabric: MemoryFabric
+/** Rate-limits gossip messages per topic and author. */
+export class MemoryAuthorLimiter {
+  readonly #transport: MemoryTransport
   readonly #left = new Map<string, { tokens: number; at: number }>()
 
-  constructor(fabric: MemoryFabric) {
-    this.#fabric = fabric
+  constructor(transport: MemoryTransport) {
+    this.#transport = transport
   }
 
-  /** Takes one of the author's messages, or says that there is none left. */
+  /** Takes a token for one message. Returns false if the author is over its rate. */
   take(topic: TopicName, rules: TopicRules, author: NodeId): boolean {
-    const bucket = authorBucket(rules)
+    const bucket = authorRateLimit(rules)
     if (bucket === undefined) return true
-    const now = this.#fabric.clock.monotonic()
+    const now = this.#transport.clock.monotonic()
     const left = this.#left.get(`${topic} ${author}`) ?? { tokens: bucket.burst, at: now }
     this.#left.set(`${topic} ${author}`, left)
     left.tokens = Math.min(bucket.burst, left.tokens + ((now - left.at) / 1000) * bucket.perSecond)
@@ -188,8 +188,8 @@ export class MemoryAuthors {
   }
 }
 
-/** The verdict on a message; a throw is a rejection. */
-export async function admit(rules: TopicRules, message: GossipMessage): Promise<GossipVerdict> {
+/** Runs the topic's validator. An exception counts as `reject`. */
+export async function validateMessage(rules: TopicRules, message: GossipMessage): Promise<GossipVerdict> {
   try {
     return await rules.validate(message)
   } catch {

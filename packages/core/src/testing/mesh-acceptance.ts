@@ -2,13 +2,13 @@ import { systemTimers } from '../adapters/system.ts'
 import { utf8 } from '../bytes.ts'
 import { AskeeError } from '../errors.ts'
 import type { Mesh, ProtocolLimits, ProtocolName, TopicName, TopicRules } from '../ports/mesh.ts'
-import { eventually, type MeshTestNetwork, nodesFor, refusal, type TestFunctions } from './mesh-nodes.ts'
+import { eventually, type MeshTestNetwork, nodesFor, rejectionOf, type TestFunctions } from './mesh-nodes.ts'
 import { storageTests } from './mesh-storage-acceptance.ts'
 
 const ECHO: ProtocolName = '/askee/test/echo/1'
 const TOPIC: TopicName = '/askee/topic/test/1'
 const SLOW_TOPIC: TopicName = '/askee/topic/slow/1'
-const WIDE: ProtocolLimits = {
+const GENEROUS_LIMITS: ProtocolLimits = {
   maxRequestBytes: 300_000,
   maxResponseBytes: 300_000,
   ratePerSecond: 10_000,
@@ -17,7 +17,7 @@ const WIDE: ProtocolLimits = {
 }
 
 /**
- * What every Mesh must do.
+ * Defines the acceptance tests that every `Mesh` implementation must pass.
  * @param test vitest's functions
  * @param makeNetwork called once for each group of tests
  */
@@ -25,7 +25,7 @@ export function meshAcceptance(test: TestFunctions, name: string, makeNetwork: (
   test.describe(`${name}: requests`, () => requestTests(test, makeNetwork))
   test.describe(`${name}: topics`, () => topicTests(test, makeNetwork))
   storageTests(test, name, makeNetwork)
-  test.describe(`${name}: life`, () => lifeTests(test, makeNetwork))
+  test.describe(`${name}: life cycle`, () => lifecycleTests(test, makeNetwork))
 }
 
 function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
@@ -33,16 +33,16 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
   const { nodes, network } = nodesFor(test, makeNetwork, 2)
   const pair = (): [Mesh, Mesh] => [nodes[0] as Mesh, nodes[1] as Mesh]
 
-  it('NET-1 tells the handler who asks, as the channel proves it', async () => {
+  it('NET-1 passes the authenticated sender to the handler', async () => {
     const [a, b] = pair()
-    const stop = b.handle(ECHO, WIDE, async ({ from }) => utf8(from))
+    const stop = b.handle(ECHO, GENEROUS_LIMITS, async ({ from }) => utf8(from))
     expect(await a.request(b.self, ECHO, utf8('who am I?'))).toEqual(utf8(a.self))
     stop()
   })
 
-  it('NET-5 gives each of many simultaneous requests its own answer', async () => {
+  it('NET-5 matches each of many concurrent requests with its own response', async () => {
     const [a, b] = pair()
-    const stop = b.handle(ECHO, WIDE, async ({ body }) => body)
+    const stop = b.handle(ECHO, GENEROUS_LIMITS, async ({ body }) => body)
     const bodies = Array.from({ length: 300 }, (_, i) => utf8(`${i} `.repeat(i)))
     const answers = await Promise.all(bodies.map((body) => a.request(b.self, ECHO, body)))
     expect(answers).toEqual(bodies)
@@ -51,7 +51,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
 
   it('NET-5 carries empty and large bodies', async () => {
     const [a, b] = pair()
-    const stop = b.handle(ECHO, WIDE, async ({ body }) => body)
+    const stop = b.handle(ECHO, GENEROUS_LIMITS, async ({ body }) => body)
     for (const size of [0, 1, 262, 263, 264, 65_536, 300_000]) {
       const body = new Uint8Array(size).fill(7)
       expect(await a.request(b.self, ECHO, body)).toEqual(body)
@@ -59,71 +59,73 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     stop()
   })
 
-  it('NET-5 answers itself by the same rules', async () => {
+  it('NET-5 applies the same limits to a request that a node sends to itself', async () => {
     const [a] = pair()
-    const stop = a.handle(ECHO, { ...WIDE, maxRequestBytes: 4 }, async ({ from }) => utf8(from))
+    const stop = a.handle(ECHO, { ...GENEROUS_LIMITS, maxRequestBytes: 4 }, async ({ from }) => utf8(from))
     expect(await a.request(a.self, ECHO, utf8('hi'))).toEqual(utf8(a.self))
-    expect(await refusal(a.request(a.self, ECHO, utf8('too long')))).toMatchObject({ code: 'mesh/too-large' })
+    expect(await rejectionOf(a.request(a.self, ECHO, utf8('too long')))).toMatchObject({
+      code: 'mesh/too-large',
+    })
     stop()
   })
 
-  it('NET-5 refuses a protocol that is not handled, or no longer', async () => {
+  it('NET-5 refuses a protocol that has no handler or whose handler was removed', async () => {
     const [a, b] = pair()
-    expect((await refusal(a.request(b.self, ECHO, utf8('x')))).code).toBe('mesh/unsupported-protocol')
-    b.handle(ECHO, WIDE, async ({ body }) => body)()
-    expect((await refusal(a.request(b.self, ECHO, utf8('x')))).code).toBe('mesh/unsupported-protocol')
+    expect((await rejectionOf(a.request(b.self, ECHO, utf8('x')))).code).toBe('mesh/unsupported-protocol')
+    b.handle(ECHO, GENEROUS_LIMITS, async ({ body }) => body)()
+    expect((await rejectionOf(a.request(b.self, ECHO, utf8('x')))).code).toBe('mesh/unsupported-protocol')
   })
 
-  it('NET-5 says when a node cannot be reached', async () => {
+  it('NET-5 fails with mesh/unreachable for an unknown node or a bad address', async () => {
     const [a] = pair()
     const asked = a.request(network.strangerId(), ECHO, utf8('x'), { timeout: 5000 })
-    expect((await refusal(asked)).code).toBe('mesh/unreachable')
-    expect((await refusal(a.dial('/ip4/127.0.0.1/tcp/1'))).code).toBe('mesh/unreachable')
-    expect((await refusal(a.dial('no address'))).code).toBe('mesh/unreachable')
+    expect((await rejectionOf(asked)).code).toBe('mesh/unreachable')
+    expect((await rejectionOf(a.dial('/ip4/127.0.0.1/tcp/1'))).code).toBe('mesh/unreachable')
+    expect((await rejectionOf(a.dial('no address'))).code).toBe('mesh/unreachable')
   })
 
-  it('NET-5 hands a refusal over with its code, and hides what failed inside', async () => {
+  it('NET-5 forwards a handler’s error code and hides unexpected errors', async () => {
     const [a, b] = pair()
-    const coded = b.handle(ECHO, WIDE, async () => {
+    const coded = b.handle(ECHO, GENEROUS_LIMITS, async () => {
       throw new AskeeError('consent/missing', 'no token')
     })
-    expect(await refusal(a.request(b.self, ECHO, utf8('x')))).toEqual({
+    expect(await rejectionOf(a.request(b.self, ECHO, utf8('x')))).toEqual({
       code: 'mesh/refused',
       details: { code: 'consent/missing' },
     })
     coded()
-    const failing = b.handle(ECHO, WIDE, async () => {
+    const failing = b.handle(ECHO, GENEROUS_LIMITS, async () => {
       throw new TypeError('secret detail')
     })
-    expect(await refusal(a.request(b.self, ECHO, utf8('x')))).toEqual({
+    expect(await rejectionOf(a.request(b.self, ECHO, utf8('x')))).toEqual({
       code: 'mesh/refused',
       details: { code: 'internal' },
     })
     failing()
   })
 
-  it('NET-5 limits the size of requests and answers on both sides', async () => {
+  it('NET-5 enforces size limits on requests and responses', async () => {
     const [a, b] = pair()
     const stop = b.handle(
       ECHO,
-      { ...WIDE, maxRequestBytes: 1000, maxResponseBytes: 2000 },
+      { ...GENEROUS_LIMITS, maxRequestBytes: 1000, maxResponseBytes: 2000 },
       async ({ body }) => new Uint8Array((body[0] as number) * 1000),
     )
     const ask = (thousands: number, requestBytes: number, maxResponseBytes: number): Promise<unknown> =>
       a.request(b.self, ECHO, new Uint8Array(requestBytes).fill(thousands), { maxResponseBytes })
-    expect((await refusal(ask(1, 1000, 1000))).code).toBe('resolved')
-    expect((await refusal(ask(1, 1001, 5000))).code).toBe('mesh/too-large')
-    expect((await refusal(ask(3, 10, 5000))).code).toBe('mesh/too-large')
-    expect((await refusal(ask(2, 10, 1999))).code).toBe('mesh/too-large')
+    expect((await rejectionOf(ask(1, 1000, 1000))).code).toBe('resolved')
+    expect((await rejectionOf(ask(1, 1001, 5000))).code).toBe('mesh/too-large')
+    expect((await rejectionOf(ask(3, 10, 5000))).code).toBe('mesh/too-large')
+    expect((await rejectionOf(ask(2, 10, 1999))).code).toBe('mesh/too-large')
     stop()
   })
 
-  it('NET-5 limits the rate of a peer, and lets it in again later', async () => {
+  it('NET-5 rate-limits a peer’s requests and accepts them again later', async () => {
     const [a, b] = pair()
-    const limits = { ...WIDE, ratePerSecond: 20, burst: 5 }
+    const limits = { ...GENEROUS_LIMITS, ratePerSecond: 20, burst: 5 }
     const stop = b.handle(ECHO, limits, async ({ body }) => body)
     const asked = await Promise.all(
-      Array.from({ length: 15 }, () => refusal(a.request(b.self, ECHO, utf8('x')))),
+      Array.from({ length: 15 }, () => rejectionOf(a.request(b.self, ECHO, utf8('x')))),
     )
     const codes = asked.map(({ code }) => code)
     expect(codes.filter((code) => code === 'resolved').length).toBeGreaterThanOrEqual(5)
@@ -132,38 +134,40 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     stop()
   })
 
-  it('NET-5 limits how many requests of a peer are answered at once', async () => {
+  it('NET-5 limits a peer’s concurrent requests', async () => {
     const [a, b] = pair()
     const gate = Promise.withResolvers<void>()
-    const stop = b.handle(ECHO, { ...WIDE, concurrency: 2 }, async ({ body }) => {
+    const stop = b.handle(ECHO, { ...GENEROUS_LIMITS, concurrency: 2 }, async ({ body }) => {
       await gate.promise
       return body
     })
     const held = [a.request(b.self, ECHO, utf8('1')), a.request(b.self, ECHO, utf8('2'))]
-    expect((await refusal(a.request(b.self, ECHO, utf8('3')))).code).toBe('mesh/rate-limited')
+    expect((await rejectionOf(a.request(b.self, ECHO, utf8('3')))).code).toBe('mesh/rate-limited')
     gate.resolve()
     expect(await Promise.all(held)).toEqual([utf8('1'), utf8('2')])
     stop()
   })
 
-  it('NET-5 ends a request at its deadline and tells the handler', async () => {
+  it('NET-5 times out a request and aborts the handler’s signal', async () => {
     const [a, b] = pair()
     const aborted = Promise.withResolvers<void>()
-    const stop = b.handle(ECHO, WIDE, async ({ signal }) => {
+    const stop = b.handle(ECHO, GENEROUS_LIMITS, async ({ signal }) => {
       signal.addEventListener('abort', () => aborted.resolve())
       await aborted.promise
       return new Uint8Array(0)
     })
-    expect((await refusal(a.request(b.self, ECHO, utf8('x'), { timeout: 100 }))).code).toBe('mesh/timeout')
+    expect((await rejectionOf(a.request(b.self, ECHO, utf8('x'), { timeout: 100 }))).code).toBe(
+      'mesh/timeout',
+    )
     await aborted.promise
     stop()
   })
 
-  it('NET-5 ends a request when its signal aborts and tells the handler', async () => {
+  it('NET-5 cancels a request and aborts the handler’s signal when the caller aborts', async () => {
     const [a, b] = pair()
     const started = Promise.withResolvers<void>()
     const aborted = Promise.withResolvers<void>()
-    const stop = b.handle(ECHO, WIDE, async ({ signal }) => {
+    const stop = b.handle(ECHO, GENEROUS_LIMITS, async ({ signal }) => {
       signal.addEventListener('abort', () => aborted.resolve())
       started.resolve()
       await aborted.promise
@@ -173,9 +177,9 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     const asked = a.request(b.self, ECHO, utf8('x'), { signal: controller.signal })
     await started.promise
     controller.abort(new AskeeError('test/given-up', 'enough'))
-    expect((await refusal(asked)).code).toBe('test/given-up')
+    expect((await rejectionOf(asked)).code).toBe('test/given-up')
     await aborted.promise
-    expect((await refusal(a.request(b.self, ECHO, utf8('x'), { signal: controller.signal }))).code).toBe(
+    expect((await rejectionOf(a.request(b.self, ECHO, utf8('x'), { signal: controller.signal }))).code).toBe(
       'test/given-up',
     )
     stop()
@@ -192,13 +196,13 @@ function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
       return body[0] === 0x3f ? 'ignore' : 'accept'
     },
   }
-  let judged = 0
+  let validated = 0
   const slowRules: TopicRules = {
     ...rules,
     authorRatePerSecond: 0.01,
     authorBurst: 3,
     validate: () => {
-      judged++
+      validated++
       return 'accept'
     },
   }
@@ -211,7 +215,7 @@ function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
       [SLOW_TOPIC, slowRules],
     ]),
   )
-  const heard = (node: Mesh): { list: string[]; stop: () => void } => {
+  const collect = (node: Mesh): { list: string[]; stop: () => void } => {
     const list: string[] = []
     return {
       list,
@@ -219,63 +223,63 @@ function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     }
   }
 
-  it('NET-3 delivers a message to others and to the author, once, with its author', async () => {
+  it('NET-3 delivers a message once to every subscriber, including its author', async () => {
     const [a, b, c] = nodes as [Mesh, Mesh, Mesh]
-    const ears = [heard(a), heard(b), heard(c)]
+    const inboxes = [collect(a), collect(b), collect(c)]
     await eventually(async () => {
       await a.publish(TOPIC, utf8('ready?'))
-      return ears.every(({ list }) => list.length > 0)
+      return inboxes.every(({ list }) => list.length > 0)
     })
-    for (const { list } of ears) list.length = 0
+    for (const { list } of inboxes) list.length = 0
     await a.publish(TOPIC, utf8('news'))
-    await eventually(() => ears.every(({ list }) => list.includes(`${a.self} news`)))
-    for (const { list } of ears) expect(list.filter((line) => line.endsWith('news'))).toHaveLength(1)
-    for (const { stop } of ears) stop()
+    await eventually(() => inboxes.every(({ list }) => list.includes(`${a.self} news`)))
+    for (const { list } of inboxes) expect(list.filter((line) => line.endsWith('news'))).toHaveLength(1)
+    for (const { stop } of inboxes) stop()
     await a.publish(TOPIC, utf8('later'))
     await systemTimers.sleep(100)
-    expect(ears.some(({ list }) => list.includes(`${a.self} later`))).toBe(false)
+    expect(inboxes.some(({ list }) => list.includes(`${a.self} later`))).toBe(false)
   })
 
   it('NET-3 refuses topics that were not declared', async () => {
     const [a] = nodes as [Mesh]
     const other: TopicName = '/askee/topic/other/1'
-    expect((await refusal(a.publish(other, utf8('x')))).code).toBe('mesh/unknown-topic')
+    expect((await rejectionOf(a.publish(other, utf8('x')))).code).toBe('mesh/unknown-topic')
     expect(() => a.subscribe(other, () => {})).toThrow(AskeeError)
   })
 
-  it('NET-3 does not send what its own rules refuse, ignore or find too large', async () => {
+  it('NET-3 does not publish a message that is rejected, ignored or too large under the topic’s rules', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
-    const ear = heard(b)
-    expect((await refusal(a.publish(TOPIC, utf8('! bad')))).code).toBe('mesh/refused')
-    expect((await refusal(a.publish(TOPIC, new Uint8Array(101)))).code).toBe('mesh/too-large')
+    const inbox = collect(b)
+    expect((await rejectionOf(a.publish(TOPIC, utf8('! bad')))).code).toBe('mesh/refused')
+    expect((await rejectionOf(a.publish(TOPIC, new Uint8Array(101)))).code).toBe('mesh/too-large')
     await a.publish(TOPIC, utf8('? whatever'))
     await a.publish(TOPIC, utf8('good'))
-    await eventually(() => ear.list.includes(`${a.self} good`))
-    // What was said before may come late.
-    const own = ear.list.filter((line) => !/ (ready\?|later)$/.test(line))
+    await eventually(() => inbox.list.includes(`${a.self} good`))
+    // Messages from the previous test may arrive late.
+    const own = inbox.list.filter((line) => !/ (ready\?|later)$/.test(line))
     expect(own).toEqual([`${a.self} good`])
-    ear.stop()
+    inbox.stop()
   })
 
-  it('NET-3 refuses to send more than the rate of an author, before the rules are asked', async () => {
+  it('NET-3 refuses to publish above the author rate limit, before validation', async () => {
     const [a] = nodes as [Mesh]
-    const alone = (await Promise.all([0, 1, 2].map(() => refusal(a.publish(SLOW_TOPIC, utf8('x')))))).map(
+    const alone = (await Promise.all([0, 1, 2].map(() => rejectionOf(a.publish(SLOW_TOPIC, utf8('x')))))).map(
       ({ code }) => code,
     )
     expect(alone).toEqual(['resolved', 'resolved', 'resolved'])
     await systemTimers.sleep(100)
-    const before = judged
-    expect((await refusal(a.publish(SLOW_TOPIC, utf8('y')))).code).toBe('mesh/rate-limited')
-    expect(judged).toBe(before)
-    expect((await refusal(a.publish(TOPIC, utf8('z')))).code).toBe('resolved')
+    const before = validated
+    expect((await rejectionOf(a.publish(SLOW_TOPIC, utf8('y')))).code).toBe('mesh/rate-limited')
+    expect(validated).toBe(before)
+    expect((await rejectionOf(a.publish(TOPIC, utf8('z')))).code).toBe('resolved')
   })
 }
 
-function lifeTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
+function lifecycleTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
   const { nodes } = nodesFor(test, makeNetwork, 3)
 
-  it('NET-1 is reached at the addresses that it tells', async () => {
+  it('NET-1 can be dialled at the address that it reports', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     expect(b.addresses().length).toBeGreaterThan(0)
     for (const address of b.addresses()) expect(address.endsWith(`/p2p/${b.self}`)).toBe(true)
@@ -283,26 +287,26 @@ function lifeTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): voi
     expect(a.peers()).toContain(b.self)
   })
 
-  it('NET-4 tells of lost peers, fails what waits for them, and works on without them', async () => {
+  it('NET-4 reports a lost peer, fails its pending requests and keeps serving other peers', async () => {
     const [a, b, c] = nodes as [Mesh, Mesh, Mesh]
     const events: string[] = []
     const stop = a.onPeer((peer, state) => events.push(`${peer} ${state}`))
     const asked = Promise.withResolvers<void>()
-    b.handle(ECHO, WIDE, async ({ signal }) => {
+    b.handle(ECHO, GENEROUS_LIMITS, async ({ signal }) => {
       asked.resolve()
       await new Promise((resolve) => signal.addEventListener('abort', resolve))
       return new Uint8Array(0)
     })
-    const waiting = refusal(a.request(b.self, ECHO, utf8('x')))
+    const waiting = rejectionOf(a.request(b.self, ECHO, utf8('x')))
     await asked.promise
     await b.stop()
     expect((await waiting).code).toBe('mesh/unreachable')
     await eventually(() => !a.peers().includes(b.self))
     expect(events).toContain(`${b.self} disconnected`)
-    expect((await refusal(b.request(a.self, ECHO, utf8('x')))).code).toBe('mesh/stopped')
-    expect((await refusal(b.publish(TOPIC, utf8('x')))).code).toBe('mesh/stopped')
+    expect((await rejectionOf(b.request(a.self, ECHO, utf8('x')))).code).toBe('mesh/stopped')
+    expect((await rejectionOf(b.publish(TOPIC, utf8('x')))).code).toBe('mesh/stopped')
     await b.stop()
-    c.handle(ECHO, WIDE, async ({ body }) => body)
+    c.handle(ECHO, GENEROUS_LIMITS, async ({ body }) => body)
     expect(await a.request(c.self, ECHO, utf8('still here'))).toEqual(utf8('still here'))
     stop()
   })

@@ -3,15 +3,15 @@ import { type AskeeError, errorCode } from '../errors.ts'
 import type { NodeId } from '../ids.ts'
 import type { Mesh, TopicName, TopicRules } from '../ports/mesh.ts'
 
-/** The test functions of vitest, handed in so that programs may import these fakes without it. */
+/** vitest's functions, injected so that programs can import the fakes without vitest. */
 export type TestFunctions = Pick<
   typeof import('vitest'),
   'describe' | 'it' | 'expect' | 'beforeAll' | 'afterAll'
 >
 
-/** How the suite gets at nodes of the implementation under test. */
+/** Gives the acceptance suite access to the `Mesh` implementation under test. */
 export interface MeshTestNetwork {
-  /** New nodes, started, all connected with each other and known to each other's record store. */
+  /** Starts new nodes that are fully connected and present in each other's routing tables. */
   start(count: number, topics: ReadonlyMap<TopicName, TopicRules>): Promise<Mesh[]>
   /** A valid id that no node has. */
   strangerId(): NodeId
@@ -19,8 +19,8 @@ export interface MeshTestNetwork {
   stop(): Promise<void>
 }
 
-/** The code that the promise rejects with, and its details; `resolved` when it does not reject. */
-export async function refusal(
+/** Returns the code and details of a promise's rejection, or the code `resolved` if it does not reject. */
+export async function rejectionOf(
   promise: Promise<unknown>,
 ): Promise<{ code: string | undefined; details: unknown }> {
   try {
@@ -31,7 +31,10 @@ export async function refusal(
   return { code: 'resolved', details: {} }
 }
 
-/** Repeats until `check` holds; the last failure is thrown after a minute: on a busy machine much comes late. */
+/**
+ * Polls until `check` neither throws nor returns false. It throws the last failure after a minute, which allows for a
+ * busy machine.
+ */
 export async function eventually(check: () => unknown): Promise<void> {
   const giveUp = systemClock.monotonic() + 60_000
   for (;;) {

@@ -4,11 +4,11 @@ import { utf8 } from '../bytes.ts'
 import { AskeeError } from '../errors.ts'
 import type { Digest, NodeId } from '../ids.ts'
 import { MAX_RECORD_BYTES, type Mesh } from '../ports/mesh.ts'
-import { type MeshTestNetwork, nodesFor, refusal, type TestFunctions } from './mesh-nodes.ts'
+import { type MeshTestNetwork, nodesFor, rejectionOf, type TestFunctions } from './mesh-nodes.ts'
 
 const HOUR_MS = 3_600_000
 
-/** What a mesh must keep: records under their owners' names, and blocks under their digests. */
+/** Defines the acceptance tests for records and blocks. */
 export function storageTests(test: TestFunctions, name: string, makeNetwork: () => MeshTestNetwork): void {
   test.describe(`${name}: records and closest peers`, () => recordTests(test, makeNetwork))
   test.describe(`${name}: blocks`, () => blockTests(test, makeNetwork))
@@ -27,7 +27,7 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
   const read = (at: Mesh, owner: Mesh, name: string) =>
     at.getRecord({ namespace: 'test', owner: owner.self, name })
 
-  it('NET-2 stores a record with others, who read what the owner wrote', async () => {
+  it('NET-2 stores a record that all other nodes can read', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     const record = draft('profile', 1)
     expect((await a.putRecord(record, { quorum: 2 })).acknowledged).toBeGreaterThanOrEqual(2)
@@ -36,28 +36,28 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
     expect(await read(b, a, 'other')).toBeUndefined()
   })
 
-  it('NET-2 replaces a record by one of a higher sequence only', async () => {
+  it('NET-2 replaces a record only with a higher sequence number', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     await a.putRecord(draft('version', 5, 'five'), { quorum: 2 })
     await a.putRecord(draft('version', 6, 'six'), { quorum: 2 })
-    expect((await refusal(a.putRecord(draft('version', 5, 'five'), { quorum: 1 }))).code).toBe(
+    expect((await rejectionOf(a.putRecord(draft('version', 5, 'five'), { quorum: 1 }))).code).toBe(
       'mesh/stale-record',
     )
     expect((await read(b, a, 'version'))?.value).toEqual(utf8('six'))
   })
 
-  it('NET-2 fails a put that too few acknowledge, and counts them', async () => {
+  it('NET-2 fails a put that misses its quorum and reports the acknowledgement count', async () => {
     const [a] = nodes as [Mesh]
-    expect(await refusal(a.putRecord(draft('quorum', 1), { quorum: 50 }))).toEqual({
+    expect(await rejectionOf(a.putRecord(draft('quorum', 1), { quorum: 50 }))).toEqual({
       code: 'mesh/no-quorum',
       details: { acknowledged: nodes.length - 1 },
     })
   })
 
-  it('NET-2 refuses records that are too large, expired or out of form', async () => {
+  it('NET-2 refuses records that are too large, expired or malformed', async () => {
     const [a] = nodes as [Mesh]
     const put = async (change: object): Promise<string | undefined> =>
-      (await refusal(a.putRecord({ ...draft('bad', 1), ...change }, { quorum: 0 }))).code
+      (await rejectionOf(a.putRecord({ ...draft('bad', 1), ...change }, { quorum: 0 }))).code
     expect(await put({ value: new Uint8Array(MAX_RECORD_BYTES) })).toBe('mesh/invalid-record')
     expect(await put({ expires: systemClock.now() - 1 })).toBe('mesh/invalid-record')
     expect(await put({ sequence: -1 })).toBe('mesh/invalid-record')
@@ -70,7 +70,7 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
     const [a, b] = nodes as [Mesh, Mesh]
     await a.putRecord(draft('brief', 1), { quorum: 1 })
     expect(await read(b, a, 'brief')).toBeDefined()
-    // An hour later, without waiting for it: a short life would end before a busy machine has read the record.
+    // Advance the clock by an hour. A short lifetime could expire before a busy machine has read the record.
     const { now } = Date
     Date.now = () => now() + HOUR_MS
     try {
@@ -80,7 +80,7 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
     }
   })
 
-  it('NET-2 finds the nodes closest to a key: never itself, nearest first, the same from everywhere', async () => {
+  it('NET-2 returns the closest other nodes in the same order from every node', async () => {
     const key = utf8('some key')
     const all = await Promise.all(nodes.map((node) => node.closestPeers(key, 20)))
     const order = [...(all[0] as NodeId[])]
@@ -110,18 +110,18 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     }
   })
 
-  it('CMP-9 asks nobody but the named providers, and has a block from then on', async () => {
+  it('CMP-9 fetches only from the given providers and stores the block unless `keep` is false', async () => {
     const [a, b, c] = nodes as [Mesh, Mesh, Mesh]
     const digest = await a.putBlock(block(5000, 5))
-    expect((await refusal(c.getBlock(digest))).code).toBe('mesh/not-found')
+    expect((await rejectionOf(c.getBlock(digest))).code).toBe('mesh/not-found')
     await c.getBlock(digest, { providers: [a.self], keep: false })
-    expect((await refusal(c.getBlock(digest))).code).toBe('mesh/not-found')
+    expect((await rejectionOf(c.getBlock(digest))).code).toBe('mesh/not-found')
     await c.getBlock(digest, { providers: [b.self, a.self] })
     expect(digestOf(await c.getBlock(digest))).toBe(digest)
     expect(digestOf(await b.getBlock(digest, { providers: [c.self] }))).toBe(digest)
   })
 
-  it('CON-2 keeps nothing of a block before it is admitted, wherever it comes from', async () => {
+  it('CON-2 stores nothing of a block that `admit` rejects', async () => {
     const [a, b, c] = nodes as [Mesh, Mesh, Mesh]
     const bytes = block(2_500_000, 9)
     const digest = await a.putBlock(bytes)
@@ -131,45 +131,47 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
       throw new AskeeError('test/full', 'no')
     }
     const providers = [a.self, c.self]
-    expect((await refusal(b.getBlock(digest, { providers, admit: refuse }))).code).toBe('test/full')
-    expect((await refusal(b.getBlock(digest))).code).toBe('mesh/not-found')
+    expect((await rejectionOf(b.getBlock(digest, { providers, admit: refuse }))).code).toBe('test/full')
+    expect((await rejectionOf(b.getBlock(digest))).code).toBe('mesh/not-found')
     const admit = async (size: number): Promise<void> => void asked.push(size)
     expect(digestOf(await b.getBlock(digest, { providers, admit }))).toBe(digest)
-    expect((await refusal(b.getBlock(digest, { admit: refuse }))).code).toBe('test/full')
+    expect((await rejectionOf(b.getBlock(digest, { admit: refuse }))).code).toBe('test/full')
     expect(asked).toEqual([bytes.byteLength, bytes.byteLength, bytes.byteLength])
   })
 
-  it('CON-2 paces what it asks of others, tells what came, and does not pace what is here', async () => {
+  it('CON-2 calls `pace` for downloaded bytes but not for a local block', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     const bytes = block(1_500_000, 11)
     const digest = await a.putBlock(bytes)
-    let came = 0
+    let received = 0
     let open = 0
     const pace = async (most: number): Promise<(bytes: number) => void> => {
       expect(most).toBeGreaterThan(0)
       open++
       return (arrived) => {
         open--
-        came += arrived
+        received += arrived
       }
     }
     const held = b.getBlock('ef'.repeat(32) as Digest, { providers: [a.self], pace })
-    expect((await refusal(held)).code).toBe('mesh/not-found')
-    expect([came, open]).toEqual([0, 0])
+    expect((await rejectionOf(held)).code).toBe('mesh/not-found')
+    expect([received, open]).toEqual([0, 0])
     await b.getBlock(digest, { providers: [a.self], pace })
-    expect(came).toBeGreaterThanOrEqual(bytes.byteLength)
-    expect(came).toBeLessThan(bytes.byteLength + 100)
-    const before = came
+    expect(received).toBeGreaterThanOrEqual(bytes.byteLength)
+    expect(received).toBeLessThan(bytes.byteLength + 100)
+    const before = received
     await b.getBlock(digest, { providers: [a.self], pace })
-    expect([came, open]).toEqual([before, 0])
+    expect([received, open]).toEqual([before, 0])
     const closed = async (): Promise<never> => {
       throw new AskeeError('test/closed', 'no')
     }
     const other = await a.putBlock(block(10, 12))
-    expect((await refusal(b.getBlock(other, { providers: [a.self], pace: closed }))).code).toBe('test/closed')
+    expect((await rejectionOf(b.getBlock(other, { providers: [a.self], pace: closed }))).code).toBe(
+      'test/closed',
+    )
   })
 
-  it('NET-5 fetches many blocks at once, none of them lost', async () => {
+  it('NET-5 fetches many blocks concurrently', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     const blocks = Array.from({ length: 330 }, (_, i) => utf8(`${i} `.repeat(4000)))
     const digests = await Promise.all(blocks.map((bytes) => a.putBlock(bytes)))
@@ -177,22 +179,22 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     expect(fetched.map((bytes) => digestOf(bytes))).toEqual(digests)
   })
 
-  it('NET-5 says that a provider of a block could not be asked', async () => {
+  it('NET-5 fails with mesh/unreachable when a block’s provider cannot be reached', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     const nowhere = 'cd'.repeat(32) as Digest
     for (const providers of [[network.strangerId()], [network.strangerId(), a.self]]) {
-      expect((await refusal(b.getBlock(nowhere, { providers }))).code).toBe('mesh/unreachable')
+      expect((await rejectionOf(b.getBlock(nowhere, { providers }))).code).toBe('mesh/unreachable')
     }
   })
 
-  it('NET-2 says when nobody has a block, or it is larger than wanted', async () => {
+  it('NET-2 fails when no provider has a block or it exceeds `maxBytes`', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
-    expect((await refusal(b.getBlock('ab'.repeat(32) as Digest, { providers: [a.self] }))).code).toBe(
+    expect((await rejectionOf(b.getBlock('ab'.repeat(32) as Digest, { providers: [a.self] }))).code).toBe(
       'mesh/not-found',
     )
     const digest = await a.putBlock(block(2000, 7))
     const wanted = { providers: [a.self], maxBytes: 1999 }
-    expect((await refusal(b.getBlock(digest, wanted))).code).toBe('mesh/too-large')
-    expect((await refusal(a.getBlock(digest, wanted))).code).toBe('mesh/too-large')
+    expect((await rejectionOf(b.getBlock(digest, wanted))).code).toBe('mesh/too-large')
+    expect((await rejectionOf(a.getBlock(digest, wanted))).code).toBe('mesh/too-large')
   })
 }

@@ -2,7 +2,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Random } from '../ports/random.ts'
 import type { Timers } from '../ports/timers.ts'
 
-/** Time that passes only when told to: for tests and simulation. */
+/** A clock and timers that advance only on `advance`, for tests and simulation. */
 export class VirtualTime implements Clock, Timers {
   #now: number
   #sequence = 0

@@ -1,20 +1,20 @@
 import type { Timestamp } from '@askee/core'
-import type { InputSight } from '../messages.ts'
+import type { InputSourceStatus } from '../messages.ts'
 
-/** One way to notice that the person uses the machine. */
+/** A source of user input events. */
 export interface InputSource {
-  /** Tells of the next input, and then of none until it is called again. */
+  /** Arms the source to report the next input, once. */
   listen(): void
 }
 
 export interface OpenedInput {
-  readonly sight: InputSight
+  readonly status: InputSourceStatus
   readonly source?: InputSource
 }
 
 /**
- * Opens a source, deaf at first. Never rejects: why it cannot be watched stands in the sight.
- * @param hear called with the time of the input, once for each `listen`
- * @param lost called when the source ends: the person has logged out, or a device was pulled
+ * Opens an input source, initially unarmed. It never rejects: the status explains why a source is unavailable.
+ * @param onInput called with the time of the input, once per `listen`
+ * @param onLost called when the source ends, such as on logout or when a device is unplugged
  */
-export type OpenInput = (hear: (at: Timestamp) => void, lost: () => void) => Promise<OpenedInput>
+export type OpenInput = (onInput: (at: Timestamp) => void, onLost: () => void) => Promise<OpenedInput>

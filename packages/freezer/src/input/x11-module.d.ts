@@ -1,17 +1,17 @@
-/** What is used of the package, which brings no types. */
+/** Types for the parts of the untyped `x11` package that we use. */
 declare module 'x11' {
   import type { EventEmitter } from 'node:events'
 
   export interface XInput {
     readonly xi2: { readonly majorVersion: number } | null
     readonly AllMasterDevices: number
-    /** Takes the place of what was selected before; errors come as `error` of the client. */
+    /** Replaces the previous event selection. Errors are emitted as the client's `error` event. */
     XISelectEvents(
       window: number,
       events: { readonly deviceId: number; readonly mask: readonly string[] },
     ): void
   }
-  /** Input that nobody made, for tests and measurements. */
+  /** The XTEST extension, which simulates input for tests and benchmarks. */
   export interface XTest {
     readonly MotionNotify: number
     FakeInput(type: number, detail: number, time: number, window: number, x: number, y: number): void

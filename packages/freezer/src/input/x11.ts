@@ -3,16 +3,19 @@ import { createClient, type Display, type XInput } from 'x11'
 import type { OpenedInput, OpenInput } from './source.ts'
 
 const SOURCE = 'x11'
-/** `host:0`: of another machine, where somebody else may sit. */
+/** Matches a remote display such as `host:0`, whose user may be someone else. */
 const REMOTE = /^(?!unix:)[^:/]+:/
-/** All that a person can do. They come whatever window has the keyboard, and whoever grabs it. */
+/** Raw input events, which are delivered regardless of focus and grabs. */
 const EVENTS = ['RawKeyPress', 'RawButtonPress', 'RawMotion', 'RawTouchBegin'] as const
 
-/** Raw events of the X input extension. Under Wayland it would see what X programs get, and no more. */
-export const openX11: OpenInput = async (hear, lost) => {
+/**
+ * Watches raw events of the X input extension. It is not used under Wayland, where it would only see input to X
+ * programs.
+ */
+export const openX11: OpenInput = async (onInput, onLost) => {
   const { DISPLAY: name = '', WAYLAND_DISPLAY: wayland } = process.env
-  if (name === '' || REMOTE.test(name)) return sight('absent', 'no local display')
-  if (wayland) return sight('unknown', 'the desktop is Wayland')
+  if (name === '' || REMOTE.test(name)) return status('absent', 'no local display')
+  if (wayland) return status('unknown', 'the desktop is Wayland')
   try {
     const display = await connect(name)
     const input = await inputOf(display)
@@ -22,27 +25,27 @@ export const openX11: OpenInput = async (hear, lost) => {
       input.XISelectEvents(root, { deviceId: input.AllMasterDevices, mask })
     let listens = false
     client.on('event', ({ name }: { readonly name: string }) => {
-      // Some come unasked, as when a program changes the keys' meaning.
+      // Some events arrive without being selected, such as keyboard mapping changes.
       if (!listens || !name.startsWith('XIRaw')) return
       listens = false
-      hear(systemClock.now())
+      onInput(systemClock.now())
       select([])
     })
-    client.once('end', lost)
+    client.once('end', onLost)
     client.on('error', () => client.terminate())
     const listen = (): void => {
       if (listens) return
       listens = true
       select(EVENTS)
     }
-    return { ...sight('watched', name), source: { listen } }
+    return { ...status('watched', name), source: { listen } }
   } catch (error) {
-    return sight('unknown', String(error))
+    return status('unknown', String(error))
   }
 }
 
-function sight(state: OpenedInput['sight']['state'], detail: string): OpenedInput {
-  return { sight: { source: SOURCE, state, detail } }
+function status(state: OpenedInput['status']['state'], detail: string): OpenedInput {
+  return { status: { source: SOURCE, state, detail } }
 }
 
 function connect(display: string): Promise<Display> {

@@ -1,51 +1,56 @@
 /**
- * The process that watches for the person's input and freezes tasks. It does nothing else: whatever else it did would come between
- * both. Started by `freezer.ts` through `apps/cli/bin/freezer.js`; ends with the agent.
+ * The watcher process, which detects user input and freezes tasks. It does nothing else, because other work would delay
+ * freezing. `freezer.ts` starts it through `apps/cli/bin/freezer.js`, and it exits with the agent.
  */
 import { systemClock, systemTimers } from '@askee/core/system'
 import { openDevices } from '../input/devices.ts'
 import type { InputSource, OpenInput } from '../input/source.ts'
 import { openX11 } from '../input/x11.ts'
-import { type InputSight, type Order, TOUCH, type Told } from '../messages.ts'
-import { Tasks } from './tasks.ts'
-import { watchWakes } from './wakes.ts'
-import { Watch } from './watch.ts'
+import {
+  type InputSourceStatus,
+  SIMULATED_INPUT_SIGNAL,
+  type WatcherCommand,
+  type WatcherEvent,
+} from '../messages.ts'
+import { InputMonitor } from './input-monitor.ts'
+import { TaskProcesses } from './tasks.ts'
+import { monitorWakeLatency } from './wake-latency.ts'
 
-/** After a source ended: the person may log in again, or plug something in. */
+/** Delay before reopening a lost source. The user may log in again or plug a device back in. */
 const REOPEN_MS = 10_000
 const OPENERS: readonly OpenInput[] = [openX11, openDevices]
 
-const tasks = new Tasks(systemTimers)
-const say = (told: Told): void => void process.send?.(told, undefined, {}, () => undefined)
-const watch = new Watch({ timers: systemTimers, tasks, say })
-const sights: InputSight[] = []
+const tasks = new TaskProcesses(systemTimers)
+const emit = (event: WatcherEvent): void => void process.send?.(event, undefined, {}, () => undefined)
+const monitor = new InputMonitor({ timers: systemTimers, tasks, emit })
+const sights: InputSourceStatus[] = []
 const sources: (InputSource | undefined)[] = []
 
-process.on('message', (order) => watch.obey(order as Order))
-process.on(TOUCH, () => watch.hear(systemClock.now()))
-// Who finds it by its name may touch it.
+process.on('message', (command) => monitor.execute(command as WatcherCommand))
+process.on(SIMULATED_INPUT_SIGNAL, () => monitor.onInput(systemClock.now()))
+// Set the title only now, so that a tool that finds the process by name can safely signal it.
 process.title = 'askee-freezer'
 process.once('disconnect', () => {
   tasks.killRunners()
-  // Reads of devices wait in threads that an orderly exit would wait for.
+  // A normal exit would wait for the threads that are blocked reading devices.
   process.kill(process.pid, 'SIGKILL')
 })
-watchWakes({ clock: systemClock, timers: systemTimers, isFree: () => !tasks.stand }, (late) =>
-  say({ type: 'late', late }),
+monitorWakeLatency({ clock: systemClock, timers: systemTimers, tasksMayRun: () => !tasks.frozen }, (late) =>
+  emit({ type: 'late', late }),
 )
 await Promise.all(OPENERS.map((_, index) => openAt(index)))
 
 async function openAt(index: number): Promise<void> {
   const open = OPENERS[index] as OpenInput
-  const { sight, source } = await open(
-    (at) => watch.hear(at),
+  const { status, source } = await open(
+    (at) => monitor.onInput(at),
     () => {
       sources[index] = undefined
       systemTimers.after(REOPEN_MS, () => void openAt(index))
     },
   )
-  sights[index] = sight
+  sights[index] = status
   sources[index] = source
-  watch.watch(sources.filter((one) => one !== undefined))
-  say({ type: 'sights', sights: sights.filter((one) => one !== undefined) })
+  monitor.setSources(sources.filter((one) => one !== undefined))
+  emit({ type: 'sights', sights: sights.filter((one) => one !== undefined) })
 }

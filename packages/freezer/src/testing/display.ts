@@ -4,20 +4,20 @@ import type { Readable } from 'node:stream'
 import { createClient, type Display, type XTest } from 'x11'
 
 export interface TestDisplay {
-  /** For DISPLAY. */
+  /** The value for the DISPLAY variable. */
   readonly name: string
-  /** Moves the mouse by a point; resolves when the server has been told. */
+  /** Moves the mouse by one pixel and resolves once the request is flushed. */
   touch(): Promise<void>
   close(): void
 }
 
 const RELATIVE = 1
 
-export function isXvfbThere(): boolean {
+export function isXvfbInstalled(): boolean {
   return spawnSync('Xvfb', ['-version'], { stdio: 'ignore' }).error === undefined
 }
 
-/** An X server without a screen (Xvfb) of its own. */
+/** Starts a private headless X server (Xvfb). */
 export async function openTestDisplay(): Promise<TestDisplay> {
   const server = spawn(
     'Xvfb',
@@ -37,7 +37,7 @@ export async function openTestDisplay(): Promise<TestDisplay> {
   return {
     name,
     async touch() {
-      // To and fro: at an edge there is no motion.
+      // Alternate the direction, because the pointer cannot move past an edge.
       x = -x
       test.FakeInput(test.MotionNotify, RELATIVE, 0, 0, x, 0)
       await display.client.flush()
@@ -54,12 +54,12 @@ function connect(display: string): Promise<Display> {
     const client = createClient({ display, shm: false, disableBigRequests: true }, (error, opened) =>
       error === undefined ? resolve(opened) : reject(error),
     )
-    // The server ends before its client does.
+    // The server may exit before its client.
     client.on('error', () => undefined)
   })
 }
 
-/** The pipe stays open: a server that cannot write its line to the end gives up. */
+/** Reads the display number. The pipe stays open, because Xvfb exits if it cannot finish writing. */
 async function firstLine(server: ChildProcess): Promise<string> {
   const lines = createInterface({ input: server.stdio[3] as Readable })
   return new Promise((resolve, reject) => {

@@ -1,2 +1,4 @@
-/** For tests and measurements: a display on which nobody sits, and input that nobody makes. */
-export { isXvfbThere, openTestDisplay, type TestDisplay } from './display.ts'
+/** A virtual display with simulated input, for tests and benchmarks. */
+
+export * from './deprecated.ts'
+export { isXvfbInstalled, openTestDisplay, type TestDisplay } from './display.ts'

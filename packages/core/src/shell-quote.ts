@@ -1,5 +1,5 @@
-/** `word` as a shell takes it for one word, for commands in messages that people copy. */
-export function shellWord(word: string): string {
+/** Quotes a string as one shell argument, for commands that users copy from messages. */
+export function shellQuote(word: string): string {
   if (/^[\w@%+=:,./-]+$/.test(word)) return word
   const isWindows = globalThis.process?.platform === 'win32'
   return isWindows ? `"${word}"` : `'${word.replaceAll("'", `'\\''`)}'`

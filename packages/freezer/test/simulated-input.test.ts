@@ -2,10 +2,10 @@ import { execFileSync, spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { silentLogger, systemTimers } from '@askee/core'
 import { expect, it } from 'vitest'
-import { createFreezer, TOUCH } from '../src/index.ts'
+import { createFreezer, SIMULATED_INPUT_SIGNAL } from '../src/index.ts'
 
 it.skipIf(process.platform !== 'linux')(
-  'GOV-5 GOV-6 freezes at a touch that a measurement stands for, also where no screen is',
+  'GOV-5 GOV-6 freezes tasks on simulated input without a display',
   async ({ onTestFinished }) => {
     const freezer = createFreezer({ timers: systemTimers, logger: silentLogger })
     const task = spawn('sleep', ['1000'], { stdio: 'ignore' })
@@ -25,7 +25,7 @@ it.skipIf(process.platform !== 'linux')(
       }
     }
     await expect.poll(watcher).toBeGreaterThan(0)
-    process.kill(watcher(), TOUCH)
+    process.kill(watcher(), SIMULATED_INPUT_SIGNAL)
     await expect.poll(() => /^State:\tT/m.test(readFileSync(`/proc/${task.pid}/status`, 'latin1'))).toBe(true)
     await expect.poll(() => inputs).toHaveLength(1)
   },

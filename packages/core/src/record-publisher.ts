@@ -1,0 +1,64 @@
+import type { Clock } from './ports/clock.ts'
+import type { Mesh, SignedRecord } from './ports/mesh.ts'
+
+export interface PutNextOptions {
+  /** Number of nodes that must acknowledge the record. */
+  readonly quorum: number
+  readonly signal?: AbortSignal
+  /** Skips the put if it returns true for the record currently in the DHT. Default: always put. */
+  readonly suffices?: (current: SignedRecord) => boolean
+}
+
+/**
+ * Publishes this node's records with a sequence number above the one currently in the DHT. With the clock alone, a
+ * record written while the clock was ahead would hide all later versions, even though nodes that lack it acknowledge
+ * them.
+ */
+export class RecordPublisher {
+  readonly #mesh: Pick<Mesh, 'self' | 'getRecord' | 'putRecord'>
+  readonly #clock: Clock
+  /**
+   * The latest put of each record. Puts are serialized, because concurrent ones would choose the same sequence number.
+   */
+  readonly #queues = new Map<string, Promise<void>>()
+
+  constructor(components: {
+    readonly mesh: Pick<Mesh, 'self' | 'getRecord' | 'putRecord'>
+    readonly clock: Clock
+  }) {
+    this.#mesh = components.mesh
+    this.#clock = components.clock
+  }
+
+  /**
+   * Publishes the next version of a record.
+   * @throws any mesh error. If the current record cannot be read, the put uses the clock and the read error is then
+   * thrown, so that the caller retries: a higher sequence number may hide the new version.
+   */
+  async putNext(draft: Omit<SignedRecord, 'owner' | 'sequence'>, options: PutNextOptions): Promise<void> {
+    const queueKey = `${draft.namespace}/${draft.name}`
+    const turn = (this.#queues.get(queueKey) ?? Promise.resolve()).then(() => this.#put(draft, options))
+    const over = turn.catch(() => undefined)
+    this.#queues.set(queueKey, over)
+    try {
+      await turn
+    } finally {
+      if (this.#queues.get(queueKey) === over) this.#queues.delete(queueKey)
+    }
+  }
+
+  async #put(
+    draft: Omit<SignedRecord, 'owner' | 'sequence'>,
+    { quorum, signal, suffices = () => false }: PutNextOptions,
+  ): Promise<void> {
+    const key = { namespace: draft.namespace, owner: this.#mesh.self, name: draft.name }
+    const within = signal === undefined ? {} : { signal }
+    const [lookup] = await Promise.allSettled([this.#mesh.getRecord(key, within)])
+    signal?.throwIfAborted()
+    const current = lookup.status === 'fulfilled' ? lookup.value : undefined
+    if (current !== undefined && suffices(current)) return
+    const sequence = Math.max(this.#clock.now(), (current?.sequence ?? -1) + 1)
+    await this.#mesh.putRecord({ ...draft, sequence }, { quorum, ...within })
+    if (lookup.status === 'rejected') throw lookup.reason
+  }
+}

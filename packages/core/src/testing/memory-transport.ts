@@ -1,0 +1,14 @@
+import type { NodeId } from '../ids.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Timers } from '../ports/timers.ts'
+
+/** The kind of a simulated message, by which a drop rule can filter. */
+export type MemoryMessageKind = 'request' | 'response' | 'gossip' | 'record'
+
+/** Time and message delivery in a simulated network. */
+export interface MemoryTransport {
+  readonly timers: Timers
+  readonly clock: Clock
+  /** Runs `arrive` at the receiver later, unless the message is lost. */
+  send(from: NodeId, to: NodeId, kind: MemoryMessageKind, arrive: () => void): void
+}

@@ -1,0 +1,40 @@
+import type { Clock, Milliseconds, Timers } from '@askee/core'
+
+const PERIOD: Milliseconds = 100
+/** Polling period while tasks are frozen. There is nothing to measure then, and frequent wake-ups would add load. */
+const FROZEN_PERIOD: Milliseconds = 1000
+/** Samples per report, which covers five seconds. */
+const SAMPLES = 50
+/** The reported latency is this percentile of the samples. */
+const PERCENTILE = 0.9
+
+export interface WakeLatencyComponents {
+  readonly clock: Clock
+  readonly timers: Timers
+  /** Whether tasks may run now. Latency while they are frozen is not caused by them and is not counted. */
+  readonly tasksMayRun: () => boolean
+}
+
+/**
+ * Measures how late a sleeping process wakes up, which indicates how responsive the user's programs are.
+ * @param report called every five seconds with the latency in milliseconds
+ */
+export function monitorWakeLatency(
+  { clock, timers, tasksMayRun }: WakeLatencyComponents,
+  report: (late: Milliseconds) => void,
+): void {
+  let samples: Milliseconds[] = []
+  const sleep = (): void => {
+    const period = tasksMayRun() ? PERIOD : FROZEN_PERIOD
+    const due = clock.monotonic() + period
+    timers.after(period, () => {
+      if (period === PERIOD && tasksMayRun()) samples.push(Math.max(0, clock.monotonic() - due))
+      if (samples.length === SAMPLES) {
+        report(samples.sort((a, b) => a - b)[SAMPLES * PERCENTILE] ?? 0)
+        samples = []
+      }
+      sleep()
+    })
+  }
+  sleep()
+}

@@ -1,0 +1,2 @@
+/** @deprecated Use {@link isXvfbInstalled}. */
+export { isXvfbInstalled as isXvfbThere } from './display.ts'

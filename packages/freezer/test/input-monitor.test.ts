@@ -1,0 +1,19 @@
+import { VirtualTime } from '@askee/core/testing'
+import { expect, it } from 'vitest'
+import type { WatcherEvent } from '../src/messages.ts'
+import { InputMonitor } from '../src/process/input-monitor.ts'
+import { TaskProcesses } from '../src/process/tasks.ts'
+
+it('GOV-5 reports each new input, even after the clock is set back', () => {
+  const timers = new VirtualTime()
+  const events: WatcherEvent[] = []
+  const monitor = new InputMonitor({
+    timers,
+    tasks: new TaskProcesses(timers),
+    emit: (one) => events.push(one),
+  })
+  const now = 1_800_000_000_000
+  // The third event was buffered in the kernel.
+  for (const at of [now, now + 2000, now + 1500, now - 7_200_000]) monitor.onInput(at)
+  expect(events).toEqual([now, now + 2000, now - 7_200_000].map((at) => ({ type: 'input', at })))
+})
