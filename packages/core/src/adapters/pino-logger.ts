@@ -1,8 +1,11 @@
+import { writeSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import type { Logger } from '../ports/logger.ts'
 
 /** Field names whose values are redacted in the first two levels of a log entry. */
 const REDACTED = ['token', 'secret', 'privateKey', 'seed', 'passphrase', 'authorization']
+/** Delay before retrying a write to a full non-blocking pipe. */
+const PIPE_RETRY_MS = 5
 
 /**
  * Creates a logger that writes JSON lines to a file descriptor. The default is standard error, because standard output
@@ -15,8 +18,24 @@ export function createLogger(level: string, fields: object = {}, fd = 2): Logger
   const paths = REDACTED.flatMap((name) => [name, `*.${name}`])
   return pino(
     { level, base: fields, redact: { paths, censor: '[redacted]' } },
-    pino.destination({ dest: fd, sync: true }),
+    { write: (line) => writeOrDrop(fd, line) },
   )
+}
+
+/**
+ * Writes a line synchronously and drops it on failure, so that a full disk or a closed terminal cannot crash the
+ * process. pino's own destination would throw, or buffer without limit.
+ */
+function writeOrDrop(fd: number, line: string): void {
+  let rest: Uint8Array = Buffer.from(line)
+  while (rest.byteLength > 0) {
+    try {
+      rest = rest.subarray(writeSync(fd, rest))
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PIPE_RETRY_MS)
+    }
+  }
 }
 
 /** A logger that writes nothing. */
