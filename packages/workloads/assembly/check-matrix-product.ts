@@ -1,7 +1,8 @@
 /**
- * The checker of `matrix-product` (R. Freivalds, Probabilistic machines can use less running time, 1977): where A·B = C, also
- * A·(B·x) = C·x for any vector x, which takes n² multiplications instead of n³. A wrong C passes four random vectors once in 2^124.
- * The vectors follow from the answer's digest: nobody knows them before the answer is fixed.
+ * The checker for `matrix-product` (R. Freivalds, Probabilistic machines can use less running time, 1977). If A·B = C,
+ * then A·(B·x) = C·x for any vector x, which takes n² multiplications instead of n³. A wrong C passes four random
+ * vectors with probability 2^−124. The vectors are derived from a digest of the answer, so they cannot be known before
+ * the answer is fixed.
  */
 import { Random, Reader, writeText } from './kit'
 import { PRIME, readMatrix, readRows } from './lib/matrix'
@@ -31,12 +32,12 @@ function isProduct(
   const product = new StaticArray<u32>(rows * rows)
   for (let i = 0; i < product.length; i++) {
     const value = answer.u32()
-    // Written in one way only.
+    // Accept only the canonical form.
     if (value >= PRIME) return false
     product[i] = value
   }
   for (let i = 0; i < VECTORS; i++) {
-    // Each from 64 bits of the digest of its own.
+    // Each vector is seeded by a separate 64 bits of the digest.
     const random = new Random((<u64>seed[2 * i] << 32) | seed[2 * i + 1])
     const vector = new StaticArray<u32>(rows)
     for (let k = 0; k < rows; k++) vector[k] = <u32>random.below(PRIME)

@@ -1,4 +1,4 @@
-/** The checker of `satisfy`: looks whether each clause has a true literal, and says nothing of formulas that nothing satisfies. */
+/** The checker for `satisfy`: verifies that every clause has a true literal. It cannot verify unsatisfiability. */
 import { Reader, writeText } from './kit'
 import { Formula, readFormula } from './lib/formula'
 
@@ -15,7 +15,7 @@ function isSatisfied(formula: Formula, answer: string): bool {
   for (let variable = 1; variable < values.length; variable++) {
     const word = words[variable - 1]
     values[variable] = word == variable.toString()
-    // Written in one way only.
+    // Accept only the canonical form.
     if (!values[variable] && word != (-variable).toString()) return false
   }
   let isTrue = false

@@ -1,12 +1,12 @@
 /**
- * The start with the longest Collatz sequence in lo ≤ n < hi: halve even numbers, take odd ones to 3n + 1, count
- * the steps until 1. Of equally long ones the smallest start.
+ * Finds the start value in lo ≤ n < hi with the longest Collatz sequence (halve even numbers, map odd ones to 3n + 1,
+ * and count the steps until 1). Ties go to the smallest start.
  * Input: u64 lo (at least 1), u64 hi. Output: 'start steps' in decimal digits.
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
 
 /** Collatz steps after which `step` pauses: some milliseconds. */
-const WORK_A_STEP: u64 = 4_000_000
+const WORK_PER_STEP: u64 = 4_000_000
 /** Above this 3n + 1 would not fit 64 bits. */
 const LARGEST_ODD: u64 = (u64.MAX_VALUE - 1) / 3
 
@@ -19,7 +19,7 @@ let longest: u64 = 0
 export function step(): i32 {
   if (!started) start()
   let work: u64 = 0
-  for (; n < hi && work < WORK_A_STEP; n++) {
+  for (; n < hi && work < WORK_PER_STEP; n++) {
     const steps = sequenceLength(n)
     work += steps
     if (steps > longest || longestStart == 0) {

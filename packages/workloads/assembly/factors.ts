@@ -5,7 +5,7 @@
 import { DONE, MORE, Reader, require, writeText } from './kit'
 
 /** Some milliseconds of work. */
-const DIVISIONS_A_STEP = 500_000
+const DIVISIONS_PER_STEP = 500_000
 
 let number: u64 = 0
 let largest: u64 = 0
@@ -14,7 +14,7 @@ let candidate: u64 = 3
 export function step(): i32 {
   if (number == 0) start()
   if (number % 2 == 0) return found(2)
-  for (let i = 0; i < DIVISIONS_A_STEP; i++, candidate += 2) {
+  for (let i = 0; i < DIVISIONS_PER_STEP; i++, candidate += 2) {
     if (candidate > largest) return found(number)
     if (number % candidate == 0) return found(candidate)
   }
@@ -24,7 +24,7 @@ export function step(): i32 {
 function start(): void {
   number = new Reader().u64()
   require(number >= 2)
-  // A square root of 64 bits in a double may be one too small.
+  // The floating-point square root of a 64-bit number may be one too small.
   largest = <u64>Math.sqrt(<f64>number) + 1
 }
 

@@ -1,9 +1,9 @@
 /**
- * Lennard-Jones energy of particles in a cubic periodic box, in reduced units: 4 (r^-12 − r^-6) summed over all
- * pairs nearer than the cut-off, each pair at its minimum image; no shift, no tail correction.
- * A task does some rows of the triangle of pairs: row i holds the pairs (i, j) with j > i.
+ * Lennard-Jones energy of particles in a cubic periodic box, in reduced units: 4 (r^-12 − r^-6) summed over all pairs
+ * within the cut-off, each at its minimum image, with no shift and no tail correction. A task computes some rows of the
+ * triangle of pairs, where row i holds the pairs (i, j) with j > i.
  * Input: u32 particles, u32 first row, u32 end row, f64 box edge, f64 cut-off, then x, y, z of every particle as f64.
- * Output: one f64 a row. Whoever adds them up in the order of the rows gets the same bits, however they were shared.
+ * Output: one f64 per row. Summing them in row order gives the same bits however the rows were split.
  */
 import { DONE, MORE, Reader, require, Writer } from './kit'
 

@@ -7,17 +7,17 @@ import { DONE, MORE, Reader, require, writeText } from './kit'
 import { MersenneResidue } from './lib/mersenne'
 
 /** Limb products after which `step` pauses: some milliseconds. */
-const PRODUCTS_A_STEP = 4_000_000
+const PRODUCTS_PER_STEP = 4_000_000
 const LARGEST_EXPONENT: u32 = 100_000
 
 let residue: MersenneResidue | null = null
 let squaringsLeft: u32 = 0
-let squaringsAStep: u32 = 0
+let squaringsPerStep: u32 = 0
 
 export function step(): i32 {
   if (!residue) start()
   const s = residue!
-  for (let i: u32 = 0; i < squaringsAStep && squaringsLeft > 0; i++) {
+  for (let i: u32 = 0; i < squaringsPerStep && squaringsLeft > 0; i++) {
     s.square()
     s.subtractTwo()
     squaringsLeft--
@@ -31,7 +31,7 @@ function start(): void {
   const p = new Reader().u32()
   require(p >= 3 && p <= LARGEST_EXPONENT && (p & 1) == 1)
   const limbs = (p >> 5) + 1
-  squaringsAStep = PRODUCTS_A_STEP / ((limbs * limbs) / 2 + limbs) + 1
+  squaringsPerStep = PRODUCTS_PER_STEP / ((limbs * limbs) / 2 + limbs) + 1
   squaringsLeft = p - 2
   residue = new MersenneResidue(p, 4)
 }

@@ -6,7 +6,7 @@ import { DONE, MORE, Reader, Writer } from './kit'
 import { PRIME, readMatrix, readRows } from './lib/matrix'
 
 /** Some milliseconds of work. */
-const PRODUCTS_A_STEP = 1_000_000
+const PRODUCTS_PER_STEP = 1_000_000
 
 let rows: i32 = 0
 let row: i32 = 0
@@ -16,7 +16,7 @@ let output: Writer = new Writer(0)
 
 export function step(): i32 {
   if (rows == 0) start()
-  for (let done = 0; row < rows && done < PRODUCTS_A_STEP; row++, done += rows * rows) multiplyRow()
+  for (let done = 0; row < rows && done < PRODUCTS_PER_STEP; row++, done += rows * rows) multiplyRow()
   if (row < rows) return MORE
   output.flush()
   return DONE

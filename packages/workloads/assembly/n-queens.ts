@@ -1,40 +1,40 @@
 /**
- * Counts the ways to complete given beginnings to n queens that do not attack one another (bit-mask
- * backtracking, M. Richards, 1997). The tree of each beginning is independent of all others.
- * Input: u32 n (1 to 24), u32 rows in each beginning, u32 number of beginnings, then the columns of each beginning
- * as u8. Output: the number of solutions in decimal digits.
+ * Counts the solutions of the n-queens problem that extend the given prefixes (bit-mask backtracking, M. Richards,
+ * 1997). A prefix places the queens of the first rows, and each prefix's search tree is independent.
+ * Input: u32 n (1 to 24), u32 rows per prefix, u32 number of prefixes, then the columns of each prefix as u8.
+ * Output: the number of solutions in decimal digits.
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
 
 /** Boards visited after which `step` pauses: some milliseconds. */
-const BOARDS_A_STEP = 500_000
+const BOARDS_PER_STEP = 500_000
 const LARGEST_N = 24
 
 let input: Reader | null = null
 let n: i32 = 0
 let prefixRows: i32 = 0
-let beginningsLeft: u32 = 0
+let prefixesLeft: u32 = 0
 let solutions: u64 = 0
 
-// The search stack, one entry a row: squares under attack in that row, and those still to be tried.
+// The search stack, one entry per row: the squares under attack, and those still to be tried.
 const columns = new StaticArray<u32>(LARGEST_N + 1)
 const rising = new StaticArray<u32>(LARGEST_N + 1)
 const falling = new StaticArray<u32>(LARGEST_N + 1)
 const open = new StaticArray<u32>(LARGEST_N + 1)
-/** Row being searched; below `prefixRows` when the beginning is exhausted, or attacks itself. */
+/** The row being searched. It is below `prefixRows` when the prefix is exhausted or invalid. */
 let row: i32 = -1
 
 export function step(): i32 {
   if (!input) start()
-  let boards = BOARDS_A_STEP
+  let boards = BOARDS_PER_STEP
   while (boards > 0) {
     if (row < prefixRows) {
-      if (beginningsLeft == 0) {
+      if (prefixesLeft == 0) {
         writeText(solutions.toString())
         return DONE
       }
-      beginningsLeft--
-      placeBeginning()
+      prefixesLeft--
+      placePrefix()
     } else {
       boards = search(boards)
     }
@@ -46,13 +46,13 @@ function start(): void {
   const reader = new Reader()
   n = reader.u32()
   prefixRows = reader.u32()
-  beginningsLeft = reader.u32()
+  prefixesLeft = reader.u32()
   require(n >= 1 && n <= LARGEST_N && prefixRows >= 0 && prefixRows < n)
   input = reader
 }
 
-/** Puts the queens of the next beginning on the board; a beginning that attacks itself has no solutions. */
-function placeBeginning(): void {
+/** Places the queens of the next prefix. A prefix whose queens attack each other has no solutions. */
+function placePrefix(): void {
   const reader = input!
   row = 0
   openRow(0, 0, 0, 0)
@@ -60,12 +60,12 @@ function placeBeginning(): void {
     const column = <i32>reader.u8()
     require(column < n)
     const queen: u32 = 1 << column
-    if (row < i) continue // attacked already: read on, search nothing
+    if (row < i) continue // invalid prefix: consume the rest without searching
     if (unchecked(open[i]) & queen) descend(queen)
   }
 }
 
-/** Backtracks until the beginning is exhausted or `boards` placements were made; returns how many are left. */
+/** Backtracks until the prefix is exhausted or `boards` placements were made, and returns the unused budget. */
 function search(boards: i32): i32 {
   while (boards > 0 && row >= prefixRows) {
     const candidates = unchecked(open[row])

@@ -6,7 +6,7 @@ import { DONE, MORE, Reader, require, writeText } from './kit'
 import { LARGEST_END, SEGMENT, Sieve } from './lib/sieve'
 
 /** Some milliseconds of work. */
-const SEGMENTS_A_STEP = 64
+const SEGMENTS_PER_STEP = 64
 
 let sieve: Sieve | null = null
 let hi: u64 = 0
@@ -15,7 +15,7 @@ let count: u64 = 0
 export function step(): i32 {
   if (!sieve) start()
   const primes = sieve!
-  for (let i = 0; i < SEGMENTS_A_STEP && primes.base < hi; i++) countSegment(primes)
+  for (let i = 0; i < SEGMENTS_PER_STEP && primes.base < hi; i++) countSegment(primes)
   if (primes.base < hi) return MORE
   writeText(count.toString())
   return DONE
@@ -36,7 +36,7 @@ function countSegment(primes: Sieve): void {
   const end = <i32>min<u64>(SEGMENT, (hi - base + 1) >> 1)
   let found = end
   let i = 0
-  // Flags are 0 or 1: among eight of them as many bits are set as numbers are composite.
+  // Flags are 0 or 1, so the popcount of eight of them is the number of composites.
   for (; i + 8 <= end; i += 8) found -= <i32>popcnt(load<u64>(changetype<usize>(flags) + i))
   for (; i < end; i++) found -= <i32>unchecked(flags[i])
   count += found

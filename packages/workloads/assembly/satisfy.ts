@@ -1,21 +1,21 @@
 /**
- * Finds values that satisfy a formula, by the method of Davis, Putnam, Logemann and Loveland (1962).
- * Input: a formula as DIMACS writes it. Output: each variable in order, negative where it is false: `1 -2 3`. A formula that nothing
- * satisfies is the trap `unreachable`, which f+1 volunteers have to report.
+ * Solves a Boolean formula with the DPLL algorithm (Davis, Putnam, Logemann and Loveland, 1962).
+ * Input: a formula in DIMACS CNF format. Output: each variable in order, negated if it is false, as in `1 -2 3`.
+ * An unsatisfiable formula traps with `unreachable`, which f+1 volunteers must report.
  */
 import { DONE, MORE, Reader, writeText } from './kit'
 import { Formula, readFormula } from './lib/formula'
 
 /** Some milliseconds of work. */
-const LITERALS_A_STEP = 1_000_000
+const LITERALS_PER_STEP = 1_000_000
 
 let formula: Formula | null = null
-/** What looking at all clauses brought. */
+/** Outcomes of a unit propagation pass. */
 const CONFLICT = 0
-const NOTHING = 1
-const SOMETHING = 2
+const UNCHANGED = 1
+const ASSIGNED = 2
 
-/** By variable: 1 true, −1 false, 0 open. */
+/** The value of each variable: 1 true, −1 false, 0 unassigned. */
 let values: StaticArray<i8> = new StaticArray<i8>(0)
 /** Literals in the order in which they were made true, and whether each was a guess. */
 let trail: StaticArray<i32> = new StaticArray<i32>(0)
@@ -25,10 +25,10 @@ let length: i32 = 0
 export function step(): i32 {
   if (!formula) start()
   const literals = formula!.literals
-  for (let looked = 0; looked < LITERALS_A_STEP; looked += literals.length) {
+  for (let visited = 0; visited < LITERALS_PER_STEP; visited += literals.length) {
     const forced = propagate(literals)
-    if (forced == CONFLICT) turnBack()
-    else if (forced == NOTHING && !guess()) return found()
+    if (forced == CONFLICT) backtrack()
+    else if (forced == UNCHANGED && !guess()) return found()
   }
   return MORE
 }
@@ -42,9 +42,9 @@ function start(): void {
   formula = read
 }
 
-/** Makes true what is the last way to satisfy a clause. */
+/** Runs one pass of unit propagation over all clauses. */
 function propagate(literals: Array<i32>): i32 {
-  let outcome = NOTHING
+  let outcome = UNCHANGED
   let isSatisfied = false
   let open = 0
   let last = 0
@@ -61,7 +61,7 @@ function propagate(literals: Array<i32>): i32 {
     if (!isSatisfied && open == 0) return CONFLICT
     if (!isSatisfied && open == 1) {
       assume(last, false)
-      outcome = SOMETHING
+      outcome = ASSIGNED
     }
     isSatisfied = false
     open = 0
@@ -75,7 +75,7 @@ function assume(literal: i32, isGuess: bool): void {
   guessed[length++] = isGuess
 }
 
-/** False when every variable has a value. */
+/** Assigns true to the first unassigned variable. Returns false if all are assigned. */
 function guess(): bool {
   for (let variable = 1; variable < values.length; variable++) {
     if (values[variable] != 0) continue
@@ -85,8 +85,8 @@ function guess(): bool {
   return false
 }
 
-/** The last guess was wrong: its opposite follows. Without one, nothing satisfies the formula. */
-function turnBack(): void {
+/** Undoes the assignments since the last guess and assumes its opposite. Traps if there is no guess left. */
+function backtrack(): void {
   while (length > 0) {
     const literal = trail[--length]
     values[abs(literal)] = 0

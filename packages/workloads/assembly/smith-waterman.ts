@@ -6,15 +6,15 @@
  * Output: one line a pair, the score with one decimal.
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
-import { encodeResidues, PADDING, scoresOf } from './lib/blosum62'
+import { encodeResidues, PADDING, scoreRow } from './lib/blosum62'
 
 /** Cells of the alignment matrix after which `step` pauses: some milliseconds. */
-const CELLS_A_STEP = 1_000_000
+const CELLS_PER_STEP = 1_000_000
 const LARGEST_LENGTH: u32 = 40_000
 const LARGEST_GAP: u32 = 10_000
 /** Below every score that occurs, far from overflow. */
 const NEVER: i32 = i32.MIN_VALUE / 2
-/** Columns that are computed together: as many as a vector holds residues. */
+/** Columns computed together: the number of residues that fit in a vector. */
 const BLOCK = 16
 
 let input: Reader | null = null
@@ -23,21 +23,24 @@ let gapExtend: i32 = 0
 let pairsLeft: u32 = 0
 let output = ''
 
-// The pair at hand: one row of the matrix a residue of `a`, one column a residue of `b`.
+// The current pair. The matrix has one row per residue of `a` and one column per residue of `b`.
 let a: StaticArray<u8> = new StaticArray<u8>(0)
 let b: StaticArray<u8> = new StaticArray<u8>(0)
-/** What is left of `b` after its whole blocks, padded to one. */
+/** The final partial block of `b`, padded to a whole block. */
 const tail = new StaticArray<u8>(BLOCK)
 let row: i32 = 0
 let best: i32 = 0
-/** Best score of an alignment that ends in the row above at this column; with a gap in `b` in `gapAbove`. */
+/**
+ * Per column, the best score of an alignment that ends in the previous row. `gapAbove` holds the best that ends with a
+ * gap in `b`.
+ */
 let above: StaticArray<i32> = new StaticArray<i32>(0)
 let gapAbove: StaticArray<i32> = new StaticArray<i32>(0)
 
 export function step(): i32 {
   if (!input) start()
   let cells = 0
-  while (cells < CELLS_A_STEP) {
+  while (cells < CELLS_PER_STEP) {
     if (row < a.length) {
       alignRow(unchecked(a[row++]))
       cells += b.length
@@ -94,14 +97,15 @@ function sequence(): StaticArray<u8> {
 }
 
 /**
- * One row of the matrix, four columns at a time. A gap in `a` comes from the columns to the left, which would make each wait
- * for the one before it. As opening a gap costs no less than extending one, no gap need begin where another ends: the best
- * gap at a column is the maximum, over all columns to its left, of the score without such a gap less the cost from there on.
- * Within a vector two steps find it (W. D. Hillis, G. L. Steele, CACM 29, 1986); `gapInA` carries it on to the next.
- * Padding scores 0 beside any residue, so that no alignment gains by reaching into it.
+ * Computes one row of the matrix, four columns at a time. A gap in `a` depends on the columns to the left, which would
+ * serialize them. Since opening a gap costs at least as much as extending one, no gap needs to start where another
+ * ends. The best gap at a column is therefore the maximum, over all columns to its left, of the score without such a
+ * gap minus the gap cost. A two-step prefix scan finds it within a vector (W. D. Hillis, G. L. Steele, CACM 29, 1986),
+ * and `gapInA` carries it to the next. Padding scores 0 against any residue, so no alignment gains by extending into
+ * it.
  */
 function alignRow(residue: u8): void {
-  const table = scoresOf(residue)
+  const table = scoreRow(residue)
   const lowScores = v128.load(table)
   const highScores = v128.load(table, BLOCK)
   const open = i32x4.splat(gapOpen)

@@ -11,7 +11,7 @@
 import { DONE, MORE, Reader, require, Writer } from './kit'
 import { expOfNegative } from './lib/exp'
 
-const SAMPLES_A_STEP = 16
+const SAMPLES_PER_STEP = 16
 const LARGEST_WEIGHTS: u32 = 256
 
 let input: Reader | null = null
@@ -27,7 +27,7 @@ let probabilities: StaticArray<f64> = new StaticArray<f64>(0)
 
 export function step(): i32 {
   if (!input) start()
-  for (let i = 0; i < SAMPLES_A_STEP && samplesLeft > 0; i++) {
+  for (let i = 0; i < SAMPLES_PER_STEP && samplesLeft > 0; i++) {
     samplesLeft--
     addSample()
   }
@@ -82,7 +82,7 @@ function addHessianRow(row: i32, c: i32, p: f64, xi: f64): void {
   }
 }
 
-/** Adds `factor` times the doubles at `from` to those at `to`, two at a time: each sum is the one that it would be alone. */
+/** Adds `factor` times the doubles at `from` to those at `to`. The SIMD path gives the same bits as scalar code. */
 function addMultiple(to: usize, factor: f64, from: usize, bytes: usize): void {
   const factors = f64x2.splat(factor)
   const end = from + bytes
@@ -117,7 +117,7 @@ function softmax(): i32 {
     unchecked((probabilities[c] = activation))
     if (activation > unchecked(probabilities[likeliest])) likeliest = c
   }
-  // Nothing is above 0 once the largest is taken away, so nothing overflows.
+  // Subtracting the largest activation keeps every exponent at or below 0, so nothing overflows.
   const largest = unchecked(probabilities[likeliest])
   let sum: f64 = 0
   for (let c = 0; c < classes; c++) {

@@ -1,35 +1,35 @@
 /**
- * Finds a factor of a number of up to 120 bits that is not prime: J. M. Pollard's rho method, with R. P. Brent's search for the cycle
- * (BIT 20, 1980). It takes some √√number turns. Input and output: decimal digits.
+ * Finds a factor of a composite number of up to 120 bits, using J. M. Pollard's rho method with R. P. Brent's cycle
+ * detection (BIT 20, 1980). It takes about n^(1/4) iterations. Input and output: decimal digits.
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
-import { commonWithModulus, distance, high, multiply, setModulus } from './lib/residues'
+import { gcdWithModulus, distance, high, multiply, setModulus } from './lib/residues'
 
 /** Some milliseconds of work. */
-const TURNS_A_STEP = 20_000
-/** A common divisor is looked for after so many turns: it costs as much as hundred of them. */
-const TURNS_TOGETHER = 256
+const ITERATIONS_PER_STEP = 20_000
+/** Iterations between gcd checks. One gcd costs about as much as a hundred iterations. */
+const GCD_INTERVAL = 256
 const SMALL: u64 = 1000
 
-/** The sequence x → x² + increment. Where it stands, and where it was when its length last doubled. */
-class Place {
+/** State of the sequence x → x² + increment: its current value, and its value when the iteration count last doubled. */
+class RhoState {
   low: u64 = 2
   high: u64 = 0
   markLow: u64 = 2
   markHigh: u64 = 0
-  turn: u64 = 0
+  iteration: u64 = 0
   nextMark: u64 = 1
 }
 
 let numberLow: u64 = 0
 let numberHigh: u64 = 0
 let increment: u64 = 1
-let now = new Place()
-/** Where no common divisor had been yet. */
-let before = new Place()
+let now = new RhoState()
+/** The state at the last check that found no common divisor. */
+let before = new RhoState()
 let productLow: u64 = 1
 let productHigh: u64 = 0
-let together = TURNS_TOGETHER
+let gcdInterval = GCD_INTERVAL
 
 export function step(): i32 {
   if (numberLow == 0) {
@@ -38,26 +38,26 @@ export function step(): i32 {
     if (small != 0) return found(small, 0)
     setModulus(numberLow, numberHigh)
   }
-  for (let i = 0; i < TURNS_A_STEP; i++) {
-    turn()
-    if (now.turn % together != 0) continue
-    const low = commonWithModulus(productLow, productHigh)
-    if (low == numberLow && high == numberHigh) goBack()
+  for (let i = 0; i < ITERATIONS_PER_STEP; i++) {
+    iterate()
+    if (now.iteration % gcdInterval != 0) continue
+    const low = gcdWithModulus(productLow, productHigh)
+    if (low == numberLow && high == numberHigh) retry()
     else if (low != 1 || high != 0) return found(low, high)
     else copy(now, before)
   }
   return MORE
 }
 
-function turn(): void {
-  if (now.turn == now.nextMark) {
+function iterate(): void {
+  if (now.iteration == now.nextMark) {
     now.markLow = now.low
     now.markHigh = now.high
     now.nextMark *= 2
   }
-  now.turn++
+  now.iteration++
   const square = multiply(now.low, now.high, now.low, now.high)
-  // Below 2^121: it need not be smaller than the number.
+  // The sum is below 2^121 and need not be reduced.
   now.low = square + increment
   now.high = high + u64(now.low < square)
   const apart = distance(now.low, now.high, now.markLow, now.markHigh)
@@ -65,23 +65,25 @@ function turn(): void {
   productHigh = high
 }
 
-/** All factors came together: looks at each turn since, or begins another sequence. */
-function goBack(): void {
-  if (together == 1) {
+/**
+ * Handles a gcd equal to the whole number: replays the last batch one iteration at a time, or starts a new sequence.
+ */
+function retry(): void {
+  if (gcdInterval == 1) {
     increment++
-    before = new Place()
-    together = TURNS_TOGETHER
-  } else together = 1
+    before = new RhoState()
+    gcdInterval = GCD_INTERVAL
+  } else gcdInterval = 1
   copy(before, now)
   productLow = 1
   productHigh = 0
 }
 
-function copy(from: Place, to: Place): void {
-  memory.copy(changetype<usize>(to), changetype<usize>(from), offsetof<Place>())
+function copy(from: RhoState, to: RhoState): void {
+  memory.copy(changetype<usize>(to), changetype<usize>(from), offsetof<RhoState>())
 }
 
-/** Reads decimal digits and a line's end. */
+/** Reads the number as one line of decimal digits. */
 function readNumber(): void {
   const digits = new Reader().line()
   require(digits.length > 0 && digits.length <= 37)
@@ -96,7 +98,7 @@ function readNumber(): void {
   require(numberHigh < 1 << 56 && (numberHigh != 0 || numberLow > 1))
 }
 
-/** One below 1,000, or 0. */
+/** Returns a factor below 1,000, or 0 if there is none. */
 function smallFactor(): u64 {
   for (let factor: u64 = 2; factor < SMALL; factor++) {
     if (numberHigh == 0 && factor >= numberLow) return 0
@@ -107,7 +109,10 @@ function smallFactor(): u64 {
 
 let quotientLow: u64 = 0
 let quotientHigh: u64 = 0
-/** Of a division of the number by less than 2^32, whose quotient is left there. */
+/**
+ * Divides the number by a divisor below 2^32. Returns the remainder and stores the quotient in `quotientLow` and
+ * `quotientHigh`.
+ */
 function remainder(divisor: u64): u64 {
   let rest: u64 = 0
   quotientHigh = numberHigh / divisor

@@ -6,10 +6,10 @@ import { DONE, MORE, Reader, require, writeText } from './kit'
 import { LARGEST_END, SEGMENT, Sieve } from './lib/sieve'
 
 /** Some milliseconds of work. */
-const SEGMENTS_A_STEP = 64
+const SEGMENTS_PER_STEP = 64
 
 let sieve: Sieve | null = null
-/** The last p + 2 is below this. */
+/** Exclusive upper bound for p + 2. */
 let end: u64 = 0
 let count: u64 = 0
 /** Whether the odd number just before the coming segment is in the range and prime. */
@@ -18,7 +18,7 @@ let previousIsPrime: i32 = 0
 export function step(): i32 {
   if (!sieve) start()
   const primes = sieve!
-  for (let i = 0; i < SEGMENTS_A_STEP && primes.base < end; i++) countSegment(primes)
+  for (let i = 0; i < SEGMENTS_PER_STEP && primes.base < end; i++) countSegment(primes)
   if (primes.base < end) return MORE
   writeText(count.toString())
   return DONE

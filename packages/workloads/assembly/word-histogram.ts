@@ -1,17 +1,17 @@
 /**
- * Counts the words of a text. A word is a run of the letters A to Z, capital and small taken as equal; every other
- * byte separates.
- * Input: the text. Output: one line a word, 'word count', in alphabetical order.
+ * Counts the words of a text, ignoring case. A word is a run of the letters A to Z, and every other byte is a
+ * separator.
+ * Input: the text. Output: one 'word count' line per word, in alphabetical order.
  */
 import { DONE, MORE, require, Writer } from './kit'
 import { inputRead, inputSize } from './kit/abi'
 
 /** Bytes of text after which `step` pauses: a millisecond or two. */
-const BYTES_A_STEP = 1 << 16
-/** Fits the memory even when every word is new. */
+const BYTES_PER_STEP = 1 << 16
+/** Maximum text size, which fits in memory even if every word is distinct. */
 const LARGEST_TEXT = 1 << 17
 const FIRST_SLOTS = 1 << 10
-/** Zeros after the text: they end its last word, and sixteen bytes can be read from any letter on. */
+/** Zero padding after the text. It terminates the last word and allows a 16-byte read at any letter. */
 const GUARD = 16
 
 let text: StaticArray<u8> = new StaticArray<u8>(0)
@@ -19,7 +19,7 @@ let textLength: i32 = 0
 let started = false
 let position: i32 = 0
 
-// One entry a different word: where its first occurrence stands in the text, and how often it occurs.
+// One entry per distinct word: its first occurrence in the text, and its count.
 const starts = new Array<i32>()
 const lengths = new Array<i32>()
 const counts = new Array<u32>()
@@ -28,7 +28,7 @@ let slots: StaticArray<i32> = new StaticArray<i32>(FIRST_SLOTS)
 
 export function step(): i32 {
   if (!started) start()
-  countWords(min(position + BYTES_A_STEP, textLength))
+  countWords(min(position + BYTES_PER_STEP, textLength))
   if (position < textLength) return MORE
   writeHistogram()
   return DONE
@@ -40,12 +40,12 @@ function start(): void {
   text = new StaticArray<u8>(textLength + GUARD)
   const first = changetype<usize>(text)
   require(inputRead(first, 0, textLength) == textLength)
-  // Of the guard's zeros nothing is a letter.
+  // The zero padding contains no letters, so it stays zero.
   for (let i = 0; i < textLength; i += 16) v128.store(first + i, lowerCase(v128.load(first + i)))
   started = true
 }
 
-/** Each byte as the small letter, or 0 if it separates. */
+/** Maps each letter to lower case and every other byte to 0. */
 function lowerCase(bytes: v128): v128 {
   const letters = v128.or(bytes, i8x16.splat(0x20))
   const isLetter = i8x16.lt_u(i8x16.sub(letters, i8x16.splat(0x61)), i8x16.splat(26))
@@ -103,7 +103,7 @@ function growSlots(): void {
   }
 }
 
-/** Eight letters at a time: most words have no more. */
+/** Compares two words eight bytes at a time. Most words need one comparison. */
 function areSame(one: i32, other: i32, length: i32): bool {
   const a = changetype<usize>(text) + one
   const b = changetype<usize>(text) + other
@@ -141,7 +141,7 @@ function writeHistogram(): void {
   output.flush()
 }
 
-/** Without a string: a text of many words must not fill the memory with their counts. */
+/** Writes a number without allocating a string, because memory is never freed. */
 function writeDecimal(output: Writer, value: u32): void {
   let unit: u32 = 1
   while (value / unit >= 10) unit *= 10

@@ -3,16 +3,16 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const FOLDER = fileURLToPath(new URL('./c/', import.meta.url))
-/** More than any output here: 64 MiB. */
-const MOST_OUTPUT = 1 << 26
+/** Output buffer limit of 64 MiB, which exceeds every benchmark's output. */
+const MAX_OUTPUT = 1 << 26
 
 export interface ProgramRun {
   readonly output: Uint8Array
-  /** Processor time of the whole process, user and system, in milliseconds. */
+  /** User plus system CPU time of the process, in milliseconds. */
   readonly cpuTime: number
 }
 
-/** First line of `gcc --version`, or null where there is none. */
+/** Returns the first line of `gcc --version`, or null if gcc is not installed. */
 export function findCompiler(): string | null {
   try {
     return execFileSync('gcc', ['--version'], { encoding: 'utf8' }).split('\n')[0] ?? null
@@ -22,9 +22,9 @@ export function findCompiler(): string | null {
 }
 
 /**
- * Compiles `c/<name>.c` at -O2 into `folder` and returns the program's path. Standard C and no fused multiplications
- * (`-std=c11` sees to that), so that doubles come out bit-equal.
- * @throws Error with the compiler's words
+ * Compiles `c/<name>.c` at -O2 into `folder` and returns the program's path. `-std=c11` disables fused multiply-add, so
+ * that doubles match the WebAssembly results bit for bit.
+ * @throws Error with the compiler's output
  */
 export function compileProgram(name: string, folder: string): string {
   const program = join(folder, name)
@@ -34,9 +34,9 @@ export function compileProgram(name: string, folder: string): string {
   return program
 }
 
-/** @throws Error when the program does not end well */
+/** @throws Error if the program exits with a nonzero status */
 export function runProgram(program: string, input: Uint8Array): ProgramRun {
-  const { status, stdout, stderr } = spawnSync(program, { input, env: {}, maxBuffer: MOST_OUTPUT })
+  const { status, stdout, stderr } = spawnSync(program, { input, env: {}, maxBuffer: MAX_OUTPUT })
   if (status !== 0) throw new Error(`expected ${program} to end with 0, received ${status}`)
   return { output: new Uint8Array(stdout), cpuTime: Number(stderr.toString()) / 1000 }
 }

@@ -1,6 +1,6 @@
 /**
- * Inputs of the workloads that keep a processor busy for a few hundred milliseconds, for M-3: beside them the start of a
- * process is small. Each comes with an idle input that makes the same program do next to nothing.
+ * A workload input for measurement M-3 that takes a few hundred milliseconds of CPU, so that process start-up is
+ * negligible. It comes with an idle input that makes the same program do almost nothing.
  */
 import { utf8 } from '@askee/core'
 import { syntheticText } from '../src/data/synthetic-text.ts'
@@ -9,9 +9,9 @@ import { InputWriter } from '../src/wire.ts'
 import { HISTOGRAM_MEMORY_BYTES, largeHistogramModule } from './large-histogram.ts'
 
 export interface LargeCase {
-  /** Of the workload, of its module, and of the C program in `c/`. */
+  /** Name of the workload, its module and its C program in `c/`. */
   readonly name: string
-  /** Before the pass. */
+  /** Loads the module, before the determinism pass. */
   readonly module: () => Promise<Uint8Array>
   readonly input: Uint8Array
   readonly idle: Uint8Array
@@ -49,10 +49,10 @@ function range(from: number, end: number): Uint8Array {
   return new InputWriter().u64(from).u64(end).finish()
 }
 
-/** The solutions for n queens that begin in any of the first `beginnings` columns. */
-function queens(n: number, beginnings: number): Uint8Array {
-  const input = new InputWriter().u32(n).u32(1).u32(beginnings)
-  for (let column = 0; column < beginnings; column++) input.u8(column)
+/** Returns an input that counts the solutions whose first queen is in one of the first `prefixes` columns. */
+function queens(n: number, prefixes: number): Uint8Array {
+  const input = new InputWriter().u32(n).u32(1).u32(prefixes)
+  for (let column = 0; column < prefixes; column++) input.u8(column)
   return input.finish()
 }
 
@@ -77,7 +77,7 @@ function proteins(pairs: number, length: number): Uint8Array {
   return input.finish()
 }
 
-/** 31 features and 8 classes: as many weights as the task takes. */
+/** Returns an input with 31 features and 8 classes, which is the maximum number of weights. */
 function samples(count: number): Uint8Array {
   const next = fractions(13)
   const input = new InputWriter().u32(31).u32(8).u32(count)
@@ -86,7 +86,7 @@ function samples(count: number): Uint8Array {
   return input.finish()
 }
 
-/** Numbers from 0 to below 1, the same on every machine (W. H. Press et al., Numerical Recipes in C, 1992, ranqd1). */
+/** Returns a reproducible generator of numbers in [0, 1) (W. H. Press et al., Numerical Recipes in C, 1992, ranqd1). */
 function fractions(seed: number): () => number {
   let state = seed
   return () => {

@@ -7,13 +7,13 @@ const PACKAGE = fileURLToPath(new URL('..', import.meta.url))
 const LARGEST_TEXT = 'const LARGEST_TEXT = 1 << 17'
 const PAGES = 1024
 
-/** What the module below declares. */
+/** Maximum memory of the enlarged histogram module. */
 export const HISTOGRAM_MEMORY_BYTES = PAGES * 65_536
 
 /**
- * The word histogram for texts up to 32 MiB. The one of the workload takes 128 KiB, less than a millisecond of work, of
- * which nothing could be seen beside the start of a process. Nothing but the two limits differs.
- * @throws Error when the source no longer states its limit in the words expected, or does not compile
+ * Compiles the word histogram with limits raised for texts up to 32 MiB. The workload's own limit of 128 KiB takes
+ * under a millisecond, which process start-up would hide.
+ * @throws Error if the limit's declaration is not found in the source, or the source does not compile
  */
 export async function largeHistogramModule(): Promise<Uint8Array> {
   const source = readFileSync(SOURCE, 'utf8')

@@ -1,8 +1,8 @@
 /**
- * Makes `build/<name>.wasm` of every task of `assembly/`: copied from `compiled/` where that was made from the same sources, else
- * compiled. With `--keep` all are compiled, and those of our workloads become the new `compiled/`. A task that does not compile
- * leaves the others alone: what the compiler says of it is `build/failed.txt`, which `npm run build` shows. A workload of ours
- * that does not compile fails the build.
+ * Builds `build/<name>.wasm` for every task in `assembly/`. A module is copied from `compiled/` if its sources are
+ * unchanged, and compiled otherwise. With `--keep`, all are compiled and the bundled modules replace those in
+ * `compiled/`. Compiler errors in a user's task go to `build/failed.txt`, which `npm run build` prints, and do not
+ * affect other tasks. An error in a bundled module fails the build.
  */
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'

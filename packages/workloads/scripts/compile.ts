@@ -5,11 +5,10 @@ import { main as compile } from 'assemblyscript/asc'
 const PACKAGE = fileURLToPath(new URL('..', import.meta.url))
 
 /**
- * Compiles one task of the kit. `--use abort=` turns failed checks into the `unreachable` instruction, so that a task
- * imports nothing but the four functions of the module `askee`; `--runtime stub` allocates and never frees, which suits
- * tasks of bounded length.
- * @param maximumPages of 64 KiB; without it the memory is what `--memory-mb` gives when the task is sent
- * @throws Error with the compiler's words
+ * Compiles one task. `--use abort=` turns failed checks into the `unreachable` instruction, so that a task imports only
+ * the four functions of the `askee` module. `--runtime stub` never frees memory, which suits tasks of bounded length.
+ * @param maximumPages memory limit in 64 KiB pages; without it, `--memory-mb` sets the limit at submission
+ * @throws Error with the compiler's output
  */
 export async function compileTask(
   sourceFile: string,

@@ -4,12 +4,15 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const PACKAGE = fileURLToPath(new URL('../', import.meta.url))
-/** Modules of our workloads as their sources gave them, kept in the tree: whoever changes no source compiles nothing. */
+/**
+ * Directory of the precompiled bundled modules. They are committed, so that a build with unchanged sources compiles
+ * nothing.
+ */
 export const COMPILED: string = join(PACKAGE, 'compiled')
-/** Of the sources that they were made from, by name. */
+/** File with the source digest of each precompiled module, by name. */
 export const DIGESTS: string = join(COMPILED, 'sources.json')
 
-/** What a task's module is made from, beside its own file: the kit, the compiler and how it is called. */
+/** Serializes the inputs that all modules share: the kit, the libraries, and the compiler's version and options. */
 export async function sharedSources(): Promise<string> {
   const folders = ['assembly/kit', 'assembly/lib']
   const names = await Promise.all(
@@ -23,13 +26,13 @@ export async function sharedSources(): Promise<string> {
   return JSON.stringify([devDependencies.assemblyscript, texts])
 }
 
-/** Changes when the module would. */
+/** Returns a digest of everything that determines a module's bytes. */
 export async function sourceDigest(source: string, pages: number, shared: string): Promise<string> {
   const text = JSON.stringify([await readText(source), pages, shared])
   return createHash('sha256').update(text).digest('hex')
 }
 
-/** Without what Git may do to the ends of lines. */
+/** Reads a file with normalized line endings, which Git may have converted. */
 async function readText(path: string): Promise<string> {
   return (await readFile(path, 'utf8')).replaceAll('\r\n', '\n')
 }

@@ -6,7 +6,7 @@
  *
  *     const { moduleName, plan, expected } = WORKLOADS.get('primes')!
  *     const module = await loadModule(moduleName)
- *     const answer = await carryOut(plan('small'), (inputs) => runOnTheMesh(module, inputs))
+ *     const answer = await runPlan(plan('small'), (inputs) => runOnTheMesh(module, inputs))
  *     // answer === expected('small')
  */
 import { smithWaterman } from './data-processing/smith-waterman.ts'
@@ -20,11 +20,12 @@ import { primes, twinPrimes } from './scientific/primes.ts'
 import { softmaxRegression } from './training/softmax-regression.ts'
 import { MODULE_MEMORY_BYTES, type Workload } from './workload.ts'
 
+export * from './deprecated.ts'
 export { loadModule } from './load-module.ts'
 export {
-  carryOut,
   type Plan,
   type ResourceHint,
+  runPlan,
   type Workload,
   type WorkloadKind,
   type WorkloadSize,
@@ -46,10 +47,10 @@ export const WORKLOADS: ReadonlyMap<string, Workload> = new Map(
   ].map((workload) => [workload.name, workload]),
 )
 
-/** Tasks whose answers are quick to check, and their checkers: to begin one's own from. */
+/** Example tasks whose answers are quick to verify, and their checkers. */
 const EXAMPLES = ['split', 'matrix-product', 'check-matrix-product', 'satisfy', 'check-satisfy']
 
-/** Every module that comes with Askee, by its name, and the most memory that it may have, in bytes. */
+/** Every bundled module by name, with its memory limit in bytes. */
 export const MODULES: ReadonlyMap<string, number> = new Map([
   ...[...WORKLOADS.values()].flatMap(({ moduleName, checkerName = moduleName, resources }) =>
     [moduleName, checkerName].map((name) => [name, resources.memoryBytes] as const),

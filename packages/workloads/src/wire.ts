@@ -42,7 +42,7 @@ export class InputWriter {
   }
 }
 
-/** An accepted output that no correct task gives. */
+/** Creates the error for an accepted output that a correct task cannot produce. */
 export function badOutput(expected: string, output: Uint8Array): AskeeError<'workloads/bad-output'> {
   return new AskeeError(
     'workloads/bad-output',
@@ -51,8 +51,8 @@ export function badOutput(expected: string, output: Uint8Array): AskeeError<'wor
   )
 }
 
-/** The outputs of a round, each as text that `pattern` matches in full. */
-export function textsOf(
+/** Decodes each output as text and matches it against `pattern`. Throws `workloads/bad-output` on a mismatch. */
+export function matchTextOutputs(
   outputs: readonly Uint8Array[],
   expected: string,
   pattern: RegExp,
@@ -67,12 +67,13 @@ export function textsOf(
 /** The sum of outputs that are each a count in decimal digits. */
 export function sumOfCounts(outputs: readonly Uint8Array[]): string {
   let sum = 0n
-  for (const [digits] of textsOf(outputs, 'a count in decimal digits', /^\d{1,20}$/)) sum += BigInt(digits)
+  for (const [digits] of matchTextOutputs(outputs, 'a count in decimal digits', /^\d{1,20}$/))
+    sum += BigInt(digits)
   return sum.toString()
 }
 
 /** The doubles of a binary output of exactly `count` doubles after `offset` bytes. */
-export function doublesOf(output: Uint8Array, offset: number, count: number): Float64Array {
+export function readDoubles(output: Uint8Array, offset: number, count: number): Float64Array {
   if (output.byteLength !== offset + 8 * count) {
     throw badOutput(`${offset} bytes and ${count} doubles`, output)
   }

@@ -4,15 +4,16 @@ import type { Fuel } from '@askee/core'
 export type WorkloadKind = 'ml-training' | 'data-processing' | 'scientific-compute'
 
 /**
- * - `small`: at most 4 tasks a round of some milliseconds, for tests
- * - `default`: at most 16 tasks a round below 150 ms each, for a demonstration on one machine
- * - `full`: the large known answers, minutes of one core
+ * The size of a workload's campaign.
+ * - `small`: at most 4 tasks per round, of a few milliseconds each, for tests
+ * - `default`: at most 16 tasks per round, below 150 ms each, for a demonstration on one machine
+ * - `full`: the large known answers, which take minutes of CPU
  */
 export type WorkloadSize = 'small' | 'default' | 'full'
 
-/** What one task may need at most, at any size: limits to put into a campaign. */
+/** Per-task resource limits for a campaign, sufficient at every workload size. */
 export interface ResourceHint {
-  /** Of version 1 of the determinism pass: more than twice what any task of the workload uses. */
+  /** Fuel limit under version 1 of the determinism pass: more than twice what any of the workload's tasks uses. */
   readonly fuel: Fuel
   /** The maximum memory that the module declares. */
   readonly memoryBytes: number
@@ -20,20 +21,20 @@ export interface ResourceHint {
 }
 
 /**
- * A campaign of one or more rounds. Each round yields inputs, one a task; `next` takes the outputs of that round in
- * the same order; the answer is the return value. A plan has no clock, entropy or I/O: the same outputs lead to the
- * same inputs and the same answer. It throws AskeeError `workloads/bad-output` for outputs that no correct task gives.
+ * A campaign of one or more rounds. Each round yields one input per task, `next` takes that round's outputs in the same
+ * order, and the return value is the answer. A plan is deterministic: it uses no clock, randomness or I/O. It throws
+ * AskeeError `workloads/bad-output` for outputs that a correct task cannot produce.
  */
 export type Plan = Generator<readonly Uint8Array[], string, readonly Uint8Array[]>
 
 export interface Workload {
   readonly name: string
   readonly kind: WorkloadKind
-  /** In plain words, for the people whose machines do the work. */
+  /** A plain-language description for volunteers. */
   readonly purpose: string
-  /** What `loadModule` takes. */
+  /** The name to pass to `loadModule`. */
   readonly moduleName: string
-  /** The module that says whether an answer is right, where that is quicker than finding it. */
+  /** The module that verifies an answer, if verifying is cheaper than computing. */
   readonly checkerName?: string
   readonly resources: ResourceHint
   plan(size: WorkloadSize): Plan
@@ -45,10 +46,10 @@ export interface Workload {
 export const MODULE_MEMORY_BYTES = 64 * 65_536
 
 /**
- * Carries a plan out: `runRound` gets the inputs of each round and resolves to the outputs in the same order.
+ * Runs a plan to completion. `runRound` receives each round's inputs and resolves to their outputs in the same order.
  * @throws whatever `runRound` rejects with; AskeeError `workloads/bad-output`
  */
-export async function carryOut(
+export async function runPlan(
   plan: Plan,
   runRound: (inputs: readonly Uint8Array[], round: number) => Promise<readonly Uint8Array[]>,
 ): Promise<string> {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { carryOut, WORKLOADS, type WorkloadSize } from '../src/index.ts'
+import { runPlan, WORKLOADS, type WorkloadSize } from '../src/index.ts'
 import { runModule } from './host.ts'
 
 describe.each([...WORKLOADS.values()])('$name', (workload) => {
@@ -10,12 +10,12 @@ describe.each([...WORKLOADS.values()])('$name', (workload) => {
     expect(campaign.largestOutput).toBeLessThanOrEqual(workload.resources.outputBytes)
   })
 
-  it('CMP-1 makes the same inputs every time', async () => {
+  it('CMP-1 generates the same inputs every time', async () => {
     const [one, other] = [workload.plan('small').next(), workload.plan('small').next()]
     expect(one).toEqual(other)
   })
 
-  it('CMP-1 refuses outputs that no correct task gives', () => {
+  it('CMP-1 rejects outputs that a correct task cannot produce', () => {
     const plan = workload.plan('small')
     const inputs = plan.next().value as readonly Uint8Array[]
     const garbage = inputs.map(() => Uint8Array.of(0xff, 0, 1))
@@ -25,7 +25,7 @@ describe.each([...WORKLOADS.values()])('$name', (workload) => {
   async function run(size: WorkloadSize) {
     let largestRound = 0
     let largestOutput = 0
-    const answer = await carryOut(workload.plan(size), async (inputs) => {
+    const answer = await runPlan(workload.plan(size), async (inputs) => {
       largestRound = Math.max(largestRound, inputs.length)
       const outputs = []
       for (const input of inputs) outputs.push((await runModule(workload.moduleName, input)).output)

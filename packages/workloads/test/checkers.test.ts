@@ -7,7 +7,7 @@ import { runBytes, runModule } from './host.ts'
 
 const PRIME = 2n ** 31n - 1n
 
-/** What the checker says of an answer. */
+/** Runs a checker on an answer and returns its verdict. */
 async function verdict(checker: string, input: Uint8Array, answer: Uint8Array): Promise<string> {
   const asked = new InputWriter().u32(input.byteLength).bytes(input).bytes(answer).finish()
   return fromUtf8(runBytes(await loadModule(checker), asked).output)
@@ -19,7 +19,7 @@ function matrixInput(rows: number, values: readonly number[]): Uint8Array {
   return out.finish()
 }
 
-describe('a product of matrices', () => {
+describe('matrix product', () => {
   const matrices = fc.integer({ min: 1, max: 6 }).chain((rows) => {
     const value = fc.integer({ min: 0, max: Number(PRIME) - 1 })
     return fc.record({
@@ -28,7 +28,7 @@ describe('a product of matrices', () => {
     })
   })
 
-  it('CMP-7 is right as it is computed, and wrong with any number changed or written otherwise', async () => {
+  it('CMP-7 the checker accepts the computed matrix product and rejects altered or non-canonical ones', async () => {
     await fc.assert(
       fc.asyncProperty(matrices, fc.nat(), fc.integer({ min: 1 }), async ({ rows, values }, at, by) => {
         const input = matrixInput(rows, values)
@@ -47,8 +47,8 @@ describe('a product of matrices', () => {
           (expected[at % expected.length]! + by) % Number(PRIME),
         )
         const isSame = changed.every((value, i) => value === expected[i])
-        const said = await verdict('check-matrix-product', input, matrixInput(0, changed).slice(4))
-        expect(said).toBe(isSame ? 'right' : 'wrong')
+        const result = await verdict('check-matrix-product', input, matrixInput(0, changed).slice(4))
+        expect(result).toBe(isSame ? 'right' : 'wrong')
         const otherForm = expected.with(0, expected[0]! + Number(PRIME))
         expect(await verdict('check-matrix-product', input, matrixInput(0, otherForm).slice(4))).toBe('wrong')
         expect(await verdict('check-matrix-product', input, output.slice(1))).toBe('wrong')
@@ -58,13 +58,13 @@ describe('a product of matrices', () => {
   })
 })
 
-describe('a number', () => {
+describe('factoring', () => {
   const factor = async (number: bigint): Promise<bigint> => {
     const { output } = await runModule('split', utf8(`${number}\n`))
     return BigInt(fromUtf8(output))
   }
 
-  it('CMP-7 is split into factors, also one of 119 bits', async () => {
+  it('CMP-7 finds a factor of composite numbers of up to 119 bits', async () => {
     expect(await factor(549_755_813_881n * 1_208_925_819_614_629_174_706_189n)).toBe(549_755_813_881n)
     const few = fc.bigInt({ min: 2n, max: 2n ** 28n })
     await fc.assert(
@@ -78,7 +78,7 @@ describe('a number', () => {
   })
 })
 
-describe('a formula', () => {
+describe('satisfiability', () => {
   const formulas = fc.integer({ min: 1, max: 7 }).chain((variables) => {
     const literal = fc.integer({ min: 1, max: variables }).chain((one) => fc.constantFrom(one, -one))
     return fc.record({
@@ -87,7 +87,7 @@ describe('a formula', () => {
     })
   })
 
-  it('CMP-7 is satisfied by what is found, which its checker sees, or by nothing', async () => {
+  it('CMP-7 the solver finds an assignment that the checker accepts, or traps if there is none', async () => {
     await fc.assert(
       fc.asyncProperty(formulas, async ({ variables, clauses }) => {
         const lines = clauses.map((clause) => `${clause.join(' ')} 0`)
@@ -105,8 +105,8 @@ describe('a formula', () => {
         expect(satisfies(fromUtf8(output).split(' ').map(Number))).toBe(true)
         expect(await verdict('check-satisfy', input, output)).toBe('right')
         for (const values of all.slice(0, 8)) {
-          const said = await verdict('check-satisfy', input, utf8(values.join(' ')))
-          expect(said).toBe(satisfies(values) ? 'right' : 'wrong')
+          const result = await verdict('check-satisfy', input, utf8(values.join(' ')))
+          expect(result).toBe(satisfies(values) ? 'right' : 'wrong')
         }
         expect(await verdict('check-satisfy', input, utf8(`${fromUtf8(output)} `))).toBe('wrong')
       }),

@@ -7,7 +7,7 @@ import { InputWriter } from '../src/wire.ts'
 import { exportGlobals } from './export-globals.ts'
 import { runBytes } from './host.ts'
 
-/** An input of several steps: of a task of the workload where those are large enough, else a larger one. */
+/** Inputs that take several steps, for workloads whose own tasks finish in one. */
 const LARGER: Readonly<Record<string, Uint8Array>> = {
   'n-queens': new InputWriter().u32(14).u32(1).u32(1).u8(3).finish(),
   'smith-waterman': proteinPairs(60),
@@ -16,7 +16,7 @@ const LARGER: Readonly<Record<string, Uint8Array>> = {
 const SIZE: Readonly<Record<string, WorkloadSize>> = { 'lucas-lehmer': 'default' }
 
 describe.each([...WORKLOADS.values()])('$name', ({ name, moduleName, plan }) => {
-  it('WSM-5 stops after any step and goes on in another instance to the same output', async () => {
+  it('WSM-5 gives the same output when moved to a new instance after every step', async () => {
     const bytes = exportGlobals(await loadModule(moduleName))
     const first = plan(SIZE[name] ?? 'default').next().value as readonly Uint8Array[]
     const input = LARGER[name] ?? first.at(-1)!

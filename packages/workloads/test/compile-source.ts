@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { compileTask } from '../scripts/compile.ts'
 
 const ASSEMBLY = fileURLToPath(new URL('../assembly', import.meta.url))
-/** What a task imports from beside it. */
+/** Matches a task's relative imports of the kit and libraries. */
 const IMPORT = /'\.\/(kit|lib\/\w+)'/g
 
 /** Compiles the source text of a task that imports './kit' and './lib/…', the way the build does. */

@@ -9,7 +9,7 @@ import { MODULES } from '../src/index.ts'
 
 const RENEW = 'changed sources: run npm run compile -w @askee/workloads'
 
-it('SIM-1 the modules in the tree are what the compiler makes of their sources', async () => {
+it('SIM-1 recompiling the sources reproduces the committed modules byte for byte', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'askee-compiled-'))
   try {
     for (const [moduleName, memoryBytes] of MODULES) {

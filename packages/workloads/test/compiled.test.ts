@@ -7,8 +7,8 @@ import { loadModule, MODULES } from '../src/index.ts'
 
 const RENEW = 'changed sources: run npm run compile -w @askee/workloads'
 
-/** That the compiler makes the same of them again is seen in compiled.heavy.test.ts. */
-it('SIM-1 the modules in the tree were made from the sources beside them, and are what is run', async () => {
+/** compiled.heavy.test.ts also checks that recompiling gives the same bytes. */
+it('SIM-1 the committed modules match their source digests and the modules that are loaded', async () => {
   const digests: Record<string, string> = JSON.parse(await readFile(DIGESTS, 'utf8'))
   const shared = await sharedSources()
   for (const [moduleName, memoryBytes] of MODULES) {

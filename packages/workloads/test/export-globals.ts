@@ -4,8 +4,8 @@ const GLOBAL_SECTION = 6
 const EXPORT_SECTION = 7
 
 /**
- * The module with every mutable global exported as `global:<index>`, which the determinism pass does for checkpoints. For
- * modules of the AssemblyScript compiler alone: no imported globals, one constant as initial value each.
+ * Exports every mutable global as `global:<index>`, as the determinism pass does for checkpoints. It supports only
+ * AssemblyScript output, which imports no globals and initializes each with one constant.
  */
 export function exportGlobals(module: Uint8Array): Uint8Array {
   let mutable: number[] = []

@@ -14,8 +14,8 @@ export async function runModule(moduleName: string, input: Uint8Array): Promise<
 }
 
 /**
- * The four functions of the task interface in the plainest way: on V8, not instrumented, without limits.
- * With `moveAfterEachStep` memory and exported globals are carried over to a fresh instance after every step.
+ * Runs a module on a minimal host: plain V8, with no instrumentation and no limits. With `moveAfterEachStep`, memory
+ * and exported globals are copied to a fresh instance after every step.
  */
 export function runBytes(
   bytes: Uint8Array,

@@ -63,7 +63,7 @@ it('WSM-1 the kit reads, writes and logs every type, and traps outside its buffe
   }
 })
 
-it('WSM-1 the kit reads text line by line, whatever ends a line', async () => {
+it('WSM-1 the kit reads lines ending in LF, CRLF or the end of the input', async () => {
   const task = await compileSource(`
     import { DONE, Reader, writeText } from './kit'
     export function step(): i32 {
@@ -92,7 +92,7 @@ it('WSM-6 the kit draws the same random numbers from the same seed', async () =>
     }`)
   const { output } = runBytes(task, new InputWriter().u64(1_234_567).finish())
   const view = new DataView(output.buffer, output.byteOffset)
-  // Of the reference implementation with this seed.
+  // Outputs of the reference implementation for this seed.
   expect(view.getBigUint64(0, true)).toBe(6_457_827_717_110_365_317n)
   expect(view.getBigUint64(8, true)).toBe(3_203_168_211_198_807_973n)
   expect(view.getFloat64(16, true)).toBe(Number(9_817_491_932_198_370_423n >> 11n) / 2 ** 53)
@@ -102,7 +102,7 @@ it('WSM-6 the kit draws the same random numbers from the same seed', async () =>
   }
 })
 
-it('CMP-7 the kit has SHA-256, from which the vectors follow that check a product of matrices', async () => {
+it('CMP-7 the kit’s SHA-256 matches Node’s at all padding boundaries', async () => {
   const module = await compileSource(`
     import { DONE, Reader, Writer } from './kit'
     import { sha256 } from './lib/sha256'

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NIST_CONFIGURATION_4 } from '../src/data/nist-configuration-4.ts'
 import { WORKLOADS } from '../src/index.ts'
-import { doublesOf, InputWriter } from '../src/wire.ts'
+import { InputWriter, readDoubles } from '../src/wire.ts'
 import { runModule } from './host.ts'
 
 /** Row sums of the pair energy, written for this test. */
@@ -31,7 +31,7 @@ async function rows(from: number, end: number, positions: readonly number[], box
     .u32(from)
     .u32(end)
   const { output } = await runModule('lennard-jones', input.f64(box).f64(cutoff).f64s(positions).finish())
-  return doublesOf(output, 0, end - from)
+  return readDoubles(output, 0, end - from)
 }
 
 describe('lennard-jones', () => {
@@ -53,7 +53,7 @@ describe('lennard-jones', () => {
     expect(energy.toFixed(6)).toBe('-16.790321')
   })
 
-  it('WSM-1 gives the bits of any other implementation with the same order of operations', async () => {
+  it('WSM-1 matches a TypeScript reference implementation bit for bit', async () => {
     const system = fc.record({
       positions: fc
         .array(fc.double({ min: -20, max: 20, noNaN: true }), { minLength: 3, maxLength: 45 })

@@ -1,4 +1,4 @@
-/** Pages of the memory that a module declares. Reads just enough of the binary format to find them. */
+/** Returns the memory limits that a module declares, in pages. */
 export function memoryLimits(module: Uint8Array): { initial: number; maximum: number | undefined } {
   let at = 8
   const leb = () => {

@@ -15,14 +15,14 @@ describe.each([...WORKLOADS.values()])('$name', ({ moduleName, resources, plan }
     }
   })
 
-  it('WSM-2 exports a memory that is bounded by what the workload states', async () => {
+  it('WSM-2 exports a memory whose maximum is the workload’s declared limit', async () => {
     const bytes = await loadModule(moduleName)
     const exported = WebAssembly.Module.exports(compile(bytes))
     expect(exported).toContainEqual({ name: 'memory', kind: 'memory' })
     expect(memoryLimits(bytes).maximum! * 65_536).toBe(resources.memoryBytes)
   })
 
-  it('WSM-5 is stepwise', async () => {
+  it('WSM-5 exports `step` and not `run`', async () => {
     const exported = WebAssembly.Module.exports(compile(await loadModule(moduleName)))
     expect(exported).toContainEqual({ name: 'step', kind: 'function' })
     expect(exported.map((entry) => entry.name)).not.toContain('run')

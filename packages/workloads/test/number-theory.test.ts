@@ -11,7 +11,7 @@ async function runRange(module: string, from: number | bigint, end: number | big
   return fromUtf8(output)
 }
 
-/** Primes by trial division: slow, and nothing like a segmented sieve. */
+/** Tests primality by trial division, which is independent of the sieve. */
 function isPrime(n: number): boolean {
   if (n < 2) return false
   for (let d = 2; d * d <= n; d++) if (n % d === 0) return false
@@ -30,7 +30,7 @@ describe('primes and twin primes', () => {
     fc.nat(300),
   )
 
-  it('SIM-1 count like trial division in any range', async () => {
+  it('SIM-1 counts the same primes and twin primes as trial division in any range', async () => {
     await fc.assert(
       fc.asyncProperty(ranges, async ([from, length]) => {
         const end = from + length
@@ -42,7 +42,7 @@ describe('primes and twin primes', () => {
     )
   })
 
-  it('SIM-1 give the same sum however a range is cut, at the ends of segments too', async () => {
+  it('SIM-1 gives the same total when a range is split at a segment boundary', async () => {
     // A segment from 3 on ends at 65,539; pairs that straddle a cut belong to the lower part.
     const wholes = [
       ['primes', count(0, 200_000, isPrime)],
@@ -56,7 +56,7 @@ describe('primes and twin primes', () => {
     }
   })
 
-  it('SIM-1 reach up to 10^12', async () => {
+  it('SIM-1 counts primes up to 10^12 and traps above that', async () => {
     const from = 1e12 - 100
     expect(await runRange('primes', from, 1e12)).toBe(String(count(from, 1e12, isPrime)))
     await expect(runRange('primes', from, 1e12 + 1)).rejects.toThrow('unreachable')
@@ -71,7 +71,7 @@ describe('collatz', () => {
     return n
   }
 
-  it('SIM-1 finds the smallest of the longest sequences in any range', async () => {
+  it('SIM-1 finds the smallest start value with the longest sequence in any range', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.integer({ min: 1, max: 1e6 }),
@@ -105,7 +105,7 @@ describe('lucas-lehmer', () => {
   const odd = Array.from({ length: 160 }, (_, i) => 2 * i + 3)
 
   it.each([...odd, 1277, 1279, 2203, 4219])(
-    'SIM-1 agrees with arbitrary precision on 2^%i - 1',
+    'SIM-1 matches a BigInt implementation for 2^%i - 1',
     async (p) => {
       const { output } = await runModule('lucas-lehmer', new InputWriter().u32(p).finish())
       expect(fromUtf8(output)).toBe(lucasLehmer(p))

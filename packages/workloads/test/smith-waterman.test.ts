@@ -2,7 +2,7 @@ import { fromUtf8, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PROTEINS } from '../src/data/proteins.ts'
-import { pairsOf, summary } from '../src/data-processing/smith-waterman.ts'
+import { proteinPairsOf, summary } from '../src/data-processing/smith-waterman.ts'
 import { WORKLOADS } from '../src/index.ts'
 import { InputWriter } from '../src/wire.ts'
 import { runModule } from './host.ts'
@@ -25,8 +25,8 @@ async function scores(
 const residues = fc.string({ unit: fc.constantFrom(...RESIDUES), minLength: 1, maxLength: 25 })
 
 describe('smith-waterman', () => {
-  it('SIM-1 gives the recorded scores of EMBOSS water, and the expected answer is made of them', async () => {
-    const pairs = pairsOf('default').flat()
+  it('SIM-1 reproduces the recorded EMBOSS water scores and the expected answer', async () => {
+    const pairs = proteinPairsOf('default').flat()
     expect(pairs).toEqual(WATER_SCORES.map(([a, b]) => [a, b]))
     const recorded = WATER_SCORES.map(([, , score]) => score)
     expect(await scores(pairs.map(([a, b]) => [PROTEINS[a], PROTEINS[b]]))).toEqual(recorded)
@@ -36,7 +36,7 @@ describe('smith-waterman', () => {
   const missing = waterMissing()
   if (missing !== undefined) console.warn(`skipped: ${missing}`)
 
-  it.skipIf(missing !== undefined)('SIM-1 gives the scores of EMBOSS water run here', async () => {
+  it.skipIf(missing !== undefined)('SIM-1 matches the scores of the installed EMBOSS water', async () => {
     // Not shorter: water 6.6.0 prints a meaningless score for a sequence of one residue.
     const long = residues.filter((sequence) => sequence.length >= 8)
     const random = fc.sample(fc.tuple(long, long), { numRuns: 10, seed: 4 })
@@ -52,7 +52,7 @@ describe('smith-waterman', () => {
     expect(await scores(pairs)).toEqual(fromWater)
   })
 
-  it('SIM-1 agrees with the recurrence that looks at gaps of every length, at any cost of gaps', async () => {
+  it('SIM-1 matches the original cubic recurrence for any gap costs', async () => {
     const pairs = fc.array(fc.tuple(residues, residues), { minLength: 1, maxLength: 4 })
     await fc.assert(
       fc.asyncProperty(pairs, fc.nat(24), fc.nat(24), async (several, one, other) => {
@@ -64,7 +64,7 @@ describe('smith-waterman', () => {
     )
   })
 
-  it('WSM-1 traps on a letter that stands for no residue', async () => {
+  it('WSM-1 traps on a letter that is not an amino acid code', async () => {
     await expect(scores([['MKV', 'MJV']])).rejects.toThrow('unreachable')
   })
 })

@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { irisSamples, type Sample } from '../src/data/iris.ts'
-import { carryOut, WORKLOADS } from '../src/index.ts'
+import { runPlan, WORKLOADS } from '../src/index.ts'
 import { solvePositiveDefinite } from '../src/training/cholesky.ts'
 import { train, trainingOf } from '../src/training/softmax-regression.ts'
-import { doublesOf, InputWriter } from '../src/wire.ts'
+import { InputWriter, readDoubles } from '../src/wire.ts'
 import { runModule } from './host.ts'
 import { expOfNegative } from './reference/exp.ts'
 import { lossSums } from './reference/softmax.ts'
@@ -13,7 +13,7 @@ const FEATURES = 4
 const CLASSES = 3
 const WEIGHTS = (FEATURES + 1) * CLASSES
 
-/** What a task is given, read back. */
+/** Decodes a task's input. */
 function parseInput(input: Uint8Array): { samples: Sample[]; weights: number[] } {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
   const doubles = (at: number, count: number) =>
@@ -27,7 +27,7 @@ function parseInput(input: Uint8Array): { samples: Sample[]; weights: number[] }
   return { samples, weights: doubles(12, WEIGHTS) }
 }
 
-/** The task, done by the TypeScript reference in this process. */
+/** Computes a task's output with the TypeScript reference implementation. */
 function referenceTask(input: Uint8Array): Uint8Array {
   const { samples, weights } = parseInput(input)
   const { correct, gradient, hessian } = lossSums(samples, weights, CLASSES, expOfNegative)
@@ -36,16 +36,16 @@ function referenceTask(input: Uint8Array): Uint8Array {
 
 describe('softmax-regression', () => {
   it.each(['small', 'default', 'full'] as const)(
-    'SIM-1 expects what one process with the same order of additions gets, bit for bit, size %s',
+    'SIM-1 the expected answer matches single-process training bit for bit at size %s',
     async (size) => {
-      const answer = await carryOut(train(irisSamples(), trainingOf(size)), async (inputs) =>
+      const answer = await runPlan(train(irisSamples(), trainingOf(size)), async (inputs) =>
         inputs.map(referenceTask),
       )
       expect(WORKLOADS.get('softmax-regression')?.expected(size)).toBe(answer)
     },
   )
 
-  it('WSM-1 adds a shard up to the bits of the reference, at any weights', async () => {
+  it('WSM-1 computes a shard’s sums bit for bit like the reference, for any weights', async () => {
     const samples = irisSamples()
     const weights = fc.array(fc.double({ min: -300, max: 300, noNaN: true }), {
       minLength: WEIGHTS,
@@ -63,11 +63,11 @@ describe('softmax-regression', () => {
     )
   })
 
-  it('SIM-1 is trained to convergence: at the final weights an independent gradient vanishes', async () => {
+  it('SIM-1 converges to weights at which an independently computed gradient vanishes', async () => {
     for (const size of ['small', 'default', 'full'] as const) {
       const { ridge, gradientNorm } = trainingOf(size)
       let weights: number[] = []
-      await carryOut(train(irisSamples(), trainingOf(size)), async (inputs) => {
+      await runPlan(train(irisSamples(), trainingOf(size)), async (inputs) => {
         weights = parseInput(inputs[0]!).weights
         return inputs.map(referenceTask)
       })
@@ -78,7 +78,7 @@ describe('softmax-regression', () => {
     }
   })
 
-  it('SIM-1 gives the gradient and Hessian that finite differences of the loss and gradient show', () => {
+  it('SIM-1 the reference gradient and Hessian match finite differences', () => {
     const samples = irisSamples().slice(0, 30)
     const at = Array.from({ length: WEIGHTS }, (_, i) => Math.sin(i))
     const { gradient, hessian } = lossSums(samples, at, CLASSES, Math.exp)
@@ -121,7 +121,7 @@ function loss(samples: readonly Sample[], weights: readonly number[]): number {
   return sum
 }
 
-it('SIM-1 the exponential of the task is that of the library but for the last bits', () => {
+it('SIM-1 the reference exponential matches Math.exp within 4.5e-16', () => {
   fc.assert(
     fc.property(fc.double({ min: -708, max: 0, noNaN: true }), (x) => {
       expect(Math.abs(expOfNegative(x) / Math.exp(x) - 1)).toBeLessThan(4.5e-16)
@@ -131,7 +131,7 @@ it('SIM-1 the exponential of the task is that of the library but for the last bi
   expect([expOfNegative(0), expOfNegative(-709)]).toEqual([1, 0])
 })
 
-it('SIM-1 Cholesky solves what it is given and says when a matrix is not positive definite', () => {
+it('SIM-1 the Cholesky solver solves positive definite systems and rejects others', () => {
   fc.assert(
     fc.property(
       fc.array(fc.double({ min: -3, max: 3, noNaN: true }), { minLength: 16, maxLength: 16 }),
@@ -153,10 +153,10 @@ it('SIM-1 Cholesky solves what it is given and says when a matrix is not positiv
   expect(solvePositiveDefinite(Float64Array.of(1, 2, 1), Float64Array.of(1, 1))).toBeUndefined()
 })
 
-it('SIM-1 measures the gradient over all shards', () => {
+it('SIM-1 the shard gradients sum to the gradient of the whole data set', () => {
   const first = WORKLOADS.get('softmax-regression')!.plan('default').next().value as readonly Uint8Array[]
   const outputs = first.map((input) =>
-    doublesOf(referenceTask(input), 4, WEIGHTS + (WEIGHTS * (WEIGHTS + 1)) / 2),
+    readDoubles(referenceTask(input), 4, WEIGHTS + (WEIGHTS * (WEIGHTS + 1)) / 2),
   )
   const total = lossSums(irisSamples(), new Array(WEIGHTS).fill(0), CLASSES, Math.exp).gradient
   for (let i = 0; i < WEIGHTS; i++) {

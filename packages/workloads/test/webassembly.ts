@@ -1,4 +1,4 @@
-/** The part of the WebAssembly JavaScript interface that the tests use: its types come only with those of a browser. */
+/** Types for the parts of the WebAssembly API that the tests use. TypeScript ships them only with the DOM library. */
 interface WebAssemblyInterface {
   readonly Module: {
     new (bytes: Uint8Array): WasmModule
@@ -23,6 +23,6 @@ export const WebAssembly = (globalThis as unknown as { WebAssembly: WebAssemblyI
 export interface TaskExports {
   readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): number }
   readonly step: () => number
-  /** Of a checker, instead of `step`. */
+  /** A checker exports this instead of `step`. */
   readonly run?: () => void
 }

@@ -6,7 +6,7 @@ import { summary, textOf } from '../src/data-processing/word-histogram.ts'
 import { WORKLOADS } from '../src/index.ts'
 import { runModule } from './host.ts'
 
-/** One process, one pass over the whole text, with the words that a regular expression finds. */
+/** Reference word count, using a regular expression. */
 function histogram(text: string): Map<string, number> {
   const counts = new Map<string, number>()
   for (const [word] of text.toLowerCase().matchAll(/[a-z]+/g)) counts.set(word, (counts.get(word) ?? 0) + 1)
@@ -14,16 +14,19 @@ function histogram(text: string): Map<string, number> {
 }
 
 describe('word-histogram', () => {
-  it.each(['small', 'default', 'full'] as const)('SIM-1 expects what one process counts, size %s', (size) => {
-    expect(WORKLOADS.get('word-histogram')?.expected(size)).toBe(summary(histogram(textOf(size))))
-  })
+  it.each(['small', 'default', 'full'] as const)(
+    'SIM-1 the expected answer matches a single-process count at size %s',
+    (size) => {
+      expect(WORKLOADS.get('word-histogram')?.expected(size)).toBe(summary(histogram(textOf(size))))
+    },
+  )
 
-  it('SIM-1 lists words in alphabetical order, capital and small letters as one', async () => {
+  it('SIM-1 lists words alphabetically and ignores case', async () => {
     const { output } = await runModule('word-histogram', utf8("The cat's hat; THE END.\nthe-hat"))
     expect(fromUtf8(output)).toBe('cat 1\nend 1\nhat 2\ns 1\nthe 3\n')
   })
 
-  it('SIM-1 counts like a regular expression in any bytes', async () => {
+  it('SIM-1 counts the same words as a regular expression in random text', async () => {
     const words = fc.string({ unit: fc.constantFrom(...'abAB z\n,é0'), maxLength: 400 })
     await fc.assert(
       fc.asyncProperty(words, async (text) => {
@@ -35,7 +38,7 @@ describe('word-histogram', () => {
     )
   })
 
-  it('SIM-1 takes the largest text even when every word is new and as short as can be', async () => {
+  it('SIM-1 handles a maximum-size text of distinct short words and traps on a larger one', async () => {
     const text = Array.from({ length: 40_000 }, (_, i) => shortWord(i))
       .join(' ')
       .slice(0, 1 << 17)
@@ -45,20 +48,20 @@ describe('word-histogram', () => {
     await expect(runModule('word-histogram', utf8(`${text} `))).rejects.toThrow('unreachable')
   })
 
-  it('SIM-1 finds every word again after the table of words has grown', async () => {
+  it('SIM-1 keeps counts correct after the hash table grows', async () => {
     const words = Array.from({ length: 14_000 }, (_, i) => shortWord(i)).join(' ')
     const { output } = await runModule('word-histogram', utf8(`${words} ${words}`))
     const lines = [...histogram(words).keys()].map((word) => `${word} 2`).sort()
     expect(fromUtf8(output).trimEnd().split('\n')).toEqual(lines)
   })
 
-  it('WSM-1 makes the same text from the same seed, and another from another', () => {
+  it('WSM-1 generates synthetic text deterministically from the seed', () => {
     expect(syntheticText(1000, 1)).toBe(syntheticText(1000, 1))
     expect(syntheticText(1000, 1)).not.toBe(syntheticText(1000, 2))
   })
 })
 
-/** All words of one letter, then of two, of three… */
+/** Returns the nth word in the order a, b, …, z, aa, ab, …. */
 function shortWord(n: number): string {
   const rest = Math.floor(n / 26) - 1
   return (rest >= 0 ? shortWord(rest) : '') + String.fromCharCode(97 + (n % 26))

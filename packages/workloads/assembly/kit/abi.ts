@@ -3,7 +3,7 @@
  * Pointers are offsets into the task's own memory; a range that does not lie inside it traps.
  */
 
-/** Bytes of the input. */
+/** Returns the size of the input in bytes. */
 // @ts-ignore: decorator
 @external('askee', 'input_size')
 export declare function inputSize(): i32
@@ -18,7 +18,7 @@ export declare function inputRead(dst: usize, offset: i32, len: i32): i32
 @external('askee', 'output_write')
 export declare function outputWrite(src: usize, len: i32): void
 
-/** One line for the log of whoever runs the task. Never part of the result. */
+/** Writes one line to the log of the node that runs the task. It is never part of the result. */
 // @ts-ignore: decorator
 @external('askee', 'log')
 export declare function logWrite(src: usize, len: i32): void

@@ -18,7 +18,7 @@ export const MORE: i32 = 1
 /** What `step` returns when the output is complete. */
 export const DONE: i32 = 0
 
-/** Traps (`unreachable`) unless `condition` holds. For inputs that make no sense. */
+/** Traps (`unreachable`) unless `condition` holds. Use it to reject invalid input. */
 export function require(condition: bool): void {
   if (!condition) unreachable()
 }

@@ -18,15 +18,15 @@ export class Random {
     return bits ^ (bits >> 31)
   }
 
-  /** A double from 0 on and below 1. */
+  /** Returns a double in [0, 1). */
   f64(): f64 {
     return <f64>(this.u64() >> 11) * (1.0 / 9007199254740992.0)
   }
 
-  /** A whole number from 0 on and below `bound`, all equally likely. Traps when `bound` is 0. */
+  /** Returns a uniform integer in [0, bound). Traps if `bound` is 0. */
   below(bound: u64): u64 {
     if (bound == 0) unreachable()
-    // The first bits of the range that `bound` does not divide are drawn again.
+    // Rejection sampling avoids modulo bias.
     const threshold = (0 - bound) % bound
     let bits = this.u64()
     while (bits < threshold) bits = this.u64()

@@ -41,7 +41,7 @@ export class Reader {
     return String.UTF8.decodeUnsafe(this.take(length), length)
   }
 
-  /** The text up to the end of the line, which is read too: a line feed, with or without a carriage return, or the input's end. */
+  /** Reads one line and consumes its terminator: LF, CRLF or the end of the input. */
   line(): string {
     const start = changetype<usize>(this.bytes) + this.position
     let length = 0
@@ -68,7 +68,7 @@ export class Reader {
     return out
   }
 
-  /** Address of the next `length` bytes, which then count as read. */
+  /** Consumes `length` bytes and returns their address. */
   private take(length: i32): usize {
     if (<u32>length > <u32>this.remaining) unreachable()
     const address = changetype<usize>(this.bytes) + this.position

@@ -1,8 +1,8 @@
 import { logWrite, outputWrite } from './abi'
 
 /**
- * Collects a binary output, little-endian, and hands it over with `flush`. Write the output in the last step:
- * until then a task that is stopped and resumed has said nothing.
+ * Buffers little-endian binary output until `flush`. Flush in the last step, so that a task that is stopped and resumed
+ * has not produced partial output.
  */
 export class Writer {
   private bytes: StaticArray<u8>
@@ -54,7 +54,7 @@ export function writeText(text: string): void {
   outputWrite(changetype<usize>(bytes), bytes.byteLength)
 }
 
-/** Logs `text` as one line, for the eyes of whoever runs the task. */
+/** Writes `text` as one line to the log of the node that runs the task. */
 export function log(text: string): void {
   const bytes = String.UTF8.encode(text)
   logWrite(changetype<usize>(bytes), bytes.byteLength)

@@ -47,17 +47,17 @@ export function encodeResidues(sequence: StaticArray<u8>): void {
   }
 }
 
-/** An index that scores 0 beside every residue. */
+/** A residue index that scores 0 against every residue. */
 export const PADDING: u8 = <u8>RESIDUES
-/** Indexes beside which a residue's scores are listed, those of the padding among them. */
-const LISTED: i32 = 32
+/** Row length of the padded score table. */
+const ROW_LENGTH: i32 = 32
 
-const listed = new StaticArray<i8>(RESIDUES * LISTED)
+const paddedScores = new StaticArray<i8>(RESIDUES * ROW_LENGTH)
 for (let a = 0; a < RESIDUES; a++) {
-  for (let b = 0; b < RESIDUES; b++) listed[a * LISTED + b] = SCORES[a * RESIDUES + b]
+  for (let b = 0; b < RESIDUES; b++) paddedScores[a * ROW_LENGTH + b] = SCORES[a * RESIDUES + b]
 }
 
-/** Address of 32 signed bytes: the scores of a residue beside each other one, by their indexes. */
-export function scoresOf(residue: u8): usize {
-  return changetype<usize>(listed) + <i32>residue * LISTED
+/** Returns the address of a residue's row in the score table: 32 signed bytes, indexed by the other residue. */
+export function scoreRow(residue: u8): usize {
+  return changetype<usize>(paddedScores) + <i32>residue * ROW_LENGTH
 }

@@ -1,17 +1,19 @@
 import { require } from '../kit'
 
-const MOST_VARIABLES = 10_000
+const MAX_VARIABLES = 10_000
 
 /** A formula in conjunctive normal form. */
 export class Formula {
   constructor(
     readonly variables: i32,
-    /** The clauses one after the other, each ended by 0; a negative number is the variable negated. */
+    /** The concatenated clauses, each terminated by 0. A negative number is a negated variable. */
     readonly literals: Array<i32>,
   ) {}
 }
 
-/** Reads the form of DIMACS: lines of comments (`c`), the head `p cnf VARIABLES CLAUSES`, and clauses that end with 0. */
+/**
+ * Parses the DIMACS CNF format: comment lines (`c`), the header `p cnf VARIABLES CLAUSES`, and clauses terminated by 0.
+ */
 export function readFormula(text: string): Formula {
   let variables = 0
   const literals = new Array<i32>()
@@ -23,7 +25,7 @@ export function readFormula(text: string): Formula {
     if (line.startsWith('p')) {
       require(variables == 0 && words.length >= 4 && words[1] == 'cnf')
       variables = I32.parseInt(words[2])
-      require(variables > 0 && variables <= MOST_VARIABLES)
+      require(variables > 0 && variables <= MAX_VARIABLES)
       continue
     }
     for (let i = 0; i < words.length; i++) {

@@ -1,17 +1,17 @@
 import { Reader, require } from '../kit'
 
-/** Matrices have whole numbers modulo this prime: products of two of them fit 64 bits. */
+/** Matrix entries are integers modulo this prime, so that the product of two fits in 64 bits. */
 export const PRIME: u64 = 2_147_483_647
-const MOST_ROWS: u32 = 256
+const MAX_ROWS: u32 = 256
 
-/** Rows of a square matrix of a task. */
+/** Reads and validates the row count of a square matrix. */
 export function readRows(input: Reader): i32 {
   const rows = input.u32()
-  require(rows > 0 && rows <= MOST_ROWS)
+  require(rows > 0 && rows <= MAX_ROWS)
   return rows
 }
 
-/** A square matrix, row by row; traps where a number is not below the prime. */
+/** Reads a square matrix in row-major order. Traps if an entry is not below the prime. */
 export function readMatrix(input: Reader, rows: i32): StaticArray<u32> {
   const matrix = new StaticArray<u32>(rows * rows)
   for (let i = 0; i < matrix.length; i++) {

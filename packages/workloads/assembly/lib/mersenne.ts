@@ -12,7 +12,7 @@ function multiplyAdd(factor: u64, from: usize, to: usize, carry: u64): u64 {
 export class MersenneResidue {
   /** Between 0 and 2^p − 2. */
   private limbs: StaticArray<u32>
-  /** Room for the square. */
+  /** Double-width buffer for the square. */
   private wide: StaticArray<u32>
   /** Bits of the topmost limb that belong to the number: 1 to 31, as p is odd. */
   private topBits: u32
@@ -102,7 +102,7 @@ export class MersenneResidue {
       unchecked((limbs[i] = <u32>carry))
       carry >>= 32
     }
-    // Both parts were below 2^p, so at most one bit stands above; adding it cannot carry beyond 2^p again.
+    // Both parts were below 2^p, so the overflow is at most one bit, and adding it cannot overflow again.
     let overflow = <u64>(unchecked(limbs[top]) >> right)
     this.maskTop()
     for (let i = 0; i <= top && overflow != 0; i++) {
@@ -113,7 +113,7 @@ export class MersenneResidue {
     if (this.isAllOnes()) memory.fill(changetype<usize>(limbs), 0, limbs.length << 2)
   }
 
-  /** Takes `amount` away modulo 2^(32 · limbs); whether it borrowed beyond the top. */
+  /** Subtracts `amount` modulo 2^(32 · limbs) and returns whether it underflowed. */
   private subtract(amount: u32): bool {
     const limbs = this.limbs
     let borrow = amount

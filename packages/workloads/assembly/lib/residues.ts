@@ -1,6 +1,6 @@
 /**
- * Numbers of up to 120 bits modulo an odd one, multiplied as P. L. Montgomery does (Mathematics of Computation 44, 1985): without a
- * division. A number is two words; functions give the low one and leave the high one in `high`.
+ * Montgomery arithmetic modulo an odd number of up to 120 bits (P. L. Montgomery, Mathematics of Computation 44, 1985).
+ * A number is two 64-bit words. Functions return the low word and store the high word in `high`.
  */
 export let high: u64 = 0
 
@@ -9,17 +9,17 @@ let modulusHigh: u64 = 0
 /** −1 / modulus modulo 2^64. */
 let inverse: u64 = 0
 
-/** All that follows is modulo this odd number. */
+/** Sets the odd modulus for all later operations. */
 export function setModulus(low: u64, highWord: u64): void {
   modulusLow = low
   modulusHigh = highWord
   let x: u64 = low
-  // Each turn doubles the bits that are right; three are at first.
+  // Newton iteration: each round doubles the number of correct bits, starting from three.
   for (let i = 0; i < 5; i++) x *= 2 - low * x
   inverse = 0 - x
 }
 
-/** a · b / 2^128. */
+/** Returns the Montgomery product a · b / 2^128. */
 export function multiply(aLow: u64, aHigh: u64, bLow: u64, bHigh: u64): u64 {
   let t0: u64 = 0
   let t1: u64 = 0
@@ -51,8 +51,8 @@ export function distance(aLow: u64, aHigh: u64, bLow: u64, bHigh: u64): u64 {
   return bLow - aLow
 }
 
-/** Greatest common divisor of a number and the modulus; of 0 the modulus. */
-export function commonWithModulus(low: u64, highWord: u64): u64 {
+/** Returns the greatest common divisor of a number and the modulus. For 0 that is the modulus. */
+export function gcdWithModulus(low: u64, highWord: u64): u64 {
   let aLow = low
   let aHigh = highWord
   let bLow = modulusLow

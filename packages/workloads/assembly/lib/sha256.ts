@@ -1,4 +1,4 @@
-/** SHA-256 (FIPS 180-4): for checkers, whose random choices must not be known before the answer is. */
+/** SHA-256 (FIPS 180-4), from which checkers derive random choices that depend on the answer. */
 
 // prettier-ignore
 const K: StaticArray<u32> = [
@@ -22,7 +22,7 @@ export function sha256(address: usize, length: i32): StaticArray<u32> {
   const schedule = new StaticArray<u32>(BLOCK_BYTES)
   const whole = length - (length % BLOCK_BYTES)
   for (let at = 0; at < whole; at += BLOCK_BYTES) mix(state, schedule, address + at)
-  // What is left, a one bit, zeros, and the length in bits.
+  // Padding: the remaining bytes, a one bit, zeros, and the length in bits.
   const rest = length - whole
   const tail = new StaticArray<u8>(rest < 56 ? BLOCK_BYTES : 2 * BLOCK_BYTES)
   const end = changetype<usize>(tail)

@@ -16,7 +16,7 @@ export class Sieve {
   base: u64
   /** The base primes, odd, ascending. */
   private primes: StaticArray<u32>
-  /** For each base prime, where in the coming segment its next odd multiple lies. */
+  /** For each base prime, the index of its next odd multiple in the next segment. */
   private offsets: StaticArray<u32>
 
   /** Sieves from the first odd number at or after `from`, which must be at least 3, up to at most `end`. */
@@ -56,7 +56,7 @@ export class Sieve {
   }
 }
 
-/** Marks every `p`th number from `at` on, four a turn while there is room; returns the first one behind the segment. */
+/** Marks every `p`th flag from `at`, unrolled four times, and returns the first index past the segment. */
 function mark(flags: usize, at: u32, p: u32): u32 {
   for (; at + 3 * p < <u32>SEGMENT; at += 4 * p) {
     store<u8>(flags + at, 1)

@@ -19,8 +19,11 @@ static inline void descend(int n, int row, uint32_t queen) {
   open_row(n, row + 1, columns[row] | queen, (rising[row] | queen) << 1, (falling[row] | queen) >> 1);
 }
 
-/* Reads a beginning onto the board; the row at which the search goes on, below `prefix_rows` when there is none. */
-static int place_beginning(int n, int prefix_rows) {
+/*
+ * Places the next prefix and returns the row where the search continues, or less than `prefix_rows` if the prefix is
+ * invalid.
+ */
+static int place_prefix(int n, int prefix_rows) {
   int row = 0;
   open_row(n, 0, 0, 0, 0);
   for (int i = 0; i < prefix_rows; i++) {
@@ -53,11 +56,11 @@ int main(void) {
   read_input();
   int n = (int)take_u32();
   int prefix_rows = (int)take_u32();
-  uint32_t beginnings = take_u32();
+  uint32_t prefixes = take_u32();
   require(n >= 1 && n <= LARGEST_N && prefix_rows >= 0 && prefix_rows < n);
   uint64_t solutions = 0;
-  for (uint32_t i = 0; i < beginnings; i++) {
-    int row = place_beginning(n, prefix_rows);
+  for (uint32_t i = 0; i < prefixes; i++) {
+    int row = place_prefix(n, prefix_rows);
     solutions += search(n, prefix_rows, row);
   }
   printf("%llu", (unsigned long long)solutions);

@@ -1,6 +1,6 @@
 /*
- * What the kit of assembly/ gives a task, for the C programs of the measurement M-3: the input from standard input, the
- * output to standard output, and, on standard error, the processor time of the whole process in microseconds.
+ * The C equivalent of the task kit, for measurement M-3. It reads the input from standard input, writes the output to
+ * standard output, and prints the process's CPU time in microseconds on standard error.
  */
 #ifndef ASKEE_BENCH_TASK_H
 #define ASKEE_BENCH_TASK_H
@@ -42,7 +42,7 @@ static inline void read_input(void) {
   input_left = length;
 }
 
-/* The next `length` bytes of the input, where they stand. */
+/* Consumes `length` bytes of the input and returns a pointer to them. */
 static inline const uint8_t *take_bytes(size_t length) {
   const uint8_t *at = input_bytes;
   require(length <= input_left);

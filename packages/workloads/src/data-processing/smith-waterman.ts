@@ -1,6 +1,6 @@
 import { digestOf, type Fuel, utf8 } from '@askee/core'
 import { PROTEINS } from '../data/proteins.ts'
-import { badOutput, InputWriter, textsOf } from '../wire.ts'
+import { badOutput, InputWriter, matchTextOutputs } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
 type ProteinName = keyof typeof PROTEINS
@@ -24,12 +24,12 @@ export const smithWaterman: Workload = {
   purpose: 'Compares proteins of people, hens and yeast to see how closely they are related.',
   moduleName: 'smith-waterman',
   resources: { fuel: 1_000_000_000n as Fuel, memoryBytes: MODULE_MEMORY_BYTES, outputBytes: 65_536 },
-  plan: (size) => plan(pairsOf(size)),
+  plan: (size) => plan(proteinPairsOf(size)),
   expected: (size) => ANSWERS[size],
 }
 
-/** The pairs of each task. */
-export function pairsOf(size: WorkloadSize): readonly (readonly ProteinPair[])[] {
+/** Returns the protein pairs that each task aligns. */
+export function proteinPairsOf(size: WorkloadSize): readonly (readonly ProteinPair[])[] {
   const names = Object.keys(PROTEINS) as ProteinName[]
   const chosen = size === 'small' ? names.slice(0, 4) : names
   const tasks = chosen.slice(0, -1).map((a, i) => chosen.slice(i + 1).map((b) => [a, b] as const))
@@ -38,15 +38,17 @@ export function pairsOf(size: WorkloadSize): readonly (readonly ProteinPair[])[]
 
 function* plan(tasks: readonly (readonly ProteinPair[])[]): Plan {
   const outputs = yield tasks.map(inputOf)
-  const scores = textsOf(outputs, 'one score a line', /^(?:\d{1,7}\.[05]\n)+$/).flatMap(([text], i) => {
-    const lines = text.trimEnd().split('\n')
-    if (lines.length !== tasks[i]?.length) throw badOutput(`${tasks[i]?.length} scores`, utf8(text))
-    return lines
-  })
+  const scores = matchTextOutputs(outputs, 'one score a line', /^(?:\d{1,7}\.[05]\n)+$/).flatMap(
+    ([text], i) => {
+      const lines = text.trimEnd().split('\n')
+      if (lines.length !== tasks[i]?.length) throw badOutput(`${tasks[i]?.length} scores`, utf8(text))
+      return lines
+    },
+  )
   return summary(scores)
 }
 
-/** Scores as `water` prints them, in the order of `pairsOf`, in one line: how many, their sum, and a digest. */
+/** Scores as `water` prints them, in the order of `proteinPairsOf`, in one line: how many, their sum, and a digest. */
 export function summary(scores: readonly string[]): string {
   const sum = scores.reduce((total, score) => total + Number(score), 0)
   return `${scores.length} scores, sum ${sum.toFixed(1)}, sha256 ${digestOf(utf8(scores.join('\n'))).slice(0, 16)}`

@@ -1,6 +1,6 @@
 import { digestOf, type Fuel, utf8 } from '@askee/core'
 import { syntheticText } from '../data/synthetic-text.ts'
-import { textsOf } from '../wire.ts'
+import { matchTextOutputs } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
 const SEED = 20_240_229
@@ -29,7 +29,11 @@ export function textOf(size: WorkloadSize): string {
 function* plan(text: string, tasks: number): Plan {
   const outputs = yield shardsOf(text, tasks).map((shard) => utf8(shard))
   const total = new Map<string, number>()
-  for (const [lines] of textsOf(outputs, 'a word and its count a line', /^(?:[a-z]+ \d{1,10}\n)*$/)) {
+  for (const [lines] of matchTextOutputs(
+    outputs,
+    'a word and its count a line',
+    /^(?:[a-z]+ \d{1,10}\n)*$/,
+  )) {
     for (const line of lines.trimEnd().split('\n')) {
       const [word = '', count] = line.split(' ')
       if (word !== '') total.set(word, (total.get(word) ?? 0) + Number(count))
@@ -38,7 +42,7 @@ function* plan(text: string, tasks: number): Plan {
   return summary(total)
 }
 
-/** A histogram in one line: how many words, how many different ones, and a digest of all counts. */
+/** Summarizes a histogram in one line: the word count, the distinct word count, and a digest of all counts. */
 export function summary(histogram: ReadonlyMap<string, number>): string {
   let words = 0
   for (const count of histogram.values()) words += count

@@ -1,4 +1,4 @@
-/** Different words: a power of two, so that ranks can be drawn octave by octave. */
+/** log2 of the vocabulary size, which is a power of two so that ranks can be drawn by octave. */
 const RANK_BITS = 13
 const CONSONANTS = 'bdfghklmnprstvz'
 const VOWELS = 'aeiou'

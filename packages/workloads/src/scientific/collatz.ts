@@ -1,6 +1,6 @@
 import type { Fuel } from '@askee/core'
 import { splitRange } from '../ranges.ts'
-import { InputWriter, textsOf } from '../wire.ts'
+import { InputWriter, matchTextOutputs } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
 /** Longest below 10^5, 10^6, 10^7: OEIS A006877 and A006878. */
@@ -26,9 +26,9 @@ function* plan(bound: number, tasks: number): Plan {
   )
   let start = 0
   let longest = -1
-  for (const match of textsOf(outputs, 'a start and its steps', /^(\d{1,15}) (\d{1,15})$/)) {
+  for (const match of matchTextOutputs(outputs, 'a start and its steps', /^(\d{1,15}) (\d{1,15})$/)) {
     const steps = Number(match[2])
-    // Ranges come in ascending order: of equally long ones the first is the smallest.
+    // Ranges are in ascending order, so a tie keeps the smallest start.
     if (steps > longest) {
       longest = steps
       start = Number(match[1])

@@ -1,8 +1,8 @@
 import type { Fuel } from '@askee/core'
-import { InputWriter, textsOf } from '../wire.ts'
+import { InputWriter, matchTextOutputs } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
-/** Each number is the product of two primes: one a little above the smaller power of ten, one a little above the larger. */
+/** Numbers to factor. Each is the product of `larger` and a prime `above + by[i]`. */
 interface Products {
   readonly smaller: { readonly above: number; readonly by: readonly number[] }
   readonly larger: number
@@ -38,7 +38,7 @@ function primesOf({ smaller: { above, by } }: Products): readonly bigint[] {
 function* factorAll(products: Products): Plan {
   const numbers = primesOf(products).map((prime) => prime * BigInt(products.larger))
   const outputs = yield numbers.map((number) => new InputWriter().u64(number).finish())
-  return textsOf(outputs, 'a factor in decimal digits', /^\d{1,20}$/)
+  return matchTextOutputs(outputs, 'a factor in decimal digits', /^\d{1,20}$/)
     .map(([digits]) => digits)
     .join(' ')
 }

@@ -1,13 +1,13 @@
 import type { Fuel } from '@askee/core'
 import { NIST_CONFIGURATION_4 } from '../data/nist-configuration-4.ts'
 import { type Range, splitRange } from '../ranges.ts'
-import { doublesOf, InputWriter } from '../wire.ts'
+import { InputWriter, readDoubles } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
 const TASKS: Readonly<Record<WorkloadSize, number>> = { small: 3, default: 6, full: 30 }
 const CUTOFF = 3
 
-/** All digits of the double: rows are added up in one order, however they were shared. */
+/** The exact double. Rows are summed in a fixed order, however they were split. */
 const ENERGY = '-16.790321304625852'
 
 export const lennardJones: Workload = {
@@ -28,7 +28,7 @@ function* plan(tasks: number): Plan {
   const outputs = yield shards.map((rows) => inputOf(rows, box, positions))
   let energy = 0
   for (const [i, { from, end }] of shards.entries()) {
-    for (const row of doublesOf(outputs[i] ?? new Uint8Array(), 0, end - from)) energy += row
+    for (const row of readDoubles(outputs[i] ?? new Uint8Array(), 0, end - from)) energy += row
   }
   return String(energy)
 }

@@ -1,10 +1,10 @@
 import type { Fuel } from '@askee/core'
-import { InputWriter, textsOf } from '../wire.ts'
+import { InputWriter, matchTextOutputs } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
 /**
- * Exponents and what the test says of 2^p − 1. Which are prime: OEIS A000043. The residue of M9697 is the published
- * one; the others were computed with arbitrary-precision integers of another implementation (see the tests).
+ * Expected Lucas–Lehmer results by exponent p. The primes are from OEIS A000043. The residue of M9697 is the published
+ * one; the others were computed by an independent arbitrary-precision implementation (see the tests).
  */
 const SIZES: Readonly<Record<WorkloadSize, Readonly<Record<number, string>>>> = {
   small: { 521: 'prime', 523: '42154e4ab2f76faf', 607: 'prime' },
@@ -33,7 +33,7 @@ export const lucasLehmer: Workload = {
 
 function* plan(exponents: readonly number[]): Plan {
   const outputs = yield exponents.map((p) => new InputWriter().u32(p).finish())
-  const verdicts = textsOf(
+  const verdicts = matchTextOutputs(
     outputs,
     '"prime" or a residue of 16 hexadecimal digits',
     /^(?:prime|[0-9a-f]{16})$/,

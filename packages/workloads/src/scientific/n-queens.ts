@@ -20,12 +20,12 @@ export const nQueens: Workload = {
   expected: (size) => SIZES[size].answer,
 }
 
-/** A beginning is the column of the queen in the first row. */
+/** Splits the search by the column of the queen in the first row. */
 function* plan(queens: number, tasks: number): Plan {
   const columns = Array.from({ length: queens }, (_, column) => column)
-  const outputs = yield splitItems(columns, tasks).map((beginnings) => {
-    const input = new InputWriter().u32(queens).u32(1).u32(beginnings.length)
-    for (const column of beginnings) input.u8(column)
+  const outputs = yield splitItems(columns, tasks).map((prefixes) => {
+    const input = new InputWriter().u32(queens).u32(1).u32(prefixes.length)
+    for (const column of prefixes) input.u8(column)
     return input.finish()
   })
   return sumOfCounts(outputs)

@@ -1,23 +1,23 @@
 import { AskeeError, digestOf, type Fuel } from '@askee/core'
 import { IRIS_CLASSES, irisSamples, type Sample } from '../data/iris.ts'
 import { splitItems } from '../ranges.ts'
-import { doublesOf, InputWriter } from '../wire.ts'
+import { InputWriter, readDoubles } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 import { solvePositiveDefinite } from './cholesky.ts'
 
 export interface Training {
   readonly shards: number
   /**
-   * Weight of ½ |w|² beside the mean loss. It makes the loss strictly convex: there is one best set of weights, and
-   * Newton's step is always defined.
+   * Coefficient of the ½ |w|² penalty added to the mean loss. It makes the loss strictly convex, so the optimum is
+   * unique and Newton's step is always defined.
    */
   readonly ridge: number
-  /** Trained to convergence means: the gradient of the whole loss is shorter than this (Euclidean norm). */
+  /** Training has converged when the Euclidean norm of the gradient is below this. */
   readonly gradientNorm: number
 }
 
-/** More than twice what convergence takes; a training that needs more has failed. */
-const MOST_ROUNDS = 25
+/** Round limit, after which training has failed. The largest size converges in 16 rounds. */
+const MAX_ROUNDS = 25
 
 const TRAININGS: Readonly<Record<WorkloadSize, Training & { readonly answer: string }>> = {
   small: {
@@ -50,7 +50,7 @@ export const softmaxRegression: Workload = {
   expected: (size) => TRAININGS[size].answer,
 }
 
-/** What training a campaign of this size does. */
+/** Returns the training parameters for a workload size. */
 export function trainingOf(size: WorkloadSize): Training {
   return TRAININGS[size]
 }
@@ -59,7 +59,7 @@ export function trainingOf(size: WorkloadSize): Training {
 export function* train(samples: readonly Sample[], { shards, ridge, gradientNorm }: Training): Plan {
   const parts = splitItems(samples, shards)
   const weights = new Float64Array(IRIS_CLASSES * (samples[0]!.features.length + 1))
-  for (let round = 1; round <= MOST_ROUNDS; round++) {
+  for (let round = 1; round <= MAX_ROUNDS; round++) {
     const outputs = yield parts.map((part) => inputOf(part, weights))
     const { correct, gradient, hessian } = combine(outputs, weights, samples.length, ridge)
     if (norm(gradient) < gradientNorm) return summary(round, correct, samples.length, weights)
@@ -67,10 +67,10 @@ export function* train(samples: readonly Sample[], { shards, ridge, gradientNorm
     if (direction === undefined) throw diverged(round)
     for (let i = 0; i < weights.length; i++) weights[i]! -= direction[i]!
   }
-  throw diverged(MOST_ROUNDS)
+  throw diverged(MAX_ROUNDS)
 }
 
-/** A finished training in one line. The digest covers every bit of every weight. */
+/** Summarizes a finished training in one line. The digest covers every bit of every weight. */
 function summary(rounds: number, correct: number, samples: number, weights: Float64Array): string {
   const digest = digestOf(new InputWriter().f64s(weights).finish()).slice(0, 16)
   return `converged in ${rounds} rounds, ${correct} of ${samples} right, sha256 ${digest}`
@@ -86,13 +86,13 @@ function inputOf(part: readonly Sample[], weights: Float64Array): Uint8Array {
   return input.finish()
 }
 
-/** Mean loss over all shards, added up in their order, plus the ridge: its gradient and Hessian. */
+/** Returns the gradient and Hessian of the mean loss plus the ridge penalty. Shards are summed in order. */
 function combine(outputs: readonly Uint8Array[], weights: Float64Array, samples: number, ridge: number) {
   const n = weights.length
   const sums = new Float64Array(n + (n * (n + 1)) / 2)
   let correct = 0
   for (const output of outputs) {
-    const shard = doublesOf(output, 4, sums.length)
+    const shard = readDoubles(output, 4, sums.length)
     correct += new DataView(output.buffer, output.byteOffset).getUint32(0, true)
     for (let i = 0; i < sums.length; i++) sums[i]! += shard[i]!
   }
@@ -112,7 +112,7 @@ function norm(vector: Float64Array): number {
   return Math.sqrt(sum)
 }
 
-/** With correct shard results this cannot happen on this data: someone's accepted output is wrong. */
+/** The error for divergence, which on this data means that an accepted output was wrong. */
 function diverged(rounds: number): AskeeError<'workloads/bad-output'> {
   return new AskeeError('workloads/bad-output', `training did not converge within ${rounds} rounds`, {
     rounds,

@@ -36,8 +36,8 @@ function substitution(a: string, b: string): number {
 }
 
 /**
- * Smith and Waterman's recurrence of 1981 as it stands in the paper: each cell looks at gaps of every length. Cubic, and so
- * unlike Gotoh's that a mistake in the one is not one in the other.
+ * The original Smith–Waterman recurrence of 1981, in which each cell considers gaps of every length. It takes cubic
+ * time and differs enough from Gotoh's algorithm to be an independent check.
  */
 export function localScore(a: string, b: string, open: number, extend: number): number {
   const gap = (length: number) => open + extend * (length - 1)
@@ -55,7 +55,7 @@ export function localScore(a: string, b: string, open: number, extend: number): 
   return highest
 }
 
-/** Why EMBOSS cannot be asked, or undefined when it can. */
+/** Returns the reason why EMBOSS is unavailable, or undefined if it is installed. */
 export function waterMissing(): string | undefined {
   try {
     execFileSync('water', ['-version', '-auto'], { stdio: 'pipe' })

@@ -1,0 +1,2 @@
+/** @deprecated Use {@link runPlan}. */
+export { runPlan as carryOut } from './workload.ts'
