@@ -12,6 +12,7 @@ const MAX_BYTES: Readonly<Record<RoleName, number>> = {
   targets: 5_000_000,
 }
 const MAX_ROOTS = 256
+const ONLINE_ROLES = ['timestamp', 'snapshot'] as const
 
 /** What this computer trusts already, as signed. Whoever could put it back could make it take an older release. */
 export interface Trusted {
@@ -74,29 +75,30 @@ export async function refresh(
       const text = `This place gives root ${next.signed.version} for root ${version}: somebody is serving you older keys.`
       throw refuse('update/rollback', text)
     }
+    // Step 5.3.11. It is stored together with the root, so that a refresh that fails later cannot skip it.
+    const discarded = hasOtherOnlineKeys(root.signed, next.signed) && {
+      timestamp: undefined,
+      snapshot: undefined,
+    }
     root = next
     const digest = createHash('sha256').update(bytes).digest('hex')
-    learn({ root: bytes.toString(), line: [...trusted.line, digest] })
+    learn({ root: bytes.toString(), line: [...trusted.line, digest], ...discarded })
   }
   assertFresh('root', root)
 
-  /** What was trusted before the keys changed is forgotten: so a thief of the old ones cannot block the way. */
-  const stillSigned = <R extends 'timestamp' | 'snapshot'>(role: R) => {
-    const text = trusted[role]
-    if (text === undefined) return undefined
-    try {
-      const metadata = openMetadata<R>(role, text)
-      assertSigned(root, role, metadata)
-      return metadata
-    } catch {
-      return undefined
-    }
+  // The stored files may predate a root that came with a new release and so did not pass through the loop above.
+  const stored = {
+    timestamp: storedIfSigned(root, 'timestamp', trusted.timestamp),
+    snapshot: storedIfSigned(root, 'snapshot', trusted.snapshot),
   }
+  const isStale = ONLINE_ROLES.some((role) => trusted[role] !== undefined && stored[role] === undefined)
+  if (isStale) learn({ timestamp: undefined, snapshot: undefined })
+  const previous = isStale ? undefined : stored
 
   const stamp = await read('timestamp')
   const timestamp = openMetadata('timestamp', stamp.toString())
   assertSigned(root, 'timestamp', timestamp)
-  const before = stillSigned('timestamp')?.signed
+  const before = previous?.timestamp?.signed
   const { snapshotMeta } = timestamp.signed
   assertNotOlder('timestamp', timestamp.signed.version, before?.version)
   assertNotOlder('snapshot', snapshotMeta.version, before?.snapshotMeta.version)
@@ -110,7 +112,7 @@ export async function refresh(
   assertPublishedTogether('snapshot', snapshotMeta, shot, snapshot.signed.version)
   const meta = snapshot.signed.meta['targets.json']
   if (meta === undefined) throw refuse('update/damaged', 'The file of the role snapshot names no releases.')
-  assertNotOlder('targets', meta.version, stillSigned('snapshot')?.signed.meta['targets.json']?.version)
+  assertNotOlder('targets', meta.version, previous?.snapshot?.signed.meta['targets.json']?.version)
   assertFresh('snapshot', snapshot)
   learn({ snapshot: shot.toString() })
 
@@ -121,6 +123,30 @@ export async function refresh(
   assertPublishedTogether('targets', meta, list, targets.signed.version)
   assertFresh('targets', targets)
   return targets.signed
+}
+
+/**
+ * Whether the timestamp or snapshot keys were rotated. Then both stored files must be discarded, because a thief of the old
+ * keys may have raised the version numbers in either, which would block every honest update (a fast-forward attack).
+ */
+function hasOtherOnlineKeys(before: Root, after: Root): boolean {
+  const keysOf = (root: Root, role: RoleName) => root.roles[role]?.keyIDs.toSorted().join()
+  return ONLINE_ROLES.some((role) => keysOf(before, role) !== keysOf(after, role))
+}
+
+function storedIfSigned<R extends (typeof ONLINE_ROLES)[number]>(
+  root: Metadata<Root>,
+  role: R,
+  text: string | undefined,
+) {
+  if (text === undefined) return undefined
+  try {
+    const metadata = openMetadata<R>(role, text)
+    assertSigned(root, role, metadata)
+    return metadata
+  } catch {
+    return undefined
+  }
 }
 
 function assertNotOlder(role: RoleName, version: number, least = 0): void {

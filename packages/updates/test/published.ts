@@ -25,7 +25,7 @@ export class Published {
   readonly folder = join(this.home, 'repository')
   keys = newKeys()
   now = Date.parse('2030-01-01T00:00:00Z')
-  readonly root: string
+  root: string
 
   constructor() {
     proposeRoot(this, publicKeys(this.keys))

@@ -223,6 +223,33 @@ describe('an attack that the specification of TUF names', () => {
     sign(published)
     expect(await newest()).toMatchObject({ version: '0.3.0' })
   })
+
+  it.each([
+    ['timestamp', 'the repository'],
+    ['snapshot', 'the repository'],
+    ['timestamp', 'a new release'],
+    ['snapshot', 'a new release'],
+  ])('UPD-1 discards both stored files when a rotated %s key comes from %s', async (rotated, source) => {
+    // A mirror that is far ahead raises the version numbers in both stored files.
+    const mirror = { folder: published.copy(), keys: published.keys, now: published.now }
+    for (let i = 0; i < 4; i++) {
+      const file = join(published.home, `askee-1.0.${i}.tgz`)
+      writeFileSync(file, 'ahead')
+      proposeRelease(mirror, [file], '')
+      sign(mirror)
+    }
+    await newest(mirror.folder)
+    await expect(newest()).rejects.toMatchObject({ code: 'update/rollback' })
+
+    published.keys = [
+      ...published.keys.filter(({ role }) => role !== rotated),
+      ...newKeys().filter(({ role }) => role === rotated),
+    ]
+    proposeRoot(published, publicKeys(published.keys))
+    sign(published)
+    if (source === 'a new release') published.root = published.read('2.root.json')
+    expect(await newest()).toMatchObject({ version: '0.3.0' })
+  })
 })
 
 async function listen(server: Server): Promise<string> {
