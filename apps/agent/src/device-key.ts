@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs'
-import { readdir, readFile, realpath, stat, unlink } from 'node:fs/promises'
+import { readdir, realpath, unlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { AskeeError, hindranceText, type Random, shellWord } from '@askee/core'
+import { AskeeError, fileError, type Random, shellWord, systemRandom } from '@askee/core'
 import {
+  changePassphrase,
   type DeviceKey,
   openKeychainDeviceKey,
   openPassphraseDeviceKey,
@@ -10,13 +11,22 @@ import {
   openSoftwareDeviceKey,
   wrapUnderSecret,
 } from '@askee/keys'
-import type { AgentPaths } from './paths.ts'
+import { lockDirectory } from '@askee/store'
+import { type AgentPaths, keyPaths } from './paths.ts'
+import { readPrivateFile, readSecretFile, unlockWithPassphraseFile } from './secret-file.ts'
+
+export { readSecretFile, unlockWithPassphraseFile }
 
 /** Where the key lives that locks all others. */
 export type DeviceKeyChoice =
   | { readonly provider: 'software' }
   | { readonly provider: 'keychain' }
-  | { readonly provider: 'passphrase'; readonly passphraseFile: string }
+  | {
+      readonly provider: 'passphrase'
+      readonly passphraseFile: string
+      /** Called if the key opens only with the passphrase as an earlier version misread it. */
+      readonly onWarning?: (warning: string) => void
+    }
   | {
       readonly provider: 'pkcs11'
       readonly module: string
@@ -28,8 +38,6 @@ export type DeviceKeyChoice =
 
 /** Where its file stands, if it has one, and what it locks. */
 export type DeviceKeyPaths = Pick<AgentPaths, 'directory' | 'deviceKey' | 'passphraseKey' | 'secrets'>
-
-const MAX_SECRET_FILE_BYTES = 2048
 
 /** Names of what was being written when a process died; a hard link to the key itself when it died late. */
 const PARTIAL = /^device\.(?:key|passphrase)\.[0-9a-f]+\.partial$/
@@ -50,11 +58,7 @@ export async function openDeviceKey(
     case 'software':
       return openSoftwareDeviceKey({ path: paths.deviceKey, random })
     case 'passphrase':
-      return openPassphraseDeviceKey({
-        path: paths.passphraseKey,
-        passphrase: () => readSecretFile(choice.passphraseFile),
-        random,
-      })
+      return openWithPassphrase(choice, paths, random)
     case 'keychain':
       return openKeychainDeviceKey({ service: 'askee', ...(await keychainAccounts(paths)), random })
     case 'pkcs11':
@@ -70,12 +74,61 @@ export async function openDeviceKey(
   }
 }
 
+async function openWithPassphrase(
+  { passphraseFile, onWarning }: Extract<DeviceKeyChoice, { provider: 'passphrase' }>,
+  { directory, passphraseKey: path }: DeviceKeyPaths,
+  random: Random,
+): Promise<DeviceKey> {
+  const open = (passphrase: string) =>
+    openPassphraseDeviceKey({ path, passphrase: async () => passphrase, random })
+  if (!existsSync(path)) return open(await readSecretFile(passphraseFile))
+  const change = `askee keys passphrase --data ${shellWord(directory)} --passphrase-file ${shellWord(passphraseFile)} --new-passphrase-file FILE`
+  return unlockWithPassphraseFile(passphraseFile, open, (warning) =>
+    onWarning?.(`${warning} Change it: ${change}`),
+  )
+}
+
+/**
+ * Replaces the passphrase of a directory's device key. After a crash exactly one of the two passphrases opens it.
+ * @throws AskeeError `store/in-use` while an agent runs, `keys/wrong-passphrase`, `keys/device-key-file`, `agent/secret-file`
+ */
+export async function changeDevicePassphrase(init: {
+  readonly directory: string
+  readonly passphraseFile: string
+  readonly newPassphraseFile: string
+}): Promise<void> {
+  const paths = { directory: init.directory, ...keyPaths(join(init.directory, 'keys')) }
+  const path = paths.passphraseKey
+  if (!existsSync(path)) {
+    const text = `${init.directory} has no passphrase: it was not created with --device-key passphrase`
+    throw new AskeeError('keys/device-key-file', text, { path })
+  }
+  const next = await readSecretFile(init.newPassphraseFile)
+  const release = lockDirectory(init.directory)
+  try {
+    // A leftover of an interrupted change would keep the key under another passphrase.
+    await sweepPartials(paths)
+    const change = (current: string) =>
+      changePassphrase({
+        path,
+        passphrase: async () => current,
+        next: async () => next,
+        random: systemRandom,
+      })
+    await unlockWithPassphraseFile(init.passphraseFile, change, () => {})
+  } catch (error) {
+    throw fileError(error, path) ?? error
+  } finally {
+    release()
+  }
+}
+
 /**
  * Whether the agent could open it again by itself.
  * @throws AskeeError `agent/secret-file`
  */
 export async function assertOpensAgain(choice: DeviceKeyChoice): Promise<void> {
-  if (choice.provider === 'passphrase') await readSecretFile(choice.passphraseFile)
+  if (choice.provider === 'passphrase') await readPrivateFile(choice.passphraseFile)
   if (choice.provider === 'pkcs11') await readSecretFile(choice.pinFile)
 }
 
@@ -118,27 +171,4 @@ async function assertNotLost(path: string, paths: DeviceKeyPaths): Promise<void>
     `${path} is missing, but ${paths.secrets} holds secrets that are wrapped with a device key. Put the file back, choose the kind of device key that was used, or restore a backup.`,
     { path },
   )
-}
-
-/**
- * The first line of a file that only its owner can read: a credential of the service manager, for instance.
- * @throws AskeeError `agent/secret-file`
- */
-export async function readSecretFile(path: string): Promise<string> {
-  const refuse = (why: string, cause?: unknown): AskeeError =>
-    new AskeeError('agent/secret-file', `${path} ${why}`, { path }, { cause })
-  try {
-    const found = await stat(path)
-    if (!found.isFile()) throw refuse('is not a file')
-    const { size, mode } = found
-    if (size > MAX_SECRET_FILE_BYTES) throw refuse(`is larger than ${MAX_SECRET_FILE_BYTES} bytes`)
-    // A credential of systemd is for one service alone: what lets that one read it looks like a right of its group.
-    const others = dirname(path) === process.env.CREDENTIALS_DIRECTORY ? 0o007 : 0o077
-    if (process.platform !== 'win32' && (mode & others) !== 0) {
-      throw refuse(`can be read by others. Make it private: chmod 600 ${shellWord(path)}`)
-    }
-    return (await readFile(path, 'utf8')).split(/\r?\n/)[0] as string
-  } catch (cause) {
-    throw cause instanceof AskeeError ? cause : refuse(`cannot be read: ${hindranceText(cause)}`, cause)
-  }
 }

@@ -43,6 +43,9 @@ async function writeTemporary(path: string, bytes: Uint8Array, random: Random): 
   try {
     await file.writeFile(bytes)
     await file.sync()
+  } catch (error) {
+    await unlink(temporary).catch(() => undefined)
+    throw error
   } finally {
     await file.close()
   }

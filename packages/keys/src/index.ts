@@ -18,4 +18,5 @@ export {
   type VerifyErrorCode,
   verifyDocument,
 } from './signed-document.ts'
+export { decodeFirstLine, decodeTextFile } from './text-encoding.ts'
 export { verifySignature } from './verify.ts'

@@ -7,6 +7,7 @@ it('REC-1 reads a key from paper however it was copied, and no letter of it is w
   const text = keyForPaper(key)
   expect(text).toMatch(/^[0-9A-Z]{7}(-[0-9A-Z]{1,7}){8}$/)
   expect(keyFromPaper(` ${text.toLowerCase().replaceAll('-', ' ')}\n`).id).toBe(key.id)
+  expect(keyFromPaper(`\ufeff${text.replaceAll('-', '\u2013\u200b')}`).id).toBe(key.id)
   const refused = expect.objectContaining({ code: 'keys/paper-key' })
   for (let at = 0; at < text.length; at++) {
     if (text[at] === '-') continue

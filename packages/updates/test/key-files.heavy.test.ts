@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
 import { expect, it } from 'vitest'
-import { makeKeys, openKeys } from '../src/maintain/index.ts'
+import { changeKeysPassphrase, makeKeys, openKeys } from '../src/maintain/index.ts'
 
 it('UPD-1 opens the keys that maintainers keep in files with their passphrase alone', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-release-keys-'))
@@ -11,7 +11,8 @@ it('UPD-1 opens the keys that maintainers keep in files with their passphrase al
     expect(await makeKeys(folder, 'secret', systemRandom)).toHaveLength(8)
     const guess = openKeys(folder, 'guess', systemRandom)
     await expect(guess).rejects.toMatchObject({ code: 'keys/wrong-passphrase' })
-    const { keys, publicKeys } = await openKeys(folder, 'secret', systemRandom)
+    expect(await changeKeysPassphrase(folder, 'secret', 'next', systemRandom)).toHaveLength(8)
+    const { keys, publicKeys } = await openKeys(folder, 'next', systemRandom)
     expect(keys.map(({ role, identity }) => ({ role, publicKey: Buffer.from(identity.publicKey) }))).toEqual(
       publicKeys,
     )

@@ -1,12 +1,23 @@
 import type { DeviceKeyChoice } from '@askee/agent'
 import { type Command, Option } from 'commander'
 import { usageError } from '../exit.ts'
+import { asStarted } from '../terminal/hints.ts'
+import { printNote } from '../terminal/output.ts'
 
 export interface DeviceKeyOptions {
   deviceKey: Exclude<DeviceKeyChoice['provider'], 'memory'>
   pkcs11Module?: string
   pkcs11Token?: string
   pinFile?: string
+}
+
+/** Some commands open the device key several times. */
+function warnOnce(): (warning: string) => void {
+  let hasWarned = false
+  return (warning) => {
+    if (!hasWarned) printNote(asStarted(`warning: ${warning}`))
+    hasWarned = true
+  }
 }
 
 /** Options that say where the device key lives; the caller adds the one for its passphrase. */
@@ -36,7 +47,11 @@ export function deviceKeyChoice(
   }
   switch (options.deviceKey) {
     case 'passphrase':
-      return { provider: 'passphrase', passphraseFile: needed(passphrase.option, passphrase.file) }
+      return {
+        provider: 'passphrase',
+        passphraseFile: needed(passphrase.option, passphrase.file),
+        onWarning: warnOnce(),
+      }
     case 'pkcs11':
       return {
         provider: 'pkcs11',

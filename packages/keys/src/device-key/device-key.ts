@@ -29,6 +29,7 @@ export type DeviceKeyErrorCode =
   | 'keys/device-key-file'
   | 'keys/wrong-passphrase'
   | 'keys/passphrase-size'
+  | 'keys/passphrase-encoding'
   | 'keys/locked-file'
   | 'keys/no-keychain'
   | 'keys/no-pkcs11'

@@ -65,7 +65,7 @@ async function wrappingKey(
  * A file that only the passphrase opens: `secret` (1 byte to 64 KiB) wrapped by argon2id (RFC 9106) of it; salt and
  * parameters stand beside.
  * @param context what the file is, e.g. `askee/key-backup/1`
- * @throws AskeeError `keys/passphrase-size`, `keys/secret-size`
+ * @throws AskeeError `keys/passphrase-size`, `keys/passphrase-encoding`, `keys/secret-size`
  */
 export async function lockWithPassphrase(
   secret: Uint8Array,
@@ -73,6 +73,10 @@ export async function lockWithPassphrase(
   context: string,
   random: Random,
 ): Promise<Uint8Array> {
+  // UTF-8 would encode every lone surrogate as U+FFFD, so different passphrases would give the same key.
+  if (!passphrase.isWellFormed()) {
+    throw new AskeeError('keys/passphrase-encoding', 'the passphrase is not valid Unicode text')
+  }
   const cost = { memoryKib: MEMORY_KIB, passes: PASSES, lanes: LANES }
   const salt = random.bytes(SALT_BYTES)
   const wrapping = await wrappingKey(passphrase, salt, cost, random)

@@ -2,6 +2,7 @@ import { AskeeError, bytesEqual, decode, encode, type Random } from '@askee/core
 import { z } from 'zod'
 import { MAX_SECRET_BYTES } from '../device-key/device-key.ts'
 import { lockWithPassphrase, unlockWithPassphrase } from '../device-key/passphrase-lock.ts'
+import { replaceFile } from '../files.ts'
 import type { KeyStore } from './key-store.ts'
 
 const CONTEXT = 'askee/key-backup/1'
@@ -39,6 +40,26 @@ export async function backUpKeys(
   } finally {
     content.fill(0)
     for (const { bytes } of secrets) bytes.fill(0)
+  }
+}
+
+/**
+ * Replaces the file at `path`, whose contents are `backup`, atomically by the same secrets under the passphrase `next`.
+ * @throws AskeeError `keys/wrong-passphrase`, `keys/locked-file`, `keys/passphrase-size`
+ */
+export async function changeBackupPassphrase(init: {
+  readonly path: string
+  readonly backup: Uint8Array
+  readonly passphrase: string
+  readonly next: string
+  readonly random: Random
+}): Promise<void> {
+  const { path, backup, passphrase, next, random } = init
+  const content = await unlockWithPassphrase(backup, passphrase, CONTEXT, random)
+  try {
+    await replaceFile(path, await lockWithPassphrase(content, next, CONTEXT, random), random)
+  } finally {
+    content.fill(0)
   }
 }
 

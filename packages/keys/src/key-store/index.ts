@@ -1,5 +1,5 @@
 /** Named secrets on disk, wrapped by the device key; and their backup behind a passphrase. */
-export { backUpKeys, restoreKeys } from './backup.ts'
+export { backUpKeys, changeBackupPassphrase, restoreKeys } from './backup.ts'
 export {
   type FileRecord,
   type KeyStore,

@@ -21,12 +21,15 @@ export function toBase32(bytes: Uint8Array): string {
   return (text.match(new RegExp(`.{1,${GROUP}}`, 'g')) ?? []).join('-')
 }
 
-/** The bytes, or undefined when a character is none of it. Spaces and hyphens do not count. */
+/** Returns undefined for invalid text. Ignores white space, and the dashes and invisible characters that word processors insert. */
 export function fromBase32(text: string): Uint8Array | undefined {
   const bytes: number[] = []
   let value = 0
   let bits = 0
-  for (const letter of text.replace(/[\s-]/g, '').toUpperCase()) {
+  for (const letter of text
+    .normalize('NFKC')
+    .replace(/[\s\p{Pd}\p{Cf}\u2212]/gu, '')
+    .toUpperCase()) {
     const digit = DIGITS.indexOf(LOOKALIKES[letter] ?? letter)
     if (digit < 0) return undefined
     value = (value << 5) | digit

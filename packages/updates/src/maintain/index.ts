@@ -1,3 +1,3 @@
 /** For maintainers: makes the folder that everybody's Askee reads. */
-export { makeKeys, openKeys } from './key-files.ts'
+export { changeKeysPassphrase, makeKeys, openKeys } from './key-files.ts'
 export { proposeRelease, proposeRoot, sign } from './publish.ts'

@@ -1,4 +1,13 @@
-import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { AskeeError, errorCode, parse, type Random } from '@askee/core'
 import { createIdentity, identityFromSeed, lockWithPassphrase, unlockWithPassphrase } from '@askee/keys'
@@ -55,26 +64,65 @@ export interface KeyRing {
  * @throws AskeeError `keys/wrong-passphrase` when it opens none of them
  */
 export async function openKeys(folder: string, passphrase: string, random: Random): Promise<KeyRing> {
-  const files = readdirSync(folder)
+  const files = readKeyFiles(folder)
+  const unlocked = await unlockAll(folder, files, passphrase, random)
+  return {
+    publicKeys: files.map(({ role, publicKey }) => ({ role, publicKey: Buffer.from(publicKey, 'hex') })),
+    keys: unlocked.map(({ role, seed }) => ({ role, identity: identityFromSeed(seed) })),
+  }
+}
+
+/**
+ * Re-encrypts the keys that `passphrase` opens under `next`, each file atomically. After a crash, repeat the call.
+ * @returns the paths of the changed files
+ * @throws AskeeError `keys/wrong-passphrase` if it opens none of them
+ */
+export async function changeKeysPassphrase(
+  folder: string,
+  passphrase: string,
+  next: string,
+  random: Random,
+): Promise<string[]> {
+  const unlocked = await unlockAll(folder, readKeyFiles(folder), passphrase, random)
+  for (const { path, role, publicKey, seed } of unlocked) {
+    const locked = Buffer.from(await lockWithPassphrase(seed, next, CONTEXT, random)).toString('base64')
+    writeFileSync(`${path}.tmp`, `${JSON.stringify({ role, publicKey, locked })}\n`, {
+      mode: 0o600,
+      flush: true,
+    })
+    renameSync(`${path}.tmp`, path)
+  }
+  return unlocked.map(({ path }) => path)
+}
+
+type KeyFile = z.output<typeof fileSchema> & { readonly path: string }
+
+function readKeyFiles(folder: string): KeyFile[] {
+  return readdirSync(folder)
     .filter((name) => name.endsWith(SUFFIX))
-    .map((name) => parse(JSON.parse(readFileSync(join(folder, name), 'utf8')), fileSchema))
-  const keys: RoleKey[] = []
-  for (const { role, locked } of files) {
+    .map((name) => join(folder, name))
+    .map((path) => ({ path, ...parse(JSON.parse(readFileSync(path, 'utf8')), fileSchema) }))
+}
+
+/** Skips files of other maintainers, which have other passphrases. */
+async function unlockAll(
+  folder: string,
+  files: readonly KeyFile[],
+  passphrase: string,
+  random: Random,
+): Promise<(KeyFile & { readonly seed: Uint8Array })[]> {
+  const unlocked = []
+  for (const file of files) {
     try {
-      const seed = await unlockWithPassphrase(Buffer.from(locked, 'base64'), passphrase, CONTEXT, random)
-      keys.push({ role, identity: identityFromSeed(seed) })
+      const seed = await unlockWithPassphrase(Buffer.from(file.locked, 'base64'), passphrase, CONTEXT, random)
+      unlocked.push({ ...file, seed })
     } catch (error) {
       if (errorCode(error) !== 'keys/wrong-passphrase') throw error
     }
   }
-  if (keys.length === 0) {
-    throw new AskeeError(
-      'keys/wrong-passphrase',
-      `This passphrase opens none of the ${files.length} keys in ${folder}.`,
-    )
-  }
-  return {
-    publicKeys: files.map(({ role, publicKey }) => ({ role, publicKey: Buffer.from(publicKey, 'hex') })),
-    keys,
-  }
+  if (unlocked.length > 0) return unlocked
+  throw new AskeeError(
+    'keys/wrong-passphrase',
+    `This passphrase opens none of the ${files.length} keys in ${folder}.`,
+  )
 }

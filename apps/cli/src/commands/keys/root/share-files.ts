@@ -68,7 +68,8 @@ export async function readShareFile(path: string): Promise<ShareFile> {
   const bytes = await readNamedFile(path)
   if (bytes.byteLength > MAX_BYTES)
     throw usageError(`${path} is not a share: it has ${bytes.byteLength} bytes`)
-  const text = Buffer.from(bytes).toString()
+  const { decodeTextFile } = await import('@askee/keys')
+  const text = decodeTextFile(bytes)
   const share = /^share[ \t]+(.+)$/im.exec(text)?.[1]
   return { share: share ?? text, adoptions: adoptionsIn(text) }
 }
@@ -78,7 +79,8 @@ export async function readAdoptions(path: string): Promise<Uint8Array[]> {
   const bytes = await readNamedFile(path)
   if (bytes.byteLength > MAX_BYTES)
     throw usageError(`${path} holds no adoption: it has ${bytes.byteLength} bytes`)
-  return adoptionsIn(Buffer.from(bytes).toString())
+  const { decodeTextFile } = await import('@askee/keys')
+  return adoptionsIn(decodeTextFile(bytes))
 }
 
 function adoptionsIn(text: string): Uint8Array[] {

@@ -1,0 +1,84 @@
+import { readFile, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { AskeeError, errorCode, hindranceText, shellWord } from '@askee/core'
+import { decodeFirstLine } from '@askee/keys'
+
+const MAX_SECRET_FILE_BYTES = 2048
+const NOT_UNICODE =
+  'is not text in UTF-8 or UTF-16, so some of its characters cannot be read. Save it as UTF-8'
+
+/**
+ * The first line of a UTF-8 or UTF-16 file that only its owner can read: a passphrase or a PIN.
+ * @throws AskeeError `agent/secret-file`, also for any other encoding
+ */
+export async function readSecretFile(path: string): Promise<string> {
+  const line = decodeFirstLine(await readPrivateFile(path))
+  if (line === undefined) throw refusal(path, NOT_UNICODE)
+  return line
+}
+
+/**
+ * Unlocks existing keys with the passphrase in a file. Earlier versions kept a byte order mark as part of the passphrase and
+ * replaced every byte that is not UTF-8, so those readings are tried as well.
+ * @param unlock must throw `keys/wrong-passphrase`, and change nothing, if the passphrase does not fit
+ * @param onLegacy receives the start of a warning if only an earlier reading fits
+ * @throws AskeeError `agent/secret-file`, and whatever `unlock` throws
+ */
+export async function unlockWithPassphraseFile<T>(
+  path: string,
+  unlock: (passphrase: string) => Promise<T>,
+  onLegacy: (warning: string) => void,
+): Promise<T> {
+  const bytes = await readPrivateFile(path)
+  const line = decodeFirstLine(bytes)
+  const [legacy = ''] = bytes.toString('utf8').split(/\r?\n/)
+  // The last one is for a file that was saved again without its byte order mark.
+  const candidates = new Set(line === undefined ? [legacy] : [line, legacy, `\ufeff${line}`])
+  let firstError: unknown
+  for (const candidate of candidates) {
+    try {
+      const result = await unlock(candidate)
+      if (candidate !== line) onLegacy(legacyWarning(path, candidate))
+      return result
+    } catch (error) {
+      const code = errorCode(error)
+      const isWrong = code === 'keys/wrong-passphrase' || (code === 'keys/passphrase-size' && firstError)
+      if (!isWrong) throw error
+      firstError ??= error
+    }
+  }
+  if (line !== undefined) throw firstError
+  throw new AskeeError('keys/wrong-passphrase', `this is not the passphrase: ${path} ${NOT_UNICODE}`, {
+    path,
+  })
+}
+
+function legacyWarning(path: string, passphrase: string): string {
+  return passphrase.includes('\ufffd')
+    ? `an earlier version dropped the characters of ${path} that are not UTF-8, so other passphrases may open these keys too.`
+    : `an earlier version took the byte order mark, encoding or line ending of ${path} for part of the passphrase.`
+}
+
+/** @throws AskeeError `agent/secret-file` if the file is missing, too large, or readable by other users */
+export async function readPrivateFile(path: string): Promise<Buffer> {
+  try {
+    const found = await stat(path)
+    if (!found.isFile()) throw refusal(path, 'is not a file')
+    const { size, mode } = found
+    if (size > MAX_SECRET_FILE_BYTES) throw refusal(path, `is larger than ${MAX_SECRET_FILE_BYTES} bytes`)
+    // systemd grants a service access to its credential by an ACL, which `stat` shows as a group permission.
+    const others = dirname(path) === process.env.CREDENTIALS_DIRECTORY ? 0o007 : 0o077
+    if (process.platform !== 'win32' && (mode & others) !== 0) {
+      throw refusal(path, `can be read by others. Make it private: chmod 600 ${shellWord(path)}`)
+    }
+    return await readFile(path)
+  } catch (cause) {
+    throw cause instanceof AskeeError
+      ? cause
+      : refusal(path, `cannot be read: ${hindranceText(cause)}`, cause)
+  }
+}
+
+function refusal(path: string, why: string, cause?: unknown): AskeeError {
+  return new AskeeError('agent/secret-file', `${path} ${why}`, { path }, { cause })
+}

@@ -1,0 +1,29 @@
+type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
+
+/** UTF-16 is recognized by its byte order mark, or else by zero bytes, which UTF-8 text does not contain. */
+function encodingOf(bytes: Uint8Array): Encoding {
+  if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le'
+  if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be'
+  let [even, odd] = [0, 0]
+  for (const [i, byte] of bytes.subarray(0, 4096).entries()) {
+    if (byte === 0 && i % 2 === 0) even++
+    else if (byte === 0) odd++
+  }
+  if (even + odd === 0 || bytes.byteLength % 2 === 1) return 'utf-8'
+  return odd >= even ? 'utf-16le' : 'utf-16be'
+}
+
+/**
+ * Decodes a text file whose payload is ASCII, such as a key share or a link. Characters of a legacy code page around the
+ * payload become U+FFFD, so never use this for a passphrase.
+ */
+export function decodeTextFile(bytes: Uint8Array): string {
+  return new TextDecoder(encodingOf(bytes)).decode(bytes)
+}
+
+/** The first line of a UTF-8 or UTF-16 file without byte order mark and line ending, or undefined if decoding would lose bytes. */
+export function decodeFirstLine(bytes: Uint8Array): string | undefined {
+  const [line = ''] = decodeTextFile(bytes).split('\n')
+  // A literal U+FFFD means that another program already lost the original character.
+  return line.includes('\ufffd') ? undefined : line.replace(/\r$/, '')
+}
