@@ -11,6 +11,7 @@ export { signParticipation } from './domains/participation.ts'
 export { createDomainWatch, type DomainWatch, watchedDomainsSchema } from './domains/watch.ts'
 export { WELL_KNOWN_PATH } from './domains/website.ts'
 export { type InvitationErrorCode, refuse as refuseInvitation } from './errors.ts'
+export { findLink } from './find-link.ts'
 export {
   createInvitations,
   type Invitations,

@@ -19,6 +19,7 @@ import {
 import { z } from 'zod'
 import { bestFirst, type Reach, reachOf } from './addresses.ts'
 import { refuse } from './errors.ts'
+import { findLink } from './find-link.ts'
 import { DIGEST_BYTES, MAX_PEERS, readLink, shortLink, wholeLink } from './link.ts'
 
 /** Asked with the beginning of a manifest's digest, answered with the manifest. */
@@ -149,7 +150,7 @@ class NodeInvitations implements Invitations {
   }
 
   async open(text: string, signal?: AbortSignal): Promise<{ manifest: string; peers: readonly string[] }> {
-    const link = readLink(text)
+    const link = readLink(findLink(text) ?? text)
     if (link.form === 'whole') return link
     const { mesh } = this.#components
     const { peer, digest } = link

@@ -14,9 +14,9 @@ const VERSION = '1'
 const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
 export const DIGEST_BYTES = 16
 /** Longest short link: a code of more is hard to read from a photograph. */
-const MAX_CODE_LENGTH = 200
+export const MAX_CODE_LENGTH = 200
 /** Longest text that is looked at. */
-const MAX_LINK_LENGTH = 16_384
+export const MAX_LINK_LENGTH = 16_384
 /** First peers that a link names, and that are taken from one. */
 export const MAX_PEERS = 4
 

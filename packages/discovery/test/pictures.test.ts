@@ -4,10 +4,12 @@ import { concat, utf8 } from '@askee/core'
 import jpeg from 'jpeg-js'
 import { PNG } from 'pngjs'
 import { describe, expect, it } from 'vitest'
+import { shortLink } from '../src/link.ts'
 import { codePng, codeSvg, codeText, MAX_PICTURE_BYTES, readPicture } from '../src/pictures/index.ts'
 import { codeOf } from './support.ts'
 
-const LINK = `ASKEE://JOIN/1/${'AB2C7D'.repeat(17)}`
+const PEER = '/ip4/192.0.2.1/tcp/41234/p2p/12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
+const LINK = shortLink(new Uint8Array(32).fill(7), PEER) as string
 
 /** The code on a grey table, smaller, turned a little and noisy, as a telephone would have it. */
 function photograph(link: string): Uint8Array {

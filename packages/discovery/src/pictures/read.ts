@@ -1,9 +1,10 @@
 import { inflateSync } from 'node:zlib'
-import { fromUtf8 } from '@askee/core'
+import { decodeTextFile } from '@askee/keys'
 import jpeg from 'jpeg-js'
 import { PNG } from 'pngjs'
 import decodeQR from 'qr/decode.js'
 import { refuse } from '../errors.ts'
+import { findLink } from '../find-link.ts'
 
 /** Largest file that is read; photographs of telephones have up to some 20 MB. */
 export const MAX_PICTURE_BYTES = 32 * 1024 * 1024
@@ -118,18 +119,15 @@ function scansOf(jpeg: Uint8Array): number {
 
 /** A link that was saved as text, in whatever text. */
 function linkIn(bytes: Uint8Array): string {
-  let text: string
-  try {
-    text = fromUtf8(bytes)
-  } catch (cause) {
+  const text = decodeTextFile(bytes)
+  const link = findLink(text)
+  if (link !== undefined) return link
+  if (text.includes('\ufffd')) {
     throw refuse(
       'invitation/not-a-picture',
       'This file is not a picture that Askee can read. Save the code as PNG or JPEG, or take a screenshot of it.',
-      cause,
     )
   }
-  const found = /askee:\/\/join\/[^\s"'<>]+/i.exec(text)
-  if (found !== null) return found[0]
   throw refuse(
     'invitation/not-a-picture',
     'This file is text, and there is no invitation in it. Choose the picture of the code, or paste the link that begins with askee://join/.',

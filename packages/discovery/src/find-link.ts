@@ -1,0 +1,67 @@
+import { MAX_CODE_LENGTH, MAX_LINK_LENGTH, readLink } from './link.ts'
+
+const PREFIX = 'askee://join/'
+/** What mail and chat programs insert into a long link: white space, quote marks of a reply, invisible break points. */
+const GAP = String.raw`[\s>|\u00ad\u200b-\u200f\u2060]`
+const GAPS = new RegExp(`${GAP}+`)
+const START = new RegExp([...PREFIX].join(`${GAP}*`), 'gi')
+const LINK_CHARACTERS = new RegExp(String.raw`^(?:[\w.~%/?=&+:-]|${GAP})*`)
+/** A compact JWS ends after the 86 characters of its Ed25519 signature. */
+const MANIFEST = /^1\/[\w-]+\.[\w-]+\.[\w-]{86}/
+const PEER_ID = '/p2p/(?:12D3KooW|Qm)[1-9A-HJ-NP-Za-km-z]{44}'
+const PEER = new RegExp(`^peer=.{0,512}?${PEER_ID}(?:/p2p-circuit.{0,64}?${PEER_ID})?`)
+const MAX_CANDIDATES = 16
+
+/**
+ * Extracts an invitation link from text that a user pasted or saved. The link may be folded, quoted in a reply, and surrounded
+ * by brackets or prose: its own syntax shows where it ends.
+ * @returns the first complete link; otherwise the first incomplete one, for `readLink` to explain; otherwise undefined
+ */
+export function findLink(pasted: string): string | undefined {
+  const text = undoTransportEncoding(pasted)
+  const starts = text.matchAll(START).take(MAX_CANDIDATES).toArray()
+  const candidates = starts.map(({ 0: prefix, index }, i) => {
+    const end = Math.min(starts[i + 1]?.index ?? text.length, index + 2 * MAX_LINK_LENGTH)
+    const rest = LINK_CHARACTERS.exec(text.slice(index + prefix.length, end))?.[0] ?? ''
+    return { prefix: prefix.split(GAPS).join(''), fragments: rest.split(GAPS) }
+  })
+  for (const { prefix, fragments } of candidates) {
+    const body = wholeBody(fragments.join('')) ?? shortBody(fragments)
+    if (body !== undefined) return prefix + body
+  }
+  const [first] = candidates
+  return first && first.prefix + first.fragments.join('')
+}
+
+/** HTML escapes `&`, and a mail that was saved as a file may be quoted-printable. */
+function undoTransportEncoding(text: string): string {
+  const unfolded = text.replace(/=\r?\n/g, '')
+  const plain = unfolded.includes('?peer=3D') ? unfolded.replaceAll('=3D', '=') : text
+  return plain.replaceAll('&amp;', '&')
+}
+
+function wholeBody(text: string): string | undefined {
+  const manifest = MANIFEST.exec(text)?.[0]
+  if (manifest === undefined || text[manifest.length] !== '?') return manifest
+  const parameters = text.slice(manifest.length + 1).split('&')
+  const peers = parameters.flatMap((parameter) => PEER.exec(parameter.replace(/%2F/gi, '/'))?.[0] ?? [])
+  return peers.length === 0 ? manifest : `${manifest}?${peers.join('&')}`
+}
+
+/** Prose after a short link looks like base32 too, so this takes the most fragments that still parse. */
+function shortBody(fragments: readonly string[]): string | undefined {
+  for (let count = Math.min(fragments.length, MAX_CODE_LENGTH); count > 0; count--) {
+    const body = /^1\/[a-z2-7]+/i.exec(fragments.slice(0, count).join(''))?.[0]
+    if (body !== undefined && body.length <= MAX_CODE_LENGTH && isLink(PREFIX + body)) return body
+  }
+  return undefined
+}
+
+function isLink(text: string): boolean {
+  try {
+    readLink(text)
+    return true
+  } catch {
+    return false
+  }
+}
