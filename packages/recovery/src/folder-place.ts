@@ -10,6 +10,11 @@ export function keyOfFolder(name: string): NodeId {
   return name.slice(PREFIX.length) as NodeId
 }
 
+/** The name of the folder that holds the backups of one recovery key. */
+export function ownFolderName(owner: string): string {
+  return `${PREFIX}${owner}`
+}
+
 export interface FolderPlace extends Place {
   /** The length of an object, or 0 if it does not exist. */
   sizeOf(name: string): Promise<number>
@@ -23,7 +28,7 @@ export interface FolderPlace extends Place {
  * @param owner of the backups: several share a folder
  */
 export function folderPlace(folder: string, owner: string): FolderPlace {
-  const own = join(folder, `${PREFIX}${owner}`)
+  const own = join(folder, ownFolderName(owner))
   const pathOf = (name: string): string =>
     PIECE_NAME.test(name) ? join(own, name.slice(0, 2), name) : join(own, name)
   const within = async <T>(work: () => Promise<T>): Promise<T> => {

@@ -1,5 +1,6 @@
 import type { KeysView, PeerKeysView } from '@askee/client'
 import { Command } from 'commander'
+import { asTyped } from '../../terminal/hints.ts'
 import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
@@ -41,7 +42,7 @@ export function printKeys(view: KeysView, options: AgentOptions): void {
   )
   printNote(
     view.root === null
-      ? 'under no owner root (askee keys root create)'
+      ? asTyped('under no owner root (askee keys root create)')
       : `under the owner root ${view.root.root} since ${date(view.root.certifiedAt)}`,
   )
   printNote(`locked by ${view.deviceKey.provider}: ${view.deviceKey.protects}`)

@@ -1,5 +1,5 @@
-import { resolve } from 'node:path'
-import type { RecoveryView } from '@askee/client'
+import { basename, dirname, resolve } from 'node:path'
+import type { ControlClient, RecoveryView } from '@askee/client'
 import { Command } from 'commander'
 import { asTyped } from '../../terminal/hints.ts'
 import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
@@ -9,10 +9,20 @@ import { controlClient, decimal } from '../options.ts'
 const NEEDS_KEY =
   'Only your recovery key opens them. Put it on paper, away from this machine: askee recovery key'
 
-/** The whole path of a folder; what names a node is left as it is. */
-export async function placeName(name: string): Promise<string> {
+/** Resolves a typed backup target for a restore: a folder becomes the absolute path that holds the backups of `key`. */
+export async function targetToRestore(name: string, key: { readonly id: string }): Promise<string> {
+  const { locateBackupFolder, nodeOfPlace } = await import('@askee/recovery')
+  return nodeOfPlace(name) === undefined ? locateBackupFolder(resolve(name), key.id) : name
+}
+
+/** Resolves a typed backup target for a running agent: the `askee-…` folder that holds backups stands for the target above it. */
+async function targetOfAgent(name: string, client: ControlClient): Promise<string> {
   const { nodeOfPlace } = await import('@askee/recovery')
-  return nodeOfPlace(name) === undefined ? resolve(name) : name
+  if (nodeOfPlace(name) !== undefined) return name
+  const path = resolve(name)
+  if (!/^askee-12D3KooW\w{44}$/.test(basename(path))) return path
+  // Earlier versions accepted the inner folder as a target of its own.
+  return (await client.recovery()).places.some(({ place }) => place === path) ? path : dirname(path)
 }
 
 /** `askee recovery use`: a place for backups. */
@@ -21,7 +31,8 @@ export function useCommand(): Command {
     .description('back up to a place now, and automatically from then on')
     .argument('<place>', 'a folder on another disk, or the id or address of a node whose owner agreed')
     .action(async (place: string, options: AgentOptions) => {
-      const view = await controlClient(options).useBackupPlace(await placeName(place))
+      const client = controlClient(options)
+      const view = await client.useBackupPlace(await targetOfAgent(place, client))
       show(view, options)
       if (options.json !== true) printNote(asTyped(NEEDS_KEY))
     })
@@ -32,9 +43,10 @@ export function forgetCommand(): Command {
   return agentOptions(new Command('forget'))
     .description('stop backing up to a place; existing backups stay there')
     .argument('<place>')
-    .action(async (place: string, options: AgentOptions) =>
-      show(await controlClient(options).forgetBackupPlace(await placeName(place)), options),
-    )
+    .action(async (place: string, options: AgentOptions) => {
+      const client = controlClient(options)
+      show(await client.forgetBackupPlace(await targetOfAgent(place, client)), options)
+    })
 }
 
 /** `askee recovery status`. */

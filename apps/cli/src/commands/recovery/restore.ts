@@ -4,13 +4,13 @@ import type { Identity } from '@askee/keys'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { asStarted, asTyped } from '../../terminal/hints.ts'
+import { agentOptionsOf, asStarted, asTyped } from '../../terminal/hints.ts'
 import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
 import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from '../device-key.ts'
 import { readNamedFile } from '../files.ts'
 import { readShareFile } from '../keys/root/share-files.ts'
 import { defaultDataDirectory, repeated } from '../options.ts'
-import { placeName } from './places.ts'
+import { targetToRestore } from './places.ts'
 
 /** Consents named one by one, at most. */
 const SHOWN = 8
@@ -50,16 +50,23 @@ export function restoreCommand(): Command {
       const deviceKey = deviceKeyChoice(options, device)
       const key = await keyOf(options)
       const { restoreAll } = await import('@askee/agent')
-      const places = await Promise.all(names.map(placeName))
+      const places = [...new Set(await Promise.all(names.map((name) => targetToRestore(name, key))))]
       const restored = await restoreAll({ dataDirectory: options.data, deviceKey, key, places })
       if (options.json === true) return printJson({ ...restored, data: options.data })
       for (const problem of restored.problems) printNote(asStarted(`warning: ${printable(problem)}`))
       const { node, at, suspended } = restored
       printData(`${node} is back in ${options.data}, as it was at ${new Date(at).toISOString()}`)
       for (const line of suspendedLines(suspended)) printNote(asTyped(line))
+      const unlock = agentOptionsOf(process.argv, [
+        '--device-key',
+        '--pkcs11-module',
+        '--pkcs11-token',
+        '--pin-file',
+      ])
+      const passphrase = device.file === undefined ? '' : ` --passphrase-file ${shellWord(device.file)}`
       printNote(
         asStarted(
-          `Never run it on two machines. If the old one still works, stop its agent first. Then: askee agent --data ${shellWord(options.data)}`,
+          `Never run it on two machines. If the old one still works, stop its agent first. Then: askee agent --data ${shellWord(options.data)}${unlock}${passphrase}`,
         ),
       )
     })
@@ -79,17 +86,12 @@ export async function keyOf({
   keyFile,
   share,
 }: Pick<RestoreOptions, 'keyFile' | 'share'>): Promise<Identity> {
-  const { combineOwnerRoot, keyFromPaper } = await import('@askee/keys')
+  const { combineOwnerRoot, decodeTextFile, keyFromPaper } = await import('@askee/keys')
   if (share.length > 0) {
     const texts = (await Promise.all(share.map(readShareFile))).map((file) => file.share)
     return (await combineOwnerRoot(texts, 'recovery')).root
   }
-  if (keyFile !== undefined)
-    return keyFromPaper(
-      Buffer.from(await readNamedFile(keyFile))
-        .toString()
-        .trim(),
-    )
+  if (keyFile !== undefined) return keyFromPaper(decodeTextFile(await readNamedFile(keyFile)).trim())
   if (!process.stdin.isTTY)
     throw usageError('there is no terminal to ask for the key; give --key-file or --share')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })

@@ -3,12 +3,13 @@ import { hostname } from 'node:os'
 import { systemClock } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT, usageError } from '../../exit.ts'
+import { normalizePathArguments } from '../../paths.ts'
 import { asStarted, asTyped } from '../../terminal/hints.ts'
 import { printable, printNote } from '../../terminal/output.ts'
 import { becomeCommand } from '../../update/restart.ts'
 import { agentCommand, type RunOptions, stopSignal } from '../agent.ts'
 import { deviceKeyChoice } from '../device-key.ts'
-import { placeName } from './places.ts'
+import { targetToRestore } from './places.ts'
 import { keyOf, suspendedLines } from './restore.ts'
 
 interface StandbyOptions {
@@ -33,17 +34,19 @@ export function standbyCommand(): Command {
       if (places.length === 0 || stray !== undefined) {
         throw usageError(`expected places and then options of the agent, received ${stray ?? rest[0]}`)
       }
+      normalizePathArguments(agent)
       const options = agent.opts<RunOptions>()
       // A service starts this command again after it took over.
       if (!existsSync(options.data) || readdirSync(options.data).length === 0) {
         const lifeline = options.lifeline === true ? process.stdin : undefined
         const signal = stopSignal(lifeline)
         const { standBy } = await import('@askee/agent')
+        const key = await keyOf({ keyFile, share: [] })
         const restored = await standBy({
           dataDirectory: options.data,
           deviceKey: deviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),
-          key: await keyOf({ keyFile, share: [] }),
-          places: await Promise.all(places.map(placeName)),
+          key,
+          places: await Promise.all(places.map((name) => targetToRestore(name, key))),
           name: hostname(),
           signal,
           tell: (news) =>

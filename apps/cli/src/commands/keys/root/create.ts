@@ -3,7 +3,7 @@ import { type NodeId, systemClock, systemRandom } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { Command } from 'commander'
 import { usageError } from '../../../exit.ts'
-import { printData, printJson, printNote } from '../../../terminal/output.ts'
+import { printData, printJson, printNote, stdoutFailed } from '../../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../../consent/options.ts'
 import { controlClient, integer } from '../../options.ts'
 import { adoptionLine, assertEmptyFolder, shareTexts, writeNew, writeShareFiles } from './share-files.ts'
@@ -39,13 +39,20 @@ export function createCommand(): Command {
       // The shares first: a root that nobody can gather again must not be kept as this node's.
       const texts = shareTexts(split, threshold, adoption)
       const files = folder === undefined ? [] : await writeShareFiles(folder, texts)
-      await certify(client, split.root, node as NodeId, adoption)
       const root = split.root.id
-      if (options.json === true) {
-        return printJson({ root, node, threshold, ...(folder === undefined ? { shares: texts } : { files }) })
+      const print = (): void => {
+        if (options.json === true) {
+          printJson({ root, node, threshold, ...(folder === undefined ? { shares: texts } : { files }) })
+          return
+        }
+        printData(`root ${root}: any ${threshold} of ${total} shares\n`)
+        for (const line of folder === undefined ? texts : files) printData(line)
       }
-      printData(`root ${root}: any ${threshold} of ${total} shares\n`)
-      for (const line of folder === undefined ? texts : files) printData(line)
+      if (folder === undefined) print()
+      if (stdoutFailed.aborted) return printNote('The shares could not be printed, so no root was created.')
+      await certify(client, split.root, node as NodeId, adoption)
+      if (folder !== undefined) print()
+      if (options.json === true) return
       printNote('Give each share to a different keeper, leave none here, and test the recovery once.')
     })
 }

@@ -1,0 +1,39 @@
+import { readdir } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { shellWord } from '@askee/core'
+import { ownFolderName } from './folder-place.ts'
+import { generationTime, placeError } from './place.ts'
+
+/**
+ * The backup target that a user means by a folder. Backups are stored in `TARGET/askee-KEY`, and users also name that inner
+ * folder, something inside it, or the folder above the target.
+ * @param folder an absolute path
+ * @param owner the ID of the recovery key
+ * @returns `folder` itself if no backups of this key are near it
+ * @throws AskeeError `recovery/place` if the inner folder was renamed or belongs to another key
+ */
+export async function locateBackupFolder(folder: string, owner: string): Promise<string> {
+  const own = ownFolderName(owner)
+  const names = await namesIn(folder)
+  if (names.includes(own)) return folder
+  for (let inner = folder; inner !== dirname(inner); inner = dirname(inner)) {
+    if (basename(inner) === own) return dirname(inner)
+  }
+  if (names.some((name) => generationTime(name) !== undefined)) {
+    const rename = `mv ${shellWord(folder)} ${shellWord(join(dirname(folder), own))}`
+    throw placeError(
+      folder,
+      `holds backups of another recovery key, or was renamed. If it was renamed: ${rename}`,
+    )
+  }
+  const below: string[] = []
+  for (const name of names)
+    if ((await namesIn(join(folder, name))).includes(own)) below.push(join(folder, name))
+  if (below.length > 1)
+    throw placeError(folder, `has backups in several folders. Name them: ${below.map(shellWord).join(' ')}`)
+  return below[0] ?? folder
+}
+
+function namesIn(folder: string): Promise<string[]> {
+  return readdir(folder).catch(() => [])
+}
