@@ -1,23 +1,21 @@
-/** M-5 and M-6: how fast a contained task starts, stops for the person, and ends with its agent. */
+/** M-5 and M-6: how fast a contained task starts, freezes on user input, and ends when its agent is killed. */
 import { isXvfbThere } from '@askee/freezer/testing'
 import { measureDeath, type Spans } from '../../packages/sandbox/bench/death.ts'
 import { measureFreeze, type Quantiles } from '../../packages/sandbox/bench/freeze.ts'
 import { measureInput } from '../../packages/sandbox/bench/input.ts'
 import { measureStart } from '../../packages/sandbox/bench/start.ts'
-import { figure, type Measure } from './measure.ts'
-
-type Note = (text: string) => void
+import { figure, type Log, type Measure } from './measure.ts'
 
 const START = { id: 'M-5', unit: 'ms', least: 5, aim: 1.5, better: 'lower' } as const
 const FREEZE = { id: 'M-6', unit: 'ms', least: 50, aim: 5, better: 'lower' } as const
 const DEATH = { id: 'M-6', unit: 'ms', least: 50, aim: 10, better: 'lower' } as const
 const BOINC = { what: 'BOINC, at most (literature)', value: 20_000 }
 
-export async function startMeasures(note: Note): Promise<Measure[]> {
-  note('M-5: starting tasks …')
+export async function startMeasures(log: Log): Promise<Measure[]> {
+  log('M-5: starting tasks …')
   const { bareNode, bubblewrap, cold, warm, warmP95, native } = await measureStart()
-  note(
-    `  portable: cold ${figure(cold)} ms, from a spare ${figure(warm)} (95th percentile ${figure(warmP95)})`,
+  log(
+    `  portable: cold ${figure(cold)} ms, from a spare process ${figure(warm)} (95th percentile ${figure(warmP95)})`,
   )
   const references = [
     { what: 'bare Node child', value: bareNode },
@@ -25,15 +23,15 @@ export async function startMeasures(note: Note): Promise<Measure[]> {
   ]
   const portable: Measure = {
     ...START,
-    what: 'start of a task to its result, portable executor with a spare, median',
+    what: 'start of a task to its result, portable executor with a spare process, median',
     value: warm,
     references,
-    control: { what: 'without a spare', value: cold },
+    control: { what: 'without a spare process', value: cold },
   }
   if (native === null) return [portable]
   const { compiling, compilingMuch, cold: nativeCold, warm: nativeWarm } = native
-  note(
-    `  native: compiling ${figure(compiling)} ms, compiled ${figure(nativeCold)}, from a spare ${figure(nativeWarm)} (95th percentile ${figure(native.warmP95)})`,
+  log(
+    `  native: compiling ${figure(compiling)} ms, compiled ${figure(nativeCold)}, from a spare process ${figure(nativeWarm)} (95th percentile ${figure(native.warmP95)})`,
   )
   return [
     portable,
@@ -42,19 +40,19 @@ export async function startMeasures(note: Note): Promise<Measure[]> {
       what: 'the same, native executor, module compiled before',
       value: nativeWarm,
       references,
-      control: { what: 'without a spare, compiling 1,000 functions', value: compilingMuch },
+      control: { what: 'without a spare process, compiling 1,000 functions', value: compilingMuch },
     },
   ]
 }
 
-export async function freezeMeasures(note: Note): Promise<Measure[]> {
-  note('M-6: freezing four computing tasks …')
+export async function freezeMeasures(log: Log): Promise<Measure[]> {
+  log('M-6: freezing four computing tasks …')
   const { portable, native, bareNode, cooperative } = await measureFreeze()
   const measure = (name: string, { median, p99 }: Quantiles): Measure => {
-    note(`  ${name}: median ${figure(median)} ms, 99th percentile ${figure(p99)}`)
+    log(`  ${name}: median ${figure(median)} ms, 99th percentile ${figure(p99)}`)
     return {
       ...FREEZE,
-      what: `told of input → all work frozen, four tasks, ${name}, 99th percentile`,
+      what: `input notification → all work frozen, four tasks, ${name}, 99th percentile`,
       value: p99,
       references: [{ what: 'SIGSTOP of bare Node children', value: bareNode.p99 }, BOINC],
       control: { what: 'asked to end after their step of 0.1 s', value: cooperative.p99 },
@@ -66,16 +64,16 @@ export async function freezeMeasures(note: Note): Promise<Measure[]> {
   ]
 }
 
-export async function inputMeasures(note: Note): Promise<Measure[]> {
+export async function inputMeasures(log: Log): Promise<Measure[]> {
   if (!isXvfbThere()) {
-    note('M-6: input is not measured: no Xvfb')
+    log('M-6: input is not measured: no Xvfb')
     return []
   }
-  note('M-6: freezing four computing tasks at input, while the agent stands still …')
+  log('M-6: freezing four computing tasks at input, with a blocked event loop …')
   const { executors, byAgent } = await measureInput()
   return Object.entries(executors).flatMap(([name, times]) => {
     if (times === null) return []
-    note(
+    log(
       `  ${name}: median ${figure(times.median)} ms, 99th percentile ${figure(times.p99)}; ${times.disturbed} of 200 samples while other programs computed`,
     )
     return [
@@ -90,11 +88,11 @@ export async function inputMeasures(note: Note): Promise<Measure[]> {
   })
 }
 
-export async function deathMeasures(note: Note): Promise<Measure[]> {
-  note('M-6: killing agents …')
+export async function deathMeasures(log: Log): Promise<Measure[]> {
+  log('M-6: killing agents …')
   const { portable, native, warden, bubblewrap, bareNode } = await measureDeath()
   const measure = (name: string, { median, most }: Spans): Measure => {
-    note(`  ${name}: median ${figure(median)} ms, worst ${figure(most)}`)
+    log(`  ${name}: median ${figure(median)} ms, worst ${figure(most)}`)
     return {
       ...DEATH,
       what: `${name} killed → work gone, worst of 20`,

@@ -8,36 +8,36 @@ import { desktopIsMissing, electronForTests } from '../desktop/electron.ts'
 import { DesktopMachine } from '../desktop/machine.ts'
 import { AppPage } from '../desktop/page.ts'
 import { TestMesh, until } from '../e2e/mesh.ts'
-import type { Measure } from './measure.ts'
+import type { Log, Measure } from './measure.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 const APP = join(ROOT, 'apps/desktop/build')
 const SOURCE = join(ROOT, 'apps/cli/src/main.ts')
 const ASKEE = [process.execPath, join(ROOT, 'apps/cli/bin/askee.js')]
 const PURPOSE = 'Finding prime numbers for a school'
-/** Every second one finds nothing in memory of what it reads from disk. */
+/** Every second start has a cold page cache. */
 const STARTS = 10
-/** Until what a start leaves behind is done. */
+/** Time for the background work after a start to finish. */
 const SETTLE_MS = 20_000
 const IDLE_MS = 60_000
-/** Linux counts processor time in hundredths of a second. */
+/** Linux counts CPU time in hundredths of a second. */
 const TICK_MS = 10
 
 interface Usage {
   /** Proportional set size: what processes share is divided among them. MiB. */
   readonly memory: number
-  /** Processor time until now. Milliseconds. */
-  readonly busy: number
+  /** CPU time so far, in milliseconds. */
+  readonly cpuTime: number
 }
 
 /**
- * The app in the tests' Electron, on a virtual screen: how soon the consent screen is there, and what icon and agent take
- * while nothing happens (M-13).
+ * Runs the desktop app on a virtual screen. Measures the time until the consent screen appears (DSK-1), and the memory and
+ * CPU time of the tray icon and the agent while idle (M-13).
  */
-export async function desktopMeasures(note: (text: string) => void): Promise<Measure[]> {
+export async function desktopMeasures(log: Log): Promise<Measure[]> {
   const missing = desktopIsMissing()
   if (missing !== undefined) {
-    note(`the desktop app was not measured: ${missing}`)
+    log(`the desktop app was not measured: ${missing}`)
     return []
   }
   const mesh = new TestMesh()
@@ -48,22 +48,28 @@ export async function desktopMeasures(note: (text: string) => void): Promise<Mea
       purpose: PURPOSE,
       kinds: ['scientific-compute'],
     })
-    note('DSK-1: from a double click on an invitation to its consent screen …')
+    log('DSK-1: from a double click on an invitation to its consent screen …')
     const opened: { seconds: number; memory: number }[] = []
-    for (let turn = 0; turn < STARTS; turn++) {
-      if (turn % 2 === 1) forgetFiles()
+    for (let index = 0; index < STARTS; index++) {
+      if (index % 2 === 1) dropPageCache()
       opened.push(await open(machine, link))
     }
-    const bad = await open(machine, link, ['sh', '-c', `sleep 5; exec "$0" "$@"`, process.execPath, SOURCE])
-    note(`  ${opened.map(({ seconds }) => `${seconds.toFixed(1)} s`).join(', ')}`)
+    const control = await open(machine, link, [
+      'sh',
+      '-c',
+      `sleep 5; exec "$0" "$@"`,
+      process.execPath,
+      SOURCE,
+    ])
+    log(`  ${opened.map(({ seconds }) => `${seconds.toFixed(1)} s`).join(', ')}`)
 
-    note('M-13: an icon and nothing else …')
+    log('M-13: an icon and nothing else …')
     const bare = await idle(new BenchApp(machine, [bareApp(machine.shared)]), 0)
-    note('M-13: icon and agent, without a window …')
+    log('M-13: icon and agent, without a window …')
     const app = new BenchApp(machine, [APP, '--hidden'])
-    const begun = performance.now()
-    await until('the agent', () => app.answers(), 120)
-    const starting = (100 * app.usage().busy) / (performance.now() - begun)
+    const startedAt = performance.now()
+    await until('the agent', () => app.isAgentReady(), 120)
+    const starting = (100 * app.usage().cpuTime) / (performance.now() - startedAt)
     const hidden = await idle(app, IDLE_MS)
     return [
       {
@@ -75,7 +81,7 @@ export async function desktopMeasures(note: (text: string) => void): Promise<Mea
         aim: 3,
         better: 'lower',
         references: [],
-        control: { what: 'its agent started 5 s late', value: bad.seconds },
+        control: { what: 'its agent started 5 s late', value: control.seconds },
       },
       {
         id: 'M-13',
@@ -86,11 +92,11 @@ export async function desktopMeasures(note: (text: string) => void): Promise<Mea
         aim: 250,
         better: 'lower',
         references: [{ what: 'the same Electron with an icon and nothing else', value: bare.memory }],
-        control: { what: 'with a window open, its agent run from source', value: bad.memory },
+        control: { what: 'with a window open, its agent run from source', value: control.memory },
       },
       {
         id: 'M-13',
-        what: 'processor time of the same, of one core',
+        what: 'CPU time of the same, of one core',
         value: hidden.percent,
         unit: '%',
         least: 1,
@@ -106,13 +112,13 @@ export async function desktopMeasures(note: (text: string) => void): Promise<Mea
   }
 }
 
-/** One start of the app, with everything that it leaves on the disk in folders of its own. */
+/** One run of the app, with a home directory of its own. */
 class BenchApp {
-  readonly #first: number
+  readonly #pid: number
   readonly #client: ControlClient
   readonly page: AppPage
 
-  /** @param askee what starts the command */
+  /** @param askee the command line that starts the CLI */
   constructor(machine: DesktopMachine, args: readonly string[], askee = ASKEE) {
     const home = mkdtempSync(join(machine.shared, 'home-'))
     const port = 20_000 + Math.floor(Math.random() * 10_000)
@@ -123,7 +129,7 @@ class BenchApp {
     ]
     const electron = join(electronForTests(), 'electron')
     const options = ['--no-sandbox', '--disable-gpu', `--remote-debugging-port=${port}`]
-    const first = machine.start(
+    const child = machine.start(
       'env',
       ...environment,
       electron,
@@ -132,30 +138,30 @@ class BenchApp {
       '--data',
       join(home, 'askee'),
     )
-    this.#first = first.pid as number
+    this.#pid = child.pid as number
     this.#client = createControlClient(join(home, 'askee/control.sock'))
     this.page = new AppPage(port)
   }
 
-  answers(): Promise<boolean> {
+  isAgentReady(): Promise<boolean> {
     return this.#client.state().then(
       () => true,
       () => false,
     )
   }
 
-  /** Of all its processes, its agent among them. */
+  /** The sum over all its processes, including the agent. */
   usage(): Usage {
     const all = this.#processes().map((pid) => {
       const memory = /^Pss:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]
       const [, , , , , , , , , , , user, system] = (
         readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1] as string
       ).split(' ')
-      return { memory: Number(memory) / 1024, busy: (Number(user) + Number(system)) * TICK_MS }
+      return { memory: Number(memory) / 1024, cpuTime: (Number(user) + Number(system)) * TICK_MS }
     })
     return {
       memory: all.reduce((sum, { memory }) => sum + memory, 0),
-      busy: all.reduce((sum, { busy }) => sum + busy, 0),
+      cpuTime: all.reduce((sum, { cpuTime }) => sum + cpuTime, 0),
     }
   }
 
@@ -164,9 +170,9 @@ class BenchApp {
     for (const pid of this.#processes().reverse()) process.kill(pid, 'SIGKILL')
   }
 
-  /** The first one and all that came of it. */
+  /** The main process and its descendants. */
   #processes(): number[] {
-    const found = [this.#first]
+    const found = [this.#pid]
     for (const pid of found) found.push(...childrenOf(pid))
     return found.filter((pid) => existsSync(`/proc/${pid}/exe`))
   }
@@ -178,7 +184,7 @@ function childrenOf(pid: number): number[] {
       readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8').split(' ').filter(Boolean).map(Number),
     )
   } catch {
-    // It ended a moment ago.
+    // The process has just exited.
     return []
   }
 }
@@ -188,26 +194,26 @@ async function open(
   link: string,
   askee = ASKEE,
 ): Promise<{ seconds: number; memory: number }> {
-  const begun = performance.now()
+  const startedAt = performance.now()
   const app = new BenchApp(machine, [APP, link], askee)
   await until('the consent screen', async () => (await app.page.text()).includes(PURPOSE), 120)
-  const seconds = (performance.now() - begun) / 1000
+  const seconds = (performance.now() - startedAt) / 1000
   const { memory } = app.usage()
   await app.end()
   return { seconds, memory }
 }
 
-/** What it takes once its start is over, and ends it. */
-async function idle(app: BenchApp, length: number): Promise<{ memory: number; percent: number }> {
+/** Measures the app's usage over `duration` milliseconds once it has settled, then ends it. */
+async function idle(app: BenchApp, duration: number): Promise<{ memory: number; percent: number }> {
   await sleep(SETTLE_MS)
-  const before = app.usage().busy
-  await sleep(length)
-  const { memory, busy } = app.usage()
+  const before = app.usage().cpuTime
+  await sleep(duration)
+  const { memory, cpuTime } = app.usage()
   await app.end()
-  return { memory, percent: length === 0 ? 0 : (100 * (busy - before)) / length }
+  return { memory, percent: duration === 0 ? 0 : (100 * (cpuTime - before)) / duration }
 }
 
-/** Folder of an app that has nothing but an icon. */
+/** Writes an Electron app that only shows a tray icon, and returns its folder. */
 function bareApp(folder: string): string {
   const app = join(folder, 'bare')
   mkdirSync(app)
@@ -221,8 +227,8 @@ function bareApp(folder: string): string {
   return app
 }
 
-/** As after the machine was switched on. Linux, root. */
-function forgetFiles(): void {
+/** Simulates a freshly booted machine. Needs root on Linux. */
+function dropPageCache(): void {
   execFileSync('sync')
   writeFileSync('/proc/sys/vm/drop_caches', '3')
 }

@@ -4,20 +4,20 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import type { Measure } from './measure.ts'
+import type { Log, Measure } from './measure.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
-/** M-14: what a newcomer waits for, in a fresh clone of the last commit, after `npm ci`. */
-export async function firstMinuteMeasures(note: (text: string) => void): Promise<Measure[]> {
+/** M-14: how long a new user waits for the first simulation, in a fresh clone of the last commit, after `npm ci`. */
+export async function firstMinuteMeasures(log: Log): Promise<Measure[]> {
   const folder = mkdtempSync(join(tmpdir(), 'askee-first-'))
   try {
-    note('M-14: npm ci in a fresh clone …')
+    log('M-14: npm ci in a fresh clone …')
     run('git', ['clone', '--quiet', ROOT, folder], tmpdir())
     const installed = run('npm', ['ci'], folder)
-    note('M-14: npm run simulate …')
+    log('M-14: npm run simulate …')
     const { first, whole } = await simulate(folder)
-    note('M-14: control, compiling wasmtime first …')
+    log('M-14: control, compiling wasmtime first …')
     const compiled = run('npm', ['run', 'build:native'], folder)
     const common = { unit: 's', better: 'lower', references: [{ what: 'npm ci', value: installed }] } as const
     const control = (value: number) => ({ what: 'wasmtime compiled first', value: compiled + value })
@@ -46,18 +46,18 @@ export async function firstMinuteMeasures(note: (text: string) => void): Promise
   }
 }
 
-/** @returns seconds */
+/** Runs a command and returns its duration in seconds. */
 function run(command: string, args: readonly string[], cwd: string): number {
-  const begun = performance.now()
+  const startedAt = performance.now()
   const { status } = spawnSync(command, args, { cwd, stdio: ['ignore', 'ignore', 2] })
   if (status !== 0) throw new Error(`${command} ${args.join(' ')} failed`)
-  return (performance.now() - begun) / 1000
+  return (performance.now() - startedAt) / 1000
 }
 
-/** Seconds from the start to the first accepted task, which the progress tells at once, and to the end. */
+/** Returns the seconds until the progress output shows the first accepted task, and until the simulation ends. */
 async function simulate(cwd: string): Promise<{ first: number; whole: number }> {
-  const begun = performance.now()
-  const seconds = (): number => (performance.now() - begun) / 1000
+  const startedAt = performance.now()
+  const seconds = (): number => (performance.now() - startedAt) / 1000
   const child = spawn('npm', ['run', 'simulate'], { cwd, stdio: ['ignore', 'ignore', 'pipe'] })
   const ended = new Promise((resolve) => child.once('exit', resolve))
   let first = Number.POSITIVE_INFINITY

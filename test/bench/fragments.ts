@@ -7,22 +7,23 @@ import { createMemoryBlockStore, decorate } from '@askee/core/testing'
 import { createFragmentHolder, createOwnFragments, FRAGMENT_KINDS } from '@askee/fragments'
 import { createIdentity } from '@askee/keys'
 import { createLibp2pMesh } from '@askee/network'
-import type { Measure } from './measure.ts'
+import type { Log, Measure } from './measure.ts'
+import { median } from './statistics.ts'
 
 const PROCESSES = 4
-/** Nodes for each trial: one keeps few fragments of another. */
-const NODES_A_TRIAL = 5
-/** Each kills three nodes. */
-const NODES_A_DEADLY_TRIAL = 20
+/** Limits the number of trials, because a node stores only a few fragments for any one peer. */
+const NODES_PER_TRIAL = 5
+/** Limits the number of failure trials, because each kills three nodes. */
+const NODES_PER_FAILURE_TRIAL = 20
 const CONTENT = { traits: { precision: 0.5, paranoia: 0.5, patience: 0.5, formality: 0.5, creativity: 0.5 } }
 const BASE = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
 
-interface Standing {
+interface StartedNode {
   readonly id: NodeId
   readonly address: string
 }
 
-/** @param peers that it knows at once */
+/** @param peers bootstrap addresses */
 async function startNode(peers: readonly string[]): Promise<Mesh> {
   const mesh = createLibp2pMesh(
     { ...BASE, identity: createIdentity(systemRandom), blocks: createMemoryBlockStore() },
@@ -36,22 +37,19 @@ async function startNode(peers: readonly string[]): Promise<Mesh> {
     },
   )
   await mesh.start()
-  // On a busy machine the first dials may come too late; the mesh repeats them.
+  // On a busy machine the first dials may time out; the mesh retries them.
   while (peers.length > 0 && mesh.peers().length === 0) await systemTimers.sleep(50)
   return mesh
 }
 
-const median = (values: readonly number[]): number =>
-  values.toSorted((a, b) => a - b)[values.length >> 1] as number
-
 /**
- * M-11: a fragment is put on five nodes and found from another node, beside a record in the DHT of the same nodes.
- * @param count of nodes, in four processes
+ * M-11: time to store a fragment on five nodes and to fetch it from another node, compared with a record in the same DHT.
+ * @param count the number of nodes, which run in four processes
  */
-export async function fragmentMeasures(note: (text: string) => void, count: number): Promise<Measure[]> {
-  note(`M-11: starting ${count} nodes …`)
-  const trials = Math.floor(count / NODES_A_TRIAL)
-  const deadlyTrials = Math.floor(count / NODES_A_DEADLY_TRIAL)
+export async function fragmentMeasures(log: Log, count: number): Promise<Measure[]> {
+  log(`M-11: starting ${count} nodes …`)
+  const trials = Math.floor(count / NODES_PER_TRIAL)
+  const failureTrials = Math.floor(count / NODES_PER_FAILURE_TRIAL)
   const children: ChildProcess[] = []
   const nodes = new Map<NodeId, ChildProcess>()
   const addresses: string[] = []
@@ -64,7 +62,7 @@ export async function fragmentMeasures(note: (text: string) => void, count: numb
       ])
       children.push(child)
       const ended = once(child, 'exit').then(() => Promise.reject(new Error('nodes could not be started')))
-      const [started] = (await Promise.race([once(child, 'message'), ended])) as [readonly Standing[]]
+      const [started] = (await Promise.race([once(child, 'message'), ended])) as [readonly StartedNode[]]
       for (const { id, address } of started) {
         nodes.set(id, child)
         addresses.push(address)
@@ -72,11 +70,11 @@ export async function fragmentMeasures(note: (text: string) => void, count: numb
     }
     for (let i = 0; i < 2; i += 1) meshes.push(await startNode(addresses.slice(i * 10, i * 10 + 10)))
     const [writer, reader] = meshes as [Mesh, Mesh]
-    // The tables of the DHT fill as nodes look for each other.
+    // Lookups fill the DHT's routing tables.
     for (const mesh of meshes) {
-      for (let looks = 0; looks < 20; ) {
+      for (let lookups = 0; lookups < 20; ) {
         const near = await mesh.closestPeers(systemRandom.bytes(32), 20)
-        if (near.length > FRAGMENT_KINDS.core.copies) looks += 1
+        if (near.length > FRAGMENT_KINDS.core.copies) lookups += 1
         else await systemTimers.sleep(100)
       }
     }
@@ -86,15 +84,15 @@ export async function fragmentMeasures(note: (text: string) => void, count: numb
       await once(child, 'message')
     }
 
-    note('M-11: putting and getting …')
+    log('M-11: putting and getting …')
     const puts: number[] = []
     const gets: number[] = []
     const recordPuts: number[] = []
     const recordGets: number[] = []
     for (let i = 0; i < trials; i += 1) {
-      const kept = await put(writer)
-      puts.push(kept.time)
-      gets.push(await timed(async () => kept.find(reader)))
+      const stored = await put(writer)
+      puts.push(stored.time)
+      gets.push(await timed(async () => stored.find(reader)))
       const key = { namespace: 'bench', name: `record-${i}` }
       const value = systemRandom.bytes(400)
       const record = { ...key, value, sequence: 1, expires: systemClock.now() + 3_600_000 }
@@ -103,9 +101,9 @@ export async function fragmentMeasures(note: (text: string) => void, count: numb
     }
     const late = await put(slow(writer))
 
-    note('M-11: killing three of five holders …')
+    log('M-11: killing three of five holders …')
     const found = { three: 0, five: 0 }
-    for (let i = 0; i < deadlyTrials; i += 1) {
+    for (let i = 0; i < failureTrials; i += 1) {
       const { holders, find } = await put(writer)
       for (const holder of holders.slice(0, 3)) await kill(holder)
       if ((await find(reader)) !== undefined) found.three += 1
@@ -142,7 +140,7 @@ export async function fragmentMeasures(note: (text: string) => void, count: numb
       {
         id: 'M-11',
         what: 'fragments found with three of five holders dead',
-        value: (100 * found.three) / deadlyTrials,
+        value: (100 * found.three) / failureTrials,
         unit: '%',
         least: 100,
         aim: 100,
@@ -157,9 +155,9 @@ export async function fragmentMeasures(note: (text: string) => void, count: numb
   }
 }
 
-async function timed(act: () => Promise<unknown>): Promise<number> {
+async function timed(action: () => Promise<unknown>): Promise<number> {
   const from = performance.now()
-  await act()
+  await action()
   return performance.now() - from
 }
 
@@ -172,7 +170,7 @@ function slow(mesh: Mesh): Mesh {
   })
 }
 
-/** Puts the core of a new personality, and waits until five nodes have it. */
+/** Stores the core fragment of a new personality, and waits until five nodes hold it. */
 async function put(mesh: Mesh) {
   const enough = Promise.withResolvers<void>()
   const holders: NodeId[] = []
@@ -191,7 +189,7 @@ async function put(mesh: Mesh) {
     await own.start()
     await enough.promise
   })
-  // It looks for closer ones then; whoever ends before would count a holder too few.
+  // The owner then searches for closer nodes. Stopping before it finishes would miss a holder.
   while (own.placements()[0]?.at === null) await systemTimers.sleep(10)
   await own.stop()
   const find = (from: Mesh) =>
@@ -202,7 +200,7 @@ async function put(mesh: Mesh) {
   return { time, holders, find }
 }
 
-/** A process with some of the nodes; those that it is told to kill are gone at once. */
+/** Runs some of the nodes in this child process, and stops a node when the parent sends its id. */
 async function holdFragments(count: number, bootstrap: readonly string[]): Promise<void> {
   const meshes = new Map<string, Mesh>()
   const known = [...bootstrap]

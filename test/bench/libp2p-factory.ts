@@ -34,8 +34,8 @@ export function libp2pMeshFactory(wrap: (mesh: Mesh) => Mesh = (mesh) => mesh): 
   }
 }
 
-/** Every request takes this much longer: the control of M-1. */
-export function slowed(milliseconds: number): (mesh: Mesh) => Mesh {
+/** Delays every request. Used for the control of M-1. */
+export function withRequestDelay(milliseconds: number): (mesh: Mesh) => Mesh {
   return (mesh) =>
     decorate(mesh, {
       request: async (...args) => {

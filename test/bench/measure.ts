@@ -1,53 +1,86 @@
-/** What is measured beside a measure in the same run, or known from elsewhere; null where it could not be. */
+import { formatTable } from '../../apps/cli/src/terminal/table.ts'
+
+/** Prints a line of progress. */
+export type Log = (text: string) => void
+
+/** A value to compare with, measured in the same run or taken from the literature. Null if it could not be measured. */
 export interface Reference {
   readonly what: string
   readonly value: number | null
 }
 
-/** One line of the table that `npm run bench` prints. */
+/** One row of the table that `npm run bench` prints. `--json` prints these fields as they are. */
 export interface Measure {
-  /** Number of docs/measurements.md. */
+  /** Its number in docs/measurements.md. */
   readonly id: string
   readonly what: string
   readonly value: number
   readonly unit: string
+  /** The minimum: the worst acceptable value. */
   readonly least: number
+  /** The target. */
   readonly aim: number
-  /** Whether larger values are better. */
   readonly better: 'higher' | 'lower'
-  /** The ratio that is shown is to the first that has a value. */
+  /** The table's ratio is to the first reference that has a value. */
   readonly references: readonly Reference[]
-  /** A deliberately bad run of the same measure; it must miss the least, or the measure shows nothing. */
+  /** A deliberately bad run. It must miss the minimum, which shows that the benchmark can fail. */
   readonly control: { readonly what: string; readonly value: number }
 }
 
-export type Verdict = 'aim reached' | 'least reached' | 'MISSED' | 'CONTROL NOT FLAGGED'
-
-function reaches(measure: Measure, value: number, bound: number): boolean {
-  return measure.better === 'higher' ? value >= bound : value <= bound
+/** Each verdict as `--json` spells it, and as the table shows it. */
+const VERDICTS = {
+  'aim reached': 'target reached',
+  'least reached': 'minimum reached',
+  MISSED: 'MISSED',
+  'CONTROL NOT FLAGGED': 'CONTROL NOT FLAGGED',
 }
 
-/** What a measure shows. A measure whose control passes is worthless, whatever its own value. */
-export function verdict(measure: Measure): Verdict {
+const COLUMNS = ['measure', 'figure', 'minimum', 'target', 'reference', 'ratio', 'control', 'verdict']
+
+/** A measure whose control reaches the minimum fails, whatever its own value. */
+export function verdict(measure: Measure): keyof typeof VERDICTS {
   if (reaches(measure, measure.control.value, measure.least)) return 'CONTROL NOT FLAGGED'
   if (reaches(measure, measure.value, measure.aim)) return 'aim reached'
   return reaches(measure, measure.value, measure.least) ? 'least reached' : 'MISSED'
 }
 
-/** References as the table shows them. */
-export function described(references: readonly Reference[]): string {
+export function isPassed(measure: Measure): boolean {
+  return ['aim reached', 'least reached'].includes(verdict(measure))
+}
+
+export function formatMeasures(measures: readonly Measure[]): string {
+  const rows = measures.map((measure) => [
+    `${measure.id} ${measure.what}`,
+    `${figure(measure.value)} ${measure.unit}`,
+    figure(measure.least),
+    figure(measure.aim),
+    formatReferences(measure.references),
+    formatRatio(measure),
+    `${measure.control.what}: ${figure(measure.control.value)}`,
+    VERDICTS[verdict(measure)],
+  ])
+  return formatTable(
+    COLUMNS.map((title) => ({ title, align: 'left' })),
+    rows,
+  )
+}
+
+/** Formats a number with three significant digits, or as an integer from 100 up. */
+export function figure(value: number): string {
+  return Math.abs(value) >= 100 ? value.toFixed(0) : value.toPrecision(3)
+}
+
+function reaches(measure: Measure, value: number, bound: number): boolean {
+  return measure.better === 'higher' ? value >= bound : value <= bound
+}
+
+function formatReferences(references: readonly Reference[]): string {
   return references
     .map(({ what, value }) => `${what}: ${value === null ? 'not installed' : figure(value)}`)
     .join('; ')
 }
 
-/** The measure ÷ its first reference with a value. */
-export function ratio({ value, references }: Measure): string {
+function formatRatio({ value, references }: Measure): string {
   const first = references.find((reference) => reference.value !== null)
   return first?.value == null ? '' : figure(value / first.value)
-}
-
-/** A number with three significant digits or all of its whole ones. */
-export function figure(value: number): string {
-  return Math.abs(value) >= 100 ? value.toFixed(0) : value.toPrecision(3)
 }

@@ -1,7 +1,6 @@
 /**
- * M-3: processor time of a task in the sandbox ÷ that of the same algorithm in C at -O2. Modules are those after the pass.
- * Processor time is user and system, of the runner process and of the C process; what either takes for an idle input (its
- * start, and compiling the module) is taken away. `node test/bench/native-ratio.ts` measures this alone.
+ * M-3: CPU time of an instrumented task in the sandbox ÷ that of the same algorithm in C at -O2. Both count user and system
+ * time, less the time for an empty job (process start and compilation). `node test/bench/native-ratio.ts [NAME [ROUNDS]]` runs it alone.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
@@ -17,7 +16,8 @@ import {
   runProgram,
 } from '../../packages/workloads/bench/c-program.ts'
 import { type LargeCase, largeCases } from '../../packages/workloads/bench/large-cases.ts'
-import type { Measure } from './measure.ts'
+import type { Log, Measure } from './measure.ts'
+import { geometricMean, median } from './statistics.ts'
 
 type EngineName = 'native' | 'portable' | 'baseline'
 type Runner = (input: Uint8Array) => Promise<ProgramRun>
@@ -25,44 +25,44 @@ type Engines = ReadonlyMap<EngineName, Executor>
 
 interface Row {
   readonly name: string
-  /** Processor milliseconds of the C program, median. */
+  /** Median CPU time of the C program, in milliseconds. */
   readonly c: number
-  /** One a round. */
+  /** One ratio per round. */
   readonly ratios: ReadonlyMap<EngineName, readonly number[]>
-  /** Fastest run of the sandbox ÷ fastest run of C: on a busy machine what disturbs a run only ever slows it down. */
+  /** Fastest run of the sandbox ÷ fastest run of C: on a busy machine, noise only ever slows a run down. */
   readonly fastest: ReadonlyMap<EngineName, number>
 }
 
-/** No task here comes near it. */
+/** Far more than any of these tasks uses. */
 const FUEL = (10n ** 15n) as Fuel
-/** Tasks of the native executor have the lowest priority: on a busy machine they wait for long. Milliseconds. */
+/** In milliseconds. It is generous because the native executor runs tasks at idle priority. */
 const WALL_TIME = 600_000
 const OUTPUT_BYTES = 1 << 24
 const LITERATURE = 1.5
 
 /**
- * @returns null where there is no C compiler, after saying so
- * @throws Error when an output of the sandbox is not that of the C program
+ * @returns null if there is no C compiler
+ * @throws Error if a task's output differs from the C program's
  */
 export async function measureNativeRatio(
-  note: (text: string) => void,
+  log: Log,
   { rounds = 5, only = '' }: { readonly rounds?: number; readonly only?: string } = {},
 ): Promise<Measure | null> {
   const compiler = findCompiler()
   if (compiler === null) {
-    note('M-3: skipped, there is no gcc on this machine')
+    log('M-3: skipped, there is no gcc on this machine')
     return null
   }
-  note(`M-3: tasks beside C, ${compiler}, load ${loadavg()[0]?.toFixed(1)} …`)
+  log(`M-3: tasks compared with C, ${compiler}, load ${loadavg()[0]?.toFixed(1)} …`)
   const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
-  const engines = executors(note)
+  const engines = executors(log)
   try {
     for (const executor of engines.values()) await executor.start()
     const rows: Row[] = []
-    for (const one of largeCases().filter(({ name }) => name.includes(only))) {
-      const row = await measureCase(one, compileProgram(one.name, folder), engines, rounds)
+    for (const workload of largeCases().filter(({ name }) => name.includes(only))) {
+      const row = await measureCase(workload, compileProgram(workload.name, folder), engines, rounds)
       rows.push(row)
-      note(describe(row))
+      log(formatRow(row))
     }
     const names = [...engines.keys()]
     const means = new Map(
@@ -71,7 +71,9 @@ export async function measureNativeRatio(
     const fastest = names.map(
       (name) => [name, geometricMean(rows.map((row) => row.fastest.get(name) ?? Number.NaN))] as const,
     )
-    note(`  geometric means: of the medians ${listed(means)}; of fastest ÷ fastest ${listed(fastest)}`)
+    log(
+      `  geometric means: of the medians ${formatMeans(means)}; of fastest ÷ fastest ${formatMeans(fastest)}`,
+    )
     return measureOf(means)
   } finally {
     for (const executor of engines.values()) await executor.stop()
@@ -94,45 +96,51 @@ function measureOf(means: ReadonlyMap<EngineName, number>): Measure {
   }
 }
 
-function executors(note: (text: string) => void): Engines {
+function executors(log: Log): Engines {
   const engines = new Map<EngineName, Executor>()
   const binaries = locateNative()
-  if ('missing' in binaries) note(`  no native executor: ${binaries.missing}`)
+  if ('missing' in binaries) log(`  no native executor: ${binaries.missing}`)
   else engines.set('native', createNativeExecutor(COMPONENTS, { binaries, spares: 0 }))
-  // Not at the lowest priority: that changes how long one waits, not how much is to do.
+  // Normal priority shortens the wait and does not change the CPU time.
   const init = { spares: 0, niceness: 0 }
   engines.set('portable', createPortableExecutor(COMPONENTS, init))
   engines.set('baseline', createPortableExecutor(COMPONENTS, { ...init, v8Flags: ['--liftoff-only'] }))
   return engines
 }
 
-/** All engines take turns with the C program; the control, of which only the rough size matters, once. */
-async function measureCase(one: LargeCase, program: string, engines: Engines, rounds: number): Promise<Row> {
-  const module = instrument(await one.module()).bytes
+/** Interleaves the engines with the C program. The control runs once, since a rough figure is enough. */
+async function measureCase(
+  workload: LargeCase,
+  program: string,
+  engines: Engines,
+  rounds: number,
+): Promise<Row> {
+  const module = instrument(await workload.module()).bytes
   const inC = async (input: Uint8Array): Promise<ProgramRun> => runProgram(program, input)
-  const expected = (await inC(one.input)).output
-  const idleC = await idleTime(inC, one.idle, rounds)
+  const expected = (await inC(workload.input)).output
+  const idleC = await idleTime(inC, workload.idle, rounds)
   const runners = new Map<EngineName, { run: Runner; idle: number }>()
   for (const [engine, executor] of engines) {
-    const run: Runner = (input) => runTask(executor, module, input, one.memoryBytes)
-    runners.set(engine, { run, idle: await idleTime(run, one.idle, engine === 'baseline' ? 1 : 3) })
+    const run: Runner = (input) => runTask(executor, module, input, workload.memoryBytes)
+    runners.set(engine, { run, idle: await idleTime(run, workload.idle, engine === 'baseline' ? 1 : 3) })
   }
   const times: number[] = []
   const ratios = new Map<EngineName, number[]>([...engines.keys()].map((engine) => [engine, []]))
-  const least = new Map<EngineName, number>()
+  const shortest = new Map<EngineName, number>()
   for (let round = 0; round < rounds; round++) {
-    const c = (await inC(one.input)).cpuTime - idleC
+    const c = (await inC(workload.input)).cpuTime - idleC
     times.push(c)
     for (const [engine, { run, idle }] of runners) {
       if (engine === 'baseline' && round > 0) continue
-      const { output, cpuTime } = await run(one.input)
-      if (Buffer.compare(output, expected) !== 0) throw new Error(`${one.name}: ${engine} and C disagree`)
+      const { output, cpuTime } = await run(workload.input)
+      if (Buffer.compare(output, expected) !== 0)
+        throw new Error(`${workload.name}: ${engine} and C disagree`)
       ratios.get(engine)?.push((cpuTime - idle) / c)
-      least.set(engine, Math.min(cpuTime - idle, least.get(engine) ?? Number.POSITIVE_INFINITY))
+      shortest.set(engine, Math.min(cpuTime - idle, shortest.get(engine) ?? Number.POSITIVE_INFINITY))
     }
   }
-  const fastest = new Map([...least].map(([engine, time]) => [engine, time / Math.min(...times)]))
-  return { name: one.name, c: median(times), ratios, fastest }
+  const fastest = new Map([...shortest].map(([engine, time]) => [engine, time / Math.min(...times)]))
+  return { name: workload.name, c: median(times), ratios, fastest }
 }
 
 async function idleTime(run: Runner, input: Uint8Array, rounds: number): Promise<number> {
@@ -157,7 +165,7 @@ async function runTask(
   return { output: outcome.result.output, cpuTime: (await execution.usage()).cpuTime }
 }
 
-function describe({ name, c, ratios, fastest }: Row): string {
+function formatRow({ name, c, ratios, fastest }: Row): string {
   const columns = [...ratios].map(([engine, values]) => {
     const spread =
       values.length > 1 ? ` (${Math.min(...values).toFixed(2)}–${Math.max(...values).toFixed(2)})` : ''
@@ -166,16 +174,8 @@ function describe({ name, c, ratios, fastest }: Row): string {
   return `  ${name.padEnd(20)} C ${c.toFixed(0).padStart(4)} ms  ${columns.join('  ')}`
 }
 
-function listed(means: Iterable<readonly [EngineName, number]>): string {
+function formatMeans(means: Iterable<readonly [EngineName, number]>): string {
   return [...means].map(([engine, mean]) => `${engine} ${mean.toFixed(2)}`).join(', ')
-}
-
-function geometricMean(values: readonly number[]): number {
-  return Math.exp(values.reduce((sum, value) => sum + Math.log(value), 0) / values.length)
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >> 1] ?? Number.NaN
 }
 
 if (import.meta.main) {

@@ -4,10 +4,10 @@ import type { Page } from 'playwright-core'
 import { hindrances, isChromiumHere, openChromium } from '../e2e/browser/chromium.ts'
 import { SCREENS, windowOf } from '../e2e/browser/window.ts'
 import { TestMesh } from '../e2e/mesh.ts'
-import type { Measure } from './measure.ts'
+import type { Log, Measure } from './measure.ts'
 
-/** M-16: what a browser loads before it shows the window, and what hinders people on its screens. */
-export async function pageMeasures(note: (text: string) => void): Promise<Measure[]> {
+/** M-16: size of the window's script, and accessibility violations on its screens. */
+export async function pageMeasures(log: Log): Promise<Measure[]> {
   const script = readFileSync(new URL('../../apps/dashboard/build/app.js', import.meta.url))
   const size: Measure = {
     id: 'M-16',
@@ -21,15 +21,15 @@ export async function pageMeasures(note: (text: string) => void): Promise<Measur
     control: { what: 'not gzipped', value: script.byteLength / 1000 },
   }
   if (!isChromiumHere) {
-    note('M-16: no Chromium at /usr/bin/chromium: what hinders people was not looked for')
+    log('M-16: no Chromium at /usr/bin/chromium: accessibility was not checked')
     return [size]
   }
-  note(`M-16: axe on ${SCREENS.length} screens …`)
+  log(`M-16: axe on ${SCREENS.length} screens …`)
   const mesh = new TestMesh()
   const browser = await openChromium()
   try {
     const page = await windowOf(await mesh.start('agent'), browser)
-    const value = await onAllScreens(page)
+    const value = await countViolations(page)
     return [
       size,
       {
@@ -41,7 +41,10 @@ export async function pageMeasures(note: (text: string) => void): Promise<Measur
         aim: 0,
         better: 'lower',
         references: [],
-        control: { what: 'links and buttons without a word', value: await onAllScreens(page, MUTE) },
+        control: {
+          what: 'links and buttons without labels',
+          value: await countViolations(page, REMOVE_LABELS),
+        },
       },
     ]
   } finally {
@@ -50,15 +53,15 @@ export async function pageMeasures(note: (text: string) => void): Promise<Measur
   }
 }
 
-const MUTE = `for (const one of document.querySelectorAll('main a, main button, nav a')) one.textContent = ''`
+const REMOVE_LABELS = `for (const one of document.querySelectorAll('main a, main button, nav a')) one.textContent = ''`
 
-/** @param spoil is run on each screen before axe looks */
-async function onAllScreens(page: Page, spoil = ''): Promise<number> {
+/** @param script runs on each screen before axe checks it */
+async function countViolations(page: Page, script = ''): Promise<number> {
   let found = 0
   for (const screen of SCREENS) {
     await page.evaluate(`location.hash = '${screen}'`)
     await page.waitForSelector(`.screen[data-screen="${screen}"] h1`)
-    await page.evaluate(spoil)
+    await page.evaluate(script)
     found += (await hindrances(page)).length
   }
   return found

@@ -1,6 +1,6 @@
 /**
- * Processor time that a task of a program takes on each engine: `node test/bench/program-engines.ts [--rounds 3] PROGRAM.wasm
- * [ARGUMENT...]`. In turns, medians. From it follows which programs packages/sandbox/src/soonest.ts runs on V8.
+ * Prints a program's median CPU time on each engine, from interleaved runs, as a basis for the choice of engine in
+ * packages/sandbox: `node test/bench/program-engines.ts [--rounds 3] PROGRAM.wasm [ARGUMENT...]`.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -38,16 +38,16 @@ const cache = { directory, key: new Uint8Array(32) }
 const engines: ReadonlyMap<string, Executor> = new Map([
   ['wasmtime, compiled for each task', createNativeExecutor(COMPONENTS, { binaries, spares: 0 })],
   [
-    'wasmtime, code kept if it is small enough',
+    'wasmtime, code cached if it is small enough',
     createNativeExecutor(COMPONENTS, { binaries, spares: 0, cache }),
   ],
   ['V8', createHeldV8Executor(COMPONENTS, { warden: binaries.warden, spares: 0 })],
 ])
 
-const calm = hurryHeld()
+const stopHurrying = hurryHeld()
 const times = new Map([...engines.keys()].map((name): [string, number[]] => [name, []]))
 for (const executor of engines.values()) await executor.start()
-// The first round is for what is kept.
+// The first round only fills the cache.
 for (let round = 0; round <= Number(values.rounds); round++) {
   for (const [name, executor] of engines) {
     const execution = await executor.execute({ module, input, limits: LIMITS })
@@ -56,8 +56,8 @@ for (let round = 0; round <= Number(values.rounds); round++) {
     if (round > 0) times.get(name)?.push((await execution.usage()).cpuTime)
   }
 }
-console.log(`${path}: ${module.byteLength} bytes as it is run`)
-for (const [name, all] of times) console.log(`  ${name}: ${quantile(all, 0.5).toFixed(0)} ms of a processor`)
+console.log(`${path}: ${module.byteLength} bytes after instrumentation`)
+for (const [name, all] of times) console.log(`  ${name}: ${quantile(all, 0.5).toFixed(0)} ms of CPU time`)
 for (const executor of engines.values()) await executor.stop()
-calm()
+stopHurrying()
 rmSync(directory, { recursive: true })

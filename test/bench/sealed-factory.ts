@@ -7,7 +7,7 @@ import { keyTopics, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
 import { createNodeKeys } from '../../apps/agent/src/keys.ts'
 import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
 
-/** The same nodes with keys, so that requester and worker talk in sealed sessions as in the agent. */
+/** Adds keys to a factory's nodes, so that requester and worker use encrypted sessions, as they do in the agent. */
 export function sealedFactory(factory: MeshFactory): MeshFactory {
   return {
     async create(identity, topics, blocks) {

@@ -3,19 +3,19 @@ import { fileURLToPath } from 'node:url'
 import { openDatabase } from '@askee/store'
 import { TRUST_MIGRATIONS } from '@askee/trust'
 import { EventQueue } from '../../packages/simulator/src/queue.ts'
-import type { Measure } from './measure.ts'
+import type { Log, Measure } from './measure.ts'
 
 const ASKEE = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const NODES = 100_000
 const MINUTES = 10
-/** Events that wait in the bare loops, and that pass through them. */
+/** For the reference and the control: events in the queue at any time, and events processed in all. */
 const PENDING = 100_000
-const PASSED = 1_000_000
+const PROCESSED = 1_000_000
 const DATABASES = 100
 
-/** M-12: the simulator with all machines, beside a queue that does nothing else. */
-export function simulatorMeasures(note: (text: string) => void): Measure[] {
-  note(`M-12: ${NODES} virtual nodes, ${MINUTES} virtual minutes …`)
+/** M-12: speed and memory of the simulator with all state machines, compared with its event queue alone. */
+export function simulatorMeasures(log: Log): Measure[] {
+  log(`M-12: ${NODES} virtual nodes, ${MINUTES} virtual minutes …`)
   const options = ['--nodes', `${NODES}`, '--hours', `${MINUTES / 60}`, '--faulty', '30%', '--json']
   const { status, stdout } = spawnSync(process.execPath, [ASKEE, 'simulate', '--virtual', ...options], {
     encoding: 'utf8',
@@ -30,7 +30,7 @@ export function simulatorMeasures(note: (text: string) => void): Measure[] {
   return [
     {
       id: 'M-12',
-      what: 'events of the simulator a second of processor time, all machines included',
+      what: 'events of the simulator a second of CPU time, all machines included',
       value: eventsPerSecond,
       unit: '/s',
       least: 100_000,
@@ -53,18 +53,18 @@ export function simulatorMeasures(note: (text: string) => void): Measure[] {
   ]
 }
 
-/** Events a second of processor time. */
-function rate(events: number, pass: () => void): number {
-  const begun = process.cpuUsage()
-  for (let i = 0; i < events; i++) pass()
-  const { user, system } = process.cpuUsage(begun)
+/** Returns events per second of CPU time. */
+function rate(events: number, step: () => void): number {
+  const before = process.cpuUsage()
+  for (let i = 0; i < events; i++) step()
+  const { user, system } = process.cpuUsage(before)
   return (1e6 * events) / (user + system)
 }
 
 function heapLoop(): number {
   const queue = new EventQueue()
   for (let i = 0; i < PENDING; i++) queue.add(delay(i), 0, i)
-  return rate(PASSED, () => {
+  return rate(PROCESSED, () => {
     queue.next(Number.POSITIVE_INFINITY)
     queue.add(queue.at + delay(queue.subject), 0, queue.subject)
   })
@@ -72,13 +72,13 @@ function heapLoop(): number {
 
 function listLoop(): number {
   const list = Array.from({ length: PENDING }, (_, i) => delay(i))
-  return rate(PASSED / 1000, () => {
+  return rate(PROCESSED / 1000, () => {
     list.push((list.shift() ?? 0) + delay(list.length))
     list.sort((a, b) => a - b)
   })
 }
 
-/** Spread over a second; the same each time. */
+/** A deterministic pseudo-random delay of up to about a second. */
 function delay(number: number): number {
   return Math.imul(number + 1, 0x9e3779b1) >>> 22
 }

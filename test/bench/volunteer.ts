@@ -5,39 +5,38 @@ import { join } from 'node:path'
 import { askee, ended } from '../e2e/askee.ts'
 import { grant, PURPOSE, type RunningAgent, TestMesh } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
-import type { Measure } from './measure.ts'
-import { spentBy, spentPerTask } from './processor.ts'
+import { cpuTimeOf, formatCpuTimePerTask } from './cpu-time.ts'
+import type { Log, Measure } from './measure.ts'
 
 const MIB = 1024 * 1024
-/** Tasks run at once by the volunteer, and programs by the reference. */
+/** Concurrent tasks of the volunteer, and concurrent processes of the reference. */
 const SLOTS = 2
-/** Between two questions for the status. Milliseconds. */
-const STATUS_PERIOD = 200
+/** Interval between status requests, in milliseconds. */
+const STATUS_INTERVAL = 200
 
 interface Run {
   readonly perSecond: number
-  /** Most memory of the requester's agent, resident, and what it kept afterwards beyond what it had before. MiB. */
+  /** Peak resident memory of the requester's agent, and its growth over the run, in MiB. */
   readonly peak: number
-  readonly kept: number
-  /** Longest time that `status` took. Milliseconds. */
+  readonly growth: number
+  /** Slowest status request, in milliseconds. */
   readonly status: number
-  /** Half of the answers came sooner. Milliseconds. */
-  readonly usualStatus: number
-  /** Processor time a task. */
+  /** Median status request, in milliseconds. */
+  readonly medianStatus: number
+  /** CPU time per task, formatted. */
   readonly spent: string
 }
 
-/** A run in one line. */
-export function summary({ perSecond, peak, kept, status, usualStatus, spent }: Run): string {
-  const [speed, most, rest] = [perSecond.toFixed(1), peak.toFixed(0), kept.toFixed(0)]
-  return `  ${speed}/s, peak ${most} MB, kept ${rest}, status ${usualStatus.toFixed(0)} ms, slowest ${status.toFixed(0)} ms; processor time a task: ${spent}`
+export function formatRun({ perSecond, peak, growth, status, medianStatus, spent }: Run): string {
+  const [speed, peakMib, growthMib] = [perSecond.toFixed(1), peak.toFixed(0), growth.toFixed(0)]
+  return `  ${speed}/s, peak ${peakMib} MB, growth ${growthMib}, status ${medianStatus.toFixed(0)} ms, slowest ${status.toFixed(0)} ms; CPU time per task: ${spent}`
 }
 
 /**
- * M-17: a researcher's command, the own agent and one volunteer, all as they are installed, results on the researcher's disk.
- * @param tasks small ones; a tenth as many have results of 1 MiB
+ * M-17: throughput and memory with the real CLI, the researcher's agent and one volunteer, until the results are on disk.
+ * @param tasks the number of small tasks; a tenth as many more return 1 MiB each
  */
-export async function volunteerMeasures(note: (text: string) => void, tasks: number): Promise<Measure[]> {
+export async function volunteerMeasures(log: Log, tasks: number): Promise<Measure[]> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   const modules = await compileModules(['echo', 'large-result', 'endless'])
   const mesh = new TestMesh()
@@ -49,25 +48,25 @@ export async function volunteerMeasures(note: (text: string) => void, tasks: num
     for (const [i, path] of inputs.entries()) writeFileSync(path, `input ${i}`)
     const few = inputs.slice(0, Math.ceil(tasks / 10))
     const run = (name: string, module: string, files: readonly string[], more: readonly string[] = []) =>
-      measured({ requester, worker }, files, join(directory, name), [
+      measureCampaign({ requester, worker }, files, join(directory, name), [
         ...['submit', modules.path(module), '--data', join(mesh.directory, 'requester')],
         ...['--purpose', PURPOSE, '--f', '0', '--memory-mb', '2', '--deadline-minutes', '600', ...more],
       ])
-    // Sessions, compiled code and the first spare are there after it.
+    // Warm-up: opens the sessions, compiles the module and starts a spare process.
     await run('warm', 'echo', few.slice(0, 10))
-    note(`M-17: ${tasks} small tasks on one volunteer …`)
+    log(`M-17: ${tasks} small tasks on one volunteer …`)
     const small = await run('small', 'echo', inputs)
-    note(summary(small))
-    note('M-17: the same by cp, started by xargs …')
-    const native = await copied(inputs, join(directory, 'native'))
-    note(`M-17: ${few.length} results of 1 MiB …`)
+    log(formatRun(small))
+    log('M-17: the same by cp, started by xargs …')
+    const native = await copyRate(inputs, join(directory, 'native'))
+    log(`M-17: ${few.length} results of 1 MiB …`)
     const large = await run('large', 'large-result', few)
-    note(summary(large))
-    note('M-17: controls …')
-    // Until its fuel is spent: some tenths of a second.
+    log(formatRun(large))
+    log('M-17: controls …')
+    // Each task runs out of fuel after a few tenths of a second.
     const slow = await run('slow', 'endless', few.slice(0, 20), ['--fuel', '300000000'])
     const results = readdirSync(join(directory, 'large')).filter((name) => name.endsWith('.out'))
-    const held = await heldAtOnce(join(directory, 'large'), results)
+    const controlMemory = await memoryToReadAll(join(directory, 'large'), results)
     const frozen = await frozenStatus(requester)
     const common = { id: 'M-17', better: 'lower' } as const
     return [
@@ -90,7 +89,7 @@ export async function volunteerMeasures(note: (text: string) => void, tasks: num
         least: 400,
         aim: 200,
         references: [],
-        control: { what: 'a Node process that reads the large results', value: held },
+        control: { what: 'a Node process that reads the large results', value: controlMemory },
       },
       {
         ...common,
@@ -110,8 +109,8 @@ export async function volunteerMeasures(note: (text: string) => void, tasks: num
   }
 }
 
-/** A command of the researcher that waits for its results, and what both agents took meanwhile. */
-export async function measured(
+/** Runs a researcher's command until all results are on disk, and measures both agents meanwhile. */
+export async function measureCampaign(
   { requester, worker }: { readonly requester: RunningAgent; readonly worker: RunningAgent },
   inputs: readonly string[],
   folder: string,
@@ -119,10 +118,10 @@ export async function measured(
 ): Promise<Run> {
   const over = new AbortController()
   const before = memory(requester, 'VmRSS')
-  const spent = () => [spentBy(requester.pid), spentBy(worker.pid)] as const
+  const spent = () => [cpuTimeOf(requester.pid), cpuTimeOf(worker.pid)] as const
   const [requesterBefore, workerBefore] = spent()
   const watching = statusTimes(requester, over.signal)
-  // Whatever ends the run is told first.
+  // If the command fails too, its error is the one to report.
   watching.catch(() => undefined)
   const started = performance.now()
   const { stderr } = await askee([...args, '--wait', '--output-dir', folder, '--input', ...inputs])
@@ -133,39 +132,39 @@ export async function measured(
   if (files !== inputs.length) throw new Error(`expected ${inputs.length} results, found ${files}: ${stderr}`)
   const times = (await watching).sort((a, b) => a - b)
   const each = [
-    `requester ${spentPerTask(requesterBefore, requesterAfter, inputs.length)}`,
-    `volunteer ${spentPerTask(workerBefore, workerAfter, inputs.length)}`,
+    `requester ${formatCpuTimePerTask(requesterBefore, requesterAfter, inputs.length)}`,
+    `volunteer ${formatCpuTimePerTask(workerBefore, workerAfter, inputs.length)}`,
   ]
   return {
     perSecond: inputs.length / seconds,
     peak: memory(requester, 'VmHWM'),
-    kept: memory(requester, 'VmRSS') - before,
+    growth: memory(requester, 'VmRSS') - before,
     status: times.at(-1) ?? 0,
-    usualStatus: times[times.length >> 1] ?? 0,
+    medianStatus: times[times.length >> 1] ?? 0,
     spent: each.join('; '),
   }
 }
 
-/** How long each answer took. */
+/** Requests the status repeatedly until aborted, and returns the duration of each request. */
 async function statusTimes({ client }: RunningAgent, signal: AbortSignal): Promise<number[]> {
   const times: number[] = []
   while (!signal.aborted) {
-    const asked = performance.now()
+    const startedAt = performance.now()
     await client.status()
-    times.push(performance.now() - asked)
-    await new Promise((resolve) => setTimeout(resolve, STATUS_PERIOD))
+    times.push(performance.now() - startedAt)
+    await new Promise((resolve) => setTimeout(resolve, STATUS_INTERVAL))
   }
   return times
 }
 
-/** Of an agent, as Linux counts it. MiB. */
+/** Returns a process's current or peak resident memory, in MiB. */
 function memory({ pid }: { readonly pid: number }, field: 'VmRSS' | 'VmHWM'): number {
   const line = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
   return Number(line?.[1]) / 1024
 }
 
-/** The same from the same files by a native program: one process a file, results on disk. Files a second. */
-async function copied(inputs: readonly string[], folder: string): Promise<number> {
+/** The native reference: copies each input with one `cp` process. Returns files per second. */
+async function copyRate(inputs: readonly string[], folder: string): Promise<number> {
   mkdirSync(folder)
   const started = performance.now()
   const child = spawn('xargs', ['-P', String(SLOTS), '-n', '1', 'cp', '-t', folder], {
@@ -176,8 +175,8 @@ async function copied(inputs: readonly string[], folder: string): Promise<number
   return inputs.length / ((performance.now() - started) / 1000)
 }
 
-/** Memory of a process that has read these files, and keeps them. MiB. */
-export async function heldAtOnce(folder: string, names: readonly string[]): Promise<number> {
+/** Returns the resident memory, in MiB, of a process that holds all these files. */
+export async function memoryToReadAll(folder: string, names: readonly string[]): Promise<number> {
   const code = `const { readFileSync } = require('node:fs')
     const all = JSON.parse(readFileSync(0, 'utf8')).map((name) => readFileSync(name))
     console.log(process.memoryUsage.rss(), all.length)`
@@ -190,7 +189,7 @@ export async function heldAtOnce(folder: string, names: readonly string[]): Prom
 async function frozenStatus({ pid, client }: RunningAgent): Promise<number> {
   process.kill(pid, 'SIGSTOP')
   setTimeout(() => process.kill(pid, 'SIGCONT'), 500)
-  const asked = performance.now()
+  const startedAt = performance.now()
   await client.status()
-  return performance.now() - asked
+  return performance.now() - startedAt
 }

@@ -1,0 +1,65 @@
+import { LIARS, measureReplication, RULES } from '../../packages/compute/bench/adaptive.ts'
+import { measureCoordination, memoryMeshFactory } from '../../packages/compute/bench/coordination.ts'
+import { libp2pMeshFactory, withRequestDelay } from './libp2p-factory.ts'
+import type { Log, Measure } from './measure.ts'
+import { sealedFactory } from './sealed-factory.ts'
+import { median } from './statistics.ts'
+
+/** M-1: throughput of the task coordinator. */
+export async function coordinationMeasure(log: Log): Promise<Measure> {
+  log('M-1: coordinating empty tasks over libp2p …')
+  const runs: number[] = []
+  const unsealed: number[] = []
+  const inMemory: number[] = []
+  for (let i = 0; i < 3; i++) {
+    runs.push((await measureCoordination(sealedFactory(libp2pMeshFactory()), 1_000)).tasksPerSecond)
+    unsealed.push((await measureCoordination(libp2pMeshFactory(), 1_000)).tasksPerSecond)
+    inMemory.push((await measureCoordination(memoryMeshFactory(), 1_000)).tasksPerSecond)
+  }
+  log('M-1: control …')
+  const slow = await measureCoordination(sealedFactory(libp2pMeshFactory(withRequestDelay(2_000))), 100)
+  return {
+    id: 'M-1',
+    what: 'verified empty tasks a second, 3 replicas, journal on disk, sealed sessions, one process',
+    value: median(runs),
+    unit: '/s',
+    least: 500,
+    aim: 3_000,
+    better: 'higher',
+    references: [
+      { what: 'the same without sessions', value: median(unsealed) },
+      { what: 'without a network', value: median(inMemory) },
+      { what: "BOINC's server (literature)", value: 102 },
+    ],
+    control: { what: 'every request 2 s late', value: slow.tasksPerSecond },
+  }
+}
+
+/** M-2: replicas that adaptive replication needs per result. */
+export function replicationMeasure(log: Log): Measure {
+  log('M-2: replicas per result …')
+  const { strict, adaptive, "BOINC's": boinc, 'adaptive, no result on one word': twice } = RULES
+  for (const [conduct, bad] of LIARS) {
+    const wrong = Object.entries(RULES).map(
+      ([name, rule]) => `${name} ${measureReplication(rule, conduct, bad).wrong}`,
+    )
+    log(`  wrong results accepted, ${bad} of 20 nodes ${conduct}: ${wrong.join('; ')}`)
+  }
+  return {
+    id: 'M-2',
+    what: 'replicas per result, f = 1, 100 tasks for each of 20 nodes, one of which starts to cheat; simulated',
+    value: measureReplication(adaptive, 'turncoat', 1).replicas,
+    unit: '',
+    least: 1.2,
+    aim: 1.05,
+    better: 'lower',
+    references: [
+      { what: "BOINC's adaptive replication", value: measureReplication(boinc, 'turncoat', 1).replicas },
+      { what: 'strict', value: measureReplication(strict, 'turncoat', 1).replicas },
+    ],
+    control: {
+      what: 'at least two replicas for every result',
+      value: measureReplication(twice, 'turncoat', 1).replicas,
+    },
+  }
+}

@@ -1,0 +1,145 @@
+/** M-20: the CPU time that a long FastTree task loses when its volunteer is paused, stopped and killed. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type BuiltProgram, buildProgram, missingTools } from '../programs/build.ts'
+import { FASTTREE, type Job } from '../programs/catalog.ts'
+import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
+import { LongTask } from './long-task.ts'
+import { lostTime } from './lost-time.ts'
+import type { Log, Measure } from './measure.ts'
+
+/** FastTree's scale for one native CPU minute, on the machine of docs/measurements.md. */
+const SCALE_PER_MINUTE = 16
+const PAUSE_MS = 10_000
+/** CPU time before the first interruption: enough that losing it all fails the minimum for a clean stop. */
+const FIRST_INTERRUPTION_MS = 15_000
+/** The kill comes when the task has advanced for this share of the native CPU time. */
+const KILL_SHARE = 0.7
+
+/** Lost CPU time, in milliseconds. */
+interface Losses {
+  readonly stop: number
+  readonly kill: number
+  /** The task's progress at the kill: what it would have lost without checkpoints. */
+  readonly atRisk: number
+}
+
+/**
+ * @param minutes the approximate native CPU time of the input
+ * @throws Error if the task's output differs from the native one
+ */
+export async function interruptionMeasures(log: Log, minutes: number): Promise<Measure[]> {
+  const missing = missingTools()
+  if (missing.length > 0) {
+    log(`M-20: skipped, missing ${missing.join(', ')}`)
+    return []
+  }
+  log(`M-20: native FastTree, about ${minutes} CPU minutes …`)
+  const program = await buildProgram(FASTTREE, log)
+  const job = program.job(minutes * SCALE_PER_MINUTE)
+  const native = await runNatively(program, job)
+  log(`M-20: the same input (${seconds(native.cpuTime)} natively) on an interrupted volunteer …`)
+  const losses = await withTask(log, program, job, (task) => runInterrupted(log, task, native))
+  log('M-20: control …')
+  const revoked = await withTask(log, program, job, (task) => runRevoked(log, task))
+  // A short task cannot lose five minutes, so its minimum is lowered until a restart from zero fails it.
+  const killMinimum = Math.min(300, (0.9 * losses.atRisk) / 1000)
+  const common = { id: 'M-20', unit: 's', better: 'lower', references: [] } as const
+  return [
+    {
+      ...common,
+      what: 'CPU time lost when the volunteer stops cleanly, including the restart of the task',
+      value: losses.stop / 1000,
+      least: 5,
+      aim: 0,
+      control: { what: 'consent revoked, which erases checkpoints', value: revoked / 1000 },
+    },
+    {
+      ...common,
+      what: `CPU time lost when the volunteer is killed once, ${seconds(losses.atRisk)} into the task`,
+      value: losses.kill / 1000,
+      least: killMinimum,
+      aim: Math.min(60, killMinimum),
+      control: { what: 'all progress until the kill (calculated)', value: losses.atRisk / 1000 },
+    },
+  ]
+}
+
+async function runInterrupted(log: Log, task: LongTask, native: TimedRun): Promise<Losses> {
+  await warmUp(task)
+  const pause = await interrupt(log, task, 'the pause', async () => {
+    await task.command('volunteer', ['pause'])
+    await sleep(PAUSE_MS)
+    await task.command('volunteer', ['resume'])
+  })
+  const stop = await interrupt(log, task, 'the clean stop', () => task.restartVolunteer('stop'))
+  const progress = (): number => task.cpuTime() - pause - stop
+  await task.runUntil('the time of the kill', () => progress() >= KILL_SHARE * native.cpuTime)
+  const atRisk = progress()
+  const kill = await interrupt(log, task, 'the kill', () => task.restartVolunteer('kill'))
+  if (Buffer.compare(await task.output(), native.stdout) !== 0)
+    throw new Error('the output of the interrupted task differs from the native output')
+  const ratio = (task.cpuTime() / native.cpuTime).toFixed(2)
+  log(`  the output equals the native one; ${seconds(task.cpuTime())} of CPU time in all, ${ratio} × native`)
+  return { stop, kill, atRisk }
+}
+
+/** Shows that the method detects a task that starts again from zero. */
+async function runRevoked(log: Log, task: LongTask): Promise<number> {
+  await warmUp(task)
+  return interrupt(log, task, 'the revocation', async () => {
+    await task.command('volunteer', ['consent', 'revoke', '--all'])
+    await task.join()
+  })
+}
+
+function warmUp(task: LongTask): Promise<void> {
+  const isWarm = (): boolean => task.samples.length >= 2 && task.cpuTime() >= FIRST_INTERRUPTION_MS
+  return task.runUntil('the first progress reports', isWarm)
+}
+
+/** Interrupts the task, waits until it has caught up, and returns the lost CPU time. */
+async function interrupt(
+  log: Log,
+  task: LongTask,
+  name: string,
+  action: () => Promise<void>,
+): Promise<number> {
+  const interruptedAt = task.cpuTime()
+  await action()
+  await task.runUntil(`its recovery from ${name}`, () => lostTime(task.samples, interruptedAt) !== undefined)
+  const lost = lostTime(task.samples, interruptedAt) ?? Number.NaN
+  log(`  ${name}, after ${seconds(interruptedAt)} of CPU time: ${seconds(lost)} lost`)
+  return lost
+}
+
+async function withTask<T>(
+  log: Log,
+  program: BuiltProgram,
+  job: Job,
+  use: (task: LongTask) => Promise<T>,
+): Promise<T> {
+  const task = new LongTask(log)
+  try {
+    await task.start(program.wasm, job)
+    return await use(task)
+  } finally {
+    await task.stop()
+  }
+}
+
+async function runNatively(program: BuiltProgram, job: Job): Promise<TimedRun> {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
+  try {
+    writeJobFiles(job, folder)
+    return await runTimed([program.native, ...job.args], folder)
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+function seconds(milliseconds: number): string {
+  return `${(milliseconds / 1000).toFixed(1)} s`
+}

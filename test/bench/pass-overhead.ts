@@ -1,0 +1,30 @@
+import { loadModule, WORKLOADS } from '@askee/workloads'
+import { ownCases } from '../../packages/wasm/bench/own-cases.ts'
+import { measurePass, type PassCase } from '../../packages/wasm/bench/pass.ts'
+import type { Log, Measure } from './measure.ts'
+
+/** M-4: run-time overhead of the determinism pass. */
+export async function passMeasure(log: Log): Promise<Measure> {
+  log('M-4: the pass on the workloads …')
+  const cases: PassCase[] = []
+  for (const workload of WORKLOADS.values()) {
+    const input = workload.plan('default').next().value?.[0]
+    if (input === undefined || typeof input === 'string') continue
+    cases.push({ name: workload.name, module: await loadModule(workload.moduleName), input })
+  }
+  const { rows, ratio } = measurePass(cases)
+  for (const row of rows) log(`  ${row.name.padEnd(20)} ${row.ratio.toFixed(3)}`)
+  const recursion = (await ownCases()).filter(({ name }) => /fib|recurs/.test(name))
+  const control = measurePass(recursion)
+  return {
+    id: 'M-4',
+    what: 'instrumented ÷ original on V8, geometric mean of the workloads',
+    value: ratio,
+    unit: '×',
+    least: 1.25,
+    aim: 1.08,
+    better: 'lower',
+    references: [{ what: "wasmtime's own fuel (literature)", value: 1.25 }],
+    control: { what: 'nothing but recursive calls', value: control.ratio },
+  }
+}

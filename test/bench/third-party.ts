@@ -1,0 +1,164 @@
+/**
+ * M-19: CPU time of third-party programs as tasks, divided by that of their native builds. A task's time includes starting its
+ * process and compiling its module, as for the first task of a campaign.
+ */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { loadavg, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type Fuel, utf8 } from '@askee/core'
+import { chooseExecutor, createPortableExecutor, type Executor, locateNative } from '@askee/sandbox'
+import { describeInput, prepareTask, readOutput } from '@askee/wasi'
+import { instrument } from '@askee/wasm'
+import { COMPONENTS, withExecutor } from '../../packages/sandbox/bench/sample.ts'
+import { hurryHeld } from '../../packages/sandbox/test/support/hurry.ts'
+import { type BuiltProgram, buildProgram, missingTools } from '../programs/build.ts'
+import { type Job, selectPrograms } from '../programs/catalog.ts'
+import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
+import type { Log, Measure } from './measure.ts'
+import { geometricMean, median } from './statistics.ts'
+
+const MIB = 1024 * 1024
+const LIMITS = {
+  fuel: (9n * 10n ** 15n) as Fuel,
+  memoryBytes: 2048 * MIB,
+  outputBytes: 16 * MIB,
+  wallTime: 3_600_000,
+}
+
+/** Runs a module with Node's own WASI: no adapter, no pass and no sandbox. */
+const BARE_V8 = `
+  const wasi = new (require('node:wasi').WASI)({ version: 'preview1', args: process.argv.slice(1), preopens: { '.': '.' }, returnOnExit: false })
+  const module = new WebAssembly.Module(require('node:fs').readFileSync(process.argv[1]))
+  wasi.start(new WebAssembly.Instance(module, wasi.getImportObject()))`
+
+type Variant = 'default' | 'wasmtime' | 'V8' | 'bare V8' | 'control'
+type Runner = () => Promise<TimedRun>
+
+export interface ThirdPartyOptions {
+  readonly rounds: number
+  /** Names from test/programs/catalog.ts; empty for all. */
+  readonly programs: readonly string[]
+}
+
+/** @throws Error if an output differs from the native one */
+export async function thirdPartyMeasures(
+  log: Log,
+  { rounds, programs }: ThirdPartyOptions,
+): Promise<Measure[]> {
+  const missing = missingTools()
+  if (missing.length > 0) {
+    log(`M-19: skipped, missing ${missing.join(', ')}`)
+    return []
+  }
+  log(`M-19: third-party programs ÷ native, ${rounds} rounds, load ${loadavg()[0]?.toFixed(1)} …`)
+  const built: BuiltProgram[] = []
+  for (const program of selectPrograms(programs)) built.push(await buildProgram(program, log))
+  const rows: ReadonlyMap<Variant, number>[] = []
+  for (const program of built) rows.push(await measureProgram(program, rounds, log))
+  const variants = [...(rows[0]?.keys() ?? [])]
+  const means = new Map(
+    variants.map((variant) => [variant, geometricMean(rows.map((row) => row.get(variant) ?? Number.NaN))]),
+  )
+  log(`  geometric means: ${formatRatios(means)}`)
+  return [
+    {
+      id: 'M-19',
+      what: `CPU time with checkpoints on ÷ native gcc -O2, geometric mean of ${built.map(({ name }) => name).join(', ')}`,
+      value: means.get('default') ?? Number.NaN,
+      unit: '×',
+      least: 1.5,
+      aim: 1.25,
+      better: 'lower',
+      references: [
+        { what: 'the unmodified modules on bare V8', value: means.get('bare V8') ?? null },
+        { what: 'wasmtime only', value: means.get('wasmtime') ?? null },
+        { what: 'V8 only', value: means.get('V8') ?? null },
+      ],
+      control: { what: "V8's baseline compiler alone", value: means.get('control') ?? Number.NaN },
+    },
+  ]
+}
+
+/** Returns each variant's median ratio to the native run of the same round. The slow control runs only once. */
+async function measureProgram(
+  program: BuiltProgram,
+  rounds: number,
+  log: Log,
+): Promise<Map<Variant, number>> {
+  const job = program.job(1)
+  const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
+  // At idle priority, tasks would hardly advance on a busy machine.
+  const stopHurrying = hurryHeld()
+  try {
+    writeJobFiles(job, folder)
+    const runners = await createRunners(program, job, folder)
+    const samples = new Map<Variant, number[]>([...runners.keys()].map((variant) => [variant, []]))
+    for (let round = 1; round <= rounds; round++) {
+      const native = await runTimed([program.native, ...job.args], folder)
+      const ratios = new Map<Variant, number>()
+      for (const [variant, run] of runners) {
+        if (variant === 'control' && round > 1) continue
+        const { stdout, cpuTime } = await run()
+        if (Buffer.compare(stdout, native.stdout) !== 0)
+          throw new Error(`${program.name}: the output of ${variant} differs from the native output`)
+        ratios.set(variant, cpuTime / native.cpuTime)
+        samples.get(variant)?.push(cpuTime / native.cpuTime)
+      }
+      const seconds = (native.cpuTime / 1000).toFixed(2)
+      log(`  ${program.name} ${round}/${rounds}: native ${seconds} s, ${formatRatios(ratios)}`)
+    }
+    const medians = new Map([...samples].map(([variant, values]) => [variant, median(values)]))
+    if (rounds > 1) log(`  ${program.name} medians: ${formatRatios(medians)}`)
+    return medians
+  } finally {
+    stopHurrying()
+    rmSync(folder, { recursive: true })
+  }
+}
+
+async function createRunners(program: BuiltProgram, job: Job, folder: string): Promise<Map<Variant, Runner>> {
+  const { memoryBytes } = LIMITS
+  const task = await prepareTask(readFileSync(program.wasm), {
+    memoryBytes,
+    input: 'described',
+    stack: 'deep',
+  })
+  const module = instrument(task.module, { maxMemoryBytes: memoryBytes, checkpoints: true }).bytes
+  const input = describeInput({
+    args: [program.name, ...job.args],
+    files: Object.entries(job.files).map(([path, text]) => ({ path, bytes: utf8(text) })),
+    seed: new Uint8Array(8),
+  })
+  // Each run gets a new executor, so nothing that was compiled or learned carries over.
+  const asTask = (create: () => Executor): Runner => {
+    return () => withExecutor(create(), (executor) => runTask(executor, module, input))
+  }
+  const runners = new Map<Variant, Runner>([
+    ['default', asTask(() => chooseExecutor(COMPONENTS, { policy: 'best' }))],
+    ['wasmtime', asTask(() => chooseExecutor(COMPONENTS, { policy: 'native' }))],
+    ['V8', asTask(() => chooseExecutor(COMPONENTS, { policy: 'v8' }))],
+    ['bare V8', () => runTimed([process.execPath, '-e', BARE_V8, program.wasm, ...job.args], folder)],
+    [
+      'control',
+      asTask(() => createPortableExecutor(COMPONENTS, { niceness: 0, v8Flags: ['--liftoff-only'] })),
+    ],
+  ])
+  if ('missing' in locateNative()) runners.delete('wasmtime')
+  return runners
+}
+
+async function runTask(executor: Executor, module: Uint8Array, input: Uint8Array): Promise<TimedRun> {
+  const execution = await executor.execute({ module, input, limits: LIMITS })
+  const outcome = await execution.outcome
+  if (outcome.kind !== 'completed')
+    throw new Error(
+      `expected a result, received ${outcome.kind === 'fault' ? outcome.message : outcome.kind}`,
+    )
+  const { stdout, exitCode } = readOutput(outcome.result.output)
+  if (exitCode !== 0) throw new Error(`expected exit code 0, received ${outcome.result.trap ?? exitCode}`)
+  return { stdout, cpuTime: (await execution.usage()).cpuTime }
+}
+
+function formatRatios(ratios: ReadonlyMap<Variant, number>): string {
+  return [...ratios].map(([variant, ratio]) => `${variant} ${ratio.toFixed(2)}`).join(', ')
+}

@@ -1,0 +1,66 @@
+import { measurePartners } from '../../packages/behavior/bench/markers.ts'
+import { measureDetection, measureMemory } from '../../packages/trust/bench/detection.ts'
+import type { Log, Measure } from './measure.ts'
+
+/** M-9: cost of detecting nodes that return wrong results, and how it scales. */
+export function detectionMeasures(log: Log): Measure[] {
+  log('M-9: detecting nodes that return wrong results …')
+  const { observation, pairwise, anew, slope, pairwiseSlope } = measureDetection()
+  return [
+    {
+      id: 'M-9',
+      what: 'CPU time per observation among 500 nodes, including the update of its trust zone',
+      value: observation,
+      unit: 'ms',
+      least: 0.03,
+      aim: 0.005,
+      better: 'lower',
+      references: [{ what: 'pairwise comparison', value: pairwise }],
+      control: { what: 'all nodes re-evaluated at every observation', value: anew },
+    },
+    {
+      id: 'M-9',
+      what: 'growth of its time from 1,000 to 100,000 nodes (exponent)',
+      value: slope,
+      unit: '',
+      least: 1.1,
+      aim: 1.05,
+      better: 'lower',
+      references: [],
+      control: { what: 'pairwise comparison, to 4,000', value: pairwiseSlope },
+    },
+  ]
+}
+
+/** M-10: memory for trust state. */
+export function trustMemoryMeasure(log: Log): Measure {
+  log('M-10: trust state …')
+  const { partners, half } = measureMemory()
+  return {
+    id: 'M-10',
+    what: 'memory for the trust state that 1,000 nodes hold about their peers',
+    value: partners,
+    unit: 'MB',
+    least: 100,
+    aim: 50,
+    better: 'lower',
+    references: [],
+    control: { what: 'each node tracks half of the others', value: half },
+  }
+}
+
+/** M-10: memory for the behavioral state of partners. */
+export async function behaviorMemoryMeasure(log: Log): Promise<Measure> {
+  log('M-10: behavioral state …')
+  return {
+    id: 'M-10',
+    what: 'memory for the behavior of 1,000 partners',
+    value: await measurePartners(1000),
+    unit: 'MB',
+    least: 100,
+    aim: 50,
+    better: 'lower',
+    references: [],
+    control: { what: '20,000 partners', value: await measurePartners(20_000) },
+  }
+}
