@@ -1,7 +1,7 @@
 #!/usr/bin/env -S ASKEE=1\_sh\c node
 ':' /*
-# The first line reads twice. On Linux and macOS `env` runs sh, which puts the installed Node in its own place: one process, which
-# gets every signal. On Windows npm's shim skips what looks like a variable and runs node, to which this is a comment.
+# The first line has two readings. On Linux and macOS `env` runs sh, which execs the installed Node, so that one process
+# receives every signal. On Windows npm's shim skips the variable assignment and runs node, for which this is a comment.
 file=$(readlink -f "$0")
 folder=${file%/*}
 while [ -n "$folder" ]; do
@@ -13,12 +13,12 @@ done
 exec node "$file" "$@"
 */
 
-// npm passes a signal on to its shell alone, and nobody passes SIGKILL on: whoever ends what was started means this process too.
+// npm forwards signals only to its shell, and SIGKILL is never forwarded. So stop when the parent process is gone.
 const { npm_lifecycle_event: npm, ASKEE_ENDS_WITH_STARTER: older } = process.env
 if (npm !== undefined || older !== undefined) {
-  const starter = process.ppid
+  const parent = process.ppid
   setInterval(() => {
-    if (process.ppid !== starter || !isRunning(starter)) process.kill(process.pid, 'SIGTERM')
+    if (process.ppid !== parent || !isRunning(parent)) process.kill(process.pid, 'SIGTERM')
   }, 1000).unref()
 }
 

@@ -1,6 +1,6 @@
-// Programs of this checkout, each as one file with all that it imports: half the time to start and two thirds of the memory.
-// `scripts/bundle.ts` makes them beside the dependencies; whatever was changed since runs from its source. An installed package
-// has no sources, but what `scripts/package.ts` made.
+// Runs a program of this checkout from its bundle, which halves the start-up time and saves a third of the memory.
+// `scripts/bundle.ts` writes the bundles to node_modules/.cache. If a source file changed since, the sources run instead.
+// An installed package has no sources, only the output of `scripts/package.ts`.
 import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import module from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -10,20 +10,20 @@ const checkout = fileURLToPath(new URL('../../../', import.meta.url))
 export const cache = fileURLToPath(new URL('../../../node_modules/.cache/askee/', import.meta.url))
 
 /**
- * Runs a program in this process; compiled code is kept for the next time.
+ * Runs a program in this process, with Node's compile cache enabled.
  * @param {string} source path of its main file in the checkout
  */
 export async function run(source) {
   const folder = existsSync(packaged) ? packaged : freshBundle()
   const compiled = folder === undefined ? cache : `${folder}/compiled`
-  if (isOwnFolder(compiled)) module.enableCompileCache(compiled)
+  if (isTrustedFolder(compiled)) module.enableCompileCache(compiled)
   await import(
     pathToFileURL(folder === undefined ? `${checkout}${source}` : `${folder}/${bundled(source)}`).href
   )
 }
 
 /**
- * Name of a program's file in the bundle.
+ * The file name of a program in the bundle.
  * @param {string} source
  */
 export function bundled(source) {
@@ -31,11 +31,11 @@ export function bundled(source) {
 }
 
 /**
- * Whether a file or folder is of this user, of the system or of who owns the checkout, and nobody else can write it: what
- * stands there is run.
+ * Whether code at `path` is safe to run: it belongs to this user, root or the checkout's owner, and no other user can write
+ * it.
  * @param {string} path
  */
-function isOwn(path) {
+function isTrusted(path) {
   if (process.platform === 'win32') return true
   const { uid, mode } = statSync(path)
   const owners = [0, process.geteuid(), statSync(fileURLToPath(import.meta.url)).uid]
@@ -43,41 +43,42 @@ function isOwn(path) {
 }
 
 /**
- * The same of a folder that is made when it is missing.
+ * Like `isTrusted`, for a folder that is created if it is missing.
  * @param {string} path
  */
-function isOwnFolder(path) {
+function isTrustedFolder(path) {
   try {
     mkdirSync(path, { recursive: true, mode: 0o755 })
-    return isOwn(path)
+    return isTrusted(path)
   } catch {
-    // Of a checkout that this user only reads.
+    // The checkout is read-only for this user.
     return false
   }
 }
 
-/** Folder of the bundle, if it was made of the files that stand here now, and by nobody else. */
+/** The bundle's folder, if the bundle matches the current sources and is safe to run. */
 export function freshBundle() {
   try {
     const { root, folder, sources, outputs } = JSON.parse(readFileSync(`${cache}bundle.json`, 'utf8'))
-    if (!isOwn(cache) || !isOwn(`${cache}bundle.json`) || !isOwn(`${cache}${folder}`)) return undefined
-    // The checkout may be a copy of the one that it was made in.
+    if (!isTrusted(cache) || !isTrusted(`${cache}bundle.json`) || !isTrusted(`${cache}${folder}`))
+      return undefined
+    // The bundle contains absolute paths, so it is not valid in a copy of the checkout.
     if (root !== checkout) return undefined
     const isFresh = Object.entries(sources).every(([path, stamp]) => stampOf(path) === stamp)
-    // A file that a power cut left empty is a valid program, which does nothing.
-    const isWhole = Object.entries(outputs).every(
+    // A power cut can leave an empty file, which would be a valid program that does nothing.
+    const isComplete = Object.entries(outputs).every(
       ([name, size]) =>
-        isOwn(`${cache}${folder}/${name}`) && statSync(`${cache}${folder}/${name}`).size === size,
+        isTrusted(`${cache}${folder}/${name}`) && statSync(`${cache}${folder}/${name}`).size === size,
     )
-    return isFresh && isWhole ? `${cache}${folder}` : undefined
+    return isFresh && isComplete ? `${cache}${folder}` : undefined
   } catch {
     return undefined
   }
 }
 
 /**
- * What changes when a file does.
- * @param {string} path below the checkout
+ * The size and modification time of a file, for detecting changes.
+ * @param {string} path relative to the checkout
  */
 export function stampOf(path) {
   const { size, mtimeMs } = statSync(`${checkout}${path}`)

@@ -1,4 +1,5 @@
-// Where a Node that is too old runs the command (`node askee.js …`, and Windows): the right one as a child, which gets the signals.
+// Used when the command starts on a Node that is too old (`node askee.js …`, and Windows). Runs the installed Node as a
+// child process and forwards signals to it.
 import { spawn } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
@@ -7,7 +8,7 @@ import { dirname, join } from 'node:path'
 export function runOnInstalledNode(args) {
   const env = { ...process.env, ASKEE_ENDS_WITH_STARTER: '1' }
   const child = spawn(installedNode(), args, { stdio: 'inherit', env })
-  // A Ctrl-C reaches both by itself, and a second one would kill.
+  // The terminal sends Ctrl-C to both processes, and a second SIGINT would kill the child.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => {
       if (signal !== 'SIGINT' || !process.stdin.isTTY) child.kill(signal)
@@ -20,7 +21,7 @@ export function runOnInstalledNode(args) {
   })
 }
 
-/** Of the optional package for this system. */
+/** The path of the Node executable in the optional dependency for this platform. */
 function installedNode() {
   const [system, program] = process.platform === 'win32' ? ['win', 'node.exe'] : [process.platform, 'node']
   const name = `node-${system}-${process.arch}`

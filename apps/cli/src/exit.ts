@@ -38,13 +38,12 @@ const BY_CODE: readonly [prefix: string, exit: number][] = [
   ['audit/unknown-profile', EXIT.notFound],
 ]
 
-/** Exit code for an error. */
 export function exitCodeOf(error: unknown): number {
   const code = errorCode(error) ?? ''
   return BY_CODE.find(([prefix]) => code.startsWith(prefix))?.[1] ?? EXIT.failure
 }
 
-/** An error in how the command was called. */
+/** An error for an invalid command line; it gives exit code 2. */
 export function usageError(message: string): AskeeError {
   return new AskeeError('cli/usage', message)
 }

@@ -13,7 +13,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const BIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 
-/** Makes the command think that it runs on a Node that is too old, so that it starts another one. */
+/** Fakes an outdated Node version, so that the command starts the installed Node as a child. */
 const OLD_NODE =
   'data:text/javascript,Object.defineProperty(process,"versions",{value:{...process.versions,node:"20.1.0"}})'
 
@@ -23,7 +23,7 @@ describe('askee agent', () => {
     ['SIGTERM', 'this Node', []],
     ['SIGTERM', 'the Node that an older one starts', ['--import', OLD_NODE]],
   ] as const)(
-    'STO-2 stops cleanly on %s to %s while it starts, and gives its directory back',
+    'STO-2 stops cleanly on %s to %s while it starts, and releases its data directory',
     async (signal, which, options) => {
       const data = join(folder, `${signal} ${which.length}`)
       const more = ['--network', 'local', '--no-mdns', '--log-level', 'silent', '--json']
@@ -32,7 +32,7 @@ describe('askee agent', () => {
       const exited = once(agent, 'exit')
       await expect.poll(() => existsSync(join(data, 'lock')), { timeout: 60_000, interval: 5 }).toBe(true)
       agent.kill(signal)
-      // With the code of an orderly end, not by the signal.
+      // Exit code 0, not death by the signal.
       expect(await exited).toEqual([0, null])
       for (const name of ['audit.db', 'consents.db', 'witness.db']) {
         expect([name, existsSync(join(data, `${name}-wal`))]).toEqual([name, false])
@@ -41,7 +41,7 @@ describe('askee agent', () => {
     },
   )
 
-  it('STO-2 ends when it cannot start, whatever is still open', async () => {
+  it('STO-2 exits after a failed start even if handles are still open', async () => {
     const file = join(folder, 'no folder')
     writeFileSync(file, '')
     const open = ['--import', 'data:text/javascript,setInterval(()=>{},1000)']
@@ -67,7 +67,7 @@ describe('askee agent', () => {
       await once(starter.stdout, 'data')
       expect(() => lockDirectory(data)).toThrow(/in use/)
       starter.kill(signal)
-      // Its output closes with the last process that holds it.
+      // The pipe closes when the last process that holds it exits.
       await once(starter, 'close')
       lockDirectory(data)()
       expect(existsSync(join(data, 'audit.db-wal'))).toBe(false)

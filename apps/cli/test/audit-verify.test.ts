@@ -32,8 +32,8 @@ function verified(change: Partial<AuditVerificationView>): string {
   return verificationText({ ...ALONE, ...change })
 }
 
-describe('what askee audit verify says', () => {
-  it('AUD-1 without any other node: what was verified here, what was not, and what to do', () => {
+describe('the output of askee audit verify', () => {
+  it('AUD-1 without peers, states what was verified, what was not, and what to do', () => {
     const text = verified({})
     expect(text).toContain('NONE REACHED: this node has no peers')
     expect(text).toContain('Verified on this machine alone: all entries, hashes, checkpoints and contents')
@@ -42,7 +42,7 @@ describe('what askee audit verify says', () => {
     expect(text).not.toContain('nothing was changed')
   })
 
-  it('AUD-1 of a log that was cosigned before, when nobody can be asked now, does not say that all is well', () => {
+  it('AUD-1 does not report a cosigned log as confirmed when no witness is reachable', () => {
     const cosigned = { size: 10, at: AT, by: ['a', 'b'] }
     const text = verified({ verdict: 'whole', cosigned })
     expect(text).toContain('the first 10 entries cosigned by 2, last on 2026-11-20')
@@ -61,18 +61,18 @@ describe('what askee audit verify says', () => {
       { asked: 3, answered: 3, witnesses: ['a'] },
       'compared with the checkpoints kept by 1 node of 3 that answered',
     ],
-  ])('AUD-1 tells silence from having nothing: %j', (change, line) => {
+  ])('AUD-1 distinguishes unreachable witnesses from witnesses without a checkpoint: %j', (change, line) => {
     expect(verified(change)).toContain(line)
   })
 
-  it('AUD-1 of a log that was compared with what witnesses keep says so, and no more', () => {
+  it('AUD-1 reports a comparison with the checkpoints of witnesses', () => {
     const cosigned = { size: 12, at: AT, by: ['a'] }
     const text = verified({ verdict: 'whole', cosigned, asked: 1, answered: 1, witnesses: ['a'] })
     expect(text.split('\n').at(-1)).toBe('nothing was changed')
     expect(text).not.toContain('NOT')
   })
 
-  it('AUD-1 names the key to note where no other node has seen the log, and what a noted one proves', () => {
+  it('AUD-1 suggests noting the audit key of an unwitnessed log, and reports what a noted key proves', () => {
     expect(verified({})).toContain(`askee audit verify --key ${KEY}`)
     const early = verified({ sealed: { size: 0, at: null, next: KEY } })
     expect(early).toContain('has sealed nothing yet')
@@ -93,7 +93,7 @@ describe('what askee audit verify says', () => {
   })
 })
 
-it('AUD-1 takes no answer for the proof of a noted key from an agent of version 0.1.0, which passes over keys', async () => {
+it('AUD-1 fails with --key when an agent of version 0.1.0 ignores the key', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-audit-verify-'))
   const socket = join(directory, 'control.sock')
   const former = { ...ALONE, verdict: 'whole', seals: undefined, sealed: undefined, key: undefined }

@@ -21,7 +21,7 @@ const BUNDLE_JS = fileURLToPath(new URL('../bin/bundle.js', import.meta.url))
 let folder: string
 let checkout: string
 
-/** A checkout with one program, bundled: its two forms say which one runs. */
+/** Creates a checkout with one bundled program. The source and the bundle print different texts. */
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'askee-bundle-'))
   checkout = join(folder, 'checkout')
@@ -37,7 +37,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-/** Writes down that the bundle was made of what stands there now. */
+/** Records the current files in the bundle's manifest. */
 function note(root: string): void {
   const script = `
     import { statSync, writeFileSync } from 'node:fs'
@@ -57,18 +57,18 @@ function whatRuns(root = checkout): string {
 }
 
 describe('the bundle of the programs', () => {
-  it('CLI-1 runs as long as nothing was changed, and gives way to the source then', () => {
+  it('CLI-1 is used until a source file changes', () => {
     expect(whatRuns()).toBe('bundle')
     writeFileSync(join(checkout, 'program.ts'), "console.log('newer source')")
     expect(whatRuns()).toBe('newer source')
   })
 
-  it('CLI-1 gives way where a power cut left a file of it empty: that would be a program which does nothing', () => {
+  it('CLI-1 is ignored if one of its files is empty, as after a power cut', () => {
     writeFileSync(join(checkout, 'node_modules/.cache/askee/bundle-1/program.mjs'), '')
     expect(whatRuns()).toBe('source')
   })
 
-  it('CLI-1 gives way where a source is missing, the note is damaged, or there is none', () => {
+  it('CLI-1 is ignored if a source file is missing or the manifest is damaged or missing', () => {
     const cache = join(checkout, 'node_modules/.cache/askee')
     writeFileSync(join(cache, 'bundle.json'), '{"root"')
     expect(whatRuns()).toBe('source')
@@ -77,7 +77,7 @@ describe('the bundle of the programs', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'CLI-1 gives way where another user could have put it: neither it nor compiled code is loaded from there',
+    'CLI-1 is ignored, with the compile cache, if another user could have written it',
     () => {
       const cache = join(checkout, 'node_modules/.cache/askee')
       const places = ['.', 'bundle.json', 'bundle-1', 'bundle-1/program.mjs']
@@ -103,7 +103,7 @@ describe('the bundle of the programs', () => {
     },
   )
 
-  it('CLI-1 gives way in a copy of the checkout: it would load from the place it was made in', () => {
+  it('CLI-1 is ignored in a copy of the checkout', () => {
     const copy = join(folder, 'copy')
     cpSync(checkout, copy, { recursive: true, preserveTimestamps: true })
     expect(whatRuns(copy)).toBe('source')

@@ -17,7 +17,7 @@ const found = (...participants: DiscoveredView['participants']): string =>
   discoveredLines({ domain: 'uni.example', written: null, participants, problems: [] }).join('\n')
 
 describe('what askee discover and askee announce print', () => {
-  it('DIS-1 cuts a long record into strings that DNS takes, without losing a character', () => {
+  it('DIS-1 splits a long TXT record into strings of at most 255 characters', () => {
     const value = 'v=1;'.padEnd(600, 'abc')
     const line = zoneLine({ name: '_askee.uni.example', value })
     const strings = [...line.matchAll(/"([^"]*)"/g)].map(([, text]) => text ?? '')
@@ -25,17 +25,17 @@ describe('what askee discover and askee announce print', () => {
     expect([strings.join(''), strings.map((text) => text.length)]).toEqual([value, [255, 255, 90]])
   })
 
-  it('DIS-2 says who is confirmed and who is not, and how to go on', () => {
+  it('DIS-2 shows which nodes are confirmed, and the command to join', () => {
     expect(found(participant)).toMatch(
       /Confirmed: the website.*\n.*"Reef Atlas" and asks.*count corals\n.*askee join uni\.example$/,
     )
     expect(found({ ...participant, confirmed: false })).toContain('NOT CONFIRMED')
-    // With two of them only the link says which one is meant.
+    // With two invitations, the domain is ambiguous, so the link is shown.
     expect(found(participant, participant)).toContain("askee join 'askee://join/1/x?peer=y'")
     expect(found()).toBe('uni.example names no computer that takes part in Askee.')
   })
 
-  it('DIS-2 lets no domain write lines of its own', () => {
+  it('DIS-2 escapes line breaks in text that a domain publishes', () => {
     const name = 'Lab\n\nConfirmed\u001b[2J'
     const text = found({ ...participant, invitation: { link: 'l', asks: { ...asks, name } } })
     expect(text).toContain('"Lab\\u{a}\\u{a}Confirmed\\u{1b}[2J"')

@@ -14,7 +14,7 @@ function file(name: string, content: string | Uint8Array): string {
 }
 
 describe('a module that the command line names', () => {
-  it('CLI-1 says how to compile WebAssembly text, by its name or by how it begins', async () => {
+  it('CLI-1 recognizes WebAssembly text by name or content and suggests wat2wasm', async () => {
     const text = '(module (func))'
     for (const path of [
       file('task.wat', text),
@@ -36,10 +36,10 @@ describe('a module that the command line names', () => {
     },
   )
 
-  it('CLI-1 takes a module as it is, and names the file that is none', async () => {
+  it('CLI-1 returns a binary module unchanged and rejects other files by name', async () => {
     const binary = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0)
     expect(await readModule(file('task.wasm', binary))).toEqual(binary)
-    // A binary module under a wrong name is a module.
+    // The content decides, not the extension.
     expect(await readModule(file('binary.wat', binary))).toEqual(binary)
     await expect(readModule(file('junk', 'modules'))).rejects.toMatchObject({
       code: 'wasm/malformed',
@@ -58,7 +58,7 @@ describe('a module that the command line names', () => {
     ['native', Buffer.from('7f454c4602010100', 'hex'), /a native executable.*--target=wasm32-wasi/],
     ['query.py', 'print(1)', /a script.*interpreter/],
     ['empty.wasm', '', /it is empty/],
-  ])('CLI-1 says what %s is, and the way to a program', async (name, content, message) => {
+  ])('CLI-1 explains what %s is and how to get a module from it', async (name, content, message) => {
     await expect(readModule(file(name, content))).rejects.toMatchObject({
       code: 'wasm/malformed',
       message: expect.stringMatching(message),

@@ -3,8 +3,8 @@ import { machinesText, policyLines } from '../src/commands/fleet/operator.ts'
 
 const report = { host: 'lab-1', version: '0.1.0', problems: [], policy: 3 }
 
-describe('what an operator reads of a fleet', () => {
-  it('OPS-1 CLI-1 says why a machine does not work, and nothing of one that was removed', () => {
+describe('the output of askee fleet', () => {
+  it('OPS-1 CLI-1 shows why a machine is not working, unless it was removed', () => {
     const machine = { node: '12D3KooWabcdefgh', joined: 0, seen: 0 }
     const waiting = { ...report, state: 'waiting', reason: 'rules/hours' }
     const rows = machinesText([
@@ -17,7 +17,7 @@ describe('what an operator reads of a fleet', () => {
     expect(rows[4]).toMatch(/ never .* \? +0/)
   })
 
-  it('OPS-1 CLI-1 shows a policy as it is typed for the next one', () => {
+  it('OPS-1 CLI-1 prints a policy as the options that would recreate it', () => {
     const policy = { number: 3, at: 0, peers: ['/ip4/127.0.0.1/tcp/1'] }
     const rules = 'metered: work\naway: \x1b[31mfull\n'
     const link = 'askee://join/1/x?peer=a&b'

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it, vi } from 'vitest'
-import { limitWait } from '../src/commands/leave.ts'
+import { limitStandbyWait } from '../src/commands/leave.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-leave-'))
 afterAll(() => {
@@ -10,12 +10,12 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-it('CON-5 REC-1 says once what leaving waits for when a standby may have taken over, and ends in time', () => {
+it('CON-5 REC-1 leave explains a wait for the standby once, and gives up after the time limit', () => {
   vi.useFakeTimers()
   const unsure = join(folder, 'unsure')
   const said: string[] = []
-  const { signal, end } = limitWait(unsure, 'A standby is appointed.', (text) => said.push(text))
-  // A start that takes long for another reason is not ended.
+  const { signal, end } = limitStandbyWait(unsure, 'A standby is appointed.', (text) => said.push(text))
+  // A start that is slow for another reason is not aborted.
   vi.advanceTimersByTime(3_600_000)
   expect([said, signal.aborted]).toEqual([[], false])
 

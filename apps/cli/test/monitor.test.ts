@@ -23,7 +23,7 @@ const episode = {
 const report = { source: 'shop', tier: 3 as const, events: 1000, last: at }
 
 describe('what askee monitor prints', () => {
-  it('MON-4 says who behaves oddly, since when and why, and passes no control characters on', () => {
+  it('MON-4 shows an anomalous source with its start time and reasons, and escapes control characters', () => {
     expect(sourceLines({ ...report, state: 'odd', odd: [episode] })).toEqual([
       'shop: very odd since 2026-12-20 10:05 UTC, last at 2026-12-20 10:15 UTC',
       '  798 events in 5 minutes, usually 11',
@@ -33,7 +33,7 @@ describe('what askee monitor prints', () => {
     ])
   })
 
-  it('MON-4 remembers what was odd before', () => {
+  it('MON-4 lists earlier anomalous episodes', () => {
     const odd = [{ ...episode, isOver: true, evidence: { ...episode.evidence, mixture: 0, newTypes: [] } }]
     expect(sourceLines({ ...report, state: 'usual', odd })).toEqual([
       'shop: as usual',
@@ -41,7 +41,7 @@ describe('what askee monitor prints', () => {
     ])
   })
 
-  it('MON-4 names the first lines that are no events, and counts the others', () => {
+  it('MON-4 lists the first invalid lines and counts the rest', () => {
     const first = [{ line: 7, why: 'it has no "type"' }]
     expect(damageLines({ file: 'a.jsonl', count: 3, first })).toEqual([
       'a.jsonl:7: it has no "type"',

@@ -4,7 +4,7 @@ import { outputCell } from '../src/terminal/output-cell.ts'
 const cell = (text: string): string => outputCell(new TextEncoder().encode(text))
 
 describe('an output in a cell of a table', () => {
-  it('CLI-1 shows text as text, its lines joined, and the rest in hexadecimal, shortened', () => {
+  it('CLI-1 shows text on one line and binary data in hexadecimal, both truncated', () => {
     expect(cell('42\n')).toBe('42')
     expect(cell('a 23\nb 2\r\n')).toBe('a 23⏎b 2')
     expect(cell('x'.repeat(41))).toBe(`${'x'.repeat(40)}…`)

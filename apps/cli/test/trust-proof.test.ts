@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { askee } from '../../../test/e2e/askee.ts'
 
-/** What an agent of version 0.1.0 had against one that said another result than it computed. */
+/** A fraud proof written by version 0.1.0, against a node that reported a result that it did not compute. */
 const PROOF = readFileSync(new URL('fixtures/liar.proof', import.meta.url))
 const LIAR = '12D3KooWQT34jYm8oH4XXZQKTUuS2Vvxmcw2Rnv4jq8whhwMN1nR'
 
-it('CMP-8 shows the proof that a node lied to whoever has no agent', async () => {
+it('CMP-8 trust verify checks a fraud proof without an agent', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-trust-proof-'))
   const [socket, file] = [join(directory, 'control.sock'), join(directory, 'liar.proof')]
   const agent = createServer(({ url }, answer) =>

@@ -7,8 +7,8 @@ const KNOWN: TrustHistoryView = {
   seen: { right: 6, wrong: 0, finished: 6, late: 0, absent: 0, declined: 0 },
 }
 
-describe('what a person reads of a volunteer’s computer', () => {
-  it('TRU-3 CLI-1 says on what evidence: own results, what others saw, a proof', () => {
+describe('the output of askee trust show', () => {
+  it('TRU-3 CLI-1 lists the evidence: own results, reports of peers and a fraud proof', () => {
     const told = (more: Partial<TrustHistoryView>) => trustLines({ ...KNOWN, ...more }).join('\n')
     expect(told({})).toMatch(/^results +6 right, 0 wrong$/m)
     expect(told({})).not.toMatch(/others saw|proof/)

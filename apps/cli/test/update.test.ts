@@ -11,7 +11,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { newKeys, publicKeys } from '../../../packages/updates/test/published.ts'
 import { canInstall, restartOlder } from '../src/update/install.ts'
 import { fileFor, installationOf, installCommand } from '../src/update/installation.ts'
-import { placesOf, prepareNext } from '../src/update/next.ts'
+import { prepareNext, versionFoldersOf } from '../src/update/next.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 const SUDO = process.platform === 'win32' ? '' : 'sudo '
@@ -24,7 +24,7 @@ const update = (...args: string[]) => {
 }
 
 describe('askee update', () => {
-  it('UPD-1 says what the newest version brings, on the command line and to the window', async () => {
+  it('UPD-1 reports the newest version and its notes on the command line and to the dashboard', async () => {
     const folder = join(home, 'repository')
     const keys = newKeys()
     const workshop = { folder, keys, now: systemClock.now() }
@@ -64,13 +64,13 @@ describe('askee update', () => {
       await expect.poll(async () => (await client.updates()).newest, { timeout: 60_000 }).toEqual(newest)
       expect(await client.lookForUpdates('never')).toMatchObject({ look: 'never', newest: null })
 
-      // It is as new as its own files: to start it again would change nothing.
+      // The agent already runs the installed version, so a restart would change nothing.
       const one = { client, data: join(home, 'agent') }
       await expect(restartOlder(installationOf(MAIN), one, '99.0.0')).rejects.toMatchObject({
         code: 'update/older-agent',
       })
       expect(await restartOlder(installationOf(MAIN), one, '0.0.1')).toBe(false)
-      // Nor does it end where it could not open its data again.
+      // The agent also refuses to restart if it could not unlock its data afterwards.
       rmSync(passphraseFile)
       await expect(client.restart()).rejects.toMatchObject({ code: 'agent/secret-file' })
       expect(JSON.stringify(await client.state())).not.toContain('stop/restart')
@@ -80,7 +80,7 @@ describe('askee update', () => {
   })
 
   it.runIf(process.getuid?.() === 0)(
-    'UPD-1 OPS-1 leaves nothing of root in the folder of a service, and has root install (needs root)',
+    'UPD-1 OPS-1 as root, writes nothing into the directory of a service user and prints the install command (needs root)',
     () => {
       const [data, own] = [join(home, 'service'), join(home, 'of-root')]
       mkdirSync(data)
@@ -101,8 +101,8 @@ describe('askee update', () => {
     },
   )
 
-  it('UPD-1 leaves nothing beside the installed version when the next one cannot be prepared', async () => {
-    const places = placesOf(join(home, 'prefix/askee/lib/apps/cli'))
+  it('UPD-1 removes the staged files when the new version cannot be prepared', async () => {
+    const places = versionFoldersOf(join(home, 'prefix/askee/lib/apps/cli'))
     mkdirSync(places.installed, { recursive: true })
     mkdirSync(join(home, 'package'))
     writeFileSync(join(home, 'package/package.json'), '{}')
@@ -120,11 +120,14 @@ describe('askee update', () => {
       'install the new app as you installed this one',
     ],
     ['checkout/apps/cli', undefined, 'git pull && npm ci'],
-  ])('UPD-1 fits how Askee was installed: %s', (path, file, command) => {
-    mkdirSync(join(home, path, 'bin'), { recursive: true })
-    writeFileSync(join(home, path, 'bin/askee.js'), '')
-    const installation = installationOf(join(home, path, 'bin/askee.js'))
-    expect(fileFor(installation, '1.2.3')).toBe(file)
-    expect(installCommand(installation, 'FILE')).toBe(command)
-  })
+  ])(
+    'UPD-1 chooses the release file and install command for an installation at %s',
+    (path, file, command) => {
+      mkdirSync(join(home, path, 'bin'), { recursive: true })
+      writeFileSync(join(home, path, 'bin/askee.js'), '')
+      const installation = installationOf(join(home, path, 'bin/askee.js'))
+      expect(fileFor(installation, '1.2.3')).toBe(file)
+      expect(installCommand(installation, 'FILE')).toBe(command)
+    },
+  )
 })

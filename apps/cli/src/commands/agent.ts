@@ -8,7 +8,7 @@ import { EXIT } from '../exit.ts'
 import { asTyped } from '../terminal/hints.ts'
 import { makeStdoutOptional, printData, printJson, printNote } from '../terminal/output.ts'
 import { builtInRoot, installationOf } from '../update/installation.ts'
-import { startAgain } from '../update/restart.ts'
+import { restartAgent } from '../update/restart.ts'
 import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from './device-key.ts'
 import { addresses, decimal, defaultDataDirectory, executorOption, integer } from './options.ts'
 
@@ -33,7 +33,7 @@ export interface RunOptions extends DeviceKeyOptions {
   json?: boolean
 }
 
-/** `askee agent`: runs a node in the foreground until it is told to stop. */
+/** `askee agent`: runs a node in the foreground until a signal or a client stops it. */
 export function agentCommand(): Command {
   return deviceKeyOptions(new Command('agent'))
     .description('run a node; it computes for nobody until you grant a consent')
@@ -102,21 +102,20 @@ export function agentCommand(): Command {
     .action(runAgent)
 }
 
-/** `askee update`, where this Askee knows whose releases to trust. */
+/** The command line of `askee update`, if this installation includes a trusted root for releases. */
 function updaterOf(program = ''): Pick<AgentInit, 'updater'> {
   const hasRoot = program !== '' && builtInRoot(installationOf(program).command) !== undefined
   return hasRoot ? { updater: [process.execPath, program, 'update'] } : {}
 }
 
-/** A variable that says no, or nothing, must not take the computer from its person. */
+/** Whether `--unattended` or `ASKEE_UNATTENDED` is set. An empty value, `0`, `no`, `off` and `false` count as unset. */
 export function isUnattended({ unattended }: Pick<RunOptions, 'unattended'>, variable = ''): boolean {
   return unattended === true || !/^(?:|0|no|off|false)$/i.test(variable.trim())
 }
 
 /**
- * Large inputs and results pass as buffers outside the heap. They are freed by the quick collection of the young heap, which comes
- * when that is full; otherwise by the slow one of everything. With a young heap of 1 MiB that does not grow, a result of 1 MiB takes
- * half the processor time, and the agent less memory.
+ * Large inputs and results are buffers outside the heap. The cheap minor GC frees them only if it runs often; otherwise a
+ * full GC has to. Keeping the young generation at 1 MiB halves the CPU time of a 1 MiB result and reduces memory use.
  */
 function keepYoungHeapSmall(): void {
   setFlagsFromString('--semi-space-growth-factor=1')
@@ -125,10 +124,10 @@ function keepYoungHeapSmall(): void {
 async function runAgent(options: RunOptions): Promise<void> {
   keepYoungHeapSmall()
   makeStdoutOptional()
-  // Nothing that this process makes is for others to read.
+  // Files of the agent are private to its user.
   process.umask(0o077)
   const lifeline = options.lifeline === true ? process.stdin : undefined
-  const told = stopSignal(lifeline)
+  const stopping = stopSignal(lifeline)
   const { DEFAULT_INIT, hasPublicAddress, startAgent, tryData } = await import('@askee/agent')
   const init: AgentInit = {
     ...DEFAULT_INIT,
@@ -156,14 +155,14 @@ async function runAgent(options: RunOptions): Promise<void> {
   }
   let agent: Agent
   try {
-    agent = await startAgent(init, {}, told)
+    agent = await startAgent(init, {}, stopping)
   } catch (error) {
-    if (!told.aborted) return endWith(error)
+    if (!stopping.aborted) return rethrowAndExit(error)
     printNote('stopped before it was ready')
-    // As after an orderly stop: whoever told it to stop has what was asked for.
+    // The stop was requested, so this is a success.
     process.exit(EXIT.ok)
   }
-  // Node keeps compiled code when it ends; agents that are started next to this one want it now.
+  // Node writes its compile cache only at exit, but agents that start beside this one can use it now.
   flushCompileCache()
   for (const problem of agent.listenProblems ?? [])
     printNote(`warning: ${problem} Choose another address with --listen.`)
@@ -182,44 +181,50 @@ async function runAgent(options: RunOptions): Promise<void> {
       'this machine has a public address: with --relay it helps nodes behind routers reach each other',
     )
   }
-  const request = await untilTold(agent.stopRequested, lifeline, told)
-  await agent.stop().catch(endWith)
-  if (request === 'restart') await startAgain(options.data)
-  // libp2p leaves timers behind that would keep a stopped agent's process for two seconds.
+  const request = await waitForStop(agent.stopRequested, lifeline, stopping)
+  await agent.stop().catch(rethrowAndExit)
+  if (request === 'restart') await restartAgent(options.data)
+  // libp2p leaves timers that would keep the process alive for two more seconds.
   process.exit()
 }
 
-/** Has the error told, then ends the process: what a failed start or stop left open would keep it alive, and nobody could start another. */
-function endWith(error: unknown): never {
+/**
+ * Rethrows `error` for reporting, then exits. Handles that a failed start or stop left open would keep the process alive
+ * and block the next agent.
+ */
+function rethrowAndExit(error: unknown): never {
   setImmediate(() => process.exit())
   throw error
 }
 
 /**
- * Aborted by SIGINT, SIGTERM or the end of the lifeline: from now on, so also while an agent starts. A second signal ends the
- * process as if nobody listened.
+ * A signal that is aborted by SIGINT, SIGTERM or the end of `lifeline`, including while the agent starts. A second SIGINT
+ * or SIGTERM kills the process.
  */
 export function stopSignal(lifeline?: NodeJS.ReadStream): AbortSignal {
-  const told = new AbortController()
-  const stop = (): void => told.abort(new AskeeError('cli/stopped', 'told to stop'))
+  const stopping = new AbortController()
+  const stop = (): void => stopping.abort(new AskeeError('cli/stopped', 'told to stop'))
   process.once('SIGINT', stop)
   process.once('SIGTERM', stop)
   lifeline?.once('end', stop).once('error', stop).resume()
-  return told.signal
+  return stopping.signal
 }
 
-/** Resolves when told to stop, or on a request. */
-export async function untilTold(
+/** Resolves when a signal or a client of the control API requests a stop or restart. */
+export async function waitForStop(
   stopRequested: Agent['stopRequested'],
   lifeline?: NodeJS.ReadStream,
-  told: AbortSignal = stopSignal(lifeline),
+  stopping: AbortSignal = stopSignal(lifeline),
 ): Promise<'stop' | 'restart'> {
   const request = await new Promise<'stop' | 'restart'>((resolve) => {
-    told.addEventListener('abort', () => resolve('stop'), { once: true })
-    if (told.aborted) resolve('stop')
+    stopping.addEventListener('abort', () => resolve('stop'), { once: true })
+    if (stopping.aborted) resolve('stop')
     void stopRequested.then(resolve)
   })
   // An open pipe would keep the process alive after its agent.
   if (request === 'stop') lifeline?.destroy()
   return request
 }
+
+/** The former name, which `simulate/faults/main.ts` still imports. */
+export { waitForStop as untilTold }

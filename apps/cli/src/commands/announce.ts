@@ -16,9 +16,9 @@ interface AnnounceOptions extends AgentOptions {
 }
 
 /** Longest string in a TXT record (RFC 1035, section 3.3). */
-const MAX_STRING = 255
+const MAX_TXT_STRING_LENGTH = 255
 
-/** `askee announce`: what a domain publishes, so that this node is found by its name. */
+/** `askee announce`: prints the records that a domain must publish so that others can find this node by its name. */
 export function announceCommand(): Command {
   return agentOptions(new Command('announce'))
     .description('print what your domain has to publish, so that others find this computer by its name')
@@ -66,13 +66,13 @@ async function announce(domain: string, options: AnnounceOptions): Promise<void>
   printNote(asTyped(`Then check the result: askee announce ${announcement.domain} --check`))
 }
 
-/** A record as zone files have it. */
+/** Formats a TXT record as a line of a DNS zone file. */
 export function zoneLine({ name, value }: AnnouncementView['record']): string {
-  const strings = value.match(new RegExp(`.{1,${MAX_STRING}}`, 'g')) ?? []
+  const strings = value.match(new RegExp(`.{1,${MAX_TXT_STRING_LENGTH}}`, 'g')) ?? []
   return `${name}. 3600 IN TXT ${strings.map((text) => `"${text}"`).join(' ')}`
 }
 
-/** Lines of other computers stay; the last one of this computer gives way. */
+/** Replaces this node's line in the file and keeps the lines of other nodes. */
 async function writeLine(path: string, { node, file }: AnnouncementView): Promise<void> {
   try {
     const before = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {

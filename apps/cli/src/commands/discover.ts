@@ -6,6 +6,7 @@ import { count } from '../terminal/count.ts'
 import { asTyped } from '../terminal/hints.ts'
 import { printable, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
+import { utcMinute } from '../terminal/utc-minute.ts'
 import { type AgentOptions, agentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
 
@@ -14,7 +15,7 @@ interface DiscoverOptions extends AgentOptions {
   forget?: boolean
 }
 
-/** `askee discover`: who takes part for a domain. */
+/** `askee discover`: looks up the nodes and invitations that a domain publishes. */
 export function discoverCommand(): Command {
   return agentOptions(new Command('discover'))
     .description('look up the computers and invitations that a domain publishes')
@@ -54,15 +55,11 @@ function watchedText(watched: readonly WatchedDomainView[]): string {
   if (watched.length === 0) return 'no domain is watched'
   return formatTable(
     ['domain', 'asked again', 'without answer'].map((title) => ({ title, align: 'left' as const })),
-    watched.map(({ domain, next, misses }) => [
-      domain,
-      `${new Date(next).toISOString().slice(0, 16).replace('T', ' ')} UTC`,
-      count(misses, 'time'),
-    ]),
+    watched.map(({ domain, next, misses }) => [domain, utcMinute(next), count(misses, 'time')]),
   )
 }
 
-/** What a domain says, in plain words. */
+/** Formats the nodes and invitations of a domain for the terminal. */
 export function discoveredLines({ domain, written, participants }: DiscoveredView): string[] {
   const inviting = participants.filter(({ invitation }) => invitation !== null)
   return [
@@ -99,7 +96,7 @@ function invitationLines(
   ]
 }
 
-/** What was refused, one line each with its code. */
+/** Formats each rejected record as one line with its error code. */
 export function problemLines({ problems }: Pick<DiscoveredView, 'problems'>): string[] {
   return problems.map(
     ({ source, code, text }) => `${source === 'dns' ? 'DNS' : 'Website'}: ${code}: ${printable(text)}`,

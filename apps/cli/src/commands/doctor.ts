@@ -30,37 +30,37 @@ interface DoctorOptions {
 
 interface Diagnosis {
   readonly node: { readonly version: string; readonly platform: string; readonly arch: string }
-  /** Of the running agent, else of one that would be started now; null when none can be. */
+  /** The running agent's executor, or else the one that an agent would choose now; null if none works. */
   readonly executor: StatusView['executor'] | null
-  /** Every engine there is, and what runs it best here. A node takes one of them. */
-  readonly engines: readonly EngineFound[]
+  /** Each engine with the strongest containment available for it here. An agent uses one of them. */
+  readonly engines: readonly EngineStatus[]
   /** Why there is no executor. */
   readonly problem: string | null
-  /** Layers that are missing, and what would bring them. */
+  /** Missing containment layers, each with a remedy. */
   readonly missing: readonly { readonly name: string; readonly detail: string; readonly remedy: string }[]
   readonly dataDirectory: { readonly path: string; readonly state: string }
   readonly agent: { readonly node: string; readonly peers: number } | null
-  /** What keeps an agent from starting or working here, each with its remedy. */
+  /** Problems that keep an agent from starting or working here, each with a remedy. */
   readonly hindrances: readonly Hindrance[]
 }
 
-interface EngineFound {
+interface EngineStatus {
   readonly engine: 'wasmtime' | 'v8'
-  /** The option of `askee agent` that takes it. */
+  /** The value of `askee agent --executor` that selects this engine. */
   readonly policy: ExecutorPolicy
   readonly version: string | null
   readonly tier: string | null
-  /** Why it is not there; null when it is. */
+  /** Why the engine is unavailable; null if it is available. */
   readonly problem: string | null
 }
 
-/** What a person wants to know first. */
+/** A one-line summary of each containment tier. */
 const PROTECTION: Readonly<Record<string, string>> = {
   contained: 'the operating system keeps tasks from your files and from the network',
   process: 'only the JavaScript engine keeps tasks from your files: agree only for people you trust',
 }
 
-/** `askee doctor`: what holds a task on this machine, what is missing, and what would bring it. */
+/** `askee doctor`: reports how tasks are contained on this machine, which layers are missing, and how to add them. */
 export function doctorCommand(): Command {
   return new Command('doctor')
     .description('say what protects this machine from tasks, what is missing, and how to get it')
@@ -82,21 +82,21 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
   const status = await controlClient(options)
     .status()
     .catch((error: unknown) => {
-      // That none runs is no fault.
+      // A stopped agent is not a problem.
       const code = errorCode(error) ?? 'cli/internal'
       if (code !== 'client/unreachable') refusal = { code, text: (error as Error).message }
       return null
     })
   const { data: dataDirectory, control } = options
-  const place = { dataDirectory, ...(control === undefined ? {} : { controlSocket: control }) }
-  const found = findHindrances(place, status === null ? 'none' : 'answers')
+  const location = { dataDirectory, ...(control === undefined ? {} : { controlSocket: control }) }
+  const found = findHindrances(location, status === null ? 'none' : 'answers')
   const probed = status === null ? await probe(options.executor) : status.executor
   const executor = typeof probed === 'string' ? null : probed
   const missing = (executor?.report ?? []).filter((layer) => layer.state === 'missing')
   return {
     node: { version: process.version, platform: process.platform, arch: process.arch },
     executor,
-    engines: await enginesHere(),
+    engines: await probeEngines(),
     problem: typeof probed === 'string' ? probed : null,
     missing: missing.map(({ name, detail }) => ({ name, detail, remedy: remedyFor(name) })),
     dataDirectory: { path: options.data, state: await stateOf(options.data) },
@@ -105,7 +105,7 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
   }
 }
 
-/** What an agent would run tasks on if it were started now, or why it could not. */
+/** Starts an executor and returns its description, or the reason why it failed. */
 async function probe(policy: ExecutorPolicy): Promise<StatusView['executor'] | string> {
   const { chooseExecutor } = await import('@askee/sandbox')
   const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
@@ -120,9 +120,9 @@ async function probe(policy: ExecutorPolicy): Promise<StatusView['executor'] | s
   }
 }
 
-/** V8 is always there: it runs this program. */
-async function enginesHere(): Promise<EngineFound[]> {
-  const found: EngineFound[] = []
+/** Probes both engines. V8 is always installed, because it runs this program. */
+async function probeEngines(): Promise<EngineStatus[]> {
+  const found: EngineStatus[] = []
   for (const [engine, policy] of [
     ['wasmtime', 'native'],
     ['v8', 'v8'],
@@ -191,7 +191,7 @@ function printDiagnosis(diagnosis: Diagnosis): void {
   }
 }
 
-function engineLines(engines: readonly EngineFound[]): string[] {
+function engineLines(engines: readonly EngineStatus[]): string[] {
   return engines.map(({ engine, policy, version, tier, problem }, i) => {
     const head = i === 0 ? 'engines' : ''
     const what =

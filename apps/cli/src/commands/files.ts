@@ -5,8 +5,8 @@ import { usageError } from '../exit.ts'
 import { BUILDS } from './new.ts'
 
 /**
- * The bytes of a file that the command line names.
- * @throws AskeeError `cli/usage` saying which file and why not
+ * Reads a file that the command line names.
+ * @throws AskeeError `cli/usage` with the path and the cause
  */
 export async function readNamedFile(path: string): Promise<Uint8Array> {
   try {
@@ -30,7 +30,7 @@ export async function writeNamedFile(path: string, content: string | Uint8Array)
 export function cannotRead(path: string, error: unknown): AskeeError {
   const { code } = error as NodeJS.ErrnoException
   const why =
-    // What Node makes of other encodings is the name of no file.
+    // Node decodes arguments as UTF-8, so a name in another encoding matches no file.
     code === 'ENOENT' && path.includes('\u{fffd}')
       ? 'its name is not in UTF-8. Rename it'
       : code === 'ENOENT'
@@ -44,8 +44,8 @@ export function cannotRead(path: string, error: unknown): AskeeError {
 const MAGIC = [0x00, 0x61, 0x73, 0x6d]
 
 /**
- * A WebAssembly module that the command line names, in its binary form.
- * @throws AskeeError `cli/usage`, also for the text form, with the command that compiles it; `wasm/malformed` for anything else
+ * Reads a binary WebAssembly module that the command line names.
+ * @throws AskeeError `cli/usage` if it is unreadable or in the text format; `wasm/malformed` for any other content
  */
 export async function readModule(path: string): Promise<Uint8Array> {
   const bytes = await readNamedFile(path)
@@ -57,10 +57,13 @@ export async function readModule(path: string): Promise<Uint8Array> {
       `${path} is WebAssembly text; nodes run the binary form. Make it with: npx wat2wasm ${shellWord(path)} -o ${shellWord(binary)}`,
     )
   }
-  throw new AskeeError('wasm/malformed', `${path} is not a WebAssembly module: ${whatInstead(path, bytes)}`)
+  throw new AskeeError(
+    'wasm/malformed',
+    `${path} is not a WebAssembly module: ${explainNonModule(path, bytes)}`,
+  )
 }
 
-const COMPILED: Readonly<Record<string, keyof typeof BUILDS>> = {
+const LANGUAGE_BY_EXTENSION: Readonly<Record<string, keyof typeof BUILDS>> = {
   '.c': 'c',
   '.cc': 'cpp',
   '.cpp': 'cpp',
@@ -68,15 +71,15 @@ const COMPILED: Readonly<Record<string, keyof typeof BUILDS>> = {
   '.rs': 'rust',
   '.go': 'go',
 }
-/** How programs for Linux, Windows and macOS begin. In hexadecimal. */
-const NATIVE = ['7f454c46', '4d5a', 'cffaedfe', 'cafebabe']
+/** Magic bytes of Linux, Windows and macOS executables, in hexadecimal. */
+const NATIVE_MAGIC = ['7f454c46', '4d5a', 'cffaedfe', 'cafebabe']
 
-/** What a person took for a program, and the way from there to one. */
-function whatInstead(path: string, bytes: Uint8Array): string {
+/** Explains what a file is instead of a module, and how to get a module from it. */
+function explainNonModule(path: string, bytes: Uint8Array): string {
   const { name, ext } = parse(path)
-  const language = COMPILED[ext.toLowerCase()]
+  const language = LANGUAGE_BY_EXTENSION[ext.toLowerCase()]
   if (bytes.byteLength === 0) return 'it is empty'
-  if (NATIVE.some((start) => Buffer.from(bytes.subarray(0, 4)).toString('hex').startsWith(start)))
+  if (NATIVE_MAGIC.some((start) => Buffer.from(bytes.subarray(0, 4)).toString('hex').startsWith(start)))
     return `it is a native executable. Compile its source for WASI: ${BUILDS.c}, or as docs/programs.md says for other languages`
   if (language !== undefined) {
     const build = BUILDS[language].replace(/task\.wasm|\S+$/g, (word) =>

@@ -17,7 +17,7 @@ interface MeasureOptions {
   readonly executor: ExecutorPolicy
 }
 
-/** `askee interference`: whether a person feels the work. */
+/** `askee interference`: measures whether tasks slow down the user's programs. */
 export function interferenceCommand(): Command {
   return new Command('interference')
     .description('find out whether the work of Askee slows down the other programs of this computer')
@@ -46,7 +46,7 @@ async function measure({ quick, json, executor }: MeasureOptions): Promise<void>
   const report = await measureInterference({ ...plan, executor }, interrupted.signal, (round) =>
     printNote(`${round} of ${plan.rounds} rounds`),
   ).catch((error: unknown) => {
-    // A Ctrl-C reaches the agents too: whatever fails after it is the interruption.
+    // Ctrl-C also stops the agents, so any later error is reported as the interruption.
     throw interrupted.signal.aborted ? interrupted.signal.reason : error
   })
   if (json === true) printJson(report)
@@ -72,7 +72,7 @@ const VERDICTS: Readonly<Record<MeasuredInterference['verdict'], string>> = {
   inconclusive: 'INCONCLUSIVE: this run proves nothing.',
 }
 
-/** What each condition adds to the time of each foreground; of the interval its ends. */
+/** Formats the confidence interval of each workload's slowdown under each condition, and the verdict. */
 export function interferenceText({ conditions, verdict, reason, limit }: MeasuredInterference): string {
   const [first] = conditions
   const foregrounds = (first?.rows ?? []).filter(({ statistic }) => statistic === 'median')

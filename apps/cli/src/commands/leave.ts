@@ -18,15 +18,15 @@ interface LeaveOptions {
   json?: boolean
 }
 
-/** So long it is waited until every requester has heard that its consent ended; others learn it from the mesh. */
-const PATIENCE_MS = 10_000
-/** So long an agent takes at most to end when its socket is gone: on a busy machine, with much to close. */
-const ENDING_MS = 120_000
-const LOOK_PERIOD_MS = 200
-/** Twice what an agent needs that reaches its places, with a standby as `askee recovery appoint` appoints it. */
+/** How long to wait for requesters to confirm that their consents ended. The others learn it from the mesh. */
+const CONFIRMATION_TIMEOUT_MS = 10_000
+/** How long an agent on a busy machine may need to release its directory after it closes its socket. */
+const SHUTDOWN_TIMEOUT_MS = 120_000
+const POLL_INTERVAL_MS = 200
+/** Twice the time that an agent with default standby settings needs to start if its backup targets are reachable. */
 const STANDBY_MINUTES = 10
 
-/** `askee leave`: everything that a person wants done before Askee is removed. */
+/** `askee leave`: ends all consents, stops the agent and optionally erases its data, typically before uninstalling. */
 export function leaveCommand(): Command {
   return new Command('leave')
     .description('end all consents, tell the mesh, and stop the agent, for instance before you remove Askee')
@@ -40,7 +40,7 @@ export function leaveCommand(): Command {
 
 async function leave(options: LeaveOptions, command: Command): Promise<void> {
   const directory = options.data
-  const isRunning = await answers(controlClient(options))
+  const isRunning = await isReachable(controlClient(options))
   const isDefaultDirectory = command.getOptionValueSource('data') === 'default'
   await assertOneAgent(options, isRunning, isDefaultDirectory)
   const { isDataDirectory } = await import('@askee/agent')
@@ -61,7 +61,7 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
     ended = await endConsents(options)
   } catch (error) {
     if (options.erase !== true) throw error
-    // Damaged data, or a key that is not there, must not keep a person from deleting it all.
+    // Damaged data or a missing key must not prevent erasure.
     ended = { consents: 0, told: 0, failure: errorText(error) }
   }
   const left = options.erase === true ? await erase(directory) : []
@@ -80,7 +80,7 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
     printNote(`${directory} was kept, because it has files that Askee did not create: ${left.join(', ')}`)
 }
 
-/** A socket names no data directory: what another agent keeps must not be ended or deleted for it. */
+/** `--control` does not identify a data directory, so this guards against stopping one agent and erasing another's data. */
 async function assertOneAgent(
   options: LeaveOptions,
   isRunning: boolean,
@@ -88,7 +88,7 @@ async function assertOneAgent(
 ): Promise<void> {
   const { control, data, erase } = options
   if (control === undefined) return
-  // Says that nobody answers there.
+  // Throws `client/unreachable`.
   if (!isRunning && isDefaultDirectory) await controlClient(options).consents()
   if (!isRunning || erase !== true) return
   const { isInUse } = await import('@askee/agent')
@@ -101,7 +101,7 @@ async function assertOneAgent(
 interface Ended {
   readonly consents: number
   readonly told: number
-  /** Why no agent could end them. */
+  /** Why the consents could not be ended. */
   readonly failure?: string
 }
 
@@ -109,7 +109,7 @@ async function endConsents(options: LeaveOptions): Promise<Ended> {
   const { client, stop } = await agentFor(options)
   await dismissStandby(client)
   const { consents } = await client.revokeAll('leaving')
-  const told = await heard(
+  const told = await countConfirmations(
     client,
     consents.flatMap(({ tokens }) => tokens.slice(0, 1)),
   )
@@ -117,12 +117,12 @@ async function endConsents(options: LeaveOptions): Promise<Ended> {
   return { consents: consents.length, told }
 }
 
-/** It would bring back what ends here. */
+/** A standby would otherwise restore the node with its consents. */
 async function dismissStandby(client: ControlClient): Promise<void> {
   try {
     await client.dismissStandby()
   } catch (error) {
-    // An agent of an earlier version knows of none.
+    // Older agents have no standby route.
     if (['recovery/no-standby', 'control/not-found'].includes(errorCode(error) ?? '')) return
     printNote(
       `Stop the standby of this node, or it will bring the node back. It could not be notified: ${errorText(error)}`,
@@ -136,20 +136,20 @@ interface ReachedAgent {
   readonly stop: () => Promise<void>
 }
 
-/** The agent that runs, or one that is started for this alone: only an agent can tell the others. */
+/** Connects to the running agent or starts a temporary one, because only an agent can notify the requesters. */
 async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
   const client = controlClient(options)
-  if (await answers(client)) {
+  if (await isReachable(client)) {
     return {
       client,
       async stop() {
         await client.stop()
-        while (await answers(client)) await systemTimers.sleep(LOOK_PERIOD_MS)
+        while (await isReachable(client)) await systemTimers.sleep(POLL_INTERVAL_MS)
       },
     }
   }
   const { agentPaths, DEFAULT_INIT, startAgent, waiting } = await import('@askee/agent')
-  const wait = limitWait(agentPaths(options.data).unsure, waiting(options.data).message, printNote)
+  const wait = limitStandbyWait(agentPaths(options.data).unsure, waiting(options.data).message, printNote)
   try {
     const init = {
       ...DEFAULT_INIT,
@@ -165,23 +165,24 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
 }
 
 /**
- * An agent with a standby starts when it knows that this did not take over, which may be never.
- * @param unsure file that is there meanwhile
- * @param why what it waits for, and what a person can do
- * @returns a signal that ends the start after some minutes of that
+ * An agent with a standby starts only once it knows that the standby did not take over, which may be never. This limits
+ * that wait.
+ * @param unsure the marker file that exists while the agent waits
+ * @param why the explanation, printed once when the wait begins
+ * @returns a signal that aborts the start after {@link STANDBY_MINUTES} of waiting
  */
-export function limitWait(
+export function limitStandbyWait(
   unsure: string,
   why: string,
-  tell: (text: string) => void,
+  notify: (text: string) => void,
 ): { readonly signal: AbortSignal; readonly end: () => void } {
   const over = new AbortController()
   let since: number | undefined
-  const end = systemTimers.every(LOOK_PERIOD_MS, () => {
+  const end = systemTimers.every(POLL_INTERVAL_MS, () => {
     if (!existsSync(unsure)) return
     const now = systemClock.monotonic()
     if (since === undefined)
-      tell(
+      notify(
         asStarted(
           `${why}\nThis command waits ${STANDBY_MINUTES} minutes at most; run that command in another terminal meanwhile.`,
         ),
@@ -198,7 +199,7 @@ export function limitWait(
   return { signal: over.signal, end }
 }
 
-async function answers(client: ControlClient): Promise<boolean> {
+async function isReachable(client: ControlClient): Promise<boolean> {
   try {
     await client.consents()
     return true
@@ -208,29 +209,29 @@ async function answers(client: ControlClient): Promise<boolean> {
   }
 }
 
-/** How many of the consents' requesters have confirmed that they ended, when all have or the patience is over. */
-async function heard(client: ControlClient, tokens: readonly string[]): Promise<number> {
-  const giveUp = systemClock.monotonic() + PATIENCE_MS
+/** Waits until all requesters have confirmed the end of their consents, or until the timeout. Returns how many have. */
+async function countConfirmations(client: ControlClient, tokens: readonly string[]): Promise<number> {
+  const deadline = systemClock.monotonic() + CONFIRMATION_TIMEOUT_MS
   for (;;) {
     const history = await client.consentHistory()
     const told = new Set(history.filter(({ act }) => act === 'told').map(({ consent }) => consent))
     const confirmed = tokens.filter((token) => told.has(token)).length
-    if (confirmed === tokens.length || systemClock.monotonic() > giveUp) return confirmed
-    await systemTimers.sleep(LOOK_PERIOD_MS)
+    if (confirmed === tokens.length || systemClock.monotonic() > deadline) return confirmed
+    await systemTimers.sleep(POLL_INTERVAL_MS)
   }
 }
 
-/** The directory is free a moment after the socket is gone. */
+/** Retries, because the agent releases the directory shortly after it closes its socket. */
 async function erase(directory: string): Promise<string[]> {
   const { eraseData } = await import('@askee/agent')
-  const giveUp = systemClock.monotonic() + ENDING_MS
+  const deadline = systemClock.monotonic() + SHUTDOWN_TIMEOUT_MS
   for (let attempt = 1; ; attempt++) {
     try {
       return eraseData(directory)
     } catch (error) {
-      if (errorCode(error) !== 'store/in-use' || systemClock.monotonic() > giveUp) throw error
+      if (errorCode(error) !== 'store/in-use' || systemClock.monotonic() > deadline) throw error
       if (attempt === 10) printNote(`waiting for the agent that uses ${directory} to stop`)
-      await systemTimers.sleep(LOOK_PERIOD_MS)
+      await systemTimers.sleep(POLL_INTERVAL_MS)
     }
   }
 }

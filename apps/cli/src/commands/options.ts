@@ -7,19 +7,19 @@ import envPaths from 'env-paths'
 import type { ZodNumber } from 'zod'
 import { normalizePath } from '../paths.ts'
 
-/** Where an agent keeps its things when nothing else is said. */
+/** The data directory that is used without `--data`. */
 export function defaultDataDirectory(): string {
   return envPaths('askee', { suffix: '' }).data
 }
 
-/** The control socket named by the options of a command, or the default agent's. */
+/** A client for the agent that `--control` or `--data` selects, or else for the default agent. */
 export function controlClient(options: { control?: string; data?: string }): ControlClient {
   return createControlClient(
     options.control ?? join(options.data ?? normalizePath(defaultDataDirectory()), 'control.sock'),
   )
 }
 
-/** Parser of a whole number in a range, for option arguments. */
+/** An argument parser for an integer from `min` to `max`. */
 export function integer(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
@@ -30,7 +30,7 @@ export function integer(min: number, max: number): (text: string) => number {
   }
 }
 
-/** Parser of a decimal number in a range, for option arguments. */
+/** An argument parser for a decimal number from `min` to `max`. */
 export function decimal(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
@@ -41,20 +41,18 @@ export function decimal(min: number, max: number): (text: string) => number {
   }
 }
 
-/** Parser of a number that a schema takes, for option arguments. */
+/** An argument parser for a number that satisfies `schema`. */
 export function within(schema: ZodNumber): (text: string) => number {
   return (text) => {
     const value = text.trim() === '' ? Number.NaN : Number(text)
     if (schema.safeParse(value).success) return value
-    const [least, most] = [schema.minValue ?? 0, schema.maxValue ?? 0]
-    const from = schema.safeParse(least).success
-      ? `from ${least} to ${most}`
-      : `above ${least}, ${most} at most`
+    const [min, max] = [schema.minValue ?? 0, schema.maxValue ?? 0]
+    const from = schema.safeParse(min).success ? `from ${min} to ${max}` : `above ${min}, ${max} at most`
     throw new InvalidArgumentError(`expected a ${schema.format === 'safeint' ? 'whole ' : ''}number ${from}`)
   }
 }
 
-/** Parser of a list with commas whose items come from a fixed set; repeated options add up. */
+/** An argument parser for a comma-separated list of `allowed` values. Repeated options accumulate. */
 export function listOf<T extends string>(
   allowed: readonly T[],
 ): (text: string, previous?: readonly T[]) => T[] {
@@ -69,7 +67,7 @@ export function listOf<T extends string>(
   }
 }
 
-/** Parser of an address in the mesh, repeatable. What cannot be one is refused with an example. */
+/** An argument parser for a repeatable multiaddr option. Its error message shows `example`. */
 export function addresses(example: string): (text: string, previous?: readonly string[]) => string[] {
   return (text, previous = []) => {
     if (!/^\/(ip4\/[\d.]+|ip6\/[\da-f:.]+|dns[46]?\/[^/]+|dnsaddr\/[^/]+|p2p\/\w+)(\/|$)/i.test(text)) {
@@ -79,12 +77,12 @@ export function addresses(example: string): (text: string, previous?: readonly s
   }
 }
 
-/** Collects a repeated option. */
+/** An argument parser that collects the values of a repeated option. */
 export function repeated(text: string, previous: readonly string[] = []): string[] {
   return [...previous, text]
 }
 
-/** `--f`: how many wrong answers a task bears. */
+/** `--f`: the number of wrong answers that a task tolerates. */
 export function toleratedOption(): Option {
   return new Option('--f <count>', 'wrong answers tolerated per task').argParser(integer(0, 10))
 }

@@ -17,15 +17,15 @@ import {
   toleratedOption,
 } from './options.ts'
 
-/** Default time of a task among faulty nodes: some of them keep a task for as long as they may. */
+/** Default time limit of a task with `--faulty`, because some faulty nodes hold a task until the limit. */
 const FAULTY_WALL_SECONDS = 60
-const AGENTS = 7
-/** With `--virtual`: workers at most, and without a word about it; a week is the longest run. */
+const DEFAULT_AGENTS = 7
+/** Maximum and default values for `--virtual`. */
 const MAX_NODES = 1_000_000
-const NODES = 10_000
-const HOURS = 1
+const DEFAULT_VIRTUAL_NODES = 10_000
+const DEFAULT_HOURS = 1
 const MAX_HOURS = 168
-/** What only real agents can do. */
+/** Options that cannot be combined with `--virtual`. */
 const REAL_ONLY = [
   'workload',
   'module',
@@ -37,12 +37,12 @@ const REAL_ONLY = [
   'live',
 ] as const
 
-/** Each takes seconds. */
+/** Default number of rounds of `--scenario revoke`; each takes a few seconds. */
 const REVOCATIONS = 50
 
-/** Of each kind, and messages of right partners beside them. */
+/** Trials for each kind of impostor, and the number of genuine messages that are checked for false alarms. */
 const IMPOSTORS = 200
-const RIGHT_MESSAGES = 1_000_000
+const GENUINE_MESSAGES = 1_000_000
 
 interface SimulateOptions extends LimitOptions {
   nodes?: number
@@ -64,7 +64,7 @@ interface SimulateOptions extends LimitOptions {
   live?: boolean
 }
 
-/** `askee simulate`: a whole mesh on this machine, with real agents, and a verdict. */
+/** `askee simulate`: runs a mesh of real agents on this machine and checks every accepted result. */
 export function simulateCommand(): Command {
   const tolerated = toleratedOption()
   tolerated.description += ' (default: the number of faulty nodes, at least 1)'
@@ -72,7 +72,7 @@ export function simulateCommand(): Command {
     .description('start real agents on this machine, let some of them cheat, and check every accepted result')
     .option(
       '--nodes <count>',
-      `number of workers, not counting the requester (default: ${AGENTS}, with --virtual ${NODES})`,
+      `number of workers, not counting the requester (default: ${DEFAULT_AGENTS}, with --virtual ${DEFAULT_VIRTUAL_NODES})`,
       integer(1, MAX_NODES),
     )
     .option(
@@ -97,7 +97,7 @@ export function simulateCommand(): Command {
     )
     .option(
       '--hours <number>',
-      `with --virtual: duration in virtual hours (default: ${HOURS})`,
+      `with --virtual: duration in virtual hours (default: ${DEFAULT_HOURS})`,
       decimal(0.01, MAX_HOURS),
     )
     .addOption(
@@ -146,7 +146,7 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   const { WORKLOADS } = await import('@askee/workloads')
   const isShortened = given.faulty !== 0 && command.getOptionValueSource('wallSeconds') === 'default'
   const options = simulationOptions(
-    { ...given, nodes: given.nodes ?? AGENTS },
+    { ...given, nodes: given.nodes ?? DEFAULT_AGENTS },
     [...WORKLOADS.keys()],
     limitsOf(isShortened ? { ...given, wallSeconds: FAULTY_WALL_SECONDS } : given),
   )
@@ -179,7 +179,7 @@ async function runVirtual(given: SimulateOptions, command: Command): Promise<voi
     import('../simulate/virtual/run.ts'),
     import('../simulate/virtual/report.ts'),
   ])
-  const report = simulateVirtually(meshInit({ nodes: NODES, hours: HOURS, ...given }))
+  const report = simulateVirtually(meshInit({ nodes: DEFAULT_VIRTUAL_NODES, hours: DEFAULT_HOURS, ...given }))
   if (given.json === true) printJson(report)
   else printData(formatMesh(report))
 }
@@ -200,7 +200,7 @@ async function runImpostors({ seed, json }: SimulateOptions): Promise<void> {
     import('../simulate/impostor/scenario.ts'),
     import('../simulate/impostor/report.ts'),
   ])
-  const report = await simulateImpostors({ seed, trials: IMPOSTORS, messages: RIGHT_MESSAGES })
+  const report = await simulateImpostors({ seed, trials: IMPOSTORS, messages: GENUINE_MESSAGES })
   if (json === true) printJson(report)
   else printData(formatImpostors(report))
   process.exitCode = report.passed ? EXIT.ok : EXIT.failure
@@ -211,7 +211,7 @@ async function runRevocations(given: SimulateOptions, signal: AbortSignal): Prom
     import('../simulate/revoke/scenario.ts'),
     import('../simulate/revoke/report.ts'),
   ])
-  const { nodes = AGENTS, rounds = REVOCATIONS, seed, executor } = given
+  const { nodes = DEFAULT_AGENTS, rounds = REVOCATIONS, seed, executor } = given
   const report = await simulateRevocations({ nodes, rounds, seed, executor }, signal)
   if (given.json === true) printJson(report)
   else printData(formatRevocations(report))

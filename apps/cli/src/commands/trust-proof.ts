@@ -9,7 +9,7 @@ import { readNamedFile, writeNamedFile } from './files.ts'
 import { withExecutor } from './local-executor.ts'
 import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
 
-/** `askee trust proof`. */
+/** `askee trust proof`: exports a fraud proof against a node. */
 export function proofCommand(): Command {
   return agentOptions(new Command('proof'))
     .description('write a proof, which anybody can check, that a node gave a wrong result')
@@ -36,7 +36,7 @@ interface VerifyOptions {
 
 const JSON_START = '{'.charCodeAt(0)
 
-/** `askee trust verify`. */
+/** `askee trust verify`: checks a fraud proof or a zero-knowledge proof without an agent. */
 export function verifyProofCommand(): Command {
   return new Command('verify')
     .description(
@@ -65,7 +65,7 @@ export function verifyProofCommand(): Command {
     })
 }
 
-/** Who made the proof could name any node: only its requester has the node's signature under it. */
+/** Verifies a zero-knowledge proof. Its author could name any node: only the requester holds that node's signature on it. */
 async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): Promise<void> {
   const { claimOf, createProver } = await import('@askee/proofs')
   const claim = claimOf(answer)

@@ -4,11 +4,12 @@ import { count } from '../terminal/count.ts'
 import { asTyped } from '../terminal/hints.ts'
 import { printable, printData, printJson } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
+import { utcMinute } from '../terminal/utc-minute.ts'
 import { type AgentOptions, agentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
 import { proofCommand, verifyProofCommand } from './trust-proof.ts'
 
-/** `askee trust`: how those who computed for this node did, and what follows from it. */
+/** `askee trust`: shows the record and trust zone of each node that computed for this one. */
 export function trustCommand(): Command {
   return new Command('trust')
     .description('show which nodes computed for this one, and how far each is trusted (default: list)')
@@ -63,7 +64,7 @@ function trustTable(nodes: readonly TrustedNodeView[]): string {
     nodes.map(({ node, zone, since, seen, reputation, ...more }) => [
       node,
       zone,
-      date(since),
+      utcMinute(since),
       String(seen.right),
       String(seen.wrong),
       String(seen.late),
@@ -76,11 +77,11 @@ function trustTable(nodes: readonly TrustedNodeView[]): string {
 function historyTable(changes: readonly TrustChangeView[]): string {
   return formatTable(
     columns('when', 'zone', 'why'),
-    changes.map((change) => [date(change.at), change.zone, causeOf(change)]),
+    changes.map((change) => [utcMinute(change.at), change.zone, causeOf(change)]),
   )
 }
 
-/** What speaks for a zone and a reputation. */
+/** Lists the kinds of evidence behind a node's zone and reputation. */
 function evidenceOf({ heard, proven }: Pick<TrustedNodeView, 'heard' | 'proven'>): string {
   return [
     ...(proven === true ? ['a proof'] : []),
@@ -89,22 +90,22 @@ function evidenceOf({ heard, proven }: Pick<TrustedNodeView, 'heard' | 'proven'>
   ].join(', ')
 }
 
-const MEANING: Readonly<Record<ZoneView, string>> = {
+const ZONE_EFFECTS: Readonly<Record<ZoneView, string>> = {
   trusted: 'gets work',
   monitored: 'gets work',
   quarantined: 'gets no new work',
   isolated: 'gets no new work',
 }
 
-/** A zone with its reason, and what was seen. */
+/** Formats a node's trust zone, the reason for it, and its record. */
 export function trustLines(known: TrustHistoryView): string[] {
   const { node, zone, since, until, seen, reputation, changes, heard, proven } = known
   const last = changes.at(-1)
   return [
     `node        ${node}`,
-    `zone        ${zone} since ${date(since)}: ${MEANING[zone]}${until === null ? '' : ` until ${date(until)}`}`,
+    `zone        ${zone} since ${utcMinute(since)}: ${ZONE_EFFECTS[zone]}${until === null ? '' : ` until ${utcMinute(until)}`}`,
     ...(last === undefined ? [] : [`why         ${causeOf(last)}`]),
-    ...(known.asked == null ? [] : [`asked       ${turnOf(known.asked)}`]),
+    ...(known.asked == null ? [] : [`asked       ${rankText(known.asked)}`]),
     `results     ${seen.right} right, ${seen.wrong} wrong`,
     `tasks       ${seen.finished} finished, ${seen.late} late, ${seen.declined} declined, ${count(seen.absent, 'time')} away`,
     ...(heard === undefined
@@ -126,15 +127,15 @@ const REASONS: Readonly<Record<string, string>> = {
   slow: 'it is slow',
 }
 
-/** When it gets its turn, and why. */
-function turnOf({ before, others, reasons, failures }: NonNullable<TrustHistoryView['asked']>): string {
-  const place = others === 0 ? 'no other node volunteered' : `before ${before} of ${count(others, 'other')}`
+/** Explains the node's rank in the order in which volunteers are offered work. */
+function rankText({ before, others, reasons, failures }: NonNullable<TrustHistoryView['asked']>): string {
+  const rank = others === 0 ? 'no other node volunteered' : `before ${before} of ${count(others, 'other')}`
   const why = reasons.flatMap((reason) => REASONS[reason] ?? [])
   const now =
     failures === 0
       ? ''
       : `; one task at a time, because it gave no answer ${count(failures, 'time')} in a row`
-  return `${place}${why.length === 0 ? '' : `: ${why.join(', ')}`}${now}`
+  return `${rank}${why.length === 0 ? '' : `: ${why.join(', ')}`}${now}`
 }
 
 function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
@@ -161,14 +162,9 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
   }
 }
 
-/** People count from 1, ids from 0. */
+/** Task ids are zero-based, but inputs are shown counting from 1. */
 function taskName(task: string, purpose: string | null): string {
   const [campaign = '', index = ''] = task.split('/')
   const of = purpose === null ? '' : ` "${printable(purpose)}"`
   return `input ${Number(index) + 1} of campaign ${campaign.slice(0, 12)}${of}`
-}
-
-/** To the minute. */
-function date(at: number): string {
-  return `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }

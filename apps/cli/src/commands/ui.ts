@@ -3,7 +3,7 @@ import { Command } from 'commander'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { controlClient } from './options.ts'
 
-/** `askee ui`: the agent's window in the browser. */
+/** `askee ui`: opens the agent's dashboard in the browser. */
 export function uiCommand(): Command {
   return new Command('ui')
     .description("open Askee's window in the browser")
@@ -28,7 +28,7 @@ export function uiCommand(): Command {
         printNote('Askee opens in your browser. If it does not, open this address on this computer:')
         printData(url)
         printNote('It works once, within a minute.')
-        // This one stands in the list of processes.
+        // The browser gets a separate address, marked as exposed, because its arguments show in the process list.
         open(await address({ isSeen: true }))
       },
     )
@@ -39,11 +39,11 @@ const OPENERS: Partial<Record<NodeJS.Platform, readonly [command: string, ...arg
   win32: ['rundll32', 'url.dll,FileProtocolHandler'],
 }
 
-/** Leaves it to the system's program for addresses; some stay until the browser ends. */
+/** Opens `url` with the system's handler. It is detached, because some handlers run until the browser exits. */
 function open(url: string): void {
   const [command, ...args] = OPENERS[process.platform] ?? ['xdg-open']
   const opener = spawn(command, [...args, url], { stdio: 'ignore', detached: true })
-  // Where there is none, the address was printed.
+  // Without a handler, the user can still open the printed address.
   opener.once('error', () => undefined)
   opener.unref()
 }

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
 import { printable, printData, printJson } from '../terminal/output.ts'
-import { canInstall, install, isOthers, restartOlder } from '../update/install.ts'
+import { canInstall, install, isRootForOtherUser, restartOlder } from '../update/install.ts'
 import { builtInRoot, fileFor, installationOf, installCommand } from '../update/installation.ts'
 import { readNamedFile } from './files.ts'
 import { controlClient, defaultDataDirectory } from './options.ts'
@@ -17,7 +17,7 @@ interface UpdateOptions {
   json?: boolean
 }
 
-/** `askee update`: the newest release, if its maintainers signed it. */
+/** `askee update`: downloads the newest release, verifies its signatures and installs it. */
 export function updateCommand(): Command {
   return new Command('update')
     .description('get the newest version of Askee, verified by the signatures of its maintainers')
@@ -36,9 +36,9 @@ async function update(options: UpdateOptions): Promise<void> {
   const { writeDurably } = await import('@askee/store')
   const installation = installationOf(process.argv[1] ?? '')
   const { deviceKey } = agentPaths(options.data, options.control)
-  // What root left in the folder of another user's agent, that agent could not read.
+  // Another user's agent could not read files that root wrote into its directory, so root uses its own.
   const { updates } = agentPaths(
-    isOthers(options.data) ? defaultDataDirectory() : options.data,
+    isRootForOtherUser(options.data) ? defaultDataDirectory() : options.data,
     'control.sock',
   )
   const releases = openReleases(
@@ -102,7 +102,7 @@ function newVersion({
   return [`Askee ${newest} is ready${size}`, ...(notes === '' ? [] : lines)].join('\n')
 }
 
-/** @param command folder of `apps/cli`, where a release brings its root */
+/** The TUF root to trust: the file given with `--root`, or else the one included in `command`, the folder of `apps/cli`. */
 async function trustedRoot(command: string, named: string | undefined): Promise<string> {
   if (named !== undefined) return Buffer.from(await readNamedFile(named)).toString()
   const path = builtInRoot(command)

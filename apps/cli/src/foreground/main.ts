@@ -1,60 +1,61 @@
 /**
- * Stands for a person's programs in `askee interference measure`: does what a person would feel, and tells how long each piece took.
- * Started by way of `bin/foreground.js`, told over its channel what to do, and ends with who started it, whose processes it wakes then.
+ * Simulates the user's programs for `askee interference measure`: runs interactive workloads and reports the time of each
+ * iteration. It is started through `bin/foreground.js` and controlled over IPC. When its parent exits, it resumes the
+ * stopped agents and exits too.
  */
 import { TOUCH } from '@askee/freezer'
-import { type Foreground, openForegrounds } from './programs.ts'
+import { type Foreground, openForegrounds } from './workloads.ts'
 
-/** How long the pieces of each foreground took, in milliseconds. */
+/** The duration of each iteration of each foreground workload, in milliseconds. */
 export type Times = Readonly<Record<Foreground, readonly number[]>>
 
-export interface Wanted {
+export interface MeasureRequest {
   readonly foregrounds: readonly Foreground[]
-  /** For each of them, in milliseconds. */
+  /** How long to run each workload, in milliseconds. */
   readonly span: number
-  /** A process that is told of input at the moment at which the measurement begins: the person comes back. */
-  readonly touched?: number
+  /** The pid of an input watcher to signal when timing starts, to simulate a returning user. */
+  readonly watcherPid?: number
 }
 
-/** Processes that stand still between two measurements, or what is to be measured. */
-export type Told = { readonly standing: readonly number[] } | Wanted
+/** A message from the parent: the pids that it stops between measurements, or a measurement request. */
+export type ForegroundMessage = { readonly stoppedPids: readonly number[] } | MeasureRequest
 
-/** The first pieces of each meet cold caches. Milliseconds. */
+/** Untimed milliseconds at the start of each workload, while caches are cold. */
 const WARM_UP = 20
 
 process.title = 'askee-foreground'
-const pieces = await openForegrounds()
+const iterations = await openForegrounds()
 
-let standing: readonly number[] = []
+let stoppedPids: readonly number[] = []
 
-process.on('message', (told: Told) => {
-  if ('standing' in told) standing = told.standing
-  else void measure(told).then((times) => process.send?.(times))
+process.on('message', (message: ForegroundMessage) => {
+  if ('stoppedPids' in message) stoppedPids = message.stoppedPids
+  else void measure(message).then((times) => process.send?.(times))
 })
 process.once('disconnect', () => {
-  // Who let them stand was killed. They see that and end, once they run.
-  for (const pid of standing) {
+  // The parent was killed. Its agents notice that and exit, but only once they run again.
+  for (const pid of stoppedPids) {
     try {
       process.kill(pid, 'SIGCONT')
     } catch {
-      // It has ended.
+      // The process has already exited.
     }
   }
   process.exit()
 })
 process.send?.('ready')
 
-async function measure({ foregrounds, span, touched }: Wanted): Promise<Partial<Times>> {
+async function measure({ foregrounds, span, watcherPid }: MeasureRequest): Promise<Partial<Times>> {
   const times: Partial<Record<Foreground, number[]>> = {}
   for (const name of foregrounds) {
-    const piece = pieces[name]
+    const iterate = iterations[name]
     const warm = performance.now() + WARM_UP
-    while (performance.now() < warm) await piece()
-    if (touched !== undefined) process.kill(touched, TOUCH)
+    while (performance.now() < warm) await iterate()
+    if (watcherPid !== undefined) process.kill(watcherPid, TOUCH)
     const end = performance.now() + span
-    const own: number[] = []
-    while (performance.now() < end) own.push(await piece())
-    times[name] = own
+    const durations: number[] = []
+    while (performance.now() < end) durations.push(await iterate())
+    times[name] = durations
   }
   return times
 }

@@ -1,9 +1,9 @@
 /**
- * What runs beside the person's programs, as it is shown. A `control-…` must be felt, or nothing is shown.
+ * The background loads under which the foreground is timed, in report order. A `control-…` must cause a slowdown, or the run is inconclusive.
  *
- * - `frozen`: the person is there, and rules are as they are by default.
- * - `returning`: the person comes back to a computer that computes as hard as it may.
- * - `computing-…`: the person allowed work beside themselves; `computing` is the profile `full`.
+ * - `frozen`: the user is active, under the default rules.
+ * - `returning`: the user returns while tasks use all CPUs.
+ * - `computing-…`: the rules allow work while the user is active; `computing` is the profile `full`.
  */
 export const CONDITIONS = [
   'alone',
@@ -19,5 +19,5 @@ export const CONDITIONS = [
 ] as const
 export type Condition = (typeof CONDITIONS)[number]
 
-/** What every volunteer gets who changed no rule: the verdict is theirs. */
-export const BY_DEFAULT = ['frozen', 'returning'] as const satisfies readonly Condition[]
+/** The conditions that occur under the default rules. They decide the overall verdict. */
+export const DEFAULT_RULE_CONDITIONS = ['frozen', 'returning'] as const satisfies readonly Condition[]

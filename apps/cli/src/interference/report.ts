@@ -1,28 +1,29 @@
 import type { Milliseconds, Random } from '@askee/core'
-import { FOREGROUNDS, type Foreground } from '../foreground/programs.ts'
-import { BY_DEFAULT, CONDITIONS, type Condition } from './conditions.ts'
+import { FOREGROUNDS, type Foreground } from '../foreground/workloads.ts'
+import { CONDITIONS, type Condition, DEFAULT_RULE_CONDITIONS } from './conditions.ts'
 import type { Block } from './stage.ts'
 import {
+  combineVerdicts,
+  p99Slowdown,
   quantile,
   type Slowdown,
   slowdown,
-  slowdownOfSlowest,
-  together,
   type Verdict,
   verdictOf,
 } from './statistics.ts'
 
-/** A foreground may become so much slower: M-7. */
+/** The maximum allowed slowdown of a foreground workload (requirement M-7). */
 const LIMIT = 0.05
 /**
- * One piece in a hundred may take so much longer whatever that is in per cent: a frame that is half full is still on time. In a short
- * run such a piece is the first after a person came back, beside which tasks run until they stand still. How long that may take is M-6.
+ * The 99th percentile may grow by this much regardless of the percentage, because a half-full frame is still on time. In a
+ * short run that percentile is the first iteration after the user returns, while tasks are being frozen. Requirement M-6
+ * limits that delay.
  */
-const UNFELT: Milliseconds = 4
-/** Tasks that took less of the processors did not compute, and so could not be felt. */
-const LEAST_WORK = 5
+const P99_ALLOWANCE: Milliseconds = 4
+/** If tasks used a smaller percentage of all CPUs, they hardly ran, and the measurement proves nothing. */
+const MIN_TASK_CPU_PERCENT = 5
 
-/** One block of each condition, measured in an order of its own. */
+/** One measurement of each condition, taken in random order. */
 export type Round = Readonly<Record<Condition, Block>>
 
 const STATISTICS = ['median', 'p99'] as const
@@ -36,28 +37,31 @@ export interface Row extends Slowdown {
 export interface ConditionReport {
   readonly condition: Exclude<Condition, 'alone'>
   readonly verdict: Verdict
-  /** Per cent of all processors that agent and tasks took, and others beside the foreground; null where the system does not tell. */
+  /**
+   * The percentage of all CPUs used by the agent and its tasks (`own`), and by unrelated processes (`others`); null if
+   * unknown.
+   */
   readonly own: number | null
   readonly others: number | null
   readonly rows: readonly Row[]
 }
 
 export interface InterferenceReport {
-  /** Of what holds by default (`frozen` and `returning`). Never `pass` when a control was not felt, or when no task computed. */
+  /** The verdict for `frozen` and `returning`. It is never `pass` if a control caused no slowdown or the tasks hardly ran. */
   readonly verdict: Verdict
-  /** Why it is not more than that; null when there is nothing to say. */
+  /** Why the verdict is `inconclusive`; otherwise null. */
   readonly reason: string | null
   readonly limit: number
   readonly conditions: readonly ConditionReport[]
 }
 
 /**
- * @param groups whether the kernel shares the processor between sessions first (sched_autogroup); only there a nice program in a
- *   session of its own is felt
+ * @param autogroup whether the kernel divides CPU time between sessions first (sched_autogroup). Only then does a nice
+ * program in its own session cause a slowdown.
  */
 export function judgeInterference(
   rounds: readonly Round[],
-  groups: boolean,
+  autogroup: boolean,
   random: Random,
 ): InterferenceReport {
   const others = CONDITIONS.filter((name) => name !== 'alone')
@@ -65,14 +69,14 @@ export function judgeInterference(
   const conditions = others.map((name) => conditionReport(rounds, name, again, random))
   const of = (names: readonly Condition[]): ConditionReport[] =>
     conditions.filter(({ condition }) => names.includes(condition))
-  const controls: Condition[] = groups ? ['control-normal', 'control-nice'] : ['control-normal']
-  const unfelt = of(controls).filter(({ verdict }) => verdict !== 'fail')
-  const verdict = together(of(BY_DEFAULT).map((one) => one.verdict))
+  const controls: Condition[] = autogroup ? ['control-normal', 'control-nice'] : ['control-normal']
+  const ineffective = of(controls).filter(({ verdict }) => verdict !== 'fail')
+  const verdict = combineVerdicts(of(DEFAULT_RULE_CONDITIONS).map((one) => one.verdict))
   const own = of(['returning'])[0]?.own ?? null
   const reason =
-    unfelt.length > 0
-      ? `${unfelt.map(({ condition }) => condition).join(' and ')} should have caused a slowdown, but did not, so the measurement is not reliable`
-      : own !== null && own < LEAST_WORK
+    ineffective.length > 0
+      ? `${ineffective.map(({ condition }) => condition).join(' and ')} should have caused a slowdown, but did not, so the measurement is not reliable`
+      : own !== null && own < MIN_TASK_CPU_PERCENT
         ? 'the tasks got hardly any processor time: other programs used it'
         : verdict === 'inconclusive'
           ? 'the two baseline measurements differ too much: other programs are running, or the run was too short'
@@ -87,27 +91,27 @@ export function judgeInterference(
 
 type Comparison = Omit<Row, 'verdict'>
 
-/** How much longer each foreground takes than alone, by each statistic. */
+/** The slowdown of each workload under `condition` against the baseline, for each statistic. */
 function comparedWithAlone(
   rounds: readonly Round[],
   condition: Condition,
   random: Random,
 ): readonly Comparison[] {
-  const pieces = (name: Condition, foreground: Foreground) =>
+  const samples = (name: Condition, foreground: Foreground) =>
     rounds.map((round) => round[name].times[foreground])
   return FOREGROUNDS.flatMap((foreground) => {
-    const [alone, beside] = [pieces('alone', foreground), pieces(condition, foreground)]
+    const [alone, beside] = [samples('alone', foreground), samples(condition, foreground)]
     return STATISTICS.map((statistic) => ({
       foreground,
       statistic,
       ...(statistic === 'p99'
-        ? slowdownOfSlowest(alone, beside, random)
+        ? p99Slowdown(alone, beside, random)
         : slowdown(alone.map(median), beside.map(median), random)),
     }))
   })
 }
 
-/** @param again what nothing at all came to when it was measured a second time */
+/** @param again the apparent slowdown of the repeated baseline, which estimates the noise */
 function conditionReport(
   rounds: readonly Round[],
   condition: Exclude<Condition, 'alone'>,
@@ -120,7 +124,7 @@ function conditionReport(
       rounds.flatMap((round) => round.alone.times[row.foreground]),
       0.99,
     )
-    const limit = row.statistic === 'p99' ? Math.max(LIMIT, UNFELT / slowest) : LIMIT
+    const limit = row.statistic === 'p99' ? Math.max(LIMIT, P99_ALLOWANCE / slowest) : LIMIT
     return { ...row, verdict: verdictOf(row, again[index] as Comparison, limit) }
   })
   const average = (key: 'own' | 'others'): number | null => {
@@ -136,12 +140,12 @@ function conditionReport(
   }
 }
 
-function median(pieces: readonly number[]): number {
-  return quantile(pieces, 0.5)
+function median(samples: readonly number[]): number {
+  return quantile(samples, 0.5)
 }
 
-/** All medians must pass. The slowest hundredth is a handful of pieces, too few to pass anything, and enough to see it suffer. */
+/** All medians must pass. A 99th percentile rests on few samples, so it can fail a condition but need not pass. */
 function verdictOfRows(rows: readonly Row[]): Verdict {
   const judged = rows.filter(({ statistic, verdict }) => statistic === 'median' || verdict === 'fail')
-  return together(judged.map(({ verdict }) => verdict))
+  return combineVerdicts(judged.map(({ verdict }) => verdict))
 }

@@ -7,85 +7,88 @@ import { type Ticks, ticksOf } from '@askee/profile'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { loadModule } from '@askee/workloads'
 import type { Times } from '../foreground/main.ts'
-import { FOREGROUNDS } from '../foreground/programs.ts'
+import { FOREGROUNDS } from '../foreground/workloads.ts'
 import { SIMULATION_PURPOSE } from '../simulate/campaigns.ts'
 import { Fleet, type FleetAgent } from '../simulate/fleet.ts'
 import { grantTo, untilMet } from '../simulate/simulate.ts'
 import type { Condition } from './conditions.ts'
-import { Person } from './person.ts'
+import { SimulatedUser } from './simulated-user.ts'
 
-/** Until caches and clocks of the processors fit what runs now. */
+/** Time for caches and CPU frequencies to adapt to a new condition. */
 const SETTLE: Milliseconds = 300
-/** For tasks that begin, and that go on after a standstill. Where others take the whole machine they do neither: that is for the report to say. */
-const BEGIN: Milliseconds = 30_000
-const GO_ON: Milliseconds = 2000
+/** How long to wait for tasks to start, and to resume. On an overloaded machine they do neither, which the report shows. */
+const START_TIMEOUT: Milliseconds = 30_000
+const RESUME_TIMEOUT: Milliseconds = 2000
 const POLL: Milliseconds = 50
-/** Somebody who works touches keyboard or mouse at least so often. */
-const TOUCHES: Milliseconds = 1000
-/** Who came back is away again after what is measured, and this. */
-const LEAVES: Milliseconds = 200
+/** The interval between simulated inputs of an active user. */
+const INPUT_INTERVAL: Milliseconds = 1000
+/** How long after a `returning` measurement the user counts as away again. */
+const AWAY_MARGIN: Milliseconds = 200
 const NICEST = 19
-/** A control ends by itself when nobody ends it. */
+/** A busy loop for the controls. It ends by itself in case it is never killed. */
 const HOG = 'for (const end = Date.now() + 30_000; Date.now() < end; );'
-/** All that could keep it from computing is off. The memory of others is never below 0 %. */
-const FREE = 'metered: work\nprocessor: off\nnetwork: off\nbattery: off\ntemperature: off\n'
-const STAND = `${FREE}memory: 0 %`
-/** Nothing is said: what holds by default. */
+/** Rules with the limits disabled. `FREEZE_RULES` adds a memory limit that can never be met. */
+const UNLIMITED_RULES = 'metered: work\nprocessor: off\nnetwork: off\nbattery: off\ntemperature: off\n'
+const FREEZE_RULES = `${UNLIMITED_RULES}memory: 0 %`
+/** An empty rules file selects the default rules. */
 const DEFAULTS = ''
 /** Counting primes up to here takes hours. */
 const FIRST = 10n ** 11n
 const LAST = 10n ** 12n
 
-const BESIDE = {
+const PROFILE_BY_CONDITION = {
   'computing-quiet': 'quiet',
   'computing-normal': 'normal',
   computing: 'full',
 } as const satisfies Partial<Record<Condition, Profile>>
 
-/** Computes with that share of the machine while somebody is there, and while nobody is. */
-function beside(profile: Profile): string {
-  return `${FREE}memory: off\nhere: ${profile}\naway: ${profile}\naway after: 0 min`
+/** Rules that allow the CPU share of `profile` whether or not the user is active. */
+function alwaysRules(profile: Profile): string {
+  return `${UNLIMITED_RULES}memory: off\nhere: ${profile}\naway: ${profile}\naway after: 0 min`
 }
 
-/** Computes as hard as it can once nobody touched the machine for so long. */
-function afterwards(away: Milliseconds): string {
-  return `${FREE}memory: off\naway: full\naway after: ${away / 1000} s`
+/** Rules that allow all CPUs after `away` without input. */
+function whenAwayRules(away: Milliseconds): string {
+  return `${UNLIMITED_RULES}memory: off\naway: full\naway after: ${away / 1000} s`
 }
 
 export interface Block {
   readonly times: Times
-  /** Per cent of all processors that tasks and agent took meanwhile, and that others did beside the foreground; null where Linux is not. */
+  /**
+   * The percentage of all CPUs used by the agent and its tasks (`own`), and by unrelated processes (`others`); null except
+   * on Linux.
+   */
   readonly own: number | null
   readonly others: number | null
 }
 
-/** Real agents, one of them with a task for each processor, and a process that stands for the person's programs. */
-export class Stage {
+/** The processes of the benchmark: three real agents, one of them with a task for each CPU, and a simulated user. */
+export class Testbed {
   readonly #fleet: Fleet
-  readonly #person: Person
+  readonly #user: SimulatedUser
   readonly #idle: FleetAgent
   readonly #volunteer: FleetAgent
   readonly #requester: FleetAgent
 
-  /** What the tasks run on. */
+  /** The name of the volunteer's executor. */
   readonly executor: string
 
   private constructor(
     fleet: Fleet,
-    person: Person,
+    user: SimulatedUser,
     agents: { idle: FleetAgent; requester: FleetAgent; volunteer: FleetAgent },
     executor: string,
   ) {
     this.#fleet = fleet
-    this.#person = person
+    this.#user = user
     this.#idle = agents.idle
     this.#requester = agents.requester
     this.#volunteer = agents.volunteer
     this.executor = executor
   }
 
-  static async open(executor: ExecutorPolicy, signal: AbortSignal): Promise<Stage> {
-    const person = await Person.come()
+  static async open(executor: ExecutorPolicy, signal: AbortSignal): Promise<Testbed> {
+    const user = await SimulatedUser.start()
     const fleet = await Fleet.create()
     try {
       const plan = { bootstrap: [], faults: [], seed: 0, executor }
@@ -94,61 +97,61 @@ export class Stage {
       const slots = availableParallelism()
       const { addresses: bootstrap } = requester
       const volunteer = await fleet.launch({ ...plan, name: 'volunteer', bootstrap, attended: { slots } })
-      await volunteer.client.setRules({ text: beside('full') })
+      await volunteer.client.setRules({ text: alwaysRules('full') })
       await grantTo(volunteer, requester.node)
       await untilMet(requester, 1, signal)
       await submitPrimes(requester, slots)
       const { name } = (await volunteer.client.status()).executor
-      const stage = new Stage(fleet, person, { idle, requester, volunteer }, name)
-      await stage.#untilComputing(BEGIN, signal)
-      await person.meet(
+      const testbed = new Testbed(fleet, user, { idle, requester, volunteer }, name)
+      await testbed.#untilComputing(START_TIMEOUT, signal)
+      await user.attach(
         volunteer.pid,
         fleet.agents.map(({ pid }) => pid),
       )
-      await stage.#rest()
+      await testbed.#rest()
       process.kill(idle.pid, 'SIGSTOP')
-      return stage
+      return testbed
     } catch (error) {
-      person.leave()
+      user.stop()
       await fleet.stop()
       throw error
     }
   }
 
-  /** How long the foreground took beside a condition. */
+  /** Times the foreground workloads under one condition. */
   async measure(condition: Condition, span: Milliseconds, signal: AbortSignal): Promise<Block> {
     const end = await this.#enter(condition, signal)
     try {
       await sleep(SETTLE, undefined, { signal })
-      // A researcher's agent is on a computer of its own.
+      // A real requester runs on another machine, so it must not use CPU time here.
       process.kill(this.#requester.pid, 'SIGSTOP')
-      const looks = (): readonly Ticks[] =>
-        [this.#volunteer.pid, this.#person.pid].map(ticksOf).filter((ticks) => ticks !== null)
-      const before = looks()
+      const readTicks = (): readonly Ticks[] =>
+        [this.#volunteer.pid, this.#user.pid].map(ticksOf).filter((ticks) => ticks !== null)
+      const before = readTicks()
       const each = span / FOREGROUNDS.length
       const times =
         condition === 'returning'
-          ? await this.#comeBack(each, signal)
-          : await this.#person.work({ foregrounds: FOREGROUNDS, span: each })
-      return { times: times as Times, ...sharesOf(before, looks()) }
+          ? await this.#measureReturn(each, signal)
+          : await this.#user.work({ foregrounds: FOREGROUNDS, span: each })
+      return { times: times as Times, ...sharesOf(before, readTicks()) }
     } finally {
       await end()
     }
   }
 
   async close(): Promise<void> {
-    this.#person.leave()
+    this.#user.stop()
     for (const { pid } of this.#fleet.agents) {
       try {
         process.kill(pid, 'SIGCONT')
       } catch {
-        // A Ctrl-C reaches the agents too, and this one was quicker.
+        // Ctrl-C also reaches the agents, and this one has already exited.
       }
     }
     await this.#fleet.stop()
   }
 
-  /** Between two blocks all agents stand still, and so do their tasks. */
+  /** Sets up a condition and returns the function that ends it. Between conditions, all agents and tasks are stopped. */
   async #enter(condition: Condition, signal: AbortSignal): Promise<() => Promise<void>> {
     switch (condition) {
       case 'alone':
@@ -159,9 +162,9 @@ export class Stage {
         return async () => void process.kill(this.#idle.pid, 'SIGSTOP')
       case 'frozen': {
         this.#wake()
-        this.#person.touch()
+        this.#user.touch()
         await this.#volunteer.client.setRules({ text: DEFAULTS })
-        const touches = setInterval(() => this.#person.touch(), TOUCHES)
+        const touches = setInterval(() => this.#user.touch(), INPUT_INTERVAL)
         return () => {
           clearInterval(touches)
           return this.#rest()
@@ -174,7 +177,7 @@ export class Stage {
       case 'computing-normal':
       case 'computing':
         this.#wake()
-        await this.#compute(beside(BESIDE[condition]), signal)
+        await this.#compute(alwaysRules(PROFILE_BY_CONDITION[condition]), signal)
         return () => this.#rest()
       case 'control-normal':
       case 'control-nice': {
@@ -188,15 +191,15 @@ export class Stage {
     }
   }
 
-  /** Each foreground from an input on, at which all tasks ran. */
-  async #comeBack(span: Milliseconds, signal: AbortSignal): Promise<Partial<Times>> {
-    const away = Math.ceil(span + LEAVES)
+  /** Times each workload from a simulated input that arrives while all tasks are running. */
+  async #measureReturn(span: Milliseconds, signal: AbortSignal): Promise<Partial<Times>> {
+    const away = Math.ceil(span + AWAY_MARGIN)
     const times: Partial<Times>[] = []
     for (const foreground of FOREGROUNDS) {
-      await sleep(Math.max(0, this.#person.touched + away - performance.now()), undefined, { signal })
-      await this.#compute(afterwards(away), signal)
+      await sleep(Math.max(0, this.#user.lastInput + away - performance.now()), undefined, { signal })
+      await this.#compute(whenAwayRules(away), signal)
       await sleep(SETTLE, undefined, { signal })
-      times.push(await this.#person.comeBack({ foregrounds: [foreground], span }))
+      times.push(await this.#user.workAfterInput({ foregrounds: [foreground], span }))
     }
     return Object.assign({}, ...times) as Partial<Times>
   }
@@ -211,17 +214,17 @@ export class Stage {
 
   async #compute(text: string, signal: AbortSignal): Promise<void> {
     await this.#volunteer.client.setRules({ text })
-    await this.#untilComputing(GO_ON, signal)
+    await this.#untilComputing(RESUME_TIMEOUT, signal)
   }
 
   async #rest(): Promise<void> {
-    await this.#volunteer.client.setRules({ text: STAND })
+    await this.#volunteer.client.setRules({ text: FREEZE_RULES })
     for (const { pid } of this.#mesh) process.kill(pid, 'SIGSTOP')
   }
 
-  async #untilComputing(patience: Milliseconds, signal: AbortSignal): Promise<void> {
-    const giveUp = performance.now() + patience
-    while (performance.now() < giveUp) {
+  async #untilComputing(timeout: Milliseconds, signal: AbortSignal): Promise<void> {
+    const deadline = performance.now() + timeout
+    while (performance.now() < deadline) {
       const { state, running } = await this.#volunteer.client.state()
       if (state === 'working' && running.length >= availableParallelism()) return
       await sleep(POLL, undefined, { signal })
@@ -229,7 +232,7 @@ export class Stage {
   }
 }
 
-/** Keeps one processor busy, as any program does, or as one that means to be polite. */
+/** Starts a process that keeps one CPU busy, at normal or at the lowest priority. */
 function hog(condition: 'control-normal' | 'control-nice'): ChildProcess {
   const isNice = condition === 'control-nice'
   const child = spawn(process.execPath, ['--eval', HOG], { stdio: 'ignore', detached: isNice })
@@ -262,7 +265,7 @@ async function submitPrimes({ client }: FleetAgent, slots: number): Promise<void
   })
 }
 
-/** @param before of the volunteer and of the foreground; empty where the system does not tell */
+/** @param before CPU times of the volunteer and the foreground process; empty if the system does not provide them */
 function sharesOf(before: readonly Ticks[], after: readonly Ticks[]): Pick<Block, 'own' | 'others'> {
   const [[agent, foreground], [agentNow, foregroundNow]] = [before, after]
   if (!agent || !foreground || !agentNow || !foregroundNow) return { own: null, others: null }

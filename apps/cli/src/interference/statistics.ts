@@ -1,20 +1,20 @@
 import type { Random } from '@askee/core'
 
-/** How much longer something took than without Askee: 0.05 is 5 %. The truth lies between `low` and `high` in 95 of 100 runs. */
+/** A relative slowdown against the baseline: 0.05 is 5 %. `low` and `high` bound its 95 % confidence interval. */
 export interface Slowdown {
   readonly middle: number
   readonly low: number
   readonly high: number
-  /** It is more than this even when a run's many figures are looked at together: one of them is often outside of its interval. */
+  /** The lower bound after Bonferroni correction for the number of comparisons in a run. */
   readonly least: number
 }
 
 export type Verdict = 'pass' | 'fail' | 'inconclusive'
 
 const RESAMPLES = 2000
-const OUTSIDE = 0.025
-/** Figures that decide a verdict: six foregrounds, their medians and slowest hundredths, in two conditions. */
-const FIGURES = 24
+const TAIL_PROBABILITY = 0.025
+/** The comparisons that decide a verdict: six workloads, median and 99th percentile, two conditions. */
+const COMPARISONS = 24
 const SLOWEST = 0.01
 
 export function quantile(values: readonly number[], share: number): number {
@@ -23,9 +23,9 @@ export function quantile(values: readonly number[], share: number): number {
 }
 
 /**
- * Both were measured in the same rounds, one beside the other, so that what changes slowly touches both.
- * @param alone one figure a round
- * @param beside the same rounds
+ * Estimates the slowdown by a bootstrap over paired rounds. Pairing cancels slow drift.
+ * @param alone the baseline, one value for each round
+ * @param beside the values under load, for the same rounds
  */
 export function slowdown(alone: readonly number[], beside: readonly number[], random: Random): Slowdown {
   const logs = alone.map((value, round) => Math.log((beside[round] ?? Number.NaN) / value))
@@ -40,62 +40,59 @@ function slowdownFrom(middle: number, resampled: readonly number[]): Slowdown {
   const at = (share: number): number => Math.expm1(quantile(resampled, share))
   return {
     middle: Math.expm1(middle),
-    low: at(OUTSIDE),
-    high: at(1 - OUTSIDE),
-    least: at(OUTSIDE / FIGURES),
+    low: at(TAIL_PROBABILITY),
+    high: at(1 - TAIL_PROBABILITY),
+    least: at(TAIL_PROBABILITY / COMPARISONS),
   }
 }
 
 /**
- * The same for the slowest hundredth of all pieces. A round alone has too few of them.
- * @param alone the pieces of each round
- * @param beside the same rounds
+ * Like {@link slowdown}, for the 99th percentile. Samples are pooled, because a single round has too few.
+ * @param alone the baseline samples of each round
+ * @param beside the samples under load, for the same rounds
  */
-export function slowdownOfSlowest(
+export function p99Slowdown(
   alone: readonly (readonly number[])[],
   beside: readonly (readonly number[])[],
   random: Random,
 ): Slowdown {
-  const slowest = [alone, beside].map(slowestOf)
-  const ratio = (times: readonly number[]): number => {
-    const [before = Number.NaN, after = Number.NaN] = slowest.map((of) => of(times))
+  const slowest = [alone, beside].map(weightedP99)
+  const ratio = (weights: readonly number[]): number => {
+    const [before = Number.NaN, after = Number.NaN] = slowest.map((of) => of(weights))
     return Math.log(after / before)
   }
   const ratios = Array.from({ length: RESAMPLES }, () => {
-    const times = alone.map(() => 0)
-    for (const _ of alone) times[random.below(alone.length)]!++
-    return ratio(times)
+    const weights = alone.map(() => 0)
+    for (const _ of alone) weights[random.below(alone.length)]!++
+    return ratio(weights)
   })
   const middle = ratio(alone.map(() => 1))
   return slowdownFrom(middle, ratios)
 }
 
-/** What one piece in a hundred exceeds, when each round counts so many times. */
-function slowestOf(rounds: readonly (readonly number[])[]): (times: readonly number[]) => number {
-  const pieces = rounds
+/** Returns a function that computes the 99th percentile of the pooled samples, given a weight for each round. */
+function weightedP99(rounds: readonly (readonly number[])[]): (weights: readonly number[]) => number {
+  const samples = rounds
     .flatMap((round, index) => round.map((value) => ({ value, index })))
     .sort((a, b) => b.value - a.value)
-  return (times) => {
-    let left = rounds.reduce((sum, { length }, index) => sum + length * (times[index] ?? 0), 0) * SLOWEST
-    for (const { value, index } of pieces) {
-      left -= times[index] ?? 0
+  return (weights) => {
+    let left = rounds.reduce((sum, { length }, index) => sum + length * (weights[index] ?? 0), 0) * SLOWEST
+    for (const { value, index } of samples) {
+      left -= weights[index] ?? 0
       if (left < 0) return value
     }
     return Number.NaN
   }
 }
 
-/**
- * @param again what nothing at all came to when it was measured a second time: a machine that is too busy to tell half the limit from
- *   nothing lets nobody pass
- */
+/** @param again the apparent slowdown of the repeated baseline. Nothing passes if its interval is wider than half the limit. */
 export function verdictOf({ least, high }: Slowdown, again: Slowdown, limit: number): Verdict {
   if (least > Math.max(limit, again.high)) return 'fail'
   return high < limit && again.high - again.low <= limit / 2 ? 'pass' : 'inconclusive'
 }
 
-/** One that fails is enough, and all must pass. */
-export function together(verdicts: readonly Verdict[]): Verdict {
+/** `fail` if any verdict fails, `pass` if all pass, and otherwise `inconclusive`. */
+export function combineVerdicts(verdicts: readonly Verdict[]): Verdict {
   if (verdicts.includes('fail')) return 'fail'
   return verdicts.every((one) => one === 'pass') ? 'pass' : 'inconclusive'
 }

@@ -1,15 +1,15 @@
 import { printable } from './output.ts'
 
-/** With the other columns of a table of results it fits a terminal of 100. */
-const SHOWN = 40
+/** Keeps the table of results within 100 terminal columns. */
+const DEFAULT_MAX_LENGTH = 40
 
 /**
- * A task's output in one cell of a table: text where it is text, its lines joined, else hexadecimal; shortened.
- * @param shown characters at most
+ * Formats a task's output for one table cell: text on one line, or hexadecimal if it is binary.
+ * @param maxLength longer output is truncated to this many characters
  */
-export function outputCell(output: Uint8Array, shown = SHOWN): string {
+export function outputCell(output: Uint8Array, maxLength = DEFAULT_MAX_LENGTH): string {
   const text = Buffer.from(output).toString('utf8').trimEnd().replaceAll('\r\n', '\n').replaceAll('\n', '⏎')
   const isText = !text.includes('\ufffd') && printable(text) === text
-  const line = isText ? text : Buffer.from(output.subarray(0, shown / 2 + 1)).toString('hex')
-  return line.length > shown ? `${line.slice(0, shown)}…` : line
+  const line = isText ? text : Buffer.from(output.subarray(0, maxLength / 2 + 1)).toString('hex')
+  return line.length > maxLength ? `${line.slice(0, maxLength)}…` : line
 }

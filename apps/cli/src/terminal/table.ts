@@ -1,10 +1,9 @@
-/** How a column stands. */
 export interface Column {
   readonly title: string
   readonly align: 'left' | 'right'
 }
 
-/** Rows as a table with aligned columns and a ruled head, for terminals of any width. */
+/** Formats rows as aligned columns under an underlined header. Lines are never wrapped. */
 export function formatTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
   const widths = columns.map((column, i) =>
     rows.reduce((width, row) => Math.max(width, (row[i] ?? '').length), column.title.length),

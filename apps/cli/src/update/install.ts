@@ -5,22 +5,22 @@ import { AskeeError, errorCode, systemClock, systemTimers } from '@askee/core'
 import { count } from '../terminal/count.ts'
 import { printNote } from '../terminal/output.ts'
 import type { Installation } from './installation.ts'
-import { failure, type Places, placesOf, prepareNext, putNextInPlace } from './next.ts'
+import { activateNext, prepareNext, updateFailure, type VersionFolders, versionFoldersOf } from './next.ts'
 
-const LOOK_PERIOD_MS = 500
-/** An agent that is silent for longer does not come back: it tries its data for five minutes at most. */
-const SILENCE_MS = 600_000
+const POLL_INTERVAL_MS = 500
+/** How long to wait for an unreachable agent to return. Its trial run on the data takes at most five minutes. */
+const RESTART_TIMEOUT_MS = 600_000
 
-/** Whether the agent is a service of another user, for whom root looks after it: that user can put no program in place. */
-export function isOthers(data: string): boolean {
+/** Whether root is running this command for another user's agent. That user cannot replace the installed program. */
+export function isRootForOtherUser(data: string): boolean {
   return process.geteuid?.() === 0 && existsSync(data) && statSync(data).uid !== 0
 }
 
 /** Whether this user can install without npm and without being root. */
 export function canInstall({ kind, command }: Installation, data: string): boolean {
-  if (kind !== 'npm' || process.execve === undefined || isOthers(data)) return false
+  if (kind !== 'npm' || process.execve === undefined || isRootForOtherUser(data)) return false
   try {
-    accessSync(dirname(placesOf(command).installed), constants.W_OK)
+    accessSync(dirname(versionFoldersOf(command).installed), constants.W_OK)
     return true
   } catch {
     return false
@@ -28,44 +28,44 @@ export function canInstall({ kind, command }: Installation, data: string): boole
 }
 
 /**
- * Installs a verified package in the place of the version that this is. An agent that runs goes on in the new one.
- * @throws AskeeError `update/does-not-run`; the version before goes on then
+ * Replaces the installed version with a verified package. A running agent restarts in the new version.
+ * @throws AskeeError `update/does-not-run`, in which case the previous version keeps running
  */
 export async function install(
   { command }: Installation,
   next: { readonly file: string; readonly version: string },
   agent: { readonly client: ControlClient; readonly data: string; readonly deviceKey: string },
 ): Promise<void> {
-  const places = placesOf(command)
-  // An agent that was told by its window to install has one for private data; everybody here runs the program.
+  const folders = versionFoldersOf(command)
+  // An update started from the dashboard inherits the agent's private umask, but all users must be able to run the program.
   process.umask(0o022)
   printNote('preparing it')
   try {
-    await prepareNext(places, next.file, next.version)
+    await prepareNext(folders, next.file, next.version)
   } finally {
     rmSync(next.file)
   }
   try {
-    failure.forget(agent.data)
+    updateFailure.forget(agent.data)
     await agent.client.restart()
   } catch (error) {
-    if (errorCode(error) === 'client/unreachable') return await withoutAgent(places, agent)
-    rmSync(places.next, { recursive: true, force: true })
+    if (errorCode(error) === 'client/unreachable') return await withoutAgent(folders, agent)
+    rmSync(folders.next, { recursive: true, force: true })
     throw errorCode(error) === 'control/not-found' ? olderAgent() : error
   }
   try {
-    await untilBack(agent, next.version)
+    await waitForRestart(agent, next.version)
   } catch (error) {
-    // Nobody is to find it there some day, when another version is installed.
-    if (errorCode(error) === 'update/other-agent') rmSync(places.next, { recursive: true, force: true })
+    // Otherwise a later restart could install the staged version over a newer one.
+    if (errorCode(error) === 'update/other-agent') rmSync(folders.next, { recursive: true, force: true })
     throw error
   }
 }
 
 /**
- * Has an agent that runs an older version than the installed one go on in that: another agent was updated, or npm did it.
- * @returns whether there was one
- * @throws AskeeError `update/older-agent` when it would come back in the same version, or not at all
+ * Restarts an agent that runs an older version than the installed one, as after an update by npm or for another agent.
+ * @returns whether an agent was restarted
+ * @throws AskeeError `update/older-agent` if it would restart in the same version or not at all
  */
 export async function restartOlder(
   { command }: Installation,
@@ -76,17 +76,17 @@ export async function restartOlder(
   try {
     const status = await agent.client.status()
     if (compareVersions(status.version, version) >= 0) return false
-    // Its own files say what it would start again in: it may be the app's.
+    // The agent may belong to another installation, such as the desktop app, so ask which version it would restart in.
     if (status.upgradedTo !== version || process.execve === undefined) throw olderAgent()
-    // What an interrupted installation left is older than what npm has installed since.
-    rmSync(placesOf(command).next, { recursive: true, force: true })
-    failure.forget(agent.data)
+    // A version staged by an interrupted update is older than the one that npm has installed since.
+    rmSync(versionFoldersOf(command).next, { recursive: true, force: true })
+    updateFailure.forget(agent.data)
     await agent.client.restart()
   } catch (error) {
     if (errorCode(error) === 'client/unreachable') return false
     throw errorCode(error) === 'control/not-found' ? olderAgent() : error
   }
-  await untilBack(agent, version)
+  await waitForRestart(agent, version)
   return true
 }
 
@@ -98,34 +98,34 @@ function olderAgent(): AskeeError {
 }
 
 async function withoutAgent(
-  places: Places,
+  folders: VersionFolders,
   { data, deviceKey }: { readonly data: string; readonly deviceKey: string },
 ): Promise<void> {
   const { lockDirectory } = await import('@askee/store')
-  // Where the key is elsewhere, only its owner can open the data.
-  if (!existsSync(deviceKey)) return await putNextInPlace(places, data, null)
+  // Without a device key file, only the user can unlock the data, so the trial run is skipped.
+  if (!existsSync(deviceKey)) return await activateNext(folders, data, null)
   const release = lockDirectory(data)
   try {
-    await putNextInPlace(places, data, ['--data', data])
+    await activateNext(folders, data, ['--data', data])
   } finally {
     release()
   }
 }
 
-async function untilBack(
+async function waitForRestart(
   { client, data }: { readonly client: ControlClient; readonly data: string },
   version: string,
 ): Promise<void> {
-  let heard = systemClock.monotonic()
-  let told = 0
-  while (systemClock.monotonic() - heard < SILENCE_MS) {
-    await systemTimers.sleep(LOOK_PERIOD_MS)
+  let lastResponse = systemClock.monotonic()
+  let reportedTasks = 0
+  while (systemClock.monotonic() - lastResponse < RESTART_TIMEOUT_MS) {
+    await systemTimers.sleep(POLL_INTERVAL_MS)
     try {
       const { reasons } = await client.state()
       const status = await client.status()
-      heard = systemClock.monotonic()
+      lastResponse = systemClock.monotonic()
       if (status.version === version) return
-      const failed = failure.read(data)
+      const failed = updateFailure.read(data)
       if (failed !== undefined) throw failed
       if (!reasons.some(({ code }) => code === 'stop/restart')) {
         throw new AskeeError(
@@ -134,8 +134,8 @@ async function untilBack(
         )
       }
       const running = status.worker.leases.length
-      if (running > 0 && running !== told) printNote(`waiting for ${count(running, 'task')} to end`)
-      told = running
+      if (running > 0 && running !== reportedTasks) printNote(`waiting for ${count(running, 'task')} to end`)
+      reportedTasks = running
     } catch (error) {
       if (errorCode(error) !== 'client/unreachable') throw error
     }

@@ -2,13 +2,13 @@ import { existsSync, realpathSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { shellWord } from '@askee/core'
 
-/** The root that releases have to be signed under, where this Askee was built with one. */
+/** The path of the TUF root that this build includes, if any. */
 export function builtInRoot(command: string): string | undefined {
   const path = join(command, 'release-root.json')
   return existsSync(path) ? path : undefined
 }
 
-/** How this Askee came onto the machine: so the next one has to come. */
+/** How Askee was installed, which determines how it is updated. */
 export interface Installation {
   readonly kind: 'npm' | 'debian' | 'app' | 'checkout'
   /** Folder of `apps/cli`. */
@@ -24,16 +24,16 @@ export function installationOf(program: string): Installation {
   return { kind: path.includes('/resources/askee/') ? 'app' : 'npm', command }
 }
 
-/** The file of a release that fits; undefined where none is published for it. */
+/** The name of the release file for this kind of installation; undefined if none is published. */
 export function fileFor({ kind }: Installation, version: string): string | undefined {
   if (kind === 'npm') return `askee-${version}.tgz`
   if (kind === 'debian') return `askee_${version}_${process.arch === 'arm64' ? 'arm64' : 'amd64'}.deb`
   return undefined
 }
 
-/** What a person types to install a release. @param file the verified one, where `fileFor` names one */
+/** The command that installs a release manually. @param file the verified download, if {@link fileFor} names one */
 export function installCommand({ kind }: Installation, file = ''): string {
-  // Elsewhere than on Windows this is asked only where the folder belongs to somebody else.
+  // Except on Windows, a manual installation is needed only if the folder belongs to another user.
   if (kind === 'npm') return `${process.platform === 'win32' ? '' : 'sudo '}npm install -g ${shellWord(file)}`
   if (kind === 'debian') return `sudo apt install ${shellWord(file)}`
   return kind === 'app' ? 'install the new app as you installed this one' : 'git pull && npm ci'

@@ -18,23 +18,26 @@ import { z } from 'zod'
 
 const run = promisify(execFile)
 
-/** So long a version may take to say its number, or to open the data: copies of large databases are upgraded. */
+/** How long a new version may take to print its version or to open the data, which may migrate large databases. */
 const TRIAL_MS = 300_000
-/** Large, or of no use to a trial. Of the first two a file says whether their key is the right one. */
+/**
+ * Entries that the trial run does not need. The `key-check` files of `blocks` and `results` are copied, to verify their
+ * keys.
+ */
 const NOT_COPIED =
   /^(?:blocks|results)\/(?!key-check$)|^(?:compiled|kept|drill|updates|lock|control\.sock)(?:\/|$)/
 
-/** Where the versions stand: side by side, so that one takes the place of the other in a moment. */
-export interface Places {
+/** The folders of an update. They are siblings, so that switching versions is a rename. */
+export interface VersionFolders {
   /** The package as npm installed it. */
   readonly installed: string
-  /** The verified next one, until it is put in place. */
+  /** The verified new version, until it is activated. */
   readonly next: string
   readonly before: string
 }
 
 /** @param command folder of `apps/cli` in an installed package */
-export function placesOf(command: string): Places {
+export function versionFoldersOf(command: string): VersionFolders {
   const installed = join(command, '../../..')
   const beside = (name: string): string => join(dirname(installed), name)
   return { installed, next: beside('.askee-next'), before: beside('.askee-before') }
@@ -44,26 +47,30 @@ export function placesOf(command: string): Places {
  * Unpacks a verified package beside the installed one, which stays as it is.
  * @throws AskeeError `update/does-not-run` when the new one does not start on this machine, `update/not-fetched`
  */
-export async function prepareNext({ installed, next }: Places, file: string, version: string): Promise<void> {
+export async function prepareNext(
+  { installed, next }: VersionFolders,
+  file: string,
+  version: string,
+): Promise<void> {
   const pins = (folder: string): string => {
     const path = join(folder, 'npm-shrinkwrap.json')
     if (!existsSync(path)) return ''
     const { '': _, ...packages } = JSON.parse(readFileSync(path, 'utf8')).packages
     return JSON.stringify(packages)
   }
-  // Half of a version is never taken for one, whatever interrupts this.
+  // Unpack under another name, so that an interrupted update never leaves a partial version at `next`.
   const draft = `${next}-draft`
   for (const old of [draft, next]) rmSync(old, { recursive: true, force: true })
   mkdirSync(draft)
   try {
     await run('tar', ['-xzf', file, '-C', draft, '--strip-components=1'])
-    // Node, the keychain and WebRTC: the same as now, or fetched by their digests.
+    // The dependencies (Node, keychain, WebRTC) are copied if unchanged, and otherwise fetched by their digests.
     const dependencies = join(installed, 'node_modules')
     if (pins(draft) === pins(installed) && existsSync(dependencies))
       copy(dependencies, join(draft, 'node_modules'))
     else await fetchDependencies(draft, version)
-    const said = await runNext(draft, ['--version'])
-    if (said.trim() !== version) throw doesNotRun(`it reports version ${said.trim()}`)
+    const reported = await runNext(draft, ['--version'])
+    if (reported.trim() !== version) throw doesNotRun(`it reports version ${reported.trim()}`)
     renameSync(draft, next)
   } catch (error) {
     rmSync(draft, { recursive: true, force: true })
@@ -88,21 +95,22 @@ async function fetchDependencies(draft: string, version: string): Promise<void> 
 }
 
 /**
- * Puts the next version in place, if it can go on with the data. Nobody else has the data directory meanwhile.
- * @param args of `askee agent`, as the agent was started; null where nobody knows, or there are no data to try
- * @throws AskeeError `update/does-not-run`; the installed version and the data are as before
+ * Replaces the installed version with the next one, after a trial run on a copy of the data. The caller ensures that no
+ * agent uses the data directory.
+ * @param args the arguments of `askee agent`; null skips the trial run
+ * @throws AskeeError `update/does-not-run`; the installed version and the data are unchanged
  */
-export async function putNextInPlace(
-  places: Places,
+export async function activateNext(
+  folders: VersionFolders,
   data: string,
   args: readonly string[] | null,
 ): Promise<void> {
-  const { installed, next, before } = places
+  const { installed, next, before } = folders
   if (args !== null) {
     const trial = join(data, 'updates/trial')
     rmSync(trial, { recursive: true, force: true })
     try {
-      // One by one: Node copies no folder into itself.
+      // Entry by entry, because Node refuses to copy a folder into itself.
       for (const name of readdirSync(data).filter((entry) => existsSync(join(data, entry)))) {
         // Through a copied symbolic link, the trial would upgrade the real data.
         copy(realpathSync(join(data, name)), join(trial, name), (path) => !NOT_COPIED.test(join(name, path)))
@@ -155,17 +163,20 @@ function doesNotRun(why: string): AskeeError {
 
 const failureSchema = z.strictObject({ message: z.string().max(2000) })
 
-/** What an agent that went on in the version before says to who asked for the new one. */
-export const failure = {
+/** The file in which an agent reports a failed update to the command that requested it. */
+export const updateFailure = {
   path: (data: string): string => join(data, 'updates/failure.json'),
   write(data: string, error: unknown): void {
-    writeFileSync(failure.path(data), JSON.stringify({ message: (error as Error).message.slice(0, 2000) }))
+    writeFileSync(
+      updateFailure.path(data),
+      JSON.stringify({ message: (error as Error).message.slice(0, 2000) }),
+    )
   },
-  forget: (data: string): void => rmSync(failure.path(data), { force: true }),
-  /** Undefined where there was none. It stays for the window until the next attempt. */
+  forget: (data: string): void => rmSync(updateFailure.path(data), { force: true }),
+  /** Undefined if no update failed. The file remains until the next attempt, so that the dashboard can show it. */
   read(data: string): AskeeError | undefined {
-    if (!existsSync(failure.path(data))) return undefined
-    const { message } = parse(JSON.parse(readFileSync(failure.path(data), 'utf8')), failureSchema)
+    if (!existsSync(updateFailure.path(data))) return undefined
+    const { message } = parse(JSON.parse(readFileSync(updateFailure.path(data), 'utf8')), failureSchema)
     return new AskeeError('update/does-not-run', message)
   },
 }

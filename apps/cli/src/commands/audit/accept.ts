@@ -4,7 +4,7 @@ import { printData, printJson } from '../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
-/** `askee audit accept`. */
+/** `askee audit accept`: clears an alarm by starting a new log from the current state. */
 export function acceptCommand(): Command {
   return agentOptions(new Command('accept'))
     .description(

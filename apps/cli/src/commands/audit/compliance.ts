@@ -15,7 +15,6 @@ const regionOption = (): Option =>
     .choices(['EU', 'US', 'other'] satisfies RegionName[])
     .default('EU')
 
-/** `askee audit compliance`. */
 export function complianceCommand(): Command {
   return agentOptions(new Command('compliance'))
     .description('list violations of GDPR, HIPAA or SOC 2 rules in the log; exit code 1 if there are any')
@@ -30,7 +29,6 @@ export function complianceCommand(): Command {
     })
 }
 
-/** `askee audit purge`. */
 export function purgeCommand(): Command {
   return agentOptions(new Command('purge'))
     .description('delete the contents that a profile does not allow you to keep; entries and proofs stay')
@@ -49,15 +47,15 @@ export function purgeCommand(): Command {
       )
       printData(lines.length === 0 ? 'nothing is held for too long: nothing was deleted' : lines.join('\n'))
       const [proof] = purged
-      if (proof !== undefined) printNote(proofOf(proof.receipt.index))
+      if (proof !== undefined) printNote(proofHint(proof.receipt.index))
     })
 }
 
-function proofOf(index: number): string {
+function proofHint(index: number): string {
   return asTyped(`The proof, for others: askee audit export FILE --removal ${index} --reason TEXT`)
 }
 
-const NOTHING_ELSE =
+const UNKNOWN_SUBJECT_HINT =
   'The log has nothing else about this subject. Did you give the full id? askee consent list --json and askee status show full ids.'
 
 type SubjectOptions = AgentOptions & { reason: string }
@@ -68,7 +66,6 @@ function subjectCommand(name: string): Command {
     .requiredOption('--reason <text>', 'the reason, recorded in the log')
 }
 
-/** `askee audit hold`. */
 export function holdCommand(): Command {
   return subjectCommand('hold')
     .description('legal hold: nothing about the subject is purged or erased until its release')
@@ -87,13 +84,12 @@ export function holdCommand(): Command {
           `Other holds stay in force. To release this one, give its number: askee audit release ${shellWord(printable(subject))} --hold ${hold} --reason TEXT`,
         ),
       )
-      // The hold itself is the only act.
+      // If the hold is the only entry about the subject, its id is probably mistyped.
       if ((await client.auditLog({ about: subject, limit: 2 })).entries.length < 2)
-        printNote(asTyped(NOTHING_ELSE))
+        printNote(asTyped(UNKNOWN_SUBJECT_HINT))
     })
 }
 
-/** `askee audit release`. */
 export function releaseCommand(): Command {
   return subjectCommand('release')
     .description('release one legal hold; other holds on the same subject stay in force')
@@ -113,7 +109,6 @@ export function releaseCommand(): Command {
     })
 }
 
-/** `askee audit erase`. */
 export function eraseCommand(): Command {
   return subjectCommand('erase')
     .description('make everything in the log about the subject permanently unreadable, in every copy')
@@ -124,8 +119,8 @@ export function eraseCommand(): Command {
         printData(
           `${erased.contents === 1 ? '1 content' : `${erased.contents} contents`} erased, this request among them: nobody can read them again. Recorded in entry ${erased.receipt.index}`,
         )
-        if (erased.contents < 2) printNote(asTyped(NOTHING_ELSE))
-        else printNote(proofOf(erased.receipt.index))
+        if (erased.contents < 2) printNote(asTyped(UNKNOWN_SUBJECT_HINT))
+        else printNote(proofHint(erased.receipt.index))
       }
     })
 }

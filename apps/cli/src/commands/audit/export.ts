@@ -21,7 +21,6 @@ interface ExportOptions extends AgentOptions {
   withoutContent?: boolean
 }
 
-/** `askee audit export`. */
 export function exportCommand(): Command {
   return agentOptions(new Command('export'))
     .description(
@@ -45,7 +44,7 @@ export function exportCommand(): Command {
       const { from, to } = rangeOf(options)
       const client = controlClient(options)
       if (options.removal !== undefined) await checkRemoval(client, options.removal)
-      // Before anything is asked: an export that nobody holds would stand in the log.
+      // Open the file first, so that the log never records an export that could not be saved.
       const handle = await openNew(path)
       let file: Uint8Array
       try {
@@ -106,7 +105,7 @@ export function verifyExportCommand(): Command {
       const bytes = await stat(path).then(
         ({ size }) => size,
         () => 0,
-      ) // what is not there is told below
+      ) // readNamedFile reports a missing file.
       if (bytes > MAX_EXPORT_BYTES) {
         throw new AskeeError(
           'audit/export-too-large',
@@ -126,14 +125,14 @@ export function verifyExportCommand(): Command {
         throw error
       }
       if (options.json === true) printJson(summary(verified, options.entries === true ? 'entries' : 'none'))
-      else printData(text(verified))
+      else printData(exportText(verified))
       if (options.node === undefined) {
         printNote('The file names its own node. To check that it is the node you expect, use --node ID.')
       }
     })
 }
 
-/** Never over another file: what is there may be evidence. */
+/** Creates the file and never overwrites one, because an existing file may be evidence. */
 async function openNew(path: string): Promise<FileHandle> {
   try {
     return await open(path, 'wx', 0o600)
@@ -169,7 +168,7 @@ function summary({ entries, checkpoint, removals, ...rest }: VerifiedExport, sho
   }
 }
 
-/** What went, by which act; a cancelled one says that nothing did. */
+/** Describes which contents an entry removed. A cancelled removal yields nothing. */
 function removalView({ index, at, removal }: VerifiedExport['removals'][number]) {
   if (removal.kind === 'cancelled') return []
   const { kind, count, first, last, ranges } = removal
@@ -189,13 +188,13 @@ function removalView({ index, at, removal }: VerifiedExport['removals'][number])
 }
 
 function contentsOf(entries: VerifiedExport['entries']) {
-  // Damaged ones are none of a whole export.
+  // `damaged` stays 0 in an export that passed verification.
   const counts = { readable: 0, erased: 0, purged: 0, withheld: 0, damaged: 0 }
   for (const { event } of entries) counts[typeof event === 'string' ? event : 'readable']++
   return counts
 }
 
-function text(verified: VerifiedExport): string {
+function exportText(verified: VerifiedExport): string {
   const { node, exporter, reason, at, from, to, number, unproven, digest, checkpoint, entries, previous } =
     verified
   const removals = verified.removals.flatMap(removalView)
@@ -208,17 +207,17 @@ function text(verified: VerifiedExport): string {
     `custody      export ${number}${previous.length === 0 ? '' : `, after ${previous.map((one) => `${one.number} (entry ${one.index}, ${one.digest.slice(0, 16)}…)`).join(', ')}`}${unproven === 0 ? '' : `; NOT PROVEN: the ${unproven} before it, made while an alarm was open`}`,
     ...removals.map(
       ({ index, at, kind, because, count, ranges }) =>
-        `${kind.padEnd(12)} the content${count === 1 ? ' of entry' : `s of ${count} entries:`} ${shown(ranges)}; ${printable(because)}, recorded in entry ${index} on ${new Date(at).toISOString()}`,
+        `${kind.padEnd(12)} the content${count === 1 ? ' of entry' : `s of ${count} entries:`} ${formatRanges(ranges)}; ${printable(because)}, recorded in entry ${index} on ${new Date(at).toISOString()}`,
     ),
     `SHA-256      ${digest}`,
     'intact: nothing was changed, left out or added',
   ].join('\n')
 }
 
-/** Ranges shown in a line; `--json` has them all. */
+/** Maximum number of ranges on one line; `--json` lists all. */
 const MAX_RANGES = 12
 
-function shown(ranges: readonly (readonly number[])[]): string {
+function formatRanges(ranges: readonly (readonly number[])[]): string {
   const text = ranges
     .slice(0, MAX_RANGES)
     .map(([first, last]) => (first === last ? `${first}` : `${first} to ${last}`))

@@ -5,7 +5,6 @@ import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { controlClient, integer } from '../options.ts'
 
-/** `askee audit log`. */
 export function logCommand(): Command {
   return agentOptions(new Command('log'))
     .description('show the newest entries, oldest first')
@@ -49,7 +48,7 @@ function entriesTable(entries: readonly AuditEntryView[]): string {
       outcome,
       printable(subject ?? '—'),
       content === null
-        ? // Whether a rule took it, `removals` and `verify` say.
+        ? // Only `removals` and `verify` can confirm that a purge removed it.
           state === 'purged'
           ? 'gone'
           : state
@@ -64,7 +63,7 @@ function entriesTable(entries: readonly AuditEntryView[]): string {
   )
 }
 
-/** Characters of a content in the table: `--json` has it whole. */
+/** Maximum length of an entry's content in the table; `--json` does not truncate it. */
 const MAX_CONTENT = 120
 
 function shortened(text: string): string {

@@ -5,10 +5,9 @@ import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
-/** Characters of positions in the table; `--json` has them all. */
+/** Maximum length of the list of entry numbers in the table; `--json` does not truncate it. */
 const MAX_SHOWN = 60
 
-/** `askee audit removals`. */
 export function removalsCommand(): Command {
   return agentOptions(new Command('removals'))
     .description(

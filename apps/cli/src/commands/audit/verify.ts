@@ -8,7 +8,6 @@ import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
-/** `askee audit verify`. */
 export function verifyCommand(): Command {
   return agentOptions(new Command('verify'))
     .description(
@@ -19,7 +18,7 @@ export function verifyCommand(): Command {
       'an audit key of this node that you noted elsewhere; shows which entries it proves',
     )
     .action(async (options: AgentOptions & { key?: string }) => {
-      // As it may stand on paper: in capitals, or in groups.
+      // A key copied from paper may be in upper case or split into groups.
       const key = options.key?.replace(/[\s-]/g, '').toLowerCase()
       if (key !== undefined && !/^[0-9a-f]{32}$/.test(key))
         throw usageError(`expected an audit key of 32 hexadecimal digits, received "${options.key}"`)
@@ -36,7 +35,6 @@ export function verifyCommand(): Command {
     })
 }
 
-/** `askee audit prove`. */
 export function proveCommand(): Command {
   return agentOptions(new Command('prove'))
     .description('print one entry with its inclusion proof and the signed checkpoint, as JSON')
@@ -47,7 +45,7 @@ export function proveCommand(): Command {
     })
 }
 
-/** What `askee audit verify` says to people. */
+/** Formats the result of `askee audit verify` for the terminal. */
 export function verificationText(verified: AuditVerificationView): string {
   const { entries, checkpoints, contents, findings, alarms, contradicted, cosigned } = verified
   const { readable, erased, purged, lost } = contents
@@ -66,7 +64,7 @@ export function verificationText(verified: AuditVerificationView): string {
   ].join('\n')
 }
 
-/** Whom others were asked, and what that says. */
+/** Summarizes how many witnesses were asked and what they answered. */
 function witnessesText({ asked, answered, witnesses }: AuditVerificationView): string {
   if (asked === 0) return 'NONE REACHED: this node has no peers to ask'
   if (answered === 0) return `NONE REACHED: ${nodes(asked)} connected, none answered`
@@ -79,7 +77,7 @@ function nodes(count: number): string {
   return count === 1 ? '1 node' : `${count} nodes`
 }
 
-/** What was verified, what could not be, and what to do about it. */
+/** Explains what was verified, what could not be verified, and what to do next. */
 function verdictText(verified: AuditVerificationView): string {
   const { verdict, answered, witnesses, entries, cosigned, sealed, key } = verified
   const isKeyUnknown = verified.findings.some(({ code }) => code === 'audit/unknown-key')
@@ -89,7 +87,7 @@ function verdictText(verified: AuditVerificationView): string {
   const here = 'Verified on this machine alone: all entries, hashes, checkpoints and contents are consistent.'
   const todo =
     'Connect to other nodes (askee status shows how many there are), let the agent run for a minute, and verify again.'
-  if (sealed !== null && sealed.next !== key) return [here, ...noted, BROKEN].join('\n')
+  if (sealed !== null && sealed.next !== key) return [here, ...noted, SEAL_MISSING].join('\n')
   if (verdict === 'unwitnessed') {
     const reached = answered === 0 ? 'no witness could be reached, and ' : ''
     return [
@@ -135,7 +133,7 @@ function sealedText(
   return `The first ${size} entries match the seals of the key that you noted and of its successors. The last seal dates from ${when}.`
 }
 
-const BROKEN =
+const SEAL_MISSING =
   "NOT CONFIRMED: all later entries, because the next seal is missing. This is expected after keys emergency, paranoid mode or a restore, or if the agent log says that sealing failed. If none of these happened on that day, this log was rewritten from that point on. Note today's key: askee keys list"
 
 const CHANGED =

@@ -15,8 +15,8 @@ export interface AuthorityOptions extends DeviceKeyOptions {
 
 const REASONS = ['compromised', 'superseded', 'ended', 'withdrawn'] as const
 
-/** A command that needs the keys of the authority. */
-export function withKeys(name: string, description: string): Command {
+/** Creates a command with the directory argument and the options that unlock an authority's keys. */
+export function commandWithAuthorityKeys(name: string, description: string): Command {
   return deviceKeyOptions(new Command(name))
     .description(description)
     .argument('<directory>', 'directory of the authority')
@@ -27,21 +27,24 @@ export function withKeys(name: string, description: string): Command {
     .option('--json', 'print one JSON value and nothing else on standard output')
 }
 
-export function initOf(directory: string, options: AuthorityOptions): AuthorityInit {
+export function authorityInitOf(directory: string, options: AuthorityOptions): AuthorityInit {
   process.umask(0o077)
   const passphrase = { option: '--device-passphrase-file', file: options.devicePassphraseFile }
   return { directory, deviceKey: deviceKeyChoice(options, passphrase) }
 }
 
-/** `askee authority init`: root, intermediate and their lists. */
+/** `askee authority init`: creates the root and intermediate certificates and their revocation lists. */
 export function initCommand(): Command {
-  return withKeys('init', 'create an authority; with --device-key pkcs11 its keys never leave the token')
+  return commandWithAuthorityKeys(
+    'init',
+    'create an authority; with --device-key pkcs11 its keys never leave the token',
+  )
     .requiredOption('--name <text>', 'name of the organisation, at most 40 characters')
     .option('--take-keys', 'reuse the existing keys after an interrupted init')
     .action(async (directory: string, options: AuthorityOptions & { name: string; takeKeys?: true }) => {
       const { initAuthority } = await import('@askee/agent/authority')
       const keys = options.takeKeys === true ? 'take' : 'new'
-      await initAuthority({ ...initOf(directory, options), name: options.name, keys })
+      await initAuthority({ ...authorityInitOf(directory, options), name: options.name, keys })
       if (options.json === true) return printJson({ directory })
       printData(`authority made in ${directory}`)
       printNote(
@@ -50,9 +53,9 @@ export function initCommand(): Command {
     })
 }
 
-/** `askee authority issue`: a certificate for who asked with `askee keys request`. */
+/** `askee authority issue`: signs a request that `askee keys request` created. */
 export function issueCommand(): Command {
-  return withKeys('issue', 'sign the certificate that a node asks for')
+  return commandWithAuthorityKeys('issue', 'sign the certificate that a node asks for')
     .argument('<request>', 'file written by askee keys request, at most five minutes ago')
     .argument('<certificate>', 'file to write')
     .requiredOption(
@@ -69,7 +72,7 @@ export function issueCommand(): Command {
       ) => {
         const { openAuthority, verifyIssued } = await import('@askee/agent/authority')
         const asked = await readNamedFile(request)
-        const { pem, serial } = await openAuthority(initOf(directory, options), (authority) =>
+        const { pem, serial } = await openAuthority(authorityInitOf(directory, options), (authority) =>
           authority.issue(asked, options.allow),
         )
         const { node, capabilities, notAfter } = await verifyIssued(directory, pem)
@@ -82,9 +85,12 @@ export function issueCommand(): Command {
     )
 }
 
-/** `askee authority revoke`: no longer valid for who has the new list. */
+/** `askee authority revoke`: takes effect for each verifier when it fetches the new revocation list. */
 export function revokeCommand(): Command {
-  return withKeys('revoke', 'revoke a certificate, of a node or an intermediate, and write the new list')
+  return commandWithAuthorityKeys(
+    'revoke',
+    'revoke a certificate, of a node or an intermediate, and write the new list',
+  )
     .argument('<serial>', 'serial number in hexadecimal, as printed by issue and verify')
     .addArgument(new Argument('<reason>', 'why').choices(REASONS))
     .option('--any-serial', 'also accept a serial number that this authority has no record of')
@@ -97,7 +103,9 @@ export function revokeCommand(): Command {
       ) => {
         const { openAuthority } = await import('@askee/agent/authority')
         const origin = options.anySerial === true ? 'any' : 'own'
-        await openAuthority(initOf(directory, options), (open) => open.revoke(serial, reason, origin))
+        await openAuthority(authorityInitOf(directory, options), (open) =>
+          open.revoke(serial, reason, origin),
+        )
         if (options.json === true) return printJson({ serial, reason })
         printData(`certificate ${serial} is revoked`)
         printNote(
@@ -107,9 +115,9 @@ export function revokeCommand(): Command {
     )
 }
 
-/** `askee authority renew-intermediate`: before the old one ends, or because its key was stolen. */
+/** `askee authority renew-intermediate`: replaces an intermediate that is about to expire or whose key was stolen. */
 export function renewCommand(): Command {
-  return withKeys(
+  return commandWithAuthorityKeys(
     'renew-intermediate',
     "make a new intermediate, with a key of its own; needs the root's key",
   )
@@ -124,7 +132,7 @@ export function renewCommand(): Command {
         const { renewIntermediate } = await import('@askee/agent/authority')
         const { revokeOld } = options
         const renewed = await renewIntermediate({
-          ...initOf(directory, options),
+          ...authorityInitOf(directory, options),
           ...(revokeOld === undefined ? {} : { revokeOld }),
         })
         if (options.json === true) return printJson({ directory, ...renewed })
@@ -142,21 +150,24 @@ export function renewCommand(): Command {
     )
 }
 
-/** `askee authority lists`: lists of today. */
+/** `askee authority lists`: reissues the revocation lists, which expire after a day. */
 export function listsCommand(): Command {
-  return withKeys('lists', 'reissue the revocation lists; they are valid for a day').action(
+  return commandWithAuthorityKeys('lists', 'reissue the revocation lists; they are valid for a day').action(
     async (directory: string, options: AuthorityOptions) => {
       const { openAuthority } = await import('@askee/agent/authority')
-      await openAuthority(initOf(directory, options), (authority) => authority.publishLists())
+      await openAuthority(authorityInitOf(directory, options), (authority) => authority.publishLists())
       if (options.json === true) return printJson({ directory })
       printData(`lists written into ${directory}, valid for a day`)
     },
   )
 }
 
-/** `askee authority recover`: after the folder, or what it knew of its lists, was lost. */
+/** `askee authority recover`: resumes after the folder, or the record of the latest revocation lists, was lost. */
 export function recoverCommand(): Command {
-  return withKeys('recover', 'continue from the lists in the folder, which must be the newest published ones')
+  return commandWithAuthorityKeys(
+    'recover',
+    'continue from the lists in the folder, which must be the newest published ones',
+  )
     .option(
       '--accept-loss',
       'continue from older lists, or none; certificates revoked since then become valid again',
@@ -164,7 +175,7 @@ export function recoverCommand(): Command {
     .action(async (directory: string, options: AuthorityOptions & { acceptLoss?: true }) => {
       const { recoverAuthority } = await import('@askee/agent/authority')
       const loss = options.acceptLoss === true ? 'accept' : 'refuse'
-      const { root, intermediate } = await recoverAuthority({ ...initOf(directory, options), loss })
+      const { root, intermediate } = await recoverAuthority({ ...authorityInitOf(directory, options), loss })
       if (options.json === true) return printJson({ directory, root, intermediate })
       printData(`authority in ${directory} is recovered, with these certificates revoked:`)
       printData(`  ${root.revoked} of intermediates (list ${root.number})`)

@@ -25,7 +25,7 @@ const FINDINGS: Readonly<Record<FoundDatabase['finding'], string>> = {
   changed: 'has changed since it was closed',
 }
 
-/** `askee data accept-restored`: the only way to have an agent start on databases that were put back. */
+/** `askee data accept-restored`: the only way to make an agent start with databases that were restored from a copy. */
 export function acceptRestoredCommand(): Command {
   return deviceKeyOptions(new Command('accept-restored'))
     .description('accept the databases that you restored from a backup')

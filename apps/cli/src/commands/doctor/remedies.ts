@@ -1,8 +1,8 @@
-/** Of V8 under the warden. */
+/** The remedy for layers that V8 cannot provide. */
 const BY_WASMTIME =
   'not possible with V8; wasmtime has this layer: npm run build:native in the checkout builds it'
 
-/** What would bring a missing layer, by the beginning of its name. The words are those of docs/containment.md. */
+/** Remedies for missing containment layers, by prefix of the layer's name. The terms are those of docs/containment.md. */
 const REMEDIES: readonly (readonly [string, string])[] = [
   [
     'kernel isolation',
@@ -35,7 +35,7 @@ const REMEDIES: readonly (readonly [string, string])[] = [
 ]
 const NAMESPACES = /-namespace$|^(empty|listed)-root$|^no-capabilities$|^host-name$|^process-limit$/
 
-/** @param layer name of a layer in an executor's report */
+/** How to add a containment layer that an executor reports as missing. */
 export function remedyFor(layer: string): string {
   const known = REMEDIES.find(([start]) => layer.startsWith(start))
   if (known !== undefined) return known[1]

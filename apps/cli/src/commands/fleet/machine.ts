@@ -11,7 +11,7 @@ import { readNamedFile } from '../files.ts'
 import { controlClient } from '../options.ts'
 import { time } from '../why.ts'
 
-/** `askee fleet join`: hands the decisions about this machine to an operator, with a person's yes. */
+/** `askee fleet join`: after confirmation, lets a fleet's operator set this machine's rules and consents. */
 export function joinCommand(): Command {
   return agentOptions(new Command('join'))
     .description('join a fleet: its operator decides from then on when this machine works, and for whom')
@@ -22,12 +22,12 @@ export function joinCommand(): Command {
       const code = isCode ? given : Buffer.from(await readNamedFile(given)).toString()
       const { readCode } = await import('@askee/agent/fleet')
       const { name, at } = readCode(code)
-      if (options.yes !== true) await agreed(name, at)
+      if (options.yes !== true) await confirmJoin(name, at)
       show(await controlClient(options).joinFleet(code.trim()), options)
     })
 }
 
-async function agreed(name: string, at: string): Promise<void> {
+async function confirmJoin(name: string, at: string): Promise<void> {
   printNote(
     `The fleet "${printable(name)}" (${printable(at)}) will decide for this machine:
 - when and how hard it works: its rules replace yours;

@@ -5,23 +5,23 @@ import { usageError } from '../../exit.ts'
 import { asStarted, authorityOptionsOf } from '../../terminal/hints.ts'
 import { makeStdoutOptional, printable, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { untilTold } from '../agent.ts'
-import { type AuthorityOptions, initOf, withKeys } from '../authority/issue.ts'
+import { waitForStop } from '../agent.ts'
+import { type AuthorityOptions, authorityInitOf, commandWithAuthorityKeys } from '../authority/issue.ts'
 import { addresses, integer, repeated } from '../options.ts'
 import { textIn } from '../rules.ts'
 import { time } from '../why.ts'
 
-const PORT = 7443
+const DEFAULT_PORT = 7443
 
-/** `askee fleet init`: a certificate authority, and the folder of a fleet in it. */
+/** `askee fleet init`: creates a certificate authority and the fleet's files in one folder. */
 export function initCommand(): Command {
-  return withKeys('init', 'make a fleet: a folder with its certificate authority and its key')
+  return commandWithAuthorityKeys('init', 'make a fleet: a folder with its certificate authority and its key')
     .requiredOption('--name <text>', 'name of the organisation, at most 40 characters')
-    .requiredOption('--at <host:port>', 'where machines reach this service', atAddress)
+    .requiredOption('--at <host:port>', 'where machines reach this service', hostAndPort)
     .action(async (directory: string, options: AuthorityOptions & { name: string; at: string }) => {
       const { initFleet } = await import('@askee/agent/fleet')
       const { name, at } = options
-      await initFleet({ ...initOf(directory, options), name, at })
+      await initFleet({ ...authorityInitOf(directory, options), name, at })
       if (options.json === true) return printJson({ directory, name, at })
       const folder = shellWord(directory)
       printData(`fleet ${printable(name)} made in ${directory}`)
@@ -33,13 +33,13 @@ export function initCommand(): Command {
     })
 }
 
-/** `askee fleet serve`: runs until it is told to stop. */
+/** `askee fleet serve`: runs the fleet service until SIGINT or SIGTERM. */
 export function serveCommand(): Command {
-  return withKeys('serve', 'run the fleet service in the foreground')
+  return commandWithAuthorityKeys('serve', 'run the fleet service in the foreground')
     .option(
       '--listen <host:port>',
       'where to listen (default: the port of --at, on all interfaces)',
-      atAddress,
+      hostAndPort,
     )
     .action(async (directory: string, options: AuthorityOptions & { listen?: string }) => {
       makeStdoutOptional()
@@ -48,17 +48,17 @@ export function serveCommand(): Command {
       const listen = options.listen ?? `0.0.0.0:${at.slice(at.lastIndexOf(':') + 1)}`
       const end = listen.lastIndexOf(':')
       const host = listen.slice(0, end).replace(/^\[|\]$/g, '')
-      const init = { ...initOf(directory, options), host, port: Number(listen.slice(end + 1)) }
+      const init = { ...authorityInitOf(directory, options), host, port: Number(listen.slice(end + 1)) }
       const service = await serveFleet(init, createLogger('info', {}))
       if (options.json === true) printJson({ port: service.port })
       else printData(`The fleet's service listens on ${host}:${service.port}. Machines reach it at ${at}.`)
-      await untilTold(new Promise(() => undefined))
+      await waitForStop(new Promise(() => undefined))
       await service.close()
       process.exit()
     })
 }
 
-/** `askee fleet code`: lets machines in. */
+/** `askee fleet code`: creates a join code. */
 export function codeCommand(): Command {
   return new Command('code')
     .description('print a join code for machines; anyone who has it can join')
@@ -75,9 +75,12 @@ export function codeCommand(): Command {
     })
 }
 
-/** `askee fleet policy`: what holds on all machines from now on. */
+/** `askee fleet policy`: signs the policy that all machines apply from now on. */
 export function policyCommand(): Command {
-  return withKeys('policy', 'sign a new policy for all machines; it replaces the previous one')
+  return commandWithAuthorityKeys(
+    'policy',
+    'sign a new policy for all machines; it replaces the previous one',
+  )
     .option(
       '--rules <file>',
       'when and how hard the machines work, as for askee rules set; without it they keep their rules',
@@ -115,7 +118,7 @@ export function policyCommand(): Command {
         const rules = options.rules === undefined ? null : await textIn(options.rules)
         const { rulesWarnings } = await import('../rules-lines.ts')
         if (rules !== null) for (const warning of rulesWarnings(readRules(rules))) printNote(warning)
-        const { number } = await publishPolicy(initOf(directory, options), {
+        const { number } = await publishPolicy(authorityInitOf(directory, options), {
           rules,
           invitations: links,
           peers: options.peer ?? [],
@@ -127,7 +130,7 @@ export function policyCommand(): Command {
     )
 }
 
-/** What has to be named again where the next policy shall keep it. */
+/** Prints the current policy as options, because the next policy must repeat whatever it keeps. */
 async function showPolicy(directory: string, { json }: AuthorityOptions): Promise<void> {
   const { openFleet } = await import('@askee/agent/fleet')
   const policy = openFleet(directory).policy()?.policy ?? null
@@ -146,7 +149,7 @@ export function policyLines({ number, at, rules, invitations, peers }: FleetPoli
   ]
 }
 
-/** `askee fleet machines`: who is in it, and how it does. */
+/** `askee fleet machines`: lists the members with their latest reports. */
 export function machinesCommand(): Command {
   return new Command('machines')
     .description('list the machines with their latest reports')
@@ -164,7 +167,7 @@ export function machinesCommand(): Command {
     })
 }
 
-/** `askee fleet remove`: it gets no policy any more. */
+/** `askee fleet remove`: the machine receives no further policies. */
 export function removeCommand(): Command {
   return new Command('remove')
     .description('remove a machine: at its next sync it ends the consents that the policy gave')
@@ -179,14 +182,14 @@ export function removeCommand(): Command {
     })
 }
 
-/** `askee fleet move`: machines follow it to another server. */
+/** `askee fleet move`: redirects the machines to a new server address. */
 export function moveCommand(): Command {
   return new Command('move')
     .description(
       'announce a new address for the service; each machine switches once the service answers there',
     )
     .argument('<directory>', 'directory of the fleet')
-    .argument('<host:port>', 'the new address', atAddress)
+    .argument('<host:port>', 'the new address', hostAndPort)
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (directory: string, at: string, options: { json?: true }) => {
       const { moveFleet } = await import('@askee/agent/fleet')
@@ -217,8 +220,8 @@ export function machinesText(machines: readonly FleetMachine[]): string {
   )
 }
 
-function atAddress(text: string): string {
-  const address = /:\d+$/.test(text) ? text : `${text}:${PORT}`
+function hostAndPort(text: string): string {
+  const address = /:\d+$/.test(text) ? text : `${text}:${DEFAULT_PORT}`
   if (/^(?:[a-z0-9.-]+|\[[0-9a-f:.]+\]):\d{1,5}$/i.test(address)) return address
-  throw new InvalidArgumentError(`expected a host and port, for example fleet.example.org:${PORT}`)
+  throw new InvalidArgumentError(`expected a host and port, for example fleet.example.org:${DEFAULT_PORT}`)
 }

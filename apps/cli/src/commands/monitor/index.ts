@@ -2,7 +2,7 @@ import { Command } from 'commander'
 import { acceptCommand, partnersCommand } from './partners.ts'
 import { watchCommand } from './watch.ts'
 
-/** `askee monitor`: who behaves oddly, of web sites and of other nodes. */
+/** `askee monitor`: reports anomalies in website telemetry and in the behavior of partner nodes. */
 export function monitorCommand(): Command {
   return new Command('monitor')
     .description('report odd behavior of your web sites and of the nodes that you work with')

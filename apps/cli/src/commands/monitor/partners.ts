@@ -2,11 +2,11 @@ import type { BehaviorView } from '@askee/client'
 import { Command } from 'commander'
 import { printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
+import { utcMinute } from '../../terminal/utc-minute.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
-import { timeText } from './time.ts'
 
-/** `askee monitor partners`: whether those with whom this node works are who they were. */
+/** `askee monitor partners`: shows whether any partner node is suspected of being an impostor. */
 export function partnersCommand(): Command {
   return agentOptions(new Command('partners'))
     .description('show whether your partner nodes behave as usual, or somebody else may have their keys')
@@ -17,7 +17,7 @@ export function partnersCommand(): Command {
     })
 }
 
-/** `askee monitor accept`: its owner said that all is well. */
+/** `askee monitor accept`: dismisses an impostor alarm. */
 export function acceptCommand(): Command {
   return agentOptions(new Command('accept'))
     .description('dismiss a false alarm about a node, after you checked with its owner over another channel')
@@ -35,18 +35,18 @@ export function partnersTable(partners: readonly BehaviorView[]): string {
     columns,
     partners.map((partner) => [
       partner.peer,
-      partner.since === null ? '' : timeText(partner.since),
-      meaningOf(partner),
+      partner.since === null ? '' : utcMinute(partner.since),
+      behaviorText(partner),
     ]),
   )
 }
 
-function meaningOf({ phase, alarm, odd }: BehaviorView): string {
+function behaviorText({ phase, alarm, odd }: BehaviorView): string {
   if (alarm === null) {
     const own = phase === 'active' ? 'its own' : 'being learned, for a day'
-    return odd === null ? own : `${own}; unusual messages since ${timeText(odd.since)}`
+    return odd === null ? own : `${own}; unusual messages since ${utcMinute(odd.since)}`
   }
-  const since = `since ${timeText(alarm.at)}`
+  const since = `since ${utcMinute(alarm.at)}`
   return alarm.cause === 'copy'
     ? `TWO machines act as this node ${since}: its files were copied, or restored from an older copy`
     : `somebody ELSE has its keys ${since}, or it lost its files`

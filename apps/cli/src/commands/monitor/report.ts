@@ -10,16 +10,16 @@ import {
 import type { Timestamp } from '@askee/core'
 import { count } from '../../terminal/count.ts'
 import { printable } from '../../terminal/output.ts'
-import { timeText } from './time.ts'
+import { utcMinute } from '../../terminal/utc-minute.ts'
 
-/** How one source behaves, for programs. Times are milliseconds since 1970. */
+/** The JSON report for one telemetry source. Times are milliseconds since 1970. */
 export interface SourceReport {
   readonly source: string
   readonly state: 'learning' | 'usual' | 'odd' | 'silent'
   readonly tier: Tier
   readonly events: number
   readonly last: Timestamp
-  /** The last times of odd behavior, the oldest first. */
+  /** Recent anomalous episodes, oldest first. */
   readonly odd: readonly Episode[]
 }
 
@@ -31,19 +31,19 @@ export function sourceReport(profile: AgentBehavioralProfile, now: Timestamp): S
   return { source: agent, state, tier, events, last, odd: episodes }
 }
 
-/** A source as its owner reads it: what it does, since when, why, and what was odd before. */
+/** Formats a source's current state, the reasons for it, and its earlier episodes. */
 export function sourceLines({ source, state, last, odd }: SourceReport): string[] {
   const name = printable(source)
   const open = odd.at(-1)
   const before = (state === 'odd' ? odd.slice(0, -1) : odd).map(
     (one) =>
-      `  was odd ${timeText(one.since)} to ${timeText(one.until)}: ${reasons(one.evidence).join('; ')}`,
+      `  was odd ${utcMinute(one.since)} to ${utcMinute(one.until)}: ${reasons(one.evidence).join('; ')}`,
   )
   switch (state) {
     case 'learning':
       return [`${name}: too new to judge; the baseline needs an hour of events`]
     case 'silent':
-      return [`${name}: silent since ${timeText(last)}`, ...before]
+      return [`${name}: silent since ${utcMinute(last)}`, ...before]
     case 'usual':
       return [`${name}: as usual`, ...before]
     case 'odd':
@@ -54,22 +54,23 @@ export function sourceLines({ source, state, last, odd }: SourceReport): string[
 function oddLines(name: string, { since, until, tier, evidence }: Episode): string[] {
   const how = tier === 3 ? 'very odd' : 'odd'
   return [
-    `${name}: ${how} since ${timeText(since)}, last at ${timeText(until)}`,
+    `${name}: ${how} since ${utcMinute(since)}, last at ${utcMinute(until)}`,
     ...reasons(evidence).map((reason) => `  ${reason}`),
   ]
 }
 
-/** A part of the surprise below this explains nothing. */
-const TELLING = 0.25
+/** A component of the anomaly score below this value is not listed as a reason. */
+const MIN_REASON_SCORE = 0.25
 
 function reasons(evidence: Evidence): string[] {
   const { rate, mixture, failures, events, usualEvents, failed, usualFailed, newTypes, mostly } = evidence
   const lines: string[] = []
-  if (rate >= TELLING) lines.push(`${count(events, 'event')} in 5 minutes, usually ${rounded(usualEvents)}`)
-  if (failures >= TELLING && failed > usualFailed) {
+  if (rate >= MIN_REASON_SCORE)
+    lines.push(`${count(events, 'event')} in 5 minutes, usually ${rounded(usualEvents)}`)
+  if (failures >= MIN_REASON_SCORE && failed > usualFailed) {
     lines.push(`${percent(failed)} failed, usually ${percent(usualFailed)}`)
   }
-  if (mixture >= TELLING && mostly !== null) {
+  if (mixture >= MIN_REASON_SCORE && mostly !== null) {
     lines.push(
       `${percent(mostly.share)} are ${printable(mostly.type)}, usually ${percent(mostly.usualShare)}`,
     )
@@ -78,7 +79,7 @@ function reasons(evidence: Evidence): string[] {
   return lines
 }
 
-/** What was not understood, by file and line. */
+/** Formats the lines of a file that could not be parsed. */
 export function damageLines({ file, count: all, first }: FileDamage): string[] {
   const lines = first.map(
     ({ line, why }) => `${printable(file)}${line === 0 ? '' : `:${line}`}: ${printable(why)}`,

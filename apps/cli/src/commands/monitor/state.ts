@@ -8,7 +8,7 @@ import envPaths from 'env-paths'
 import { z } from 'zod'
 import { normalizePath } from '../../paths.ts'
 
-/** What is known of a folder between two runs. */
+/** The read positions and baselines that persist between runs. */
 const stateSchema = z.object({
   version: z.literal(1),
   files: z.array(fileStateSchema),
@@ -16,7 +16,7 @@ const stateSchema = z.object({
 })
 export type WatchState = z.output<typeof stateSchema>
 
-/** Where it is kept when nothing else is said: for each folder a file of its own. */
+/** The state file that is used without `--state`; each folder has its own. */
 export function defaultStatePath(folder: string): string {
   const logs = normalizePath(envPaths('askee', { suffix: '' }).log)
   const pathFor = (absolute: string): string =>
@@ -27,8 +27,8 @@ export function defaultStatePath(folder: string): string {
 }
 
 /**
- * @returns undefined when there is none yet
- * @throws AskeeError `monitor/state` when the file is none of ours, `file/*` when it cannot be read
+ * @returns undefined if the file does not exist yet
+ * @throws AskeeError `monitor/state` if it is not a valid state file, `file/*` if it cannot be read
  */
 export function readState(path: string): WatchState | undefined {
   let text: string

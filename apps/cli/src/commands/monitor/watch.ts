@@ -8,7 +8,7 @@ export interface WatchOptions {
   weights?: Weights
 }
 
-/** `askee monitor watch`: reads telemetry as it grows, and says who behaves oddly. */
+/** `askee monitor watch`: follows a folder of telemetry and reports anomalous sources. */
 export function watchCommand(): Command {
   return new Command('watch')
     .description(
@@ -24,7 +24,7 @@ export function watchCommand(): Command {
     )
     .option('--json', 'print one object; without --once, one line of JSON for each change')
     .action(async (folder: string, options: WatchOptions) => {
-      const { watch } = await import('./watching.ts')
+      const { watch } = await import('./poll.ts')
       await watch(folder, options)
     })
 }

@@ -3,10 +3,10 @@ import { Argument, Command } from 'commander'
 import { printData, printJson } from '../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
-import { announcedLines, partnerLines, partnerTable, showPersonality } from './lines.ts'
+import { announcedLines, partnerLines, partnerTable, showPersonality } from './format.ts'
 import { restoreCommand, sharesCommand } from './shares.ts'
 
-/** `askee personality`: who this agent is, whom it knows, and who keeps fragments of it. */
+/** `askee personality`: shows this agent's traits, its partners, and which nodes store its fragments. */
 export function personalityCommand(): Command {
   const command = new Command('personality').description(
     "show this agent's personality and partners, or restore it after a loss (default: show)",
@@ -69,7 +69,7 @@ function fragmentsCommand(): Command {
     )
 }
 
-const PLACES: readonly NonNullable<PlaceRequest['place']>[] = [
+const CONTINENTS: readonly NonNullable<PlaceRequest['place']>[] = [
   'Africa',
   'Antarctica',
   'Asia',
@@ -82,9 +82,9 @@ const PLACES: readonly NonNullable<PlaceRequest['place']>[] = [
 function placeCommand(): Command {
   return agentOptions(new Command('place'))
     .description("set the agent's continent; it is never sent to others")
-    .addArgument(new Argument('<continent>').choices([...PLACES, 'none']))
+    .addArgument(new Argument('<continent>').choices([...CONTINENTS, 'none']))
     .action(async (chosen: string, options: AgentOptions) => {
-      const place = PLACES.find((one) => one === chosen) ?? null
+      const place = CONTINENTS.find((one) => one === chosen) ?? null
       return showPersonality(await controlClient(options).placePersonality({ place }), options)
     })
 }

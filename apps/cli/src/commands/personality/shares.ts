@@ -5,14 +5,14 @@ import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { assertEmptyFolder, readShareFile, writeShareFiles } from '../keys/root/share-files.ts'
 import { type SharesOptions, sharesOption } from '../keys/root/shares.ts'
 import { controlClient, integer } from '../options.ts'
-import { showPersonality } from './lines.ts'
+import { showPersonality } from './format.ts'
 
 interface SplitOptions extends AgentOptions {
   shares: number
   threshold: number
 }
 
-/** `askee personality shares`: what brings it back on another machine. */
+/** `askee personality shares`: splits the personality into secret shares, for restoring it on another machine. */
 export function sharesCommand(): Command {
   return agentOptions(new Command('shares'))
     .description('split the personality into shares; enough of them bring it back on another machine')
@@ -46,7 +46,7 @@ Fewer reveal nothing. Anyone with ${threshold} can act as this agent. On paper, 
     })
 }
 
-/** `askee personality restore`: the lost one in the place of the one that was born here. */
+/** `askee personality restore`: replaces this agent's new personality with the one recovered from shares. */
 export function restoreCommand(): Command {
   return sharesOption(agentOptions(new Command('restore')))
     .description(

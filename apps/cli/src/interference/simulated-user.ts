@@ -4,84 +4,84 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { TOUCH } from '@askee/freezer'
-import type { Times, Told, Wanted } from '../foreground/main.ts'
+import type { ForegroundMessage, MeasureRequest, Times } from '../foreground/main.ts'
 
 const FOREGROUND = fileURLToPath(new URL('../../bin/foreground.js', import.meta.url))
 
-/** On a busy machine a process takes long to begin. */
-const BEGIN: Milliseconds = 30_000
+/** How long to wait for the input watcher, which starts slowly on a busy machine. */
+const WATCHER_TIMEOUT: Milliseconds = 30_000
 const POLL: Milliseconds = 200
 
-/** Stands for a person: for their programs, and for their hand on the keyboard. */
-export class Person {
+/** Simulates a user: their foreground programs and their keyboard input. */
+export class SimulatedUser {
   readonly #programs: ChildProcess
   #agent = 0
-  /** What watches the keyboard for the agent. */
+  /** The pid of the agent's input watcher. */
   #watcher = 0
-  #touched: Milliseconds = Number.NEGATIVE_INFINITY
+  #lastInput: Milliseconds = Number.NEGATIVE_INFINITY
 
   private constructor(programs: ChildProcess) {
     this.#programs = programs
   }
 
-  static async come(): Promise<Person> {
-    // In a session of its own, as a person's programs are in theirs.
+  static async start(): Promise<SimulatedUser> {
+    // Detached into its own session, like a real user's programs.
     const programs = fork(FOREGROUND, { execPath: process.execPath, detached: true })
     await messageOf(programs)
-    return new Person(programs)
+    return new SimulatedUser(programs)
   }
 
-  /** Of the programs. */
+  /** The pid of the foreground process. */
   get pid(): number {
     return this.#programs.pid ?? 0
   }
 
-  /** When they used the machine last, as `performance.now()` has it. */
-  get touched(): Milliseconds {
-    return this.#touched
+  /** The time of the last simulated input, on the clock of `performance.now()`. */
+  get lastInput(): Milliseconds {
+    return this.#lastInput
   }
 
   /**
-   * @param agent whose watcher hears of this person from now on
-   * @param standing processes that must go on when this one is killed
+   * @param agent the pid of the agent whose input watcher receives the simulated input
+   * @param stoppedPids processes that must be resumed if this process is killed
    */
-  async meet(agent: number, standing: readonly number[]): Promise<void> {
-    this.#tell({ standing })
+  async attach(agent: number, stoppedPids: readonly number[]): Promise<void> {
+    this.#send({ stoppedPids })
     this.#agent = agent
     this.#watcher = await watcherOf(agent)
   }
 
   touch(): void {
-    this.#touched = performance.now()
+    this.#lastInput = performance.now()
     try {
       process.kill(this.#watcher, TOUCH)
     } catch {
-      // It has ended, and so has the agent: whoever asks that next will say so.
+      // The watcher exited with its agent. The next request to that agent reports it.
     }
   }
 
-  /** How long the pieces of each foreground took. */
-  async work(wanted: Wanted): Promise<Partial<Times>> {
+  /** Runs the foreground workloads and returns the duration of each iteration. */
+  async work(request: MeasureRequest): Promise<Partial<Times>> {
     const answer = messageOf(this.#programs)
-    this.#tell(wanted)
+    this.#send(request)
     return (await answer) as Partial<Times>
   }
 
-  /** The same, from the moment on at which they touch the machine. */
-  async comeBack(wanted: Wanted): Promise<Partial<Times>> {
-    // It ends when there was no task for a while, and another begins with the next one.
+  /** Like {@link work}, but simulates input at the moment when timing starts. */
+  async workAfterInput(request: MeasureRequest): Promise<Partial<Times>> {
+    // The watcher exits after a while without tasks, and a new one starts with the next task.
     this.#watcher = await watcherOf(this.#agent)
-    const times = await this.work({ ...wanted, touched: this.#watcher })
-    this.#touched = performance.now() - wanted.span
+    const times = await this.work({ ...request, watcherPid: this.#watcher })
+    this.#lastInput = performance.now() - request.span
     return times
   }
 
-  leave(): void {
+  stop(): void {
     this.#programs.kill('SIGKILL')
   }
 
-  #tell(told: Told): void {
-    this.#programs.send(told)
+  #send(message: ForegroundMessage): void {
+    this.#programs.send(message)
   }
 }
 
@@ -102,9 +102,9 @@ function messageOf(child: ChildProcess): Promise<unknown> {
   })
 }
 
-/** It begins with the first task, and takes its name when it can hear. */
+/** Finds the agent's input watcher. It starts with the first task and sets its process title once it can receive signals. */
 async function watcherOf(agent: number): Promise<number> {
-  const giveUp = performance.now() + BEGIN
+  const deadline = performance.now() + WATCHER_TIMEOUT
   for (;;) {
     try {
       const { stdout } = await promisify(execFile)('pgrep', ['-P', String(agent), '-f', '^askee-freezer'])
@@ -115,7 +115,7 @@ async function watcherOf(agent: number): Promise<number> {
           'interference/pgrep',
           'pgrep is needed, and missing (Debian: apt install procps)',
         )
-      if (performance.now() > giveUp)
+      if (performance.now() > deadline)
         throw new AskeeError('interference/watcher', 'the input watcher is not running: no task has started')
     }
     await sleep(POLL)

@@ -6,27 +6,27 @@ import { damageLines, type SourceReport, sourceLines, sourceReport } from './rep
 import { defaultStatePath, readState, writeState } from './state.ts'
 import type { WatchOptions } from './watch.ts'
 
-/** What one look at the folder found. */
-interface Look {
-  /** New ones, and those that came when their time was judged already. */
+/** The result of reading the folder once. */
+interface Poll {
+  /** The number of new events, including the `tooLate` ones, whose period was already evaluated. */
   readonly events: number
   readonly tooLate: number
   readonly sources: readonly SourceReport[]
   readonly damages: readonly FileDamage[]
 }
 
-const PERIOD = 5_000
-/** Looks after which is written down what was learned. After a crash the files are read again from there. */
-const LOOKS_A_SAVE = 12
+const POLL_INTERVAL_MS = 5_000
+/** The state is saved after this many polls. After a crash, reading resumes from the saved positions. */
+const POLLS_PER_SAVE = 12
 
-/** Reads a folder of telemetry, and prints what changes until it is told to stop. */
+/** Polls a folder of telemetry and prints changes until a signal arrives or standard output closes. */
 export async function watch(folder: string, options: WatchOptions): Promise<void> {
   const path = options.state ?? defaultStatePath(folder)
-  const kept = readState(path)
-  const monitor = createMonitor(options.weights && { weights: options.weights }, kept?.monitor)
-  let files: readonly FileState[] = kept?.files ?? []
+  const saved = readState(path)
+  const monitor = createMonitor(options.weights && { weights: options.weights }, saved?.monitor)
+  let files: readonly FileState[] = saved?.files ?? []
   const save = (): void => writeState(path, { version: 1, files: [...files], monitor: monitor.state() })
-  const look = async (): Promise<Look> => {
+  const poll = async (): Promise<Poll> => {
     const now = systemClock.now()
     let [events, tooLate] = [0, 0]
     const read = await readFolder(folder, files, now, (event) => {
@@ -38,11 +38,11 @@ export async function watch(folder: string, options: WatchOptions): Promise<void
     const sources = monitor.profiles().map((profile) => sourceReport(profile, now))
     return { events, tooLate, sources, damages: read.damages }
   }
-  const print = options.json === true ? printJson : printLook
+  const print = options.json === true ? printJson : printPoll
 
   const stopped = new AbortController()
   const stop = (): void => stopped.abort()
-  const first = await look()
+  const first = await poll()
   save()
   print(first)
   if (options.once === true) return
@@ -50,44 +50,44 @@ export async function watch(folder: string, options: WatchOptions): Promise<void
   if (options.json !== true) printNote('watching; Ctrl+C ends it')
   const states = new Map<string, string>()
   changed(first, states)
-  let trouble = ''
-  for (let looks = 1; await hasSlept(AbortSignal.any([stopped.signal, stdoutFailed])); looks++) {
+  let lastError = ''
+  for (let polls = 1; await hasSlept(AbortSignal.any([stopped.signal, stdoutFailed])); polls++) {
     try {
-      const next = changed(await look(), states)
+      const next = changed(await poll(), states)
       if (next.sources.length + next.damages.length > 0) print(next)
-      trouble = ''
+      lastError = ''
     } catch (error) {
-      // The folder may come back, as a disk that is mounted again.
+      // The folder may return, for example when its disk is mounted again.
       if (errorCode(error)?.startsWith('file/') !== true) throw error
-      if (trouble !== errorText(error)) printNote(printable(errorText(error)))
-      trouble = errorText(error)
+      if (lastError !== errorText(error)) printNote(printable(errorText(error)))
+      lastError = errorText(error)
     }
-    if (looks % LOOKS_A_SAVE === 0) save()
+    if (polls % POLLS_PER_SAVE === 0) save()
   }
   save()
 }
 
-/** Only the sources that are in another state than last time. */
-function changed(look: Look, states: Map<string, string>): Look {
-  const sources = look.sources.filter(({ source, state, tier }) => {
+/** Keeps only the sources whose state changed since the previous poll, and updates `states`. */
+function changed(poll: Poll, states: Map<string, string>): Poll {
+  const sources = poll.sources.filter(({ source, state, tier }) => {
     const now = `${state} ${tier}`
     const isNew = states.get(source) !== now
     states.set(source, now)
     return isNew
   })
-  return { ...look, sources }
+  return { ...poll, sources }
 }
 
 async function hasSlept(signal: AbortSignal): Promise<boolean> {
   try {
-    await systemTimers.sleep(PERIOD, signal)
+    await systemTimers.sleep(POLL_INTERVAL_MS, signal)
     return true
   } catch {
     return false
   }
 }
 
-function printLook({ events, tooLate, sources, damages }: Look): void {
+function printPoll({ events, tooLate, sources, damages }: Poll): void {
   for (const damage of damages) for (const line of damageLines(damage)) printNote(line)
   if (tooLate > 0) printNote(`${count(tooLate, 'event')} arrived too late: that period was already judged`)
   if (sources.length === 0) printData(events === 0 ? 'no events' : 'no change')

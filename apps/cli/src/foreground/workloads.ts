@@ -5,19 +5,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 
-/** Something that a person would feel. Does one piece of it, always the same, and tells how long that took. */
-export type Piece = () => number | Promise<number>
+/** Runs one fixed unit of a foreground workload and returns its duration in milliseconds. */
+export type Iteration = () => number | Promise<number>
 
 export const FOREGROUNDS = ['frames', 'one-thread', 'two-threads', 'memory', 'disk', 'network'] as const
 export type Foreground = (typeof FOREGROUNDS)[number]
 
 const FRAME_MS = 16
-/** Turns of `spin` that take some milliseconds, so that a frame is half full. */
-const FRAME_TURNS = 1_500_000
-/** Some ten milliseconds: nobody feels a delay that is a small part of a frame. */
-const WORK_TURNS = 5_000_000
-/** More than a second-level cache holds. */
-const WALK_PLACES = 1 << 20
+/** Enough rounds of `spin` to fill about half a frame. */
+const FRAME_ROUNDS = 1_500_000
+/** About ten milliseconds of work. A delay that is a small part of a frame is not noticeable. */
+const WORK_ROUNDS = 5_000_000
+/** Makes the table larger than an L2 cache. */
+const WALK_SLOTS = 1 << 20
 const WALK_STEPS = 50_000
 const PAGE = 4096
 const FILE_PAGES = 4096
@@ -25,7 +25,7 @@ const READS = 32
 
 const nap = new Int32Array(new SharedArrayBuffer(4))
 
-/** Arithmetic that touches no memory, and nothing outside of it: its text runs in another thread too. */
+/** Pure arithmetic. It must be self-contained, because its source text also runs in a worker thread. */
 function spin(turns: number): number {
   let x = 123_456_789
   for (let turn = 0; turn < turns; turn++) {
@@ -42,26 +42,26 @@ function timed(work: () => unknown): number {
   return performance.now() - begun
 }
 
-/** From the moment at which a frame is due until it is drawn. */
-function frames(): Piece {
+/** Measures the time from when a frame is due until it is drawn. */
+function frames(): Iteration {
   let due = performance.now()
   return () => {
     const now = performance.now()
     due = now > due + FRAME_MS ? now : due + FRAME_MS
     Atomics.wait(nap, 0, 0, Math.max(0, due - now))
-    spin(FRAME_TURNS)
+    spin(FRAME_ROUNDS)
     return performance.now() - due
   }
 }
 
-/** The other thread does the same at the same time; both must be done. */
-function twoThreads(): Piece {
+/** Runs the same work on two threads and waits for both. */
+function twoThreads(): Iteration {
   const shared = new Int32Array(new SharedArrayBuffer(8))
   const code = `const { workerData: shared } = require('node:worker_threads')
     const spin = ${spin.toString()}
     for (let round = 0; ; round++) {
       Atomics.wait(shared, 0, round)
-      spin(${WORK_TURNS})
+      spin(${WORK_ROUNDS})
       Atomics.store(shared, 1, round + 1)
       Atomics.notify(shared, 1)
     }`
@@ -71,34 +71,34 @@ function twoThreads(): Piece {
     timed(() => {
       Atomics.store(shared, 0, ++round)
       Atomics.notify(shared, 0)
-      spin(WORK_TURNS)
+      spin(WORK_ROUNDS)
       while (Atomics.load(shared, 1) < round) Atomics.wait(shared, 1, round - 1)
     })
 }
 
-/** Each place names the next, in no order that a processor could guess. */
-function memory(): Piece {
-  const places = Int32Array.from({ length: WALK_PLACES }, (_, index) => index)
+/** Follows pointers in a random cycle, which defeats the CPU's prefetcher. */
+function memory(): Iteration {
+  const slots = Int32Array.from({ length: WALK_SLOTS }, (_, index) => index)
   let seed = 1
-  for (let last = WALK_PLACES - 1; last > 0; last--) {
+  for (let last = WALK_SLOTS - 1; last > 0; last--) {
     seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0
     const other = seed % last
-    const kept = places[last] as number
-    places[last] = places[other] as number
-    places[other] = kept
+    const swapped = slots[last] as number
+    slots[last] = slots[other] as number
+    slots[other] = swapped
   }
   let at = 0
   return () =>
     timed(() => {
-      for (let step = 0; step < WALK_STEPS; step++) at = places[at] as number
+      for (let step = 0; step < WALK_STEPS; step++) at = slots[at] as number
     })
 }
 
-/** A page that must reach the disk, and some that are read. */
-function disk(): Piece {
+/** Writes and syncs one page, then reads several. */
+function disk(): Iteration {
   const path = join(tmpdir(), `askee-foreground-${process.pid}`)
   const file = openSync(path, 'w+', 0o600)
-  // It goes with the process, however that ends.
+  // Unlinked at once, so that it disappears however the process ends.
   if (process.platform !== 'win32') rmSync(path)
   else
     process.once('exit', () => {
@@ -108,17 +108,17 @@ function disk(): Piece {
   const page = Buffer.alloc(PAGE, 1)
   for (let index = 0; index < FILE_PAGES; index++) writeSync(file, page)
   let turn = 0
-  const place = (): number => ((turn++ * 1031) % FILE_PAGES) * PAGE
+  const nextOffset = (): number => ((turn++ * 1031) % FILE_PAGES) * PAGE
   return () =>
     timed(() => {
-      writeSync(file, page, 0, PAGE, place())
+      writeSync(file, page, 0, PAGE, nextOffset())
       fdatasyncSync(file)
-      for (let read = 0; read < READS; read++) readSync(file, page, 0, PAGE, place())
+      for (let read = 0; read < READS; read++) readSync(file, page, 0, PAGE, nextOffset())
     })
 }
 
-/** A request to a server of its own, over this machine's loopback. */
-async function network(): Promise<Piece> {
+/** Sends an HTTP request to a server in this process over loopback. */
+async function network(): Promise<Iteration> {
   const page = Buffer.alloc(PAGE, 'a')
   const server = createServer((_, answer) => answer.end(page))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -136,10 +136,10 @@ async function network(): Promise<Piece> {
   }
 }
 
-export async function openForegrounds(): Promise<Record<Foreground, Piece>> {
+export async function openForegrounds(): Promise<Record<Foreground, Iteration>> {
   return {
     frames: frames(),
-    'one-thread': () => timed(() => spin(WORK_TURNS)),
+    'one-thread': () => timed(() => spin(WORK_ROUNDS)),
     'two-threads': twoThreads(),
     memory: memory(),
     disk: disk(),

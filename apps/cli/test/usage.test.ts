@@ -10,8 +10,8 @@ import { withAgentNamed } from '../src/terminal/hints.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 
-describe('a command that was called wrongly', () => {
-  it('CLI-1 answers a wrong call with --json with one JSON value', () => {
+describe('an invalid command line', () => {
+  it('CLI-1 prints a usage error as one JSON value with --json', () => {
     const args = ['consent', 'grant', '--kinds', 'wrongkind', '--json']
     const { status, stdout, stderr } = spawnSync(process.execPath, [MAIN, ...args], { encoding: 'utf8' })
     expect([status, JSON.parse(stdout)]).toEqual([
@@ -22,14 +22,14 @@ describe('a command that was called wrongly', () => {
     expect(stderr).toContain('(askee consent grant --help shows how it is used)')
   })
 
-  it('CLI-1 shows each line of an error on a line of its own, set in, and whatever else controls a terminal as text', () => {
+  it('CLI-1 indents the continuation lines of an error and escapes control characters', () => {
     const { stderr } = spawnSync(process.execPath, [MAIN, 'status', '--data', '/a\n\u001b[2J'], {
       encoding: 'utf8',
     })
     expect(stderr).toMatch(/^askee: client\/unreachable: no agent answers at \/a\n {2}\\u\{1b\}\[2J/)
   })
 
-  it('CLI-1 names a file that looks like an option as it must be written', () => {
+  it('CLI-1 suggests ./ for a file name that looks like an option', () => {
     const cwd = mkdtempSync(join(tmpdir(), 'askee-call-'))
     writeFileSync(join(cwd, '-a b.csv'), '')
     const args = [MAIN, 'run', 'task.wasm', '--each', 'a.csv', '-a b.csv']
@@ -38,12 +38,12 @@ describe('a command that was called wrongly', () => {
     expect([status, stderr]).toEqual([2, expect.stringContaining('If you mean the file, write ./-a b.csv')])
   })
 
-  it('CLI-1 takes --json for an option before -- only', () => {
+  it('CLI-1 recognizes --json only before --', () => {
     expect(wantsJson(['node', 'askee', 'status', '--json'])).toBe(true)
     expect(wantsJson(['node', 'askee', 'status', '--', '--json'])).toBe(false)
   })
 
-  it('CLI-1 shows the help of a command of a command of a command', () => {
+  it('CLI-1 askee help accepts nested subcommands', () => {
     expect(expandHelpCommand(['node', 'askee', 'help', 'keys', 'root', 'create']).slice(2)).toEqual([
       'keys',
       'root',
@@ -55,8 +55,8 @@ describe('a command that was called wrongly', () => {
   })
 })
 
-describe('a command that an error tells to type', () => {
-  it('CLI-1 is aimed at the agent that was named', () => {
+describe('a command that an error suggests', () => {
+  it('CLI-1 inherits --data from the current command line', () => {
     const text = 'Start it with: askee agent. Or: askee data accept-restored, or askee audit accept'
     expect(withAgentNamed(text, ['askee', 'status'])).toBe(text)
     expect(withAgentNamed(text, ['askee', 'status', '--data', '/a b'])).toBe(
@@ -66,7 +66,7 @@ describe('a command that an error tells to type', () => {
       'Open it with: askee join --data /a LINK',
     )
     expect(withAgentNamed('askee agent', ['askee', 'status', '--data=/a'])).toBe('askee agent --data /a')
-    // It asks no agent, so it takes no socket.
+    // This command does not accept --control.
     expect(withAgentNamed('askee data accept-restored', ['--control', '/s', '--data', '/a'])).toBe(
       'askee data accept-restored --data /a',
     )
@@ -74,7 +74,7 @@ describe('a command that an error tells to type', () => {
 })
 
 describe('a simulation that is interrupted', () => {
-  it('CON-5 says what was seen so far, and gives no verdict', () => {
+  it('CON-5 reports the completed rounds without a verdict', () => {
     const round = {
       worker: 'a',
       killMs: 12,

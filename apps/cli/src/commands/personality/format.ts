@@ -8,6 +8,7 @@ import type {
 import { count } from '../../terminal/count.ts'
 import { printable, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
+import { utcMinute } from '../../terminal/utc-minute.ts'
 import type { AgentOptions } from '../consent/options.ts'
 
 export function showPersonality(view: PersonalityView, { json }: AgentOptions): void {
@@ -15,7 +16,7 @@ export function showPersonality(view: PersonalityView, { json }: AgentOptions): 
   else printData(personalityLines(view).join('\n'))
 }
 
-const WHY: Readonly<Record<ExchangeRequest['setting'], string>> = {
+const SETTING_EXPLANATIONS: Readonly<Record<ExchangeRequest['setting'], string>> = {
   on: 'your setting',
   off: 'your setting',
   'with-consent': 'this follows your consents',
@@ -26,12 +27,12 @@ function personalityLines(view: PersonalityView): string[] {
   const { others, own, active, setting } = fragments
   const listed = (items: readonly string[]): string => items.join(', ')
   return [
-    ...namedLines(view),
+    ...identityLines(view),
     ...(place === null ? [] : [`place        ${printable(place)}`]),
     `traits       ${listed(Object.entries(traits).map(([name, value]) => `${name} ${value.toFixed(2)}`))}`,
     `quirks       ${listed(Object.entries(quirks).map(([name, kind]) => `${printable(name)} ${printable(kind)}`))}`,
-    ...(recovery === null ? [] : [`came back    ${date(recovery.since)}: ${recoveryText(recovery)}`]),
-    `fragments    ${active ? 'exchanged' : 'not exchanged'}: ${WHY[setting]}`,
+    ...(recovery === null ? [] : [`came back    ${utcMinute(recovery.since)}: ${recoveryText(recovery)}`]),
+    `fragments    ${active ? 'exchanged' : 'not exchanged'}: ${SETTING_EXPLANATIONS[setting]}`,
     ...own
       .filter(({ at }) => at !== null)
       .map(
@@ -56,19 +57,19 @@ function recoveryText({
   return `${outcome}, ${meaning[outcome]} (${known})`
 }
 
-/** What is known of any personality. */
-function namedLines({ id, birth }: Pick<PersonalityView, 'id' | 'birth'>): string[] {
-  return [`personality  ${printable(id)}`, `born         ${birth === null ? 'not known' : date(birth)}`]
+/** The id and creation time, which are shown for this agent and for others. */
+function identityLines({ id, birth }: Pick<PersonalityView, 'id' | 'birth'>): string[] {
+  return [`personality  ${printable(id)}`, `born         ${birth === null ? 'not known' : utcMinute(birth)}`]
 }
 
-/** What another agent announced, and says itself. */
+/** Formats the personality that another agent announced. */
 export function announcedLines({ hash, remembers, behavior, ...named }: AnnouncedPersonalityView): string[] {
   const known =
     remembers === null
       ? 'nothing, or does not say'
-      : `${count(remembers.interactions, 'interaction')} since ${date(remembers.since)}`
+      : `${count(remembers.interactions, 'interaction')} since ${utcMinute(remembers.since)}`
   return [
-    ...namedLines(named),
+    ...identityLines(named),
     `hash         ${printable(hash)}`,
     `remembers    ${known}`,
     ...(behavior === null
@@ -85,8 +86,8 @@ export function partnerTable(partners: readonly PartnerView[]): string {
     titles.map((title) => ({ title, align: 'left' as const })),
     partners.map(({ node, since, seen, comfort, trust, counts }) => [
       node,
-      date(since),
-      date(seen),
+      utcMinute(since),
+      utcMinute(seen),
       comfort.toFixed(2),
       trust.toFixed(2),
       String(Object.values(counts).reduce((sum, one) => sum + one, 0)),
@@ -99,16 +100,11 @@ export function partnerLines(partner: PartnerHistoryView): string[] {
   return [
     `node         ${node}`,
     `personality  ${personality ?? 'not announced'}`,
-    `known        ${date(since)} to ${date(seen)}`,
+    `known        ${utcMinute(since)} to ${utcMinute(seen)}`,
     `comfort      ${comfort.toFixed(2)} of 1`,
     `trust        ${trust.toFixed(2)} of 1`,
     ...history.map(
-      ({ at, interaction, count: times }) => `${date(at)}  ${printable(interaction)} × ${times}`,
+      ({ at, interaction, count: times }) => `${utcMinute(at)}  ${printable(interaction)} × ${times}`,
     ),
   ]
-}
-
-/** To the minute. */
-function date(at: number): string {
-  return `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }

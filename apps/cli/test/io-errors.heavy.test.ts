@@ -9,15 +9,15 @@ const folder = mkdtempSync(join(tmpdir(), 'askee-hindered-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const AGENT = ['--network', 'local', '--no-mdns', '--executor', 'portable', '--log-level', 'silent']
 
-/** Any user that is not this one, where this one may become others. */
+/** An unprivileged user that the tests switch to when they run as root. */
 const NOBODY = 65_534
 const mayBeNobody =
   process.geteuid?.() === 0 &&
   spawnSync(process.execPath, [MAIN, '--version'], { uid: NOBODY, gid: NOBODY, cwd: '/' }).status === 0
 
-describe('a command that something hinders', () => {
+describe('a command that hits an I/O error', () => {
   it.skipIf(process.platform !== 'linux' || process.geteuid?.() !== 0)(
-    'CLI-1 names the disk that is too full for an agent (needs root on Linux to make one)',
+    'CLI-1 reports the data directory when its disk is full (needs root on Linux to make one)',
     async () => {
       const disk = join(folder, 'small')
       mkdirSync(disk)
@@ -37,7 +37,7 @@ describe('a command that something hinders', () => {
   )
 
   it.skipIf(!mayBeNobody)(
-    'CLI-1 names what this user has no permission for (needs root to become another)',
+    'CLI-1 reports the path when permission is denied (needs root to switch users)',
     () => {
       const closed = join(folder, 'closed')
       mkdirSync(closed, { mode: 0o700 })

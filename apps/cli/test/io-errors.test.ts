@@ -15,16 +15,12 @@ writeFileSync(file, 'text\n', { mode: 0o600 })
 const missing = join(folder, 'missing', 'file')
 const AGENT = ['--network', 'local', '--no-mdns', '--executor', 'portable', '--log-level', 'silent']
 
-// A full disk for a whole agent, and another user: hindrances.heavy.test.ts
-describe('a command that something hinders', () => {
+// A full disk for a whole agent, and another user: io-errors.heavy.test.ts
+describe('a command that hits an I/O error', () => {
   it.each([
+    ['a file in place of the data directory', ['agent', '--data', file], /a file where a folder is needed/],
     [
-      'a file where the data directory is to be',
-      ['agent', '--data', file],
-      /a file where a folder is needed/,
-    ],
-    [
-      'an address as browsers write it',
+      'host:port instead of a multiaddr',
       ['agent', '--data', missing, '--listen', '127.0.0.1:80'],
       /like \/ip4\//,
     ],
@@ -49,13 +45,13 @@ describe('a command that something hinders', () => {
       ['doctor', '--data', join(file, 'data')],
       /a file where a folder is needed/,
     ],
-  ])('CLI-1 names %s', async (_what, args, expected) => {
+  ])('CLI-1 explains the error for %s', async (_what, args, expected) => {
     const { stderr, stdout } = await askee(args)
     expect(stderr + stdout).toMatch(expected)
     expect(stderr + stdout).not.toMatch(/\bE[A-Z]{4,}\b|Error:/)
   })
 
-  it('CLI-1 names a port that another program has', async () => {
+  it('CLI-1 reports a port that another program uses', async () => {
     const other = createServer()
     const port = await new Promise<number>((resolve) =>
       other.listen(0, '127.0.0.1', () => resolve((other.address() as { port: number }).port)),
@@ -88,16 +84,19 @@ describe('a command that something hinders', () => {
 })
 
 describe('a command that a message suggests', () => {
-  it.skipIf(process.platform === 'win32')('CLI-1 can be pasted, whatever stands in its paths', async () => {
-    const path = join(folder, `Ada's "first" $task.wat`)
-    writeFileSync(path, '(module)')
-    const { stderr } = await askee(['wasm', 'check', path])
-    const command = /npx wat2wasm (.*)$/m.exec(stderr)?.[1]
-    const words = execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
-    expect(words.split('\n')).toEqual([path, '-o', path.replace(/wat$/, 'wasm'), ''])
-  })
+  it.skipIf(process.platform === 'win32')(
+    'CLI-1 can be pasted, even if its paths contain quotes or dollar signs',
+    async () => {
+      const path = join(folder, `Ada's "first" $task.wat`)
+      writeFileSync(path, '(module)')
+      const { stderr } = await askee(['wasm', 'check', path])
+      const command = /npx wat2wasm (.*)$/m.exec(stderr)?.[1]
+      const words = execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
+      expect(words.split('\n')).toEqual([path, '-o', path.replace(/wat$/, 'wasm'), ''])
+    },
+  )
 
-  it('CLI-1 is typed as this one was', () => {
+  it('CLI-1 begins with npx if askee was started through npx', () => {
     const text = 'start it with: askee agent --data x. npx askee status; what askee is'
     for (const script of ['askee', "'askee'", '"askee"'])
       expect(asStarted(text, script), script).toBe(
