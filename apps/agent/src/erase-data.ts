@@ -1,6 +1,6 @@
 import { existsSync, lstatSync, readdirSync, realpathSync, rmdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { AskeeError, errorCode, shellWord } from '@askee/core'
+import { AskeeError, errorCode, shellQuote } from '@askee/core'
 import { lockDirectory } from '@askee/store'
 import { agentPaths } from './paths.ts'
 
@@ -76,7 +76,7 @@ function notErased(links: readonly string[]): AskeeError {
   const targets = links.map((link) => realpathSync(link))
   return new AskeeError(
     'agent/not-erased',
-    `Data behind symbolic links was not erased: ${links.join(', ')}. Everything else was. Check that nothing else is stored there, then delete it: rm -r ${targets.map(shellWord).join(' ')}`,
+    `Data behind symbolic links was not erased: ${links.join(', ')}. Everything else was. Check that nothing else is stored there, then delete it: rm -r ${targets.map(shellQuote).join(' ')}`,
     { paths: targets },
   )
 }

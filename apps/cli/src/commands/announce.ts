@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import type { AnnouncementView, ControlClient } from '@askee/client'
-import { AskeeError, hindranceText } from '@askee/core'
+import { AskeeError, fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { asTyped } from '../terminal/hints.ts'
@@ -86,7 +86,7 @@ async function writeLine(path: string, { node, file }: AnnouncementView): Promis
       throw error
     })
   } catch (error) {
-    throw usageError(`cannot write ${path}: ${hindranceText(error)}`)
+    throw usageError(`cannot write ${path}: ${fileErrorReason(error)}`)
   }
 }
 

@@ -1,5 +1,5 @@
 import type { DiscoveredView, WatchedDomainView } from '@askee/client'
-import { shellWord } from '@askee/core'
+import { shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT, usageError } from '../exit.ts'
 import { count } from '../terminal/count.ts'
@@ -92,7 +92,7 @@ function invitationLines(
     asks === null
       ? '  It asks for help. The terms come from that computer.'
       : `  ${who} asks for help with: ${printable(asks.purpose)}`,
-    `  Read the terms, then agree or decline: askee join ${domain ?? shellWord(printable(link))}`,
+    `  Read the terms, then agree or decline: askee join ${domain ?? shellQuote(printable(link))}`,
   ]
 }
 

@@ -5,8 +5,8 @@ import type { StatusView } from '@askee/client'
 import {
   errorCode,
   errorText,
-  hindranceText,
-  shellWord,
+  fileErrorReason,
+  shellQuote,
   silentLogger,
   systemClock,
   systemTimers,
@@ -147,10 +147,10 @@ async function stateOf(path: string): Promise<string> {
     if (!found.isDirectory()) return 'not a directory'
     await access(path, constants.W_OK)
     const isOpen = process.platform !== 'win32' && (found.mode & 0o077) !== 0
-    return isOpen ? `writable, but other users can enter it: chmod 700 ${shellWord(path)}` : 'writable'
+    return isOpen ? `writable, but other users can enter it: chmod 700 ${shellQuote(path)}` : 'writable'
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    return code === 'ENOENT' ? 'does not exist yet; the first start creates it' : hindranceText(error)
+    return code === 'ENOENT' ? 'does not exist yet; the first start creates it' : fileErrorReason(error)
   }
 }
 

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { parse } from 'node:path'
-import { AskeeError, fileError, hindranceText, shellWord } from '@askee/core'
+import { AskeeError, fileError, fileErrorReason, shellQuote } from '@askee/core'
 import { usageError } from '../exit.ts'
 import { BUILDS } from './new.ts'
 
@@ -37,7 +37,7 @@ export function cannotRead(path: string, error: unknown): AskeeError {
         ? 'there is no such file'
         : code === 'EISDIR'
           ? 'it is a directory'
-          : hindranceText(error)
+          : fileErrorReason(error)
   return usageError(`cannot read ${path}: ${why}`)
 }
 
@@ -54,7 +54,7 @@ export async function readModule(path: string): Promise<Uint8Array> {
   if (path.endsWith('.wat') || /^\s*(;;[^\n]*\s*|\(;[^;]*;\)\s*)*\(module\b/.test(start)) {
     const binary = path.endsWith('.wat') ? path.replace(/\.wat$/, '.wasm') : `${path}.wasm`
     throw usageError(
-      `${path} is WebAssembly text; nodes run the binary form. Make it with: npx wat2wasm ${shellWord(path)} -o ${shellWord(binary)}`,
+      `${path} is WebAssembly text; nodes run the binary form. Make it with: npx wat2wasm ${shellQuote(path)} -o ${shellQuote(binary)}`,
     )
   }
   throw new AskeeError(
@@ -83,7 +83,7 @@ function explainNonModule(path: string, bytes: Uint8Array): string {
     return `it is a native executable. Compile its source for WASI: ${BUILDS.c}, or as docs/programs.md says for other languages`
   if (language !== undefined) {
     const build = BUILDS[language].replace(/task\.wasm|\S+$/g, (word) =>
-      shellWord(word === 'task.wasm' ? `${name}.wasm` : path),
+      shellQuote(word === 'task.wasm' ? `${name}.wasm` : path),
     )
     return `it is source code. Compile it with: ${build}`
   }

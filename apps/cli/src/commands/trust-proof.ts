@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { shellWord, silentLogger, systemClock, systemTimers } from '@askee/core'
+import { shellQuote, silentLogger, systemClock, systemTimers } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { asStarted } from '../terminal/hints.ts'
@@ -22,7 +22,7 @@ export function proofCommand(): Command {
       else
         printNote(
           asStarted(
-            `${file}: ${proof.byteLength} bytes. Anybody can check it with: askee trust verify ${shellWord(file)}`,
+            `${file}: ${proof.byteLength} bytes. Anybody can check it with: askee trust verify ${shellQuote(file)}`,
           ),
         )
     })

@@ -1,4 +1,4 @@
-import { shellWord } from '@askee/core'
+import { shellQuote } from '@askee/core'
 
 const AGENT_OPTIONS = ['--data', '--control']
 const TOKEN_OPTIONS = ['--device-key', '--pkcs11-module', '--pkcs11-token', '--pin-file']
@@ -57,7 +57,7 @@ export function agentOptionsOf(argv: readonly string[], options: readonly string
     .map((option) => {
       const at = own.findLastIndex((word) => word === option || word.startsWith(`${option}=`))
       const value = own[at] === option ? own[at + 1] : own[at]?.slice(option.length + 1)
-      return value === undefined ? '' : ` ${option} ${shellWord(value)}`
+      return value === undefined ? '' : ` ${option} ${shellQuote(value)}`
     })
     .join('')
 }

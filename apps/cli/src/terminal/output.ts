@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs'
-import { hindranceText } from '@askee/core'
+import { fileErrorReason } from '@askee/core'
 import { EXIT } from '../exit.ts'
 
 const stdoutFailure = new AbortController()
@@ -53,7 +53,7 @@ function onStdoutError(error: NodeJS.ErrnoException): void {
   if (stdoutFailed.aborted) return
   // Node gives its child processes sockets instead of pipes, and those may also be reset.
   const isClosed = error.code === 'EPIPE' || error.code === 'ECONNRESET'
-  if (!isClosed) printNote(`askee: cannot write to standard output: ${hindranceText(error)}`)
+  if (!isClosed) printNote(`askee: cannot write to standard output: ${fileErrorReason(error)}`)
   process.once('exit', (code) => {
     if (code === EXIT.ok && !isStdoutOptional) process.exitCode = isClosed ? EXIT.closedPipe : EXIT.failure
   })

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { join, sep } from 'node:path'
-import { shellWord } from '@askee/core'
+import { shellQuote } from '@askee/core'
 
 /** The path of the TUF root that this build includes, if any. */
 export function builtInRoot(command: string): string | undefined {
@@ -34,7 +34,8 @@ export function fileFor({ kind }: Installation, version: string): string | undef
 /** The command that installs a release manually. @param file the verified download, if {@link fileFor} names one */
 export function installCommand({ kind }: Installation, file = ''): string {
   // Except on Windows, a manual installation is needed only if the folder belongs to another user.
-  if (kind === 'npm') return `${process.platform === 'win32' ? '' : 'sudo '}npm install -g ${shellWord(file)}`
-  if (kind === 'debian') return `sudo apt install ${shellWord(file)}`
+  if (kind === 'npm')
+    return `${process.platform === 'win32' ? '' : 'sudo '}npm install -g ${shellQuote(file)}`
+  if (kind === 'debian') return `sudo apt install ${shellQuote(file)}`
   return kind === 'app' ? 'install the new app as you installed this one' : 'git pull && npm ci'
 }

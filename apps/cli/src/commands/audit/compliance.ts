@@ -1,5 +1,5 @@
 import type { ComplianceView } from '@askee/client'
-import { shellWord } from '@askee/core'
+import { shellQuote } from '@askee/core'
 import { Command, Option } from 'commander'
 import { EXIT } from '../../exit.ts'
 import { asTyped } from '../../terminal/hints.ts'
@@ -81,7 +81,7 @@ export function holdCommand(): Command {
       )
       printNote(
         asTyped(
-          `Other holds stay in force. To release this one, give its number: askee audit release ${shellWord(printable(subject))} --hold ${hold} --reason TEXT`,
+          `Other holds stay in force. To release this one, give its number: askee audit release ${shellQuote(printable(subject))} --hold ${hold} --reason TEXT`,
         ),
       )
       // If the hold is the only entry about the subject, its id is probably mistyped.

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { type FileHandle, open, rm, stat } from 'node:fs/promises'
 import type { VerifiedExport } from '@askee/audit'
 import type { ControlClient } from '@askee/client'
-import { AskeeError, errorCode, fileError, hindranceText, type NodeId, shellWord } from '@askee/core'
+import { AskeeError, errorCode, fileError, fileErrorReason, type NodeId, shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { asStarted } from '../../terminal/hints.ts'
@@ -67,7 +67,7 @@ export function exportCommand(): Command {
       else {
         printData(`${path}: ${file.byteLength} bytes, SHA-256 ${digest}`)
         printNote(
-          asStarted(`Anybody can check it, without an agent: askee audit verify-export ${shellWord(path)}`),
+          asStarted(`Anybody can check it, without an agent: askee audit verify-export ${shellQuote(path)}`),
         )
       }
     })
@@ -139,7 +139,7 @@ async function openNew(path: string): Promise<FileHandle> {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     throw usageError(
-      `cannot write ${path}: ${code === 'EEXIST' ? 'it already exists' : hindranceText(error)}`,
+      `cannot write ${path}: ${code === 'EEXIST' ? 'it already exists' : fileErrorReason(error)}`,
     )
   }
 }

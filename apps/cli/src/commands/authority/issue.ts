@@ -1,6 +1,6 @@
 import type { AuthorityInit } from '@askee/agent/authority'
 import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
-import { shellWord } from '@askee/core'
+import { shellQuote } from '@askee/core'
 import { Argument, Command, Option } from 'commander'
 import { asTyped } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
@@ -143,7 +143,7 @@ export function renewCommand(): Command {
         if (old.isRevoked) return printNote('Its nodes need new certificates; root-list.pem says so.')
         printNote(
           asTyped(
-            `In four days its certificates will have expired. Then run: askee authority revoke ${shellWord(directory)} ${old.serial} superseded`,
+            `In four days its certificates will have expired. Then run: askee authority revoke ${shellQuote(directory)} ${old.serial} superseded`,
           ),
         )
       },

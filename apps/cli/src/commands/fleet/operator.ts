@@ -1,5 +1,5 @@
 import type { FleetMachine, FleetPolicy } from '@askee/agent/fleet'
-import { createLogger, shellWord } from '@askee/core'
+import { createLogger, shellQuote } from '@askee/core'
 import { Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { asStarted, authorityOptionsOf } from '../../terminal/hints.ts'
@@ -23,7 +23,7 @@ export function initCommand(): Command {
       const { name, at } = options
       await initFleet({ ...authorityInitOf(directory, options), name, at })
       if (options.json === true) return printJson({ directory, name, at })
-      const folder = shellWord(directory)
+      const folder = shellQuote(directory)
       printData(`fleet ${printable(name)} made in ${directory}`)
       printNote(
         asStarted(
@@ -125,7 +125,9 @@ export function policyCommand(): Command {
         })
         if (options.json === true) return printJson({ number })
         printData(`policy ${number} is signed`)
-        printNote(asStarted(`Machines have it within a minute: askee fleet machines ${shellWord(directory)}`))
+        printNote(
+          asStarted(`Machines have it within a minute: askee fleet machines ${shellQuote(directory)}`),
+        )
       },
     )
 }
@@ -143,8 +145,8 @@ export function policyLines({ number, at, rules, invitations, peers }: FleetPoli
     `policy ${number}, signed ${time(at)}`,
     ...(invitations.length === 0
       ? ['--nobody']
-      : invitations.map((link) => `--invitation ${shellWord(link)}`)),
-    ...peers.map((peer) => `--peer ${shellWord(peer)}`),
+      : invitations.map((link) => `--invitation ${shellQuote(link)}`)),
+    ...peers.map((peer) => `--peer ${shellQuote(peer)}`),
     ...(rules === null ? [] : ['--rules, a file with:', ...rules.trimEnd().split('\n').map(printable)]),
   ]
 }

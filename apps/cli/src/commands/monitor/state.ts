@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fileStateSchema, monitorStateSchema } from '@askee/behavior/monitor'
-import { AskeeError, fileError, shellWord } from '@askee/core'
+import { AskeeError, fileError, shellQuote } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import envPaths from 'env-paths'
 import { z } from 'zod'
@@ -43,7 +43,7 @@ export function readState(path: string): WatchState | undefined {
   } catch (cause) {
     throw new AskeeError(
       'monitor/state',
-      `${path} is damaged, or was not written by this command. Delete it to start again: rm ${shellWord(path)}`,
+      `${path} is damaged, or was not written by this command. Delete it to start again: rm ${shellQuote(path)}`,
       {},
       { cause },
     )
