@@ -1,6 +1,6 @@
 /**
- * The log in an encrypted database beside bare inserts of rows of the same size into a plain one, in batches of the same size,
- * processor time of the same run. Control: each act in a transaction of its own. `node packages/audit/bench/append.ts`.
+ * Compares the CPU time of appending to the encrypted log with plain inserts of equally sized rows, in equal
+ * batches. The control appends each event in its own transaction. Run `node packages/audit/bench/append.ts`.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,11 +9,11 @@ import { type AuditEvent, systemClock, systemRandom, systemTimers } from '@askee
 import { createVault, type Database, openDatabase } from '@askee/store'
 import { AUDIT_MIGRATIONS, type AuditLog, createAuditLog } from '../src/index.ts'
 
-const ACTS = 5_000
-/** As many as the log takes into one transaction. */
+const EVENTS = 5_000
+/** The log's own maximum batch size. */
 const BATCH = 500
 const SINGLE = 300
-/** Subjects of the acts: each has a key of its own. */
+/** Number of distinct subjects, each with its own key. */
 const SUBJECTS = 50
 const ENTRY = new Uint8Array(100).fill(7)
 const SEALED = new Uint8Array(220).fill(7)
@@ -30,23 +30,23 @@ const RAW = [
   },
 ]
 
-/** Acts a second of processor time. */
+/** Events per CPU second. */
 export interface AppendRates {
   readonly log: number
-  /** The log, one act a transaction. */
+  /** The log, with one transaction per event. */
   readonly single: number
-  /** Bare inserts of an entry and a content. */
+  /** Plain inserts of an entry and its content. */
   readonly raw: number
 }
 
-/** Medians of `rounds` rounds in which all take turns. */
+/** Medians over several rounds, each of which runs all three variants. */
 export async function measureAppend(rounds = 5): Promise<AppendRates> {
   const taken: AppendRates[] = []
   for (let i = 0; i < rounds; i++) {
     taken.push({
-      log: await withLog((log) => rate(ACTS, () => appendAll(log))),
+      log: await withLog((log) => rate(EVENTS, () => appendAll(log))),
       single: await withLog((log) => rate(SINGLE, () => appendEach(log))),
-      raw: await withDatabase(openRaw, (database) => rate(ACTS, async () => insertAll(database))),
+      raw: await withDatabase(openRaw, (database) => rate(EVENTS, async () => insertAll(database))),
     })
   }
   const middle = (figure: keyof AppendRates): number =>
@@ -54,19 +54,19 @@ export async function measureAppend(rounds = 5): Promise<AppendRates> {
   return { log: middle('log'), single: middle('single'), raw: middle('raw') }
 }
 
-function act(number: number): AuditEvent {
+function sampleEvent(number: number): AuditEvent {
   const content = { number, fuel: 123_456, text: 'folding of proteins' }
   return { action: 'consent.used', subject: `consent-${number % SUBJECTS}`, outcome: 'done', content }
 }
 
 async function appendAll(log: AuditLog): Promise<void> {
-  for (let from = 0; from < ACTS; from += BATCH) {
-    await Promise.all(Array.from({ length: BATCH }, (_, i) => log.append(act(from + i))))
+  for (let from = 0; from < EVENTS; from += BATCH) {
+    await Promise.all(Array.from({ length: BATCH }, (_, i) => log.append(sampleEvent(from + i))))
   }
 }
 
 async function appendEach(log: AuditLog): Promise<void> {
-  for (let i = 0; i < SINGLE; i++) await log.append(act(i))
+  for (let i = 0; i < SINGLE; i++) await log.append(sampleEvent(i))
 }
 
 function insertAll(database: Database): void {
@@ -78,7 +78,7 @@ function insertAll(database: Database): void {
       content.run(i, `consent-${i % SUBJECTS}`, 'consent.used', i, SEALED)
     }
   })
-  for (let from = 0; from < ACTS; from += BATCH) batch(from)
+  for (let from = 0; from < EVENTS; from += BATCH) batch(from)
 }
 
 function withLog(body: (log: AuditLog) => Promise<number>): Promise<number> {

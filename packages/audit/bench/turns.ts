@@ -1,6 +1,7 @@
 /**
- * How long verification, compliance checks, purge and export of a long log hold the event loop, and how much memory they take.
- * `node --expose-gc packages/audit/bench/turns.ts [entries, default 100000] [only what begins so, like verify]`.
+ * Measures how long verification, compliance checks, purges and exports of a long log block the event loop,
+ * and their memory use. Run `node --expose-gc packages/audit/bench/turns.ts [entries, default 100000] [name
+ * prefix, such as verify]`.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,6 +13,7 @@ import { createVault, openDatabase } from '@askee/store'
 import {
   AUDIT_MIGRATIONS,
   type Checkpointing,
+  COMPLIANCE_PROFILES,
   type ComplianceProfile,
   checkCompliance,
   createAuditLog,
@@ -19,7 +21,6 @@ import {
   createRetention,
   listRemovals,
   openCheckpoint,
-  PROFILES,
   signCheckpoint,
   verifyExport,
   verifyLog,
@@ -37,13 +38,13 @@ const database = openDatabase(join(directory, 'audit.db'), AUDIT_MIGRATIONS, {
 const plain = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
 let ahead = 0
 const clock = { ...systemClock, now: () => systemClock.now() + ahead }
-/** Processor time of each turn of the work itself, whatever else the machine had to do: microseconds. */
-const turns: number[] = []
+/** CPU microseconds of each event-loop turn, which is independent of other load. */
+const turnTimes: number[] = []
 let resumed = 0
 const timers: Timers = {
   ...systemTimers,
   async sleep(delay, signal) {
-    turns.push(thread() - resumed)
+    turnTimes.push(thread() - resumed)
     await systemTimers.sleep(delay, signal)
     resumed = thread()
   },
@@ -69,12 +70,12 @@ for (let i = 0; i < ENTRIES; i += 500) {
 const sign = () =>
   openCheckpoint(signCheckpoint(identity, { log: '', size: log.size(), root: log.root(), extensions: [] }))
 const checkpointing = { sign, covering: sign, cosign: async () => 0 } as unknown as Checkpointing
-const gdpr = PROFILES.get('gdpr') as ComplianceProfile
+const gdpr = COMPLIANCE_PROFILES.get('gdpr') as ComplianceProfile
 const retention = createRetention({ ...parts, log, vault }, { subjectKey })
 const exporter = createExporter({ ...parts, log, checkpointing, identity })
 const PART = 20_000
 const files: Uint8Array[] = []
-/** The whole log, in as many files as it takes. */
+/** Exports the whole log, in as many files as needed. */
 const exportAll = async (to: number, content: 'included' | 'withheld'): Promise<void> => {
   files.length = 0
   for (let from = 0; from < to; from += PART) {
@@ -88,7 +89,7 @@ const verifyAll = async (): Promise<void> => {
 
 await measured('verify', () => verifyLog({ ...parts, vault, origin: identity.id }))
 await measured('compliance, 3 profiles', async () => {
-  for (const profile of PROFILES.values()) {
+  for (const profile of COMPLIANCE_PROFILES.values()) {
     await checkCompliance({ ...parts, log }, profile, { now: clock.now(), region: 'EU' })
   }
 })
@@ -122,36 +123,36 @@ async function measured(name: string, work: () => Promise<unknown>): Promise<voi
   if (!name.startsWith(ONLY)) return
   globalThis.gc?.()
   const before = process.memoryUsage().heapUsed + process.memoryUsage().external
-  let most = before
+  let peak = before
   const delay = monitorEventLoopDelay({ resolution: 1 })
   delay.enable()
   const sampler = setInterval(() => {
     const { heapUsed, external } = process.memoryUsage()
-    most = Math.max(most, heapUsed + external)
+    peak = Math.max(peak, heapUsed + external)
   }, 50)
-  turns.length = 0
+  turnTimes.length = 0
   resumed = thread()
   const cpu = process.cpuUsage()
   const start = performance.now()
   await work()
   const wall = performance.now() - start
   const used = process.cpuUsage(cpu)
-  turns.push(thread() - resumed)
+  turnTimes.push(thread() - resumed)
   clearInterval(sampler)
   delay.disable()
-  turns.sort((a, b) => a - b)
-  const turn = (part: number) => ((turns[Math.ceil(part * turns.length) - 1] ?? 0) / 1000).toFixed(1)
+  turnTimes.sort((a, b) => a - b)
+  const turn = (part: number) => ((turnTimes[Math.ceil(part * turnTimes.length) - 1] ?? 0) / 1000).toFixed(1)
   const ms = (ns: number) => (ns / 1e6).toFixed(1)
   const processor = used.user + used.system
   console.log(
     `${name.padEnd(24)} ${(wall / 1000).toFixed(1)} s, processor ${(processor / 1e6).toFixed(1)} s, ${(processor / ENTRIES).toFixed(0)} us an entry; ` +
-      `turns p50 ${turn(0.5)} p99.9 ${turn(0.999)} max ${turn(1)} ms of processor, ${turns.filter((one) => one > 50_000).length} of ${turns.length} above 50; ` +
+      `turns p50 ${turn(0.5)} p99.9 ${turn(0.999)} max ${turn(1)} ms of processor, ${turnTimes.filter((one) => one > 50_000).length} of ${turnTimes.length} above 50; ` +
       `loop delay p50 ${ms(delay.percentile(50))} p99 ${ms(delay.percentile(99))} max ${ms(delay.max)} ms; ` +
-      `memory +${((most - before) / 1e6).toFixed(0)} MB`,
+      `memory +${((peak - before) / 1e6).toFixed(0)} MB`,
   )
 }
 
-/** Processor time of this thread, microseconds. */
+/** CPU time of this thread, in microseconds. */
 function thread(): number {
   const { user, system } = process.threadCpuUsage()
   return user + system

@@ -3,19 +3,19 @@ import { AskeeError, bytesEqual, concat, type NodeId, type Timestamp, utf8 } fro
 import { publicKeyFromNodeId, verifySignature } from '@askee/keys'
 import type { Hash } from './merkle.ts'
 
-/** Largest checkpoint with all its signatures. */
+/** Maximum size of a checkpoint with all its signatures. */
 export const MAX_NOTE_CHARACTERS = 16_384
-/** Largest number of signature lines; more are refused, not looked at. */
+/** Maximum number of signature lines. A note with more is rejected before any is verified. */
 const MAX_SIGNATURES = 64
 const MAX_EXTENSIONS = 32
 const SIGNATURE_BYTES = 64
 const KEY_HASH_BYTES = 4
 
-/** Kinds of signature in a note (C2SP signed-note): plain Ed25519, and cosignature/v1 with its time. */
+/** Signature types of a C2SP signed note: plain Ed25519, and timestamped cosignature/v1. */
 const ED25519 = 1
 const COSIGNATURE_V1 = 4
 
-/** What signs: a node's identity. */
+/** The part of a node's identity that signs notes. */
 export interface NoteSigner {
   readonly id: NodeId
   sign(message: Uint8Array): Uint8Array
@@ -23,26 +23,26 @@ export interface NoteSigner {
 
 /** The state of a log at one time (C2SP tlog-checkpoint). */
 export interface Checkpoint {
-  /** Whose log: the node's id. */
+  /** The node that owns the log. */
   readonly origin: NodeId
   /**
-   * Which of the node's logs, as its beginning names it (`own/beginning.ts`): a log that starts anew is another one, and says so. Empty
-   * in checkpoints of before logs had names.
+   * The log's name, from its start record (`own/log-start-record.ts`). A node that starts over uses a new
+   * name. Empty in old checkpoints that predate log names.
    */
   readonly log: string
   readonly size: number
   readonly root: Hash
-  /** More that is signed along, one line each; the database's fingerprint, for instance. */
+  /** Additional signed lines, such as database fingerprints. */
   readonly extensions: readonly string[]
 }
 
 export interface Cosignature {
   readonly witness: NodeId
-  /** When the witness saw it (ms since 1970, whole seconds). */
+  /** When the witness cosigned, in Unix milliseconds truncated to seconds. */
   readonly at: Timestamp
 }
 
-/** A checkpoint as it was received. */
+/** A parsed checkpoint with verified signatures. */
 export interface SignedCheckpoint extends Checkpoint {
   /** The signed text. */
   readonly text: string
@@ -56,8 +56,8 @@ const ORIGIN_PREFIX = 'askee/audit/'
 export const LOG_NAME = /^[0-9a-f]{32}$/
 
 /**
- * The checkpoint as a signed note.
- * @throws AskeeError `audit/checkpoint` when an extension is not one line of text
+ * Encodes a checkpoint as a signed note.
+ * @throws AskeeError `audit/checkpoint` if an extension is not a single line of text
  */
 export function signCheckpoint(
   signer: NoteSigner,
@@ -76,7 +76,10 @@ export function signCheckpoint(
   return `${text}\n${signatureLine(origin, signer.id, ED25519, signer.sign(utf8(text)))}`
 }
 
-/** The line with which a witness says that it saw this text and nothing that contradicts it, up to `now`. */
+/**
+ * Creates a cosignature line, by which a witness attests that it has seen this text and nothing contradicting
+ * it.
+ */
 export function cosign(witness: NoteSigner, text: string, now: Timestamp): string {
   const seconds = Math.floor(now / 1000)
   const time = new Uint8Array(8)
@@ -86,8 +89,8 @@ export function cosign(witness: NoteSigner, text: string, now: Timestamp): strin
 }
 
 /**
- * Parses a note and checks the log's own signature and every cosignature; lines of unknown names or kinds are passed over, as
- * the format demands.
+ * Parses a note and verifies the owner's signature and every cosignature. Signatures of unknown names or
+ * types are ignored, as the format requires.
  * @throws AskeeError `audit/checkpoint`, `audit/signature`
  */
 export function openCheckpoint(note: string): SignedCheckpoint {
@@ -119,7 +122,7 @@ export function openCheckpoint(note: string): SignedCheckpoint {
     extensions,
     text,
     note,
-    // A log's owner is no witness of it.
+    // An owner cannot witness its own log.
     cosignatures: signatures
       .flatMap((line) => cosignatureOf(line, text))
       .filter(({ witness }) => witness !== node),
@@ -164,7 +167,7 @@ function parseSignature(line: string): SignatureLine {
   return { name, keyHash: bytes.slice(0, KEY_HASH_BYTES), body: bytes.slice(KEY_HASH_BYTES) }
 }
 
-/** Names a key in a note: the first bytes of a hash over name, kind and key. */
+/** A key's id in a note: a prefix of the hash of its name, type and public key. */
 function keyHash(name: string, kind: number, publicKey: Uint8Array): Uint8Array {
   const hash = createHash('sha256').update(`${name}\n`).update(Uint8Array.of(kind)).update(publicKey).digest()
   return new Uint8Array(hash.subarray(0, KEY_HASH_BYTES))

@@ -12,10 +12,10 @@ import {
 } from '@askee/core'
 import { z } from 'zod'
 
-/** Largest content of an event, in canonical encoding. */
+/** Maximum size of an event's content, in canonical encoding. */
 export const MAX_CONTENT_BYTES = 16 * 1024
 export const MAX_ENTRY_BYTES = 1024
-/** The content with its salt and subject. */
+/** Maximum size of a decrypted content, including its salt and subject. */
 export const MAX_OPENED_BYTES = MAX_CONTENT_BYTES + 1024
 const SALT_BYTES = 16
 const ENTRY_VERSION = 1
@@ -48,16 +48,19 @@ const contentSchema = z.strictObject({
   content: z.record(z.string(), scalar),
 })
 
-/** What stands in the tree: that something was done and when; of whom and what only a commitment. */
+/**
+ * A leaf of the tree. The action, outcome and time are in the clear; subject and details appear only as a
+ * commitment.
+ */
 export interface LogEntry {
   readonly at: Timestamp
   readonly action: string
   readonly outcome: AuditEvent['outcome']
-  /** SHA-256 of the salted content: without the salt, which is sealed with it, nothing can be guessed from it. */
+  /** SHA-256 of the salted content. The salt is encrypted with the content, which prevents guessing. */
   readonly content: Uint8Array
 }
 
-/** @throws AskeeError `audit/event` when it is no event or too large */
+/** @throws AskeeError `audit/event` if the event is invalid or too large */
 export function checkEvent(event: AuditEvent): void {
   try {
     parse(event, eventSchema)
@@ -73,7 +76,7 @@ export function checkEvent(event: AuditEvent): void {
   }
 }
 
-/** The entry for the tree, and the content for the vault. */
+/** Encodes an event as a tree entry and a content for the vault. */
 export function composeEntry(
   event: AuditEvent,
   at: Timestamp,
@@ -99,8 +102,8 @@ export function parseEntry(bytes: Uint8Array): LogEntry {
 }
 
 /**
- * The event behind an entry.
- * @throws AskeeError `codec/*`, `audit/content` when it is not what the entry committed to
+ * Decodes an entry's event after checking the content against the entry's commitment.
+ * @throws AskeeError `codec/*`, or `audit/content` on a mismatch
  */
 export function parseContent(bytes: Uint8Array, entry: LogEntry): AuditEvent {
   if (toHex(commitment(bytes)) !== toHex(entry.content)) {

@@ -1,8 +1,8 @@
 import { type CompleteSubtrees, completedBy, EMPTY_ROOT, type Hash, nodeHash } from './merkle.ts'
 
 /**
- * A Merkle tree that only grows: of each level the newest complete subtree, which is all that the next leaf and the root of
- * what is there need. 32 bytes a level, however large the tree.
+ * An append-only Merkle tree that stores only the newest complete subtree of each level. That is enough to
+ * add leaves and compute the root, in 32 bytes per level.
  */
 export class Frontier {
   readonly #newest: Hash[] = []
@@ -13,7 +13,7 @@ export class Frontier {
     return this.#size
   }
 
-  /** @returns the subtrees that this leaf completes: its own hash first, then upwards */
+  /** @returns the hashes of the subtrees that this leaf completes, from the leaf upwards */
   add(leaf: Hash): Hash[] {
     const completed = completedBy(this.#size, leaf, this.#subtrees)
     for (const [level, hash] of completed.entries()) this.#newest[level] = hash

@@ -1,6 +1,6 @@
 /**
- * Floor 3: the tamper-evident log of a node. A Merkle tree (RFC 6962) over entries that commit to their content; the
- * content itself is sealed for its subject and can be forgotten while the tree stays whole.
+ * A node's tamper-evident log: a Merkle tree (RFC 6962) over entries that commit to their content. Each
+ * content is encrypted under its subject's key, so it can be erased without changing the tree.
  */
 export {
   type Checkpoint,
@@ -11,7 +11,11 @@ export {
   type SignedCheckpoint,
   signCheckpoint,
 } from './checkpoint.ts'
-export { type CheckedLog, type ComplianceFinding, checkCompliance } from './compliance/check.ts'
+export {
+  type ComplianceCheckComponents,
+  type ComplianceFinding,
+  checkCompliance,
+} from './compliance/check.ts'
 export { countHolds } from './compliance/holds.ts'
 export {
   type ComplianceProfile,
@@ -20,22 +24,23 @@ export {
   type RetentionRule,
   regionSchema,
 } from './compliance/profile.ts'
-export { PROFILES } from './compliance/profiles.ts'
+export { COMPLIANCE_PROFILES } from './compliance/profiles.ts'
 export {
   createRetention,
-  type Held,
-  type Purged,
+  type LegalHold,
+  type PurgeResult,
   type Retention,
   type RetentionComponents,
 } from './compliance/retention.ts'
+export * from './deprecated.ts'
 export { type LogEntry, parseEntry } from './entry.ts'
 export {
   createExporter,
   type Exporter,
   type ExporterComponents,
-  type ExportOrder,
+  type ExportRequest,
 } from './export/exporter.ts'
-export { type Exported, MAX_EXPORT_BYTES } from './export/format.ts'
+export { type ExportRecord, MAX_EXPORT_BYTES } from './export/format.ts'
 export {
   type ExportedEntry,
   type ExportedRemoval,
@@ -52,40 +57,40 @@ export {
 } from './log.ts'
 export { type Hash, leafHash, verifyConsistency, verifyInclusion } from './merkle.ts'
 export type { Alarm, AlarmCode } from './own/alarms.ts'
-export { type Beginning, type FormerLog, openBeginning } from './own/beginning.ts'
-export { type Beginnings, type BeginningsComponents, openBeginnings } from './own/beginnings.ts'
-export { type SealLogComponents, sealLog } from './own/seals.ts'
 export {
-  createStanding,
-  type Standing,
-  type StandingComponents,
-} from './own/standing.ts'
+  createLogHealth,
+  type LogHealth,
+  type LogHealthComponents,
+} from './own/log-health.ts'
+export { type FormerLog, type LogStartRecord, openLogStartRecord } from './own/log-start-record.ts'
+export { type LogStartStore, type LogStartStoreComponents, openLogStartStore } from './own/log-start-store.ts'
+export { type SealLogComponents, sealLog } from './own/seals.ts'
 export { listRemovals, type RemovalSummary } from './removals/list.ts'
 export { AUDIT_MIGRATIONS } from './schema.ts'
-export { type Finding, type Verification, verifyLog } from './verification.ts'
+export { type VerificationFinding, type VerificationReport, verifyLog } from './verification.ts'
 export {
   type Checkpointing,
   type CheckpointingComponents,
   type CheckpointingInit,
   createCheckpointing,
 } from './witness/checkpointing.ts'
-export { type Evidence, evidenceDigest, openEvidence } from './witness/evidence.ts'
-export {
-  createEvidenceBook,
-  type EvidenceBook,
-  type EvidenceBookComponents,
-  type KeptEvidence,
-} from './witness/evidence-book.ts'
+export { evidenceDigest, type ForkEvidence, openEvidence } from './witness/evidence.ts'
 export {
   createEvidenceExchange,
   type EvidenceExchangeComponents,
 } from './witness/evidence-exchange.ts'
 export {
-  type Answers,
-  createInquiry,
-  type Inquiry,
-  type InquiryComponents,
-  type KeptNotes,
-} from './witness/inquiry.ts'
+  createEvidenceStore,
+  type EvidenceStore,
+  type EvidenceStoreComponents,
+  type StoredEvidence,
+} from './witness/evidence-store.ts'
 export { WITNESS_MIGRATIONS } from './witness/migrations.ts'
+export {
+  createRollbackDetector,
+  type RollbackDetector,
+  type RollbackDetectorComponents,
+  type WitnessedNotes,
+  type WitnessResponses,
+} from './witness/rollback-detector.ts'
 export { createWitness, type Witness, type WitnessComponents, type WitnessInit } from './witness/witness.ts'

@@ -14,71 +14,77 @@ import { completedBy, consistencyProof, type Hash, inclusionProof, leafHash, roo
 import { StoredSubtrees } from './stored-subtrees.ts'
 import { type SubjectTags, subjectTags } from './subject.ts'
 
-/** Acts in one transaction: one synchronisation of the disk for all that came in the meantime. */
+/** Maximum events per transaction. A batch shares one disk sync. */
 const MAX_BATCH = 500
 
-/** Positions given at once, when nobody says how many. */
+/** Default limit of `about`. */
 const MAX_ABOUT = 1_000
-/** Damaged keys that are told along with one transaction. */
-const MAX_DAMAGE_TOLD = 100
-/** The act that says that a key does not open any more, and how many contents that concerns. */
+/** Maximum number of damaged keys logged per transaction. */
+const MAX_DAMAGED_KEYS_PER_BATCH = 100
+/** The event that records a damaged key and the number of contents lost with it. */
 const KEY_DAMAGED = 'audit.key-damaged'
 const DAMAGE_SUBJECT = 'audit-damage'
 
 export interface AuditLogComponents {
-  /** With the tables of `AUDIT_MIGRATIONS`. */
+  /** Opened with `AUDIT_MIGRATIONS`. */
   readonly database: Database
-  /** Over the same database. */
+  /** Must use the same database. */
   readonly vault: Vault
   readonly clock: Clock
   readonly random: Random
 }
 
 export interface AuditLogInit {
-  /** 32 bytes that make subjects unrecognisable in the index. */
+  /** A 32-byte key that pseudonymizes subjects in the index. */
   readonly subjectKey: Uint8Array
 }
 
-/** An entry as the owner reads it. */
+/** An entry with its decrypted event. */
 export interface ReadEntry {
   readonly index: number
   readonly entry: LogEntry
-  /** What was written, while its subject is remembered; else why it cannot be read. */
+  /** The event, or why it is no longer readable. */
   readonly event: AuditEvent | 'erased' | 'purged'
 }
 
 export interface InclusionProof {
   readonly index: number
   readonly size: number
-  /** The entry's bytes: hash them with `leafHash`. */
+  /** The encoded entry, to hash with `leafHash`. */
   readonly entry: Uint8Array
   readonly hashes: readonly Hash[]
 }
 
-/** The log of one node (AUD-1): entries are added, in order, and never changed. */
+/** One node's append-only audit log (AUD-1). */
 export interface AuditLog extends AuditSink {
-  /** Entries on disk. */
+  /** The number of entries on disk. */
   size(): number
-  /** Root of the first `size` entries, by default of all. @throws AskeeError `audit/range` */
+  /**
+   * The root hash of the first `size` entries, by default all.
+   * @throws AskeeError `audit/range`
+   */
   root(size?: number): Hash
   /** @throws AskeeError `audit/range`, `audit/content`, `store/*` */
   read(index: number): ReadEntry
   /**
-   * The bytes that an entry committed to, salt and all, for whoever is to check them: `parseContent` does.
+   * The salted bytes that an entry committed to, which `parseContent` verifies.
    * @throws AskeeError `audit/range`, `store/*`
    */
   content(index: number): Uint8Array | 'erased' | 'purged'
-  /** Positions of what was written about a subject and is still held, oldest first: the newest `limit` before `before`. */
+  /** Indexes of a subject's stored contents: the newest `limit` below `before`, in ascending order. */
   about(subject: string, limit?: number, before?: number): readonly number[]
   /** @throws AskeeError `audit/range` */
   prove(index: number, size?: number): InclusionProof
-  /** That the log of `first` entries is the beginning of that of `second`. @throws AskeeError `audit/range` */
+  /**
+   * A consistency proof that the log of size `first` is a prefix of that of size `second`.
+   * @throws AskeeError `audit/range`
+   */
   proveGrowth(first: number, second?: number): readonly Hash[]
 }
 
 type Statement = ReturnType<Database['prepare']>
 
-interface Waiting {
+interface PendingEvent {
   readonly event: AuditEvent
   readonly resolve: (receipt: AuditReceipt) => void
   readonly reject: (error: unknown) => void
@@ -96,7 +102,7 @@ class DatabaseLog implements AuditLog {
   readonly #insertContent: Statement
   readonly #selectEntry: Statement
   readonly #selectContent: Statement
-  #waiting: Waiting[] = []
+  #waiting: PendingEvent[] = []
   #writing = false
   #size: number
 
@@ -119,7 +125,7 @@ class DatabaseLog implements AuditLog {
       this.#waiting.push({ event, resolve, reject })
       if (this.#writing) return
       this.#writing = true
-      // After the current turn, so that all acts of one turn share a transaction.
+      // Defer, so that events appended in the same turn share a transaction.
       queueMicrotask(() => this.#drain())
     })
   }
@@ -129,15 +135,15 @@ class DatabaseLog implements AuditLog {
     while (this.#waiting.length > 0) this.#write(this.#waiting.splice(0, MAX_BATCH))
   }
 
-  #write(batch: readonly Waiting[]): void {
+  #write(batch: readonly PendingEvent[]): void {
     const { database, vault } = this.#components
     const before = this.#size
     try {
       const tags = batch.map(({ event }) => this.#tag(event.subject))
-      const damaged = tags.filter((tag) => !opens(vault, tag))
+      const damaged = tags.filter((tag) => !isKeyUsable(vault, tag))
       const receipts = database.transaction(() => {
         for (const tag of damaged) vault.setAside(tag)
-        this.#tellDamage()
+        this.#logDamagedKeys()
         return batch.map(({ event }, i) => this.#add(event, tags[i] as string))
       })()
       this.#subtrees.written()
@@ -145,19 +151,19 @@ class DatabaseLog implements AuditLog {
     } catch (error) {
       this.#size = before
       this.#subtrees.written()
-      // What is wrong with one act must not keep the others from the log; a disk that fails is wrong with all.
+      // Retry one by one, so that a bad event does not fail the others. A disk error fails them all.
       if (error instanceof AskeeError && batch.length > 1) for (const one of batch) this.#write([one])
       else for (const { reject } of batch) reject(error)
     }
   }
 
-  /** That a key was found damaged, and what cannot be read for it, is itself an act: with it nothing is lost unsaid. */
-  #tellDamage(): void {
+  /** Logs damaged keys and the contents that they affect, so that no loss goes unrecorded. */
+  #logDamagedKeys(): void {
     const { vault, database } = this.#components
     if (vault.damaged(1).length === 0) return
     const own = this.#tag(DAMAGE_SUBJECT)
-    if (!opens(vault, own)) vault.setAside(own)
-    const damaged = vault.damaged(MAX_DAMAGE_TOLD)
+    if (!isKeyUsable(vault, own)) vault.setAside(own)
+    const damaged = vault.damaged(MAX_DAMAGED_KEYS_PER_BATCH)
     const about = database.prepare(
       'SELECT count(*) AS contents, min(idx) AS first, max(idx) AS last FROM audit_contents WHERE subject = ?',
     )
@@ -174,7 +180,7 @@ class DatabaseLog implements AuditLog {
     const index = this.#size
     const at = clock.now()
     const { entry, content } = composeEntry(event, at, random.bytes(SALT_BYTES))
-    const sealed = vault.seal(subject, placeOf(index), content)
+    const sealed = vault.seal(subject, vaultLocationOf(index), content)
     const leaf = leafHash(entry)
     this.#insertEntry.run(index, entry)
     this.#insertContent.run(index, subject, event.action, at, sealed)
@@ -206,7 +212,7 @@ class DatabaseLog implements AuditLog {
       return 'purged'
     }
     try {
-      return vault.open(row.subject, placeOf(index), Uint8Array.from(row.sealed))
+      return vault.open(row.subject, vaultLocationOf(index), Uint8Array.from(row.sealed))
     } catch (error) {
       if (errorCode(error) === 'store/erased') return 'erased'
       throw error
@@ -246,10 +252,10 @@ class DatabaseLog implements AuditLog {
 }
 
 /**
- * Whether a subject's key can be used. Asked outside of a transaction, as the vault keeps a data key at hand only when it was
- * opened where it cannot be undone.
+ * Whether a subject's key can be unwrapped. Call it outside a transaction: the vault caches a key only if it
+ * was opened where no rollback can undo it.
  */
-function opens(vault: Vault, tag: string): boolean {
+function isKeyUsable(vault: Vault, tag: string): boolean {
   try {
     vault.has(tag)
     return true
@@ -259,7 +265,7 @@ function opens(vault: Vault, tag: string): boolean {
   }
 }
 
-/** Where the content of an entry stands in the vault. */
-export function placeOf(index: number) {
+/** The vault location to which an entry's content is bound. */
+export function vaultLocationOf(index: number) {
   return { record: `audit/${index}`, path: 'content', version: 1 }
 }

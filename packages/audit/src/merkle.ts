@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { AskeeError, bytesEqual } from '@askee/core'
 
-/** A SHA-256, 32 bytes. */
+/** A 32-byte SHA-256 hash. */
 export type Hash = Uint8Array
 
 const LEAF = Uint8Array.of(0)
@@ -9,7 +9,7 @@ const NODE = Uint8Array.of(1)
 
 export const EMPTY_ROOT: Hash = sha256()
 
-/** MTH of one entry (RFC 6962, section 2.1). */
+/** The Merkle tree hash of one entry (RFC 6962, section 2.1). */
 export function leafHash(entry: Uint8Array): Hash {
   return sha256(LEAF, entry)
 }
@@ -32,7 +32,7 @@ export interface CompleteSubtrees {
   at(level: number, index: number): Hash
 }
 
-/** The complete subtrees that come into being with leaf number `index`: its own hash first, then upwards. */
+/** The subtrees that leaf number `index` completes, from its own hash upwards. */
 export function completedBy(index: number, leaf: Hash, subtrees: CompleteSubtrees): Hash[] {
   const completed = [leaf]
   for (let level = 0, at = index; at % 2 === 1; level++, at = (at - 1) / 2) {
@@ -47,7 +47,9 @@ export function rootOf(size: number, subtrees: CompleteSubtrees): Hash {
   return size === 0 ? EMPTY_ROOT : rangeHash(0, size, subtrees)
 }
 
-/** Hash of the leaves from `start`, a multiple of the least power of two that is not less than `count`. */
+/**
+ * The hash of `count` leaves from `start`, which must be a multiple of `count` rounded up to a power of two.
+ */
 function rangeHash(start: number, count: number, subtrees: CompleteSubtrees): Hash {
   const level = Math.log2(count)
   if (Number.isInteger(level)) return subtrees.at(level, start / count)
@@ -76,7 +78,7 @@ function path(index: number, start: number, count: number, subtrees: CompleteSub
 }
 
 /**
- * PROOF(first, D[second]) of RFC 6962, section 2.1.2: that the first tree is the beginning of the second.
+ * PROOF(first, D[second]) of RFC 6962, section 2.1.2: shows that the first tree is a prefix of the second.
  * @throws AskeeError `audit/range`
  */
 export function consistencyProof(first: number, second: number, subtrees: CompleteSubtrees): Hash[] {
@@ -87,7 +89,7 @@ export function consistencyProof(first: number, second: number, subtrees: Comple
   return first === 0 || first === second ? [] : subproof(first, 0, second, subtrees, 'known')
 }
 
-/** @param root whether the verifier knows the root of this subtree: it is the first tree itself */
+/** @param root `known` if this subtree is the first tree itself, whose root the verifier has */
 function subproof(
   first: number,
   start: number,
@@ -105,7 +107,7 @@ function subproof(
       ]
 }
 
-/** Longest proof of a tree of 2^53 leaves. */
+/** Upper bound on the proof length for a tree of 2^53 leaves. */
 export const MAX_PROOF_HASHES = 64
 
 /** Whether `leaf` is entry `index` of the tree of `size` leaves with this root (RFC 9162, section 2.1.3.2). */
@@ -134,7 +136,7 @@ export function verifyInclusion(
   return last === 0 && bytesEqual(hash, root)
 }
 
-/** Whether the tree of `first` leaves is the beginning of that of `second` (RFC 9162, section 2.1.4.2). */
+/** Whether the tree of `first` leaves is a prefix of that of `second` (RFC 9162, section 2.1.4.2). */
 export function verifyConsistency(
   first: number,
   firstRoot: Hash,

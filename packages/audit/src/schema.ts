@@ -1,6 +1,6 @@
 import { appendOnly, type Migration, VAULT_MIGRATIONS } from '@askee/store'
 
-/** The log's tables, after those of the vault that seals its contents. */
+/** Database migrations of the log, following those of the vault that encrypts its contents. */
 export const AUDIT_MIGRATIONS: readonly Migration[] = [
   ...VAULT_MIGRATIONS,
   {
@@ -11,7 +11,7 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
       CREATE TABLE audit_nodes (
         level INTEGER NOT NULL, idx INTEGER NOT NULL, hash BLOB NOT NULL, PRIMARY KEY (level, idx)
       ) STRICT, WITHOUT ROWID;
-      -- the sealed contents; these can go while the tree stays whole
+      -- encrypted contents, which can be deleted without changing the tree
       CREATE TABLE audit_contents (
         idx INTEGER PRIMARY KEY, subject TEXT NOT NULL, -- keyed hash of the subject
         action TEXT NOT NULL, at INTEGER NOT NULL, sealed BLOB NOT NULL
@@ -32,7 +32,7 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
   {
     version: VAULT_MIGRATIONS.length + 2,
     sql: `
-      -- whose contents must stay, and the act that says so
+      -- subjects under legal hold, with the event that records it
       CREATE TABLE audit_holds (subject TEXT PRIMARY KEY, idx INTEGER NOT NULL) STRICT, WITHOUT ROWID;
       CREATE INDEX audit_contents_by_action ON audit_contents (action, subject, idx);
     `,
@@ -40,11 +40,11 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
   {
     version: VAULT_MIGRATIONS.length + 3,
     sql: `
-      -- the owner's statements that a log of this node begins
+      -- log start records, signed by the owner
       CREATE TABLE audit_beginnings (number INTEGER PRIMARY KEY, statement BLOB NOT NULL) STRICT;
-      -- what spoke against the state of this node, under the log that was written then
+      -- alarms, by the log that was active when they were raised
       CREATE TABLE audit_alarms (
-        number INTEGER PRIMARY KEY, log TEXT NOT NULL, code TEXT NOT NULL, witness TEXT NOT NULL, -- '' for itself
+        number INTEGER PRIMARY KEY, log TEXT NOT NULL, code TEXT NOT NULL, witness TEXT NOT NULL, -- '' for this node
         text TEXT NOT NULL, note TEXT, at INTEGER NOT NULL, UNIQUE (log, code, witness)
       ) STRICT;
       ${appendOnly('audit_beginnings')}
@@ -54,11 +54,11 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
   {
     version: VAULT_MIGRATIONS.length + 4,
     sql: `
-      -- one row a hold: they add up, and each ends by its own number
+      -- one row per hold; each is released separately
       CREATE TABLE audit_legal_holds (
         number INTEGER PRIMARY KEY, subject TEXT NOT NULL, -- keyed hash of the subject
-        held INTEGER NOT NULL, -- the act that says so; -1 until it is written
-        released INTEGER -- the act that ended it
+        held INTEGER NOT NULL, -- index of the hold event; -1 until it is written
+        released INTEGER -- index of the release event
       ) STRICT;
       CREATE INDEX audit_legal_holds_by_subject ON audit_legal_holds (subject);
       INSERT INTO audit_legal_holds (subject, held, released)
@@ -69,20 +69,20 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
           ) AS released
           FROM audit_contents AS act WHERE action = 'audit.held'
         )
-        -- One that nobody released and that is not in force was taken away: it gets no row, and the check finds it.
+        -- An unreleased hold that is not active was tampered with. It gets no row, so the compliance check reports it.
         WHERE released IS NOT NULL OR subject IN (SELECT subject FROM audit_holds) ORDER BY idx;
       INSERT INTO audit_legal_holds (subject, held)
         SELECT subject, -1 FROM audit_holds
         WHERE subject NOT IN (SELECT subject FROM audit_legal_holds WHERE released IS NULL);
       DROP TABLE audit_holds;
 
-      -- logs that the owner said are over: a statement names only some of them
+      -- all logs that the owner ended; a start record lists only some
       CREATE TABLE audit_former (log TEXT PRIMARY KEY, size INTEGER NOT NULL) STRICT, WITHOUT ROWID;
       ${appendOnly('audit_former')}
 
-      -- without the rule that a witness has one alarm of a kind: it may know two logs that are not here
+      -- drops the unique constraint: one witness may know several missing logs
       CREATE TABLE audit_open_alarms (
-        number INTEGER PRIMARY KEY, log TEXT NOT NULL, code TEXT NOT NULL, witness TEXT NOT NULL, -- '' for itself
+        number INTEGER PRIMARY KEY, log TEXT NOT NULL, code TEXT NOT NULL, witness TEXT NOT NULL, -- '' for this node
         text TEXT NOT NULL, note TEXT, at INTEGER NOT NULL
       ) STRICT;
       INSERT INTO audit_open_alarms SELECT number, log, code, witness, text, note, at FROM audit_alarms;
@@ -94,12 +94,12 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
   {
     version: VAULT_MIGRATIONS.length + 5,
     sql: `
-      -- what the audit keys signed, one after the other
+      -- seals signed by the audit keys, in order
       CREATE TABLE audit_seals (number INTEGER PRIMARY KEY, size INTEGER NOT NULL, statement BLOB NOT NULL) STRICT;
       ${appendOnly('audit_seals')}
     `,
   },
 ]
 
-/** Subjects under legal hold, as a query. */
+/** A subquery for the subjects under legal hold. */
 export const HELD_SUBJECTS = 'SELECT subject FROM audit_legal_holds WHERE released IS NULL'

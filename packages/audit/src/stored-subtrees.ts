@@ -2,11 +2,11 @@ import { AskeeError } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { CompleteSubtrees, Hash } from './merkle.ts'
 
-/** The complete subtrees of a log on disk. */
+/** Database access to the hashes of a log's complete subtrees. */
 export class StoredSubtrees implements CompleteSubtrees {
   readonly #select: ReturnType<Database['prepare']>
   readonly #insert: ReturnType<Database['prepare']>
-  /** Those of the transaction that goes on; its statements see them on disk as well, this is only faster. */
+  /** Caches the hashes written in the current transaction. */
   readonly #new = new Map<string, Hash>()
 
   constructor(database: Database) {
@@ -26,7 +26,7 @@ export class StoredSubtrees implements CompleteSubtrees {
     return Uint8Array.from(hash)
   }
 
-  /** @param completed what `completedBy(leaf, …)` gave */
+  /** @param completed the result of `completedBy` for this leaf */
   add(leaf: number, completed: readonly Hash[]): void {
     for (const [level, hash] of completed.entries()) {
       const index = Math.floor(leaf / 2 ** level)
@@ -35,7 +35,7 @@ export class StoredSubtrees implements CompleteSubtrees {
     }
   }
 
-  /** The transaction is on disk, or undone. */
+  /** Clears the cache after a commit or rollback. */
   written(): void {
     this.#new.clear()
   }

@@ -3,70 +3,69 @@ import type { Database, Vault } from '@askee/store'
 import { type LogEntry, parseEntry } from './entry.ts'
 import { Frontier } from './frontier.ts'
 import { type Hash, leafHash } from './merkle.ts'
-import { createTurns, type TurnComponents, type Turns } from './turns.ts'
-import { type ContentCounts, type ContentRow, Contents } from './verify/contents.ts'
-import { type Finding, Findings } from './verify/findings.ts'
-import { Notes } from './verify/notes.ts'
-import { type SealedPart, Seals } from './verify/seals.ts'
+import { CheckpointVerifier } from './verify/checkpoints.ts'
+import { type ContentCounts, type ContentRow, ContentVerifier } from './verify/contents.ts'
+import { Findings, type VerificationFinding } from './verify/findings.ts'
+import { type SealedPart, SealVerifier } from './verify/seals.ts'
+import { createYielder, type Yielder, type YielderComponents } from './yielder.ts'
 
-export type { Finding } from './verify/findings.ts'
+export type { VerificationFinding } from './verify/findings.ts'
 
-export interface Verification {
+export interface VerificationReport {
   readonly entries: number
   readonly checkpoints: number
-  /** Seals of audit keys that fit the log. */
+  /** The number of audit key seals that match the log. */
   readonly seals: number
-  /** What the noted key proves; null when none was given. */
+  /** What the recorded audit key proves. Null if none was given. */
   readonly sealed: SealedPart | null
   readonly contents: ContentCounts
-  /** The first hundred. */
-  readonly findings: readonly Finding[]
-  /** How many there are. */
+  /** The first hundred findings. */
+  readonly findings: readonly VerificationFinding[]
+  /** The total number of findings. */
   readonly found: number
 }
 
-export interface VerificationComponents extends TurnComponents {
+export interface VerificationComponents extends YielderComponents {
   readonly database: Database
   readonly vault: Vault
-  /** Whose log it is: checkpoints that another signed say nothing of it, and are told. */
+  /** The node that owns the log. Checkpoints signed by any other node are reported as findings. */
   readonly origin: NodeId
 }
 
-/** Entries read at once. */
+/** Entries per query. */
 const PAGE = 64
-/** Entries of which only bits are looked at, for the price of one unit. */
+/** Entries per yielder unit for checks that need no hashing or decryption. */
 const LIGHT_ENTRIES = 64
 
 /**
- * Computes the whole log anew: every entry against its stored hash, every root that was signed against the entries, every content
- * against its commitment, and every content that is gone against the acts that say so. What a person who holds the keys
- * changed consistently is found against `known`: checkpoints that others have cosigned and kept.
+ * Recomputes the whole log. It checks each entry against its stored hash, each signed root against the
+ * entries, each content against its commitment, and each missing content against the removal events. A
+ * consistent rewrite by someone with all keys is detected only through `known` or `notedKey`.
  *
- * Reads in pages with turns of the event loop between them, and holds four bits an entry; what is written in the meantime is
- * verified along.
- * @param known checkpoints from elsewhere, as notes
- * @param notedKey an audit key that somebody noted elsewhere
+ * It yields to the event loop, uses four bits per entry, and includes entries appended meanwhile.
+ * @param known checkpoints stored by witnesses, as notes
+ * @param notedKey the id of an audit key that was recorded elsewhere
  */
 export async function verifyLog(
   components: VerificationComponents,
   known: readonly string[] = [],
   notedKey?: string,
-): Promise<Verification> {
+): Promise<VerificationReport> {
   const { database, vault, origin } = components
-  const turns = createTurns(components)
-  // Not what is in memory is to be verified, but what stands on disk.
+  const yielder = createYielder(components)
+  // Verify the keys on disk, not cached ones.
   vault.reread()
   const findings = new Findings()
   const tree = new Frontier()
-  const notes = new Notes(database, origin, findings, known)
-  const seals = new Seals(database, origin, findings)
-  const contents = new Contents(vault, findings)
-  await readEntries(database, { tree, notes, seals, contents, findings, turns })
+  const notes = new CheckpointVerifier(database, origin, findings, known)
+  const seals = new SealVerifier(database, origin, findings)
+  const contents = new ContentVerifier(vault, findings)
+  await readEntries(database, { tree, notes, seals, contents, findings, yielder })
   for (let index = 0; index < tree.size; index++) {
-    contents.judge(index)
-    if (index % LIGHT_ENTRIES === 0) await turns.spend(1)
+    contents.checkRemoved(index)
+    if (index % LIGHT_ENTRIES === 0) await yielder.spend(1)
   }
-  await findForeign(database, findings, turns)
+  await findOrphans(database, findings, yielder)
   const sealed = notedKey === undefined ? null : seals.since(notedKey)
   return {
     entries: tree.size,
@@ -81,11 +80,11 @@ export async function verifyLog(
 
 interface Parts {
   readonly tree: Frontier
-  readonly notes: Notes
-  readonly seals: Seals
-  readonly contents: Contents
+  readonly notes: CheckpointVerifier
+  readonly seals: SealVerifier
+  readonly contents: ContentVerifier
   readonly findings: Findings
-  readonly turns: Turns
+  readonly yielder: Yielder
 }
 
 interface Row extends ContentRow {
@@ -94,21 +93,21 @@ interface Row extends ContentRow {
 }
 
 async function readEntries(database: Database, parts: Parts): Promise<void> {
-  const { tree, notes, seals, contents, findings, turns } = parts
+  const { tree, notes, seals, contents, findings, yielder } = parts
   const page = database.prepare(
     `SELECT idx, entry, subject, action, at, sealed
      FROM audit_entries LEFT JOIN audit_contents USING (idx) WHERE idx >= ? ORDER BY idx LIMIT ${PAGE}`,
   )
   const stored = new StoredHashes(database)
   notes.load(0)
-  await turns.spend(notes.check(tree) + seals.check(tree))
+  await yielder.spend(notes.check(tree) + seals.check(tree))
   for (;;) {
     const rows = page.all(tree.size) as Row[]
     const last = rows.at(-1)
     if (last === undefined) break
     notes.load(last.idx + 1)
     for (const row of rows) {
-      if (!(await bridge(row.idx, stored, parts))) {
+      if (!(await skipMissing(row.idx, stored, parts))) {
         notes.end(tree)
         seals.end(tree)
         return
@@ -116,12 +115,12 @@ async function readEntries(database: Database, parts: Parts): Promise<void> {
       const bytes = Uint8Array.from(row.entry)
       const leaf = leafHash(bytes)
       checkHashes(row.idx, tree.add(leaf), stored, findings)
-      const entry = parsed(row.idx, bytes, findings)
+      const entry = tryParseEntry(row.idx, bytes, findings)
       if (entry !== undefined) contents.check(row.idx, entry, row)
-      await turns.spend(1 + notes.check(tree) + seals.check(tree))
+      await yielder.spend(1 + notes.check(tree) + seals.check(tree))
     }
   }
-  // In the same turn as the look that found no more: nothing can have been signed in between.
+  // No await since the last empty query, so nothing can have been signed in between.
   notes.end(tree)
   seals.end(tree)
   const leaves = stored.leaves()
@@ -136,13 +135,13 @@ async function readEntries(database: Database, parts: Parts): Promise<void> {
 }
 
 /**
- * Goes on over entries that are gone with the hashes that were kept of them, so that what follows is verified all the same.
- * @returns false where there is no such hash: from there on nothing can be told
+ * Skips missing entries by using their stored leaf hashes, so that later entries can still be verified.
+ * @returns false if a hash is missing too, which ends verification
  */
-async function bridge(
+async function skipMissing(
   to: number,
   stored: StoredHashes,
-  { tree, findings, notes, seals, turns }: Parts,
+  { tree, findings, notes, seals, yielder }: Parts,
 ): Promise<boolean> {
   while (tree.size < to) {
     const leaf = stored.at(0, tree.size)
@@ -157,7 +156,7 @@ async function bridge(
     }
     findings.at('audit/entry-missing', tree.size, 'it is missing')
     tree.add(leaf)
-    await turns.spend(1 + notes.check(tree) + seals.check(tree))
+    await yielder.spend(1 + notes.check(tree) + seals.check(tree))
   }
   return true
 }
@@ -173,13 +172,13 @@ function checkHashes(
     return there === undefined || !bytesEqual(there, hash)
   })
   if (level === 0) findings.at('audit/entry-changed', index, 'it does not match its hash')
-  // Above a changed leaf all hashes differ; only the lowest says where.
+  // A changed leaf changes all hashes above it, so report only the first mismatch.
   else if (level > 0 && findings.count === 0) {
     findings.at('audit/hash-changed', index, `a hash of level ${level} was changed`)
   }
 }
 
-function parsed(index: number, bytes: Uint8Array, findings: Findings): LogEntry | undefined {
+function tryParseEntry(index: number, bytes: Uint8Array, findings: Findings): LogEntry | undefined {
   try {
     return parseEntry(bytes)
   } catch (error) {
@@ -202,15 +201,15 @@ class StoredHashes {
     return hash === undefined ? undefined : Uint8Array.from(hash)
   }
 
-  /** One more than the last leaf of which there is a hash. */
+  /** The number of leaves according to the stored hashes. */
   leaves(): number {
     const last = this.#database.prepare('SELECT max(idx) FROM audit_nodes WHERE level = 0').pluck().get()
     return 1 + ((last as number | null) ?? -1)
   }
 }
 
-/** Contents and entries that belong to nothing. */
-async function findForeign(database: Database, findings: Findings, turns: Turns): Promise<void> {
+/** Reports contents without an entry, and entries with a negative index. */
+async function findOrphans(database: Database, findings: Findings, yielder: Yielder): Promise<void> {
   const negative = database.prepare('SELECT min(idx) FROM audit_entries').pluck().get() as number | null
   if ((negative ?? 0) < 0)
     findings.at('audit/entry-malformed', negative as number, 'no entry has that number')
@@ -227,6 +226,6 @@ async function findForeign(database: Database, findings: Findings, turns: Turns)
       after = idx
     }
     if (rows.length < LIGHT_ENTRIES) return
-    await turns.spend(4)
+    await yielder.spend(4)
   }
 }

@@ -26,7 +26,7 @@ describe('checkpoints', () => {
     ])
   })
 
-  it('AUD-1 do not take a cosignature of another text, another witness or another time', () => {
+  it('AUD-1 ignore a cosignature with the wrong text, witness or time', () => {
     const note = signCheckpoint(log, state)
     const { text } = openCheckpoint(note)
     const other = signCheckpoint(log, { ...state, size: 43 })
@@ -40,12 +40,12 @@ describe('checkpoints', () => {
     expect(openCheckpoint(note + backdated).cosignatures).toEqual([])
   })
 
-  it('AUD-1 pass over signatures of kinds that are not known', () => {
+  it('AUD-1 ignore signatures of unknown types', () => {
     const note = `${signCheckpoint(log, state)}\u2014 example.org/later AAAAAf////8=\n`
     expect(openCheckpoint(note).cosignatures).toEqual([])
   })
 
-  it('AUD-1 are refused when any character is changed', () => {
+  it('AUD-1 are rejected if any character is changed', () => {
     const note = signCheckpoint(log, state)
     fc.assert(
       fc.property(fc.nat(note.length - 1), fc.integer({ min: 32, max: 126 }), (at, code) => {
@@ -61,14 +61,14 @@ describe('checkpoints', () => {
   })
 
   it.each([
-    ['nothing', ''],
+    ['empty text', ''],
     ['no signature', signCheckpoint(log, state).split('\u2014')[0]],
-    ['too much', signCheckpoint(log, state).padEnd(MAX_NOTE_CHARACTERS + 1, 'x')],
-    ['a size that is none', signCheckpoint(log, { ...state, size: -1 })],
+    ['oversized text', signCheckpoint(log, state).padEnd(MAX_NOTE_CHARACTERS + 1, 'x')],
+    ['a negative size', signCheckpoint(log, { ...state, size: -1 })],
     ['a huge size', signCheckpoint(log, { ...state, size: 1e300 })],
     ['another’s log', signCheckpoint({ ...log, id: witness.id, sign: log.sign }, state)],
     ['many signatures', signCheckpoint(log, state) + cosign(witness, 'x', AT).repeat(70)],
-  ])('AUD-1 are refused: %s', (_, note) => {
+  ])('AUD-1 are rejected: %s', (_, note) => {
     expect(() => openCheckpoint(note as string)).toThrow(
       expect.objectContaining({ code: expect.stringMatching(/^audit\//) }),
     )

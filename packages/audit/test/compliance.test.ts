@@ -6,12 +6,12 @@ import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { ruleFor } from '../src/compliance/profile.ts'
 import {
+  COMPLIANCE_PROFILES,
   type ComplianceProfile,
   checkCompliance,
   createRetention,
   leafHash,
   listRemovals,
-  PROFILES,
   parseProfile,
   verifyInclusion,
   verifyLog,
@@ -20,7 +20,7 @@ import { Logs, SUBJECT_KEY } from './support/logs.ts'
 
 const origin = createIdentity(systemRandom).id
 const DAY = 86_400_000
-const profile = (id: string) => PROFILES.get(id) as ComplianceProfile
+const profile = (id: string) => COMPLIANCE_PROFILES.get(id) as ComplianceProfile
 
 let logs = new Logs()
 afterEach(() => {
@@ -30,33 +30,33 @@ afterEach(() => {
 
 async function opened(name = 'audit') {
   const clock = new VirtualTime()
-  const held = await logs.open(name, clock)
+  const fixture = await logs.open(name, clock)
   const write = (action: `${string}.${string}`, subject: string, content = {}) =>
-    held.log.append({ action, subject, outcome: 'done', content })
+    fixture.log.append({ action, subject, outcome: 'done', content })
   const check = (id: string, region: 'EU' | 'US' = 'EU') =>
-    checkCompliance(held, profile(id), { now: clock.now(), region })
-  return { ...held, clock, write, check }
+    checkCompliance(fixture, profile(id), { now: clock.now(), region })
+  return { ...fixture, clock, write, check }
 }
 
 describe('compliance rules', () => {
-  const [sound] = [...PROFILES.values()] as [ComplianceProfile]
+  const [sound] = [...COMPLIANCE_PROFILES.values()] as [ComplianceProfile]
   const rule = sound.retention[1]
   it.each<[string, object]>([
     ['no rules', { retention: [] }],
-    ['less than nothing', { retention: [{ ...rule, leastDays: -1 }] }],
-    ['longer at least than at most', { retention: [{ ...rule, leastDays: 91 }] }],
+    ['a negative retention', { retention: [{ ...rule, leastDays: -1 }] }],
+    ['a minimum above the maximum', { retention: [{ ...rule, leastDays: 91 }] }],
     ['an unknown region', { retention: [{ ...rule, regions: ['EUROPE'] }] }],
-    ['an action that is none', { retention: [{ ...rule, actions: ['everything'] }] }],
+    ['an invalid action', { retention: [{ ...rule, actions: ['everything'] }] }],
     ['a purge of the chain of custody', { retention: [{ ...rule, regions: 'all', actions: ['*'] }] }],
     ['evidence of an unknown kind', { evidence: [{ kind: 'sometimes', name: 'x', source: 'x' }] }],
-    ['a field that nobody reads', { exceptions: ['all'] }],
-  ])('AUD-2 are refused with %s', (_, change) => {
+    ['an unknown field', { exceptions: ['all'] }],
+  ])('AUD-2 are rejected with %s', (_, change) => {
     expect(() => parseProfile({ ...sound, ...change })).toThrow(
       expect.objectContaining({ code: 'audit/profile' }),
     )
   })
 
-  it('AUD-2 find contents of sessions in the EU after 90 days, elsewhere after a year', async () => {
+  it('AUD-2 flag session contents after 90 days in the EU and after a year elsewhere', async () => {
     const { write, check, clock } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.used', 'c1')
@@ -72,18 +72,18 @@ describe('compliance rules', () => {
     expect((await check('hipaa')).filter(({ rule }) => rule === 'documentation')).toEqual([])
   })
 
-  it('AUD-2 find a use without a consent before it', async () => {
+  it("AUD-2 flag a consent's use without an earlier grant", async () => {
     const { write, check } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.used', 'c1')
     await write('consent.used', 'c2')
     await write('consent.granted', 'c2')
-    for (const id of PROFILES.keys()) {
+    for (const id of COMPLIANCE_PROFILES.keys()) {
       expect(await check(id)).toMatchObject([{ code: 'compliance/evidence-missing', count: 1, first: 2 }])
     }
   })
 
-  it('AUD-2 find a log that nobody verified or cosigned for too long', async () => {
+  it('AUD-2 flag a log that was not verified or cosigned in time', async () => {
     const { write, check, clock, database } = await opened()
     await write('consent.granted', 'c1')
     await clock.advance(31 * DAY)
@@ -96,7 +96,7 @@ describe('compliance rules', () => {
 })
 
 describe('retention', () => {
-  it('AUD-2 purges what is over and nothing else; the tree stays whole and says what went', async () => {
+  it('AUD-2 purges only expired contents, logs them, and leaves the tree intact', async () => {
     const { write, check, clock, database, retention, log, vault, timers } = await opened()
     await write('consent.granted', 'c1')
     for (let i = 0; i < 3; i++) await write('consent.used', 'c1')
@@ -108,11 +108,11 @@ describe('retention', () => {
 
     const [purged, ...more] = await retention.purge(profile('gdpr'), 'EU')
     expect(more).toEqual([])
-    const said = { rule: 'gdpr/sessions-eu', count: 4, first: 1, last: 4, positions: '1-4' }
-    expect(purged).toMatchObject(said)
+    const expected = { rule: 'gdpr/sessions-eu', count: 4, first: 1, last: 4, positions: '1-4' }
+    expect(purged).toMatchObject(expected)
     expect(log.read(purged?.receipt.index as number).event).toMatchObject({
       action: 'audit.purged',
-      content: said,
+      content: expected,
     })
     expect(purges(database)).toMatchObject([{ table: 'audit_contents', rows: 4 }])
 
@@ -127,7 +127,7 @@ describe('retention', () => {
       findings: [],
       contents: { readable: 3, purged: 4 },
     })
-    // c2 has nothing here any more, and with its key no copy of it can be read; c1 has.
+    // Only c2 has no contents left, so only its key is destroyed.
     expect(database.prepare('SELECT count(*) FROM vault_erased').pluck().get()).toBe(1)
     expect(await check('gdpr')).toEqual([])
     expect(await retention.purge(profile('gdpr'), 'EU')).toEqual([])
@@ -136,7 +136,7 @@ describe('retention', () => {
     )
   })
 
-  it('AUD-2 says so when a purge that it announced did not succeed', async () => {
+  it('AUD-2 logs a cancellation when an announced purge fails', async () => {
     const { write, clock, database, retention, log, timers } = await opened()
     await write('consent.used', 'c1')
     await clock.advance(91 * DAY)
@@ -147,13 +147,13 @@ describe('retention', () => {
       { action: 'audit.purged', outcome: 'done' },
       { action: 'audit.purged', outcome: 'failed' },
     ])
-    // It covers nothing, and is not ended later.
+    // The cancelled purge covers nothing and is not resumed.
     expect(await listRemovals({ log, database, timers })).toEqual([])
     expect(await retention.resume()).toBe(false)
     expect(log.read(0).event).toMatchObject({ subject: 'c1' })
   })
 
-  it('AUD-2 purges exactly what is older than its rule allows, at any age', async () => {
+  it('AUD-2 purges exactly the contents that exceed their maximum age', async () => {
     let round = 0
     await fc.assert(
       fc.asyncProperty(
@@ -164,7 +164,7 @@ describe('retention', () => {
             await write('consent.used', 'c1')
             await clock.advance(gap * DAY)
           }
-          // The clock of whoever purges is a millisecond ahead (`Logs`).
+          // The retention clock is one millisecond ahead (see `Logs`).
           const old = gaps.map((_, i) => clock.now() + 1 - log.read(i).entry.at > 90 * DAY)
           await retention.purge(profile('gdpr'), 'EU')
           expect(gaps.map((_, i) => log.read(i).event === 'purged')).toEqual(old)
@@ -174,12 +174,12 @@ describe('retention', () => {
     )
   })
 
-  it('AUD-2 ends a purge that a crash kept between its act and the deed', async () => {
+  it('AUD-2 completes a purge that was logged before a crash', async () => {
     const { write, clock, retention, database, vault, timers, log } = await opened()
     for (let i = 0; i < 3; i++) await write('consent.used', 'c1')
     await write('consent.used', 'c2')
     await clock.advance(91 * DAY)
-    // What the act said is as it was: nothing was deleted, and nothing said that it was not.
+    // Simulate a crash after the purge event: nothing is deleted and no cancellation is logged.
     await retention.hold('c2', 'case 12/2026')
     database.exec(
       "CREATE TRIGGER crash BEFORE DELETE ON audit_contents BEGIN SELECT RAISE(ABORT, 'crash'); END",
@@ -204,7 +204,7 @@ describe('retention', () => {
     expect(await retention.resume()).toBe(false)
   })
 
-  it('AUD-2 ends an erasure that a crash kept between its act and the deed, and erases nothing written after one', async () => {
+  it('AUD-2 completes an erasure that was logged before a crash, and spares later events', async () => {
     const { write, clock, retention, database, vault, timers, log } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.granted', 'c2')
@@ -236,7 +236,7 @@ describe('retention', () => {
     expect((await verifyLog({ database, vault, origin, timers })).findings).toEqual([])
   })
 
-  it('AUD-2 tries to end an interrupted removal again, before another one makes it one that nobody ends', async () => {
+  it('AUD-2 retries an interrupted removal before starting another', async () => {
     const { write, clock, database, vault, timers, log } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.granted', 'c2')
@@ -261,7 +261,7 @@ describe('retention', () => {
     expect((await listRemovals({ log, database, timers })).every(({ left }) => left === 0)).toBe(true)
   })
 
-  it('AUD-2 an erasure that was cancelled takes nothing from the proof of an earlier one', async () => {
+  it('AUD-2 still covers an earlier erasure when a later one is cancelled', async () => {
     const { write, clock, retention, database, vault, timers, log } = await opened()
     await write('consent.granted', 'c1')
     await retention.erase('c1', 'asked for')
@@ -280,14 +280,14 @@ describe('retention', () => {
     expect([findings, contents.erased, contents.lost]).toEqual([[], 2, 0])
   })
 
-  it('AUD-2 keeps what is under legal hold, whoever asks, until its release', async () => {
+  it('AUD-2 neither purges nor erases a subject under legal hold until its release', async () => {
     const { write, check, clock, retention, log } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.used', 'c1')
     const { hold } = await retention.hold('c1', 'case 12/2026')
     await clock.advance(400 * DAY)
-    const held = expect.objectContaining({ code: 'audit/legal-hold' })
-    await expect(retention.erase('c1', 'the person asked')).rejects.toThrow(held)
+    const fixture = expect.objectContaining({ code: 'audit/legal-hold' })
+    await expect(retention.erase('c1', 'the person asked')).rejects.toThrow(fixture)
     expect(await retention.purge(profile('gdpr'), 'EU')).toEqual([])
     expect(await check('gdpr')).toEqual([])
     expect(log.read(1).event).toMatchObject({ subject: 'c1' })
@@ -305,7 +305,7 @@ describe('retention', () => {
     expect(await check('gdpr')).toEqual([])
   })
 
-  it('AUD-2 erases a subject by destroying its key, and writes down that it was asked and done', async () => {
+  it('AUD-2 erases a subject by destroying its key, and logs the request and the erasure', async () => {
     const { write, check, retention, log, database, vault, timers } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.granted', 'c2')
@@ -334,9 +334,9 @@ describe('retention', () => {
     ['hipaa', 'key.rotated', 2_192],
     ['soc2', 'consent.used', 365],
     ['gdpr', 'consent.revoked', 365],
-  ])('AUD-2 finds by the rules of %s that %s went before %i days were over', async (id, act, days) => {
+  ])('AUD-2 flags under %s that %s was removed before %i days', async (id, action, days) => {
     const { write, check, clock, retention, database } = await opened()
-    await write(act, 'c1')
+    await write(action, 'c1')
     const none = parseProfile({
       ...{ id: 'none', title: 'x', evidence: [], erasure: null },
       retention: [
@@ -354,20 +354,20 @@ describe('retention', () => {
     expect(await early()).toEqual([])
   })
 
-  it.each([...PROFILES.keys()])(
-    'AUD-2 has a source for every figure of %s, a rule for every act and region',
+  it.each([...COMPLIANCE_PROFILES.keys()])(
+    'AUD-2 has a source for every figure of %s, and a rule for every action and region',
     (id) => {
       const { retention, evidence } = profile(id)
       for (const { source } of [...retention, ...evidence]) expect(source).toMatch(/\w/)
       for (const region of ['EU', 'US', 'other'] as const) {
-        for (const act of ['consent.used', 'key.rotated', 'audit.purged', 'compute.assigned']) {
-          expect(ruleFor(profile(id), act, region)).toBeDefined()
+        for (const action of ['consent.used', 'key.rotated', 'audit.purged', 'compute.assigned']) {
+          expect(ruleFor(profile(id), action, region)).toBeDefined()
         }
       }
     },
   )
 
-  it('AUD-2 wants a reason', async () => {
+  it('AUD-2 requires a reason of valid length', async () => {
     const { retention } = await opened()
     for (const reason of ['', 'x'.repeat(201)]) {
       await expect(retention.hold('c1', reason)).rejects.toMatchObject({ code: 'audit/reason' })

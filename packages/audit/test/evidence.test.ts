@@ -4,34 +4,34 @@ import { openDatabase } from '@askee/store'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
-  createEvidenceBook,
-  type Evidence,
+  createEvidenceStore,
+  type ForkEvidence,
   openEvidence,
   signCheckpoint,
   WITNESS_MIGRATIONS,
 } from '../src/index.ts'
 import { EMPTY_ROOT } from '../src/merkle.ts'
 import { openClaim, signClaim } from '../src/witness/claim.ts'
-import { contradiction } from '../src/witness/evidence.ts'
-import { EVIDENCE_PROTOCOL, evidenceAnswerSchema } from '../src/witness/protocol.ts'
-import { act, Logs } from './support/logs.ts'
-import { ownLog, parts, show, Watching } from './support/watching.ts'
+import { findContradiction } from '../src/witness/evidence.ts'
+import { EVIDENCE_PROTOCOL, evidenceResponseSchema } from '../src/witness/protocol.ts'
+import { Logs, sampleEvent } from './support/logs.ts'
+import { ownLog, parts, sendClaim, TestNetwork } from './support/network.ts'
 
 let logs = new Logs()
-let watching = new Watching()
+let network = new TestNetwork()
 afterEach(async () => {
-  await watching.stop()
+  await network.stop()
   logs.close()
   logs = new Logs()
-  watching = new Watching()
+  network = new TestNetwork()
 })
 
 const LOG = 'cd'.repeat(16)
 const noteOf = (signer: ReturnType<typeof createIdentity>, size: number, fill: number, log = LOG): string =>
   signCheckpoint(signer, { log, size, root: new Uint8Array(32).fill(fill), extensions: [] })
 
-/** Two roots of one size, as a forger has them. */
-function fork(forger = createIdentity(systemRandom), log = LOG): Evidence {
+/** Builds evidence of two different roots for one size. */
+function fork(forger = createIdentity(systemRandom), log = LOG): ForkEvidence {
   const [kept, received] = [noteOf(forger, 5, 1, log), noteOf(forger, 5, 2, log)]
   return openEvidence(encode({ v: 1, kind: 'fork', kept, received }))
 }
@@ -40,8 +40,8 @@ async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5))
 }
 
-describe('evidence', () => {
-  it('AUD-1 convinces by its bytes alone: two roots of one size, and a growth that was claimed and is none', async () => {
+describe('fork evidence', () => {
+  it('AUD-1 verifies from its bytes alone, for conflicting roots and false growth claims', async () => {
     const forger = createIdentity(systemRandom)
     const kept = noteOf(forger, 5, 1)
     const claims = [
@@ -51,15 +51,15 @@ describe('evidence', () => {
       { note: noteOf(forger, 3, 2), from: 5, root: new Uint8Array(32).fill(1), proof: [] },
     ]
     for (const claim of claims) {
-      const found = contradiction(kept, openClaim(signClaim(forger, claim)))
+      const found = findContradiction(kept, openClaim(signClaim(forger, claim)))
       expect(openEvidence(found?.bytes as Uint8Array)).toMatchObject({ node: forger.id, log: LOG })
     }
   })
 
-  it('AUD-1 cannot be made of an honest log, whatever of it is put together', async () => {
+  it("AUD-1 cannot be built from any combination of an honest log's documents", async () => {
     const honest = createIdentity(systemRandom)
     const { log } = await logs.open()
-    for (let i = 0; i < 20; i++) await log.append(act(i))
+    for (let i = 0; i < 20; i++) await log.append(sampleEvent(i))
     const note = (size: number) =>
       signCheckpoint(honest, { log: LOG, size, root: log.root(size), extensions: [] })
     const size = fc.integer({ min: 0, max: 20 })
@@ -72,7 +72,7 @@ describe('evidence', () => {
           root: log.root(from),
           proof: log.proveGrowth(from, to),
         })
-        expect(contradiction(note(kept), openClaim(claim))).toBeUndefined()
+        expect(findContradiction(note(kept), openClaim(claim))).toBeUndefined()
         for (const document of [
           { v: 1, kind: 'fork', kept: note(kept), received: note(other) },
           { v: 1, kind: 'false-growth', kept: note(kept), claim },
@@ -86,7 +86,7 @@ describe('evidence', () => {
     )
   })
 
-  it('AUD-1 is refused when it is of two logs or two nodes, and with any byte changed', () => {
+  it('AUD-1 is rejected if it mixes logs or nodes, or any byte is changed', () => {
     const forger = createIdentity(systemRandom)
     const other = createIdentity(systemRandom)
     const { bytes } = fork(forger)
@@ -108,12 +108,12 @@ describe('evidence', () => {
     )
   })
 
-  it('AUD-1 reaches the other witnesses, who cosign that log no more, and its owner', async () => {
+  it('AUD-1 reaches the other witnesses, which stop cosigning that log', async () => {
     const forger = createIdentity(systemRandom)
-    const mesh = await watching.node(forger)
-    const [first, second] = [await watching.watcher({}, [forger.id]), await watching.watcher()]
-    const held = await logs.open()
-    const own = await ownLog(held, { identity: forger, mesh })
+    const mesh = await network.node(forger)
+    const [first, second] = [await network.addWitness({}, [forger.id]), await network.addWitness()]
+    const fixture = await logs.open()
+    const own = await ownLog(fixture, { identity: forger, mesh })
     own.checkpointing.sign()
     expect(await own.checkpointing.cosign()).toBe(2)
     const note = signCheckpoint(forger, {
@@ -123,32 +123,32 @@ describe('evidence', () => {
       extensions: [],
     })
     await expect(
-      show(mesh, forger, first.id, { note, from: 0, root: EMPTY_ROOT, proof: [] }),
+      sendClaim(mesh, forger, first.id, { note, from: 0, root: EMPTY_ROOT, proof: [] }),
     ).rejects.toMatchObject({ details: { code: 'audit/contradiction' } })
     await until(() => second.evidence.list().length > 0)
     expect(second.evidence.list()).toMatchObject([{ node: forger.id, kind: 'fork', source: first.id }])
-    expect(second.acts).toEqual([`audit.peer-contradicted ${forger.id}`])
+    expect(second.events).toEqual([`audit.peer-contradicted ${forger.id}`])
 
-    await held.log.append(act(1))
+    await fixture.log.append(sampleEvent(1))
     own.checkpointing.sign()
     expect(await own.checkpointing.cosign()).toBe(0)
-    // Who comes later hears of it too.
-    const third = await watching.watcher()
+    // A witness that joins later receives it too.
+    const third = await network.addWitness()
     await until(() => third.evidence.list().length > 0)
     expect(await own.checkpointing.cosign()).toBe(0)
 
-    // The owner begins another log, aloud; that one is cosigned.
+    // The owner starts a new log, which is cosigned.
     own.standing.convicted(own.name(), first.id, 'a fork')
     expect(own.standing.alarms()).toMatchObject([{ code: 'audit/convicted', witness: first.id }])
     await own.standing.accept('a stolen key')
     own.checkpointing.sign()
     expect(await own.checkpointing.cosign()).toBe(3)
-    expect(first.acts).toContain(`audit.peer-began-anew ${forger.id}`)
+    expect(first.events).toContain(`audit.peer-began-anew ${forger.id}`)
   })
 
-  it('AUD-1 is taken from nobody on his word', async () => {
-    const watcher = await watching.watcher()
-    const mesh = await watching.node(createIdentity(systemRandom))
+  it('AUD-1 from a peer is rejected if it does not verify', async () => {
+    const watcher = await network.addWitness()
+    const mesh = await network.node(createIdentity(systemRandom))
     const victim = createIdentity(systemRandom)
     const note = noteOf(victim, 5, 1)
     const lie = encode({ v: 1, kind: 'fork', kept: note, received: note })
@@ -160,104 +160,104 @@ describe('evidence', () => {
     expect(watcher.evidence.list()).toEqual([])
   })
 
-  it('AUD-1 about nodes that concern nobody here fills neither disk nor lines', async () => {
-    const watcher = await watching.watcher()
-    const mesh = await watching.node(createIdentity(systemRandom))
+  it('AUD-1 about unrelated nodes is rate limited', async () => {
+    const watcher = await network.addWitness()
+    const mesh = await network.node(createIdentity(systemRandom))
     const states: string[] = []
     for (let i = 0; i < 12; i++) {
       const answer = await mesh.request(watcher.id, EVIDENCE_PROTOCOL, fork().bytes)
-      states.push(decode(answer, evidenceAnswerSchema, 256).state)
+      states.push(decode(answer, evidenceResponseSchema, 256).state)
     }
     expect(states.filter((state) => state === 'new')).toHaveLength(10)
     expect(states.at(-1)).toBe('full')
   })
 
-  it('AUD-1 about nodes that concern this one keeps its place, and the oldest of the others goes', () => {
+  it('AUD-1 about a relevant node is retained while unrelated evidence is evicted', () => {
     const forgers = Array.from({ length: 6 }, () => createIdentity(systemRandom))
     const [own] = forgers
-    const book = createEvidenceBook(
+    const store = createEvidenceStore(
       { ...parts, database: openDatabase(':memory:', WITNESS_MIGRATIONS), concerns: (id) => id === own?.id },
       { limit: 3 },
     )
-    for (const forger of forgers) book.add(fork(forger), forger.id)
-    expect(book.list()).toHaveLength(3)
-    expect(book.has(own?.id as never, LOG)).toBe(true)
-    expect(book.add(fork(own), own?.id as never)).toBe('known')
+    for (const forger of forgers) store.add(fork(forger), forger.id)
+    expect(store.list()).toHaveLength(3)
+    expect(store.has(own?.id as never, LOG)).toBe(true)
+    expect(store.add(fork(own), own?.id as never)).toBe('known')
   })
 
-  it('AUD-1 a node that contradicts itself under many names fills nothing, and none of its names counts any more', () => {
+  it("AUD-1 is limited per node, and at the limit all of that node's logs are distrusted", () => {
     const [forger, accomplice] = [createIdentity(systemRandom), createIdentity(systemRandom)]
-    const book = createEvidenceBook(
+    const store = createEvidenceStore(
       { ...parts, database: openDatabase(':memory:', WITNESS_MIGRATIONS), concerns: () => true },
       { limit: 5 },
     )
-    let heard = 0
-    book.onNew(() => heard++)
-    book.add(fork(accomplice), accomplice.id)
+    let notified = 0
+    store.onNew(() => notified++)
+    store.add(fork(accomplice), accomplice.id)
     const nameOf = (i: number): string => LOG.replace(/^..../, i.toString(16).padStart(4, '0'))
-    for (let i = 0; i < 20; i++) book.add(fork(forger, nameOf(i)), forger.id)
-    expect(heard).toBe(5)
-    expect(book.has(forger.id, nameOf(9_999))).toBe(true)
-    // Room for another goes at the cost of who has more than one.
+    for (let i = 0; i < 20; i++) store.add(fork(forger, nameOf(i)), forger.id)
+    expect(notified).toBe(5)
+    expect(store.has(forger.id, nameOf(9_999))).toBe(true)
+    // A node with several proofs loses one to make space.
     const other = createIdentity(systemRandom)
-    expect(book.add(fork(other), other.id)).toBe('new')
-    expect([accomplice, forger, other].map(({ id }) => book.has(id, LOG))).toEqual([true, false, true])
+    expect(store.add(fork(other), other.id)).toBe('new')
+    expect([accomplice, forger, other].map(({ id }) => store.has(id, LOG))).toEqual([true, false, true])
   })
 
-  it('AUD-1 against the log that this node writes now is taken, however many of its logs were convicted before', () => {
+  it('AUD-1 against this node is accepted beyond the per-node limit', () => {
     const own = createIdentity(systemRandom)
-    const book = createEvidenceBook({
+    const store = createEvidenceStore({
       ...parts,
       database: openDatabase(':memory:', WITNESS_MIGRATIONS),
       concerns: () => true,
       self: own.id,
     })
     const nameOf = (i: number): string => LOG.replace(/^../, i.toString(16).padStart(2, '0'))
-    for (let i = 0; i < 6; i++) expect(book.add(fork(own, nameOf(i)), own.id)).toBe('new')
-    expect(book.add(fork(own, nameOf(5)), own.id)).toBe('known')
-    expect(book.of(own.id)).toHaveLength(4)
-    expect(book.of(own.id).map(({ log }) => log)).toContain(nameOf(5))
+    for (let i = 0; i < 6; i++) expect(store.add(fork(own, nameOf(i)), own.id)).toBe('new')
+    expect(store.add(fork(own, nameOf(5)), own.id)).toBe('known')
+    expect(store.of(own.id)).toHaveLength(4)
+    expect(store.of(own.id).map(({ log }) => log)).toContain(nameOf(5))
   })
 
-  it('AUD-1 that a crash kept from the log is written there at the start, once', async () => {
+  it('AUD-1 that a crash left unlogged is logged once at startup', async () => {
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const book = createEvidenceBook({ ...parts, database, concerns: () => true })
+    const store = createEvidenceStore({ ...parts, database, concerns: () => true })
     const proof = fork()
-    book.add(proof, proof.node)
-    const first = await watching.watcher({}, [], database)
-    await until(() => first.acts.length > 0)
-    expect(first.acts).toEqual([`audit.peer-contradicted ${proof.node}`])
-    await until(() => book.untold().length === 0)
+    store.add(proof, proof.node)
+    const first = await network.addWitness({}, [], database)
+    await until(() => first.events.length > 0)
+    expect(first.events).toEqual([`audit.peer-contradicted ${proof.node}`])
+    await until(() => store.untold().length === 0)
     await first.stop()
-    expect((await watching.watcher({}, [], database)).acts).toEqual([])
+    expect((await network.addWitness({}, [], database)).events).toEqual([])
   })
 
-  it('AUD-1 is written down again at the next start when the disk did not take that it was, and ends no agent', async () => {
+  it('AUD-1 is logged again at the next start if marking it as logged fails', async () => {
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const book = createEvidenceBook({ ...parts, database, concerns: () => true })
+    const store = createEvidenceStore({ ...parts, database, concerns: () => true })
     database.exec("CREATE TRIGGER full BEFORE UPDATE ON evidence BEGIN SELECT RAISE(ABORT, 'disk full'); END")
     const proof = fork()
-    book.add(proof, proof.node)
+    store.add(proof, proof.node)
     for (let start = 0; start < 2; start++) {
-      const { acts, stop } = await watching.watcher({}, [], database)
-      await until(() => acts.length > 0)
-      expect(acts).toEqual([`audit.peer-contradicted ${proof.node}`])
+      const { events, stop } = await network.addWitness({}, [], database)
+      await until(() => events.length > 0)
+      expect(events).toEqual([`audit.peer-contradicted ${proof.node}`])
       await stop()
     }
-    expect(book.untold()).toHaveLength(1)
+    expect(store.untold()).toHaveLength(1)
   })
 
-  it('AUD-1 of strangers does not flood the log here: a few acts, and the proofs in the book', async () => {
+  it('AUD-1 about unrelated nodes is stored but only partly logged', async () => {
     const known = createIdentity(systemRandom)
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const book = createEvidenceBook({ ...parts, database, concerns: () => true })
-    for (let i = 0; i < 50; i++) book.add(fork(), known.id)
-    book.add(fork(known), known.id)
-    const watcher = await watching.watcher({}, [known.id], database)
-    await until(() => book.untold().length === 0)
-    expect(book.list()).toHaveLength(51)
-    expect(watcher.acts).toHaveLength(21)
-    // Whoever there is business with is written down, whatever others did.
-    expect(watcher.acts).toContain(`audit.peer-contradicted ${known.id}`)
+    const store = createEvidenceStore({ ...parts, database, concerns: () => true })
+    for (let i = 0; i < 50; i++) store.add(fork(), known.id)
+    store.add(fork(known), known.id)
+    const watcher = await network.addWitness({}, [known.id], database)
+    await until(() => store.untold().length === 0)
+    expect(store.list()).toHaveLength(51)
+    expect(watcher.events).toHaveLength(21)
+    // Evidence about a partner is always logged.
+    expect(watcher.events).toContain(`audit.peer-contradicted ${known.id}`)
   })
 })

@@ -4,43 +4,43 @@ import { createIdentity, type Identity } from '@askee/keys'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { exportDigest } from '../src/export/format.ts'
-import { listRemovals, type Purged, signCheckpoint, verifyExport } from '../src/index.ts'
-import { altered, exporting } from './support/exports.ts'
-import { act, Logs, OLD, type OpenLog, tamper } from './support/logs.ts'
+import { listRemovals, type PurgeResult, signCheckpoint, verifyExport } from '../src/index.ts'
+import { altered, setupExporter } from './support/exports.ts'
+import { Logs, type OpenLog, PURGE_ALL, sampleEvent, tamper } from './support/logs.ts'
 
 const logs = new Logs()
 afterAll(() => logs.close())
 
-const order = { reason: 'asked for by a court', exporter: 'the owner', content: 'included' as const }
+const request = { reason: 'asked for by a court', exporter: 'the owner', content: 'included' as const }
 
 describe('exports', () => {
-  let held: OpenLog
+  let fixture: OpenLog
   let owner: Identity
   let watcher: string
   let files: Uint8Array[]
 
   beforeAll(async () => {
-    held = await logs.open('exported')
-    const parts = await exporting(held)
+    fixture = await logs.open('exported')
+    const parts = await setupExporter(fixture)
     owner = parts.owner
-    watcher = parts.watcher
-    for (let i = 0; i < 12; i++) await held.log.append(act(i, i % 2 === 0 ? 'even' : 'odd'))
-    await held.retention.erase('odd', 'asked for')
-    // At once: each still names the one before it.
+    watcher = parts.addWitness
+    for (let i = 0; i < 12; i++) await fixture.log.append(sampleEvent(i, i % 2 === 0 ? 'even' : 'odd'))
+    await fixture.retention.erase('odd', 'asked for')
+    // Concurrent exports must still form a chain.
     files = await Promise.all([
-      parts.exporter.make(order),
-      parts.exporter.make({ ...order, from: 3, to: 6, content: 'withheld' }),
-      parts.exporter.make({ ...order, from: 4 }),
+      parts.exporter.make(request),
+      parts.exporter.make({ ...request, from: 3, to: 6, content: 'withheld' }),
+      parts.exporter.make({ ...request, from: 4 }),
     ])
   })
 
   const file = (i: number) => files[i] as Uint8Array
 
-  it('AUD-3 hold entries, readable contents, a cosigned checkpoint and the exports before', () => {
+  it('AUD-3 contain entries, readable contents, a cosigned checkpoint and earlier exports', () => {
     const first = verifyExport(file(0), owner.id)
     expect(first).toMatchObject({
       node: owner.id,
-      reason: order.reason,
+      reason: request.reason,
       number: 1,
       from: 0,
       to: 15,
@@ -71,15 +71,15 @@ describe('exports', () => {
     expect(third.entries.at(-1)?.entry.action).toBe('audit.exported')
   })
 
-  it('AUD-3 are acts of the log, with their digests', () => {
-    expect(held.log.read(17).event).toMatchObject({
+  it('AUD-3 are logged with their digests', () => {
+    expect(fixture.log.read(17).event).toMatchObject({
       action: 'audit.exported',
-      content: { number: 3, digest: exportDigest(file(2)), reason: order.reason },
+      content: { number: 3, digest: exportDigest(file(2)), reason: request.reason },
     })
   })
 
   const stranger = createIdentity(systemRandom)
-  /** The erasure stands among the entries as well as beside them. */
+  /** Hides the erasure event, which appears both among the entries and as a removal item. */
   function hideErasure({ items, removals }: Parameters<Change>[0]): void {
     removals.splice(0)
     items.find(({ index }) => index === 14)!.content = 'withheld'
@@ -104,8 +104,8 @@ describe('exports', () => {
     ],
     ['a removed entry', 'missing', ({ items }) => void items.splice(4, 1), 'owner'],
     ['a removed end', 'missing', ({ items }) => void items.pop(), 'owner'],
-    ['entries that changed places', 'order', ({ items }) => void items.reverse(), 'owner'],
-    ['entries twice', 'order', ({ items }) => void items.push(items[0]!), 'owner'],
+    ['reordered entries', 'order', ({ items }) => void items.reverse(), 'owner'],
+    ['duplicate entries', 'order', ({ items }) => void items.push(items[0]!), 'owner'],
     [
       'entries with changed numbers',
       'entry',
@@ -147,9 +147,9 @@ describe('exports', () => {
       },
       'owner',
     ],
-    ['an act of erasure that was left out', 'content-missing', hideErasure, 'owner'],
+    ['an omitted erasure event', 'content-missing', hideErasure, 'owner'],
     [
-      'an act of erasure that is another act',
+      'another event in place of the erasure event',
       'removal',
       (draft) => {
         draft.removals[0] = { ...draft.items[1]!, kind: 'removal' }
@@ -225,10 +225,10 @@ describe('exports', () => {
       },
       'stranger',
     ],
-    ['an export before it that was left out', 'custody', ({ previous }) => void previous.pop(), 'owner'],
-    ['exports before it in another order', 'custody', ({ previous }) => void previous.reverse(), 'owner'],
+    ['an omitted earlier export', 'custody', ({ previous }) => void previous.pop(), 'owner'],
+    ['reordered earlier exports', 'custody', ({ previous }) => void previous.reverse(), 'owner'],
     [
-      'another act for the export before it',
+      'another event in place of an earlier export',
       'custody',
       (body) => {
         body.previous[0] = { ...body.items[1]!, kind: 'export' }
@@ -237,7 +237,7 @@ describe('exports', () => {
     ],
     ['another number', 'custody', (body) => void body.number++, 'owner'],
     [
-      'fewer entries than the checkpoint has',
+      'a range beyond the checkpoint',
       'missing',
       (body) => {
         body.to = 99
@@ -245,7 +245,7 @@ describe('exports', () => {
       'owner',
     ],
   ]
-  it.each(bad)('AUD-3 are refused with %s', (_, code, change, signer) => {
+  it.each(bad)('AUD-3 are rejected with %s', (_, code, change, signer) => {
     const by = signer === undefined ? undefined : { owner, stranger }[signer]
     const forged = altered(file(2), change, by)
     expect(() => verifyExport(forged)).toThrow(
@@ -255,13 +255,13 @@ describe('exports', () => {
     )
   })
 
-  it('AUD-3 are refused when they are of another node than was asked for', () => {
+  it('AUD-3 are rejected if they belong to another node than expected', () => {
     expect(() => verifyExport(file(0), stranger.id)).toThrow(
       expect.objectContaining({ code: 'audit/export-node' }),
     )
   })
 
-  it('AUD-3 are refused when cut off anywhere, or with anything added', () => {
+  it('AUD-3 are rejected if truncated or extended', () => {
     const whole = file(1)
     fc.assert(
       fc.property(fc.nat(whole.byteLength - 1), (length) => {
@@ -276,7 +276,7 @@ describe('exports', () => {
     )
   })
 
-  it('AUD-3 are refused with any byte changed', () => {
+  it('AUD-3 are rejected if any byte is changed', () => {
     const whole = file(2)
     fc.assert(
       fc.property(fc.nat(whole.byteLength - 1), fc.integer({ min: 1, max: 255 }), (at, by) => {
@@ -290,26 +290,26 @@ describe('exports', () => {
     )
   })
 
-  it('AUD-2 prove a purge: what went by which rule, and each content that is gone', async () => {
+  it('AUD-2 prove which contents a purge removed, and by which rule', async () => {
     const purged = await logs.open('purged')
-    const { exporter } = await exporting(purged)
-    for (let i = 0; i < 40; i++) await purged.log.append(act(i, `s${i % 3}`))
+    const { exporter } = await setupExporter(purged)
+    for (let i = 0; i < 40; i++) await purged.log.append(sampleEvent(i, `s${i % 3}`))
     const first = purged.log.size() - 40
-    const [said] = await purged.retention.purge(OLD, 'EU')
-    const { index } = (said as Purged).receipt
-    const proof = verifyExport(await exporter.make({ ...order, from: index, to: index + 1 }))
+    const [result] = await purged.retention.purge(PURGE_ALL, 'EU')
+    const { index } = (result as PurgeResult).receipt
+    const proof = verifyExport(await exporter.make({ ...request, from: index, to: index + 1 }))
     expect(proof.removals).toMatchObject([
       { index, removal: { kind: 'purged', rule: 'old/all', count: 40, first, last: first + 39 } },
     ])
-    // Of entries whose contents went, the act that says so comes along.
-    const gone = verifyExport(await exporter.make({ ...order, from: first + 3, to: first + 9 }))
+    // An export of purged entries includes their purge event.
+    const gone = verifyExport(await exporter.make({ ...request, from: first + 3, to: first + 9 }))
     expect(gone.entries.map(({ event }) => event)).toEqual(Array.from({ length: 6 }, () => 'purged'))
     expect(gone.removals.map((removal) => removal.index)).toEqual([index])
     const summary = { index, kind: 'purged', because: 'old/all', count: 40, left: 0 }
     expect(await listRemovals(purged)).toMatchObject([summary])
 
     tamper(purged.database, "DELETE FROM audit_contents WHERE action = 'audit.exported'")
-    const forged = await exporter.make({ ...order, from: index + 1 })
+    const forged = await exporter.make({ ...request, from: index + 1 })
     expect(() => verifyExport(forged)).toThrow(
       expect.objectContaining({
         code: 'audit/content-missing',
@@ -318,15 +318,15 @@ describe('exports', () => {
     )
   })
 
-  it('AUD-3 hold damaged contents as such, and are refused for them', async () => {
+  it('AUD-3 mark damaged contents, and then fail verification', async () => {
     const damaged = await logs.open('damaged')
-    const { exporter } = await exporting(damaged)
-    for (let i = 0; i < 4; i++) await damaged.log.append(act(i))
+    const { exporter } = await setupExporter(damaged)
+    for (let i = 0; i < 4; i++) await damaged.log.append(sampleEvent(i))
     tamper(
       damaged.database,
       "UPDATE audit_contents SET sealed = zeroblob(99) WHERE action = 'consent.used' AND idx % 4 = 1",
     )
-    const made = await exporter.make(order)
+    const made = await exporter.make(request)
     expect(() => verifyExport(made)).toThrow(
       expect.objectContaining({ code: 'audit/content-missing', message: expect.stringContaining('damaged') }),
     )
@@ -334,12 +334,12 @@ describe('exports', () => {
 
   it.each([
     ['no reason', { reason: '' }, 'reason'],
-    ['a reason without end', { reason: 'x'.repeat(501) }, 'reason'],
+    ['an overlong reason', { reason: 'x'.repeat(501) }, 'reason'],
     ['entries that are not there', { to: 99 }, 'range'],
     ['no entries', { from: 3, to: 3 }, 'range'],
-  ])('AUD-3 are not made for %s', async (_, change, code) => {
-    const { exporter } = await exporting(held, owner)
-    await expect(exporter.make({ ...order, ...change })).rejects.toMatchObject({
+  ])('AUD-3 cannot be made with %s', async (_, change, code) => {
+    const { exporter } = await setupExporter(fixture, owner)
+    await expect(exporter.make({ ...request, ...change })).rejects.toMatchObject({
       code: `audit/export-${code}`,
     })
   })

@@ -2,11 +2,11 @@ import { VirtualTime } from '@askee/core/testing'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
   AUDIT_MIGRATIONS,
+  COMPLIANCE_PROFILES,
   type ComplianceProfile,
   checkCompliance,
   countHolds,
   createRetention,
-  PROFILES,
 } from '../src/index.ts'
 import { Logs, SUBJECT_KEY } from './support/logs.ts'
 
@@ -22,12 +22,15 @@ async function opened() {
   const write = (action: `${string}.${string}`, subject: string) =>
     held.log.append({ action, subject, outcome: 'done', content: {} })
   const check = (id: string) =>
-    checkCompliance(held, PROFILES.get(id) as ComplianceProfile, { now: clock.now(), region: 'EU' })
+    checkCompliance(held, COMPLIANCE_PROFILES.get(id) as ComplianceProfile, {
+      now: clock.now(),
+      region: 'EU',
+    })
   return { ...held, clock, write, check }
 }
 
 describe('legal hold', () => {
-  it('AUD-2 adds holds up: each ends by its own number, and nothing about the subject goes before the last', async () => {
+  it('AUD-2 protects a subject until each of its holds is released', async () => {
     const { write, retention, database, log } = await opened()
     await write('consent.granted', 'c1')
     const first = await retention.hold('c1', 'case 12/2026')
@@ -45,10 +48,10 @@ describe('legal hold', () => {
     expect(log.read(0).event).toBe('erased')
   })
 
-  it('AUD-2 a hold that cannot be written takes no other one away', async () => {
+  it('AUD-2 leaves other holds active when a new one cannot be logged', async () => {
     const { write, retention, database } = await opened()
     await write('consent.granted', 'c1')
-    // Of a crash: in force, and not named by an act yet.
+    // Simulate a crash: the hold is active but has no log event.
     const [tag] = database.prepare('SELECT subject FROM audit_contents').pluck().all()
     database.prepare('INSERT INTO audit_legal_holds (subject, held) VALUES (?, -1)').run(tag)
     database.exec(
@@ -61,18 +64,18 @@ describe('legal hold', () => {
     await expect(retention.erase('c1', 'asked')).resolves.toMatchObject({ contents: 4 })
   })
 
-  it('AUD-2 finds a legal hold that somebody took away past its release, until it is released by its number', async () => {
+  it('AUD-2 is flagged when removed without a release, until it is released by number', async () => {
     const { write, check, retention, database } = await opened()
     await write('consent.granted', 'c1')
     for (const subject of ['c1', 'c2', 'c3']) await retention.hold(subject, 'case 12/2026')
     await retention.release('c2', 2, 'over')
     expect(await check('gdpr')).toEqual([])
     database.exec('DELETE FROM audit_legal_holds WHERE number = 1')
-    // With a release that is another hold's, as somebody does it who knows the tables.
+    // Tamper with the row so that it points to another hold's release.
     database.exec('UPDATE audit_legal_holds SET released = 4 WHERE number = 3')
     const taken = { code: 'compliance/hold-missing', count: 2, first: 1, last: 3 }
     expect(await check('gdpr')).toMatchObject([taken])
-    // One that is put again is another one.
+    // A new hold on the same subject does not replace the missing one.
     await retention.hold('c1', 'again')
     expect(await check('gdpr')).toMatchObject([taken])
     await retention.release('c1', 1, 'put again as another')
@@ -81,7 +84,7 @@ describe('legal hold', () => {
     await expect(retention.erase('c1', 'asked')).rejects.toMatchObject({ code: 'audit/legal-hold' })
   })
 
-  it('AUD-2 holds before the act that says so is on disk, and not at all when it cannot be written', async () => {
+  it('AUD-2 takes effect before it is logged, and is withdrawn if logging fails', async () => {
     const { clock, database, vault, timers, log } = await opened()
     const holds = () => database.prepare('SELECT held FROM audit_legal_holds').pluck().all()
     let held: unknown[] = []
@@ -100,7 +103,7 @@ describe('legal hold', () => {
     expect(holds()).toEqual([receipt.index])
   })
 
-  it('AUD-2 names a hold at the start that a crash kept from its act', async () => {
+  it('AUD-2 is linked to its log event at startup after a crash', async () => {
     const { check, retention, database } = await opened()
     const { hold, receipt } = await retention.hold('c1', 'case 12/2026')
     database.prepare('UPDATE audit_legal_holds SET held = -1').run()
@@ -111,7 +114,7 @@ describe('legal hold', () => {
     ])
   })
 
-  it('AUD-2 STO-1 keeps the holds of a log of before they had numbers', async () => {
+  it('AUD-2 STO-1 survives the migration to numbered holds', async () => {
     const { database, retention, write } = await opened()
     for (const subject of ['c1', 'c2']) await write('consent.granted', subject)
     const held = ['c1', 'c2', 'c3']
@@ -122,7 +125,8 @@ describe('legal hold', () => {
     await retention.release('c3', 5, 'over')
     const tagAt = database.prepare('SELECT subject FROM audit_contents WHERE idx = ?').pluck()
     const [c1, c2, c3] = [2, 4, 6].map((index) => tagAt.get(index))
-    // c1 is held as it was, c2 by a crash that came before the act, c3 was released: all its holds ended with that then.
+    // c1 has a normal hold, c2 one interrupted by a crash, and c3 was released, which then ended all its
+    // holds.
     database.exec('CREATE TABLE audit_holds (subject TEXT PRIMARY KEY, idx INTEGER NOT NULL)')
     database.prepare('INSERT INTO audit_holds VALUES (?, 2), (?, -1)').run(c1, c2)
     database.exec('DROP TABLE audit_legal_holds; DROP TABLE audit_former')

@@ -5,8 +5,8 @@ import { composeEntry } from '../src/entry.ts'
 import { EXPORT_DOMAIN, exportDigest, frame, MAGIC } from '../src/export/format.ts'
 import { leafHash, signCheckpoint, verifyExport } from '../src/index.ts'
 import { nodeHash } from '../src/merkle.ts'
-import { exporting } from './support/exports.ts'
-import { act, Logs } from './support/logs.ts'
+import { setupExporter } from './support/exports.ts'
+import { Logs, sampleEvent } from './support/logs.ts'
 
 let logs = new Logs()
 afterEach(() => {
@@ -16,10 +16,10 @@ afterEach(() => {
 
 const forger = createIdentity(systemRandom)
 
-/** An export of one entry of a log that never was, every part of it signed by who made it up. */
+/** Builds a validly signed export of one entry of an invented log. */
 function forged(event: Parameters<typeof composeEntry>[0], index: number): Uint8Array {
   const { entry, content } = composeEntry(event, 1, systemRandom.bytes(16))
-  // The entries before it: any hash will do.
+  // Any hash can stand for the earlier entries.
   const before = systemRandom.bytes(32)
   const root = nodeHash(before, leafHash(entry))
   const item = { kind: 'entry', index, entry, proof: [before], content }
@@ -32,8 +32,8 @@ function forged(event: Parameters<typeof composeEntry>[0], index: number): Uint8
   return concat(begin, frame('end', signDocument(forger, EXPORT_DOMAIN, body)))
 }
 
-describe('an export whose maker wants to harm who verifies it', () => {
-  it('AUD-3 takes no memory for entries that it only names, however far out they are', () => {
+describe('a malicious export', () => {
+  it('AUD-3 causes no allocation for huge positions that it only lists', () => {
     const index = 2 ** 49
     const positions = '500000000000000-500000000000499'
     const [first, last] = positions.split('-').map(Number)
@@ -47,10 +47,10 @@ describe('an export whose maker wants to harm who verifies it', () => {
     expect([removals.length, entries.length]).toEqual([1, 1])
   })
 
-  it('AUD-3 is refused by its code when its items are nested as deep as they are long', () => {
+  it('AUD-3 is rejected with an error code when an item is deeply nested', () => {
     for (const byte of [0x81, 0xa1, 0xd8]) {
       const deep = frame('item', new Uint8Array(20_000).fill(byte))
-      const whole = forged(act(1), 2)
+      const whole = forged(sampleEvent(1), 2)
       const file = concat(MAGIC, deep, whole.subarray(MAGIC.byteLength))
       expect(() => verifyExport(file)).toThrow(expect.objectContaining({ code: 'audit/export-format' }))
     }
@@ -58,58 +58,58 @@ describe('an export whose maker wants to harm who verifies it', () => {
 })
 
 describe('an export while an alarm is open', () => {
-  it('AUD-3 AUD-1 takes what was signed before: the evidence is wanted just then', async () => {
-    const held = await logs.open()
-    const { owner, checkpointing, standing, exporter } = await exporting(held)
-    await held.log.append(act(1))
-    const order = { reason: 'who was it', exporter: 'the owner', content: 'included' as const }
+  it('AUD-3 AUD-1 contains the entries signed before the alarm', async () => {
+    const fixture = await logs.open()
+    const { owner, checkpointing, standing, exporter } = await setupExporter(fixture)
+    await fixture.log.append(sampleEvent(1))
+    const request = { reason: 'who was it', exporter: 'the owner', content: 'included' as const }
     const { log, size } = checkpointing.sign()
     const note = signCheckpoint(owner, { log, size: size + 5, root: new Uint8Array(32), extensions: [] })
     expect(standing.judge(note, forger.id)).toBe(false)
-    await held.log.append(act(2))
-    const verified = verifyExport(await exporter.make(order), owner.id)
+    await fixture.log.append(sampleEvent(2))
+    const verified = verifyExport(await exporter.make(request), owner.id)
     expect(verified).toMatchObject({ from: 0, to: size, checkpoint: { size } })
-    // Nothing new was signed for it: a second root of a size that others hold convicts.
+    // No new checkpoint was signed, since a second root for a witnessed size would be fork evidence.
     expect(checkpointing.latest()?.size).toBe(size)
-    await expect(exporter.make({ ...order, to: size + 1 })).rejects.toMatchObject({
+    await expect(exporter.make({ ...request, to: size + 1 })).rejects.toMatchObject({
       code: 'audit/export-held',
       message: expect.stringContaining(`--to ${size}`),
     })
-    // The exports before it stand above what is signed, and it says so; a later one names them all.
-    const second = verifyExport(await exporter.make({ ...order, to: 1 }), owner.id)
+    // The previous export is unsigned and reported as unproven. An export after acceptance lists them all.
+    const second = verifyExport(await exporter.make({ ...request, to: 1 }), owner.id)
     expect(second).toMatchObject({ to: 1, number: 2, unproven: 1, previous: [] })
     await standing.accept('it was I')
-    const third = verifyExport(await exporter.make(order), owner.id)
+    const third = verifyExport(await exporter.make(request), owner.id)
     expect(third).toMatchObject({ number: 3, unproven: 0 })
     expect(third.previous.map(({ number }) => number)).toEqual([1, 2])
   })
 
-  it('AUD-3 is refused, and accuses nobody, where what went since is said by no act that is signed', async () => {
-    const held = await logs.open()
-    const { owner, checkpointing, standing, exporter } = await exporting(held)
+  it('AUD-3 is refused if a content was removed by an event that is not signed yet', async () => {
+    const fixture = await logs.open()
+    const { owner, checkpointing, standing, exporter } = await setupExporter(fixture)
     for (const [i, subject] of ['stays', 'before', 'after', 'stays'].entries()) {
-      await held.log.append(act(i, subject))
+      await fixture.log.append(sampleEvent(i, subject))
     }
-    await held.retention.erase('before', 'asked for')
-    const order = { reason: 'who was it', exporter: 'the owner', content: 'included' as const }
+    await fixture.retention.erase('before', 'asked for')
+    const request = { reason: 'who was it', exporter: 'the owner', content: 'included' as const }
     const { log, size } = checkpointing.sign()
     const note = signCheckpoint(owner, { log, size: size + 5, root: new Uint8Array(32), extensions: [] })
     expect(standing.judge(note, forger.id)).toBe(false)
-    await held.retention.erase('after', 'asked for')
-    await expect(exporter.make(order)).rejects.toMatchObject({
+    await fixture.retention.erase('after', 'asked for')
+    await expect(exporter.make(request)).rejects.toMatchObject({
       code: 'audit/export-held',
       message: expect.stringMatching(/^entry 3 was erased .*--without-content.*askee audit accept/),
       details: { index: 3 },
     })
-    // What was erased before the alarm is proven still, and so are the entries around.
-    const part = verifyExport(await exporter.make({ ...order, from: 1, to: 3 }), owner.id)
+    // An erasure from before the alarm can still be proven, as can the entries around it.
+    const part = verifyExport(await exporter.make({ ...request, from: 1, to: 3 }), owner.id)
     expect(part.entries.map(({ event }) => (typeof event === 'string' ? event : 'readable'))).toEqual([
       'readable',
       'erased',
     ])
-    verifyExport(await exporter.make({ ...order, content: 'withheld' }), owner.id)
+    verifyExport(await exporter.make({ ...request, content: 'withheld' }), owner.id)
     await standing.accept('it was I')
-    const whole = verifyExport(await exporter.make({ ...order, to: size }), owner.id)
+    const whole = verifyExport(await exporter.make({ ...request, to: size }), owner.id)
     expect(whole.entries[3]?.event).toBe('erased')
   })
 })

@@ -61,7 +61,7 @@ class Tree implements CompleteSubtrees {
   }
 }
 
-/** The recursive definition of the RFC, word for word. */
+/** Reference implementation: the recursive definition in the RFC. */
 function definition(leaves: readonly Hash[]): Hash {
   if (leaves.length === 0) return EMPTY_ROOT
   if (leaves.length === 1) return leaves[0] as Hash
@@ -87,7 +87,7 @@ describe('the Merkle tree', () => {
     expect(roots).toEqual(ROOTS)
   })
 
-  it('AUD-1 has the same roots when only its frontier is held, for all sizes to 200', () => {
+  it('AUD-1 has the same roots when computed from its frontier, for all sizes up to 200', () => {
     const tree = treeOf(200)
     const frontier = new Frontier()
     for (let size = 0; size <= 200; size++) {
@@ -98,10 +98,10 @@ describe('the Merkle tree', () => {
   })
 
   it('AUD-1 proves inclusion and consistency for all small sizes', () => {
-    const most = cases(70, 200)
-    const tree = treeOf(most)
-    const roots = Array.from({ length: most + 1 }, (_, size) => definition(tree.leaves.slice(0, size)))
-    for (let size = 0; size <= most; size++) {
+    const maxSize = cases(70, 200)
+    const tree = treeOf(maxSize)
+    const roots = Array.from({ length: maxSize + 1 }, (_, size) => definition(tree.leaves.slice(0, size)))
+    for (let size = 0; size <= maxSize; size++) {
       const root = rootOf(size, tree)
       expect(root).toEqual(roots[size])
       for (let index = 0; index < size; index++) {
@@ -115,7 +115,7 @@ describe('the Merkle tree', () => {
     }
   })
 
-  it('AUD-1 refuses every proof that is changed, shortened, prolonged or for another place', () => {
+  it('AUD-1 rejects proofs that are modified, shortened, extended or for another index', () => {
     const tree = treeOf(130)
     fc.assert(
       fc.property(fc.integer({ min: 2, max: 130 }), fc.nat(), fc.nat(), fc.nat(), (size, a, b, c) => {
@@ -145,7 +145,7 @@ describe('the Merkle tree', () => {
     )
   })
 
-  it('AUD-1 refuses what is out of range', () => {
+  it('AUD-1 rejects out-of-range indexes and sizes', () => {
     const tree = treeOf(4)
     expect(() => inclusionProof(4, 4, tree)).toThrow(expect.objectContaining({ code: 'audit/range' }))
     expect(() => inclusionProof(-1, 4, tree)).toThrow(expect.objectContaining({ code: 'audit/range' }))
@@ -157,7 +157,7 @@ describe('the Merkle tree', () => {
   })
 })
 
-/** One bit changed, somewhere. */
+/** Copies a proof with one bit flipped. */
 function flipped(proof: readonly Hash[], which: number, bit: number): Hash[] {
   const changed = proof.map((hash) => Uint8Array.from(hash))
   const hash = changed[which % changed.length] as Hash

@@ -1,14 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { Coverage, PositionSet } from '../src/removals/coverage.ts'
+import { PositionSet, RemovalCoverage } from '../src/removals/coverage.ts'
 import { countOf, formatPositions, MAX_POSITIONS, parsePositions } from '../src/removals/positions.ts'
 
 const positions = fc
   .uniqueArray(fc.oneof(fc.nat(40), fc.nat(100_000)), { minLength: 1, maxLength: 60 })
   .map((all) => all.sort((a, b) => a - b))
 
-describe('positions of contents that went', () => {
-  it('AUD-2 are read as they were written, each of them and no other', () => {
+describe('removal positions', () => {
+  it('AUD-2 round-trip through their text form', () => {
     fc.assert(
       fc.property(positions, (all) => {
         const ranges = parsePositions(formatPositions(all))
@@ -20,9 +20,12 @@ describe('positions of contents that went', () => {
     )
   })
 
-  it('AUD-2 fit into an act at their most and largest', () => {
-    const most = Array.from({ length: MAX_POSITIONS }, (_, i) => 10 ** 15 - 1 - 2 * (MAX_POSITIONS - 1 - i))
-    const text = formatPositions(most)
+  it('AUD-2 fit in an event at their maximum count and size', () => {
+    const largest = Array.from(
+      { length: MAX_POSITIONS },
+      (_, i) => 10 ** 15 - 1 - 2 * (MAX_POSITIONS - 1 - i),
+    )
+    const text = formatPositions(largest)
     expect(text.length).toBeLessThan(8_000)
     expect(countOf(parsePositions(text))).toBe(MAX_POSITIONS)
   })
@@ -42,7 +45,7 @@ describe('positions of contents that went', () => {
     'x',
     '1 ,3',
     '0-500',
-  ])('AUD-2 are refused as "%s"', (text) => {
+  ])('AUD-2 are rejected as "%s"', (text) => {
     expect(() => parsePositions(text)).toThrow(expect.objectContaining({ code: 'audit/removal' }))
   })
 
@@ -51,13 +54,13 @@ describe('positions of contents that went', () => {
     ranges: parsePositions(formatPositions(all)),
   })
 
-  it('AUD-2 are held in bits, and a removal that failed covers what an earlier one does, and nothing else', () => {
+  it('AUD-2 stay covered by an earlier removal when a later one is cancelled', () => {
     fc.assert(
       fc.property(positions, positions, (first, second) => {
         const set = new PositionSet()
         for (const at of first) set.add(at)
         for (const at of [...first, ...second]) expect(set.has(at)).toBe(first.includes(at))
-        const coverage = new Coverage()
+        const coverage = new RemovalCoverage()
         coverage.add(200_000, part(1, first))
         coverage.add(200_001, part(2, second))
         coverage.add(200_002, { kind: 'cancelled', cancels: 200_001 })
@@ -66,11 +69,11 @@ describe('positions of contents that went', () => {
     )
   })
 
-  it('AUD-2 of a removal in several acts are covered together, and cancelled together by whichever is named', () => {
+  it('AUD-2 of a multi-event removal are covered and cancelled together', () => {
     fc.assert(
       fc.property(positions, positions, fc.constantFrom(1, 2), (first, second, named) => {
         const both = () => {
-          const coverage = new Coverage()
+          const coverage = new RemovalCoverage()
           coverage.add(200_001, part(1, first))
           coverage.add(200_002, part(1, second))
           return coverage

@@ -11,7 +11,7 @@ import {
 } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sealLog, verifyLog } from '../src/index.ts'
-import { act, Logs, type OpenLog, tamper } from './support/logs.ts'
+import { Logs, type OpenLog, sampleEvent, tamper } from './support/logs.ts'
 
 const DAY = 24 * 3_600_000
 const node = createIdentity(random)
@@ -21,8 +21,8 @@ beforeEach(() => {
 })
 afterEach(() => logs.close())
 
-/** A log whose keys change every day, with one act a day. */
-async function kept(name: string, days: number, event: (day: number) => AuditEvent = act) {
+/** Creates a log with daily key rotation and one event per day. */
+async function sealedLog(name: string, days: number, event: (day: number) => AuditEvent = sampleEvent) {
   const time = new VirtualTime()
   const own = await logs.open(name, time)
   const deviceKey = await openSoftwareDeviceKey({ path: join(logs.directory, `${name}.key`), random })
@@ -56,22 +56,22 @@ function verified(own: OpenLog, key?: string) {
   return verifyLog({ ...own, origin: node.id }, [], key)
 }
 
-describe('the seals of a log', () => {
-  it('AUD-1 prove to whoever noted a key all that was written since, day by day', async () => {
-    const own = await kept('audit', 4)
-    await own.log.append(act(4))
+describe('log seals', () => {
+  it('AUD-1 prove all entries sealed since a recorded key', async () => {
+    const own = await sealedLog('audit', 4)
+    await own.log.append(sampleEvent(4))
     const { findings, seals, sealed } = await verified(own, own.first)
     expect({ findings, seals, size: sealed?.size }).toEqual({ findings: [], seals: 4, size: 4 })
     expect(await verified(own, keyOf(own.ring))).toMatchObject({ found: 0, sealed: { size: 0, at: null } })
     await own.ring.stop()
   })
 
-  it('AUD-1 show a log that was written anew with every key that was left', async () => {
-    const own = await kept('audit', 3)
-    const forged = await kept('forged', 3, (day) => act(day + 100))
+  it('AUD-1 reveal a log rewritten with all current keys', async () => {
+    const own = await sealedLog('audit', 3)
+    const forged = await sealedLog('forged', 3, (day) => sampleEvent(day + 100))
     expect((await verified(forged)).found, 'it fits itself').toBe(0)
     expect((await verified(forged, own.first)).findings).toMatchObject([{ code: 'audit/unknown-key' }])
-    // With the true seals beside it.
+    // Now give the forged log the genuine seals.
     const rows = own.database.prepare('SELECT size, statement FROM audit_seals').all() as {
       size: number
       statement: Uint8Array
@@ -85,8 +85,8 @@ describe('the seals of a log', () => {
     for (const { ring } of [own, forged]) await ring.stop()
   })
 
-  it('AUD-1 say which key had to seal next, for a thief who leaves out seals cannot make one of it', async () => {
-    const own = await kept('audit', 4)
+  it('AUD-1 report the key due to seal next, which reveals omitted seals', async () => {
+    const own = await sealedLog('audit', 4)
     const active = keyOf(own.ring)
     expect((await verified(own, own.first)).sealed?.next).toBe(active)
     const named = own.ring.keys().find(({ previous }) => previous === own.first)?.kid as string
@@ -97,11 +97,11 @@ describe('the seals of a log', () => {
     await own.ring.stop()
   })
 
-  it('AUD-1 go on after a crash between a seal and the key that it names', async () => {
+  it('AUD-1 continue the chain after a crash between sealing and storing the next key', async () => {
     const own = await logs.open()
     const [one, lost, two, three] = Array.from({ length: 4 }, () => createIdentity(random))
     const seal = async (key: typeof one, next: typeof one) => {
-      await own.log.append(act(0))
+      await own.log.append(sampleEvent(0))
       const parts = { ...own, node: node.id, clock: new VirtualTime() }
       sealLog(parts, key!, kidOf('audit', next!.publicKey))
     }
@@ -112,8 +112,8 @@ describe('the seals of a log', () => {
     expect([found, sealed?.size]).toEqual([0, 3])
   })
 
-  it('AUD-1 prove nothing beyond a key that was void, and what is cut off is found', async () => {
-    const own = await kept('audit', 2)
+  it('AUD-1 prove nothing beyond a revoked key, and reveal truncation', async () => {
+    const own = await sealedLog('audit', 2)
     await own.ring.emergency('compromised', ['audit'])
     await own.pass(2)
     expect(await verified(own, own.first)).toMatchObject({ found: 0, seals: 3, sealed: { size: 2 } })

@@ -2,7 +2,7 @@ import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyLog } from '../src/index.ts'
-import { act, Logs, OLD, type OpenLog, tamper } from './support/logs.ts'
+import { Logs, type OpenLog, PURGE_ALL, sampleEvent, tamper } from './support/logs.ts'
 
 let logs = new Logs()
 afterEach(() => {
@@ -17,54 +17,54 @@ function checkpoint({ log, database }: OpenLog): string {
   return note
 }
 
-const verify = (held: OpenLog, known: readonly string[] = []) =>
-  verifyLog({ ...held, origin: owner.id }, known)
+const verify = (fixture: OpenLog, known: readonly string[] = []) =>
+  verifyLog({ ...fixture, origin: owner.id }, known)
 
 /** Twenty entries with signed checkpoints after 8 and 20. */
 async function written(name?: string): Promise<OpenLog & { note: string }> {
-  const held = await logs.open(name)
-  for (let i = 0; i < 8; i++) await held.log.append(act(i))
-  checkpoint(held)
-  for (let i = 8; i < 20; i++) await held.log.append(act(i, 'other'))
-  return { ...held, note: checkpoint(held) }
+  const fixture = await logs.open(name)
+  for (let i = 0; i < 8; i++) await fixture.log.append(sampleEvent(i))
+  checkpoint(fixture)
+  for (let i = 8; i < 20; i++) await fixture.log.append(sampleEvent(i, 'other'))
+  return { ...fixture, note: checkpoint(fixture) }
 }
 
-/** Makes entry 12 another one and computes all hashes anew, as a person with every key can. */
-async function rewritten(held: OpenLog, name: string): Promise<void> {
+/** Replaces entry 12 and recomputes all hashes, as an attacker with every key could. */
+async function rewritten(fixture: OpenLog, name: string): Promise<void> {
   const forged = await logs.open(name)
-  for (let i = 0; i < 20; i++) await forged.log.append(act(i === 12 ? 999 : i))
-  tamper(held.database, 'DELETE FROM audit_entries; DELETE FROM audit_nodes; DELETE FROM audit_contents')
+  for (let i = 0; i < 20; i++) await forged.log.append(sampleEvent(i === 12 ? 999 : i))
+  tamper(fixture.database, 'DELETE FROM audit_entries; DELETE FROM audit_nodes; DELETE FROM audit_contents')
   for (const table of ['audit_entries', 'audit_nodes']) {
     for (const row of forged.database.prepare(`SELECT * FROM ${table}`).all() as object[]) {
       const values = Object.values(row)
-      held.database.prepare(`INSERT INTO ${table} VALUES (${values.map(() => '?')})`).run(...values)
+      fixture.database.prepare(`INSERT INTO ${table} VALUES (${values.map(() => '?')})`).run(...values)
     }
   }
 }
 
-describe('contents that are gone', () => {
+describe('missing contents', () => {
   const missing = (index: number) =>
     expect.objectContaining({ code: 'audit/content-missing', from: index, to: index })
 
-  it('AUD-2 are covered by the act of their purge alone', async () => {
-    const held = await written()
-    await held.log.append(act(20, 'third'))
-    const [purged] = await held.retention.purge(OLD, 'EU')
+  it('AUD-2 are accepted only if a purge event lists them', async () => {
+    const fixture = await written()
+    await fixture.log.append(sampleEvent(20, 'third'))
+    const [purged] = await fixture.retention.purge(PURGE_ALL, 'EU')
     expect(purged).toMatchObject({ count: 21, positions: '0-20' })
-    await held.log.append(act(22))
-    expect(await verify(held)).toMatchObject({ findings: [], contents: { purged: 21, readable: 2 } })
-    tamper(held.database, 'DELETE FROM audit_contents WHERE idx = 22')
-    expect(await verify(held)).toMatchObject({
+    await fixture.log.append(sampleEvent(22))
+    expect(await verify(fixture)).toMatchObject({ findings: [], contents: { purged: 21, readable: 2 } })
+    tamper(fixture.database, 'DELETE FROM audit_contents WHERE idx = 22')
+    expect(await verify(fixture)).toMatchObject({
       findings: [missing(22)],
       contents: { purged: 21, readable: 1, lost: 1 },
     })
   })
 
-  it('AUD-2 are not covered by an act whose own content is gone', async () => {
-    const held = await written()
-    const [purged] = await held.retention.purge(OLD, 'EU')
-    tamper(held.database, `DELETE FROM audit_contents WHERE idx = ${purged?.receipt.index}`)
-    expect((await verify(held)).findings).toEqual([
+  it("AUD-2 are reported if their purge event's content is missing too", async () => {
+    const fixture = await written()
+    const [purged] = await fixture.retention.purge(PURGE_ALL, 'EU')
+    tamper(fixture.database, `DELETE FROM audit_contents WHERE idx = ${purged?.receipt.index}`)
+    expect((await verify(fixture)).findings).toEqual([
       expect.objectContaining({
         code: 'audit/content-missing',
         from: 20,
@@ -74,15 +74,15 @@ describe('contents that are gone', () => {
     ])
   })
 
-  it('AUD-2 are not covered by an act of a removal that did not succeed', async () => {
-    const held = await written()
-    held.database.exec(
+  it('AUD-2 are reported if their removal was cancelled', async () => {
+    const fixture = await written()
+    fixture.database.exec(
       "CREATE TRIGGER stuck BEFORE DELETE ON audit_contents BEGIN SELECT RAISE(ABORT, 'disk full'); END",
     )
-    await expect(held.retention.purge(OLD, 'EU')).rejects.toThrow('disk full')
-    expect((await verify(held)).findings).toEqual([])
-    tamper(held.database, 'DELETE FROM audit_contents WHERE idx = 3')
-    expect((await verify(held)).findings).toEqual([missing(3)])
+    await expect(fixture.retention.purge(PURGE_ALL, 'EU')).rejects.toThrow('disk full')
+    expect((await verify(fixture)).findings).toEqual([])
+    tamper(fixture.database, 'DELETE FROM audit_contents WHERE idx = 3')
+    expect((await verify(fixture)).findings).toEqual([missing(3)])
   })
 
   const covering = (positions: string, last: number, count: number) => ({
@@ -92,50 +92,50 @@ describe('contents that are gone', () => {
     content: { rule: 'x', count, first: 3, last, positions },
   })
 
-  it('AUD-2 are not covered by an act about what came after it, or that does not add up', async () => {
-    const held = await written()
-    await held.log.append(covering('3-25', 25, 23))
-    await held.log.append(covering('3', 3, 2))
-    await held.log.append(covering('3,4', 4, 2))
-    tamper(held.database, 'DELETE FROM audit_contents WHERE idx = 3')
-    expect((await verify(held)).findings).toEqual([
+  it('AUD-2 are reported if the removal event lists later entries or is inconsistent', async () => {
+    const fixture = await written()
+    await fixture.log.append(covering('3-25', 25, 23))
+    await fixture.log.append(covering('3', 3, 2))
+    await fixture.log.append(covering('3,4', 4, 2))
+    tamper(fixture.database, 'DELETE FROM audit_contents WHERE idx = 3')
+    expect((await verify(fixture)).findings).toEqual([
       ...[20, 21, 22].map((from) => expect.objectContaining({ code: 'audit/removal', from, to: from })),
       missing(3),
     ])
   })
 
-  it('AUD-2 are never covered where they are the chain of custody', async () => {
-    const held = await written()
-    await held.log.append({ ...act(20), action: 'audit.exported', subject: 'audit-exports' })
-    await held.log.append({ ...covering('3,20', 20, 2) })
-    tamper(held.database, 'DELETE FROM audit_contents WHERE idx IN (3, 20)')
-    expect((await verify(held)).findings).toEqual([missing(20)])
+  it('AUD-2 are always reported if they belong to the chain of custody', async () => {
+    const fixture = await written()
+    await fixture.log.append({ ...sampleEvent(20), action: 'audit.exported', subject: 'audit-exports' })
+    await fixture.log.append({ ...covering('3,20', 20, 2) })
+    tamper(fixture.database, 'DELETE FROM audit_contents WHERE idx IN (3, 20)')
+    expect((await verify(fixture)).findings).toEqual([missing(20)])
     for (const subject of ['audit-exports', 'audit-retention', 'audit-verifications']) {
-      await expect(held.retention.erase(subject, 'asked for')).rejects.toMatchObject({
+      await expect(fixture.retention.erase(subject, 'asked for')).rejects.toMatchObject({
         code: 'audit/custody',
       })
     }
   })
 
-  it('AUD-2 are covered where something was written about the subject while it was erased', async () => {
-    const held = await logs.open()
-    await Promise.all(Array.from({ length: 1_100 }, (_, i) => held.log.append(act(i))))
-    const erasing = held.retention.erase('consent-1', 'asked for')
-    const late = held.log.append(act(1_100))
+  it('AUD-2 are accepted for events written about a subject during its erasure', async () => {
+    const fixture = await logs.open()
+    await Promise.all(Array.from({ length: 1_100 }, (_, i) => fixture.log.append(sampleEvent(i))))
+    const erasing = fixture.retention.erase('consent-1', 'asked for')
+    const late = fixture.log.append(sampleEvent(1_100))
     const { contents } = await erasing
     expect(contents).toBe(1_102)
     const { index } = await late
-    expect(held.log.read(index).event).toBe('erased')
-    expect(await verify(held)).toMatchObject({ findings: [], contents: { erased: 1_102, readable: 3 } })
+    expect(fixture.log.read(index).event).toBe('erased')
+    expect(await verify(fixture)).toMatchObject({ findings: [], contents: { erased: 1_102, readable: 3 } })
   })
 })
 
 describe('verification', () => {
-  it('AUD-1 finds nothing in a whole log, with what was forgotten and purged', async () => {
-    const held = await written()
-    await held.retention.erase('other', 'asked for')
-    expect(await held.retention.purge(OLD, 'EU')).toMatchObject([{ count: 8, positions: '0-7' }])
-    expect(await verify(held, [held.note])).toEqual({
+  it('AUD-1 has no findings for an intact log with erased and purged contents', async () => {
+    const fixture = await written()
+    await fixture.retention.erase('other', 'asked for')
+    expect(await fixture.retention.purge(PURGE_ALL, 'EU')).toMatchObject([{ count: 8, positions: '0-7' }])
+    expect(await verify(fixture, [fixture.note])).toEqual({
       entries: 23,
       checkpoints: 2,
       seals: 0,
@@ -146,13 +146,13 @@ describe('verification', () => {
     })
   })
 
-  it('AUD-1 finds a log written anew whose checkpoints another key signed', async () => {
-    const held = await logs.open()
-    for (let i = 0; i < 8; i++) await held.log.append(act(i))
+  it('AUD-1 detects a rewritten log whose checkpoints another key signed', async () => {
+    const fixture = await logs.open()
+    for (let i = 0; i < 8; i++) await fixture.log.append(sampleEvent(i))
     const stranger = createIdentity(systemRandom)
-    const note = signCheckpoint(stranger, { log: '', size: 8, root: held.log.root(), extensions: [] })
-    held.database.prepare('INSERT INTO audit_checkpoints VALUES (?, ?, ?)').run(8, 0, note)
-    expect((await verify(held)).findings).toMatchObject([{ code: 'audit/checkpoint' }])
+    const note = signCheckpoint(stranger, { log: '', size: 8, root: fixture.log.root(), extensions: [] })
+    fixture.database.prepare('INSERT INTO audit_checkpoints VALUES (?, ?, ?)').run(8, 0, note)
+    expect((await verify(fixture)).findings).toMatchObject([{ code: 'audit/checkpoint' }])
   })
 
   it.each<[string, string, object]>([
@@ -223,19 +223,19 @@ describe('verification', () => {
       { code: 'audit/checkpoint' },
     ],
   ])('AUD-1 finds and locates %s', async (_, sql, finding) => {
-    const held = await written()
-    tamper(held.database, sql)
-    expect((await verify(held)).findings).toContainEqual(expect.objectContaining(finding))
+    const fixture = await written()
+    tamper(fixture.database, sql)
+    expect((await verify(fixture)).findings).toContainEqual(expect.objectContaining(finding))
   })
 
-  it('AUD-1 goes on behind a removed entry: what was changed further on is found as well', async () => {
-    const held = await written()
+  it('AUD-1 continues after a missing entry and reports later changes', async () => {
+    const fixture = await written()
     tamper(
-      held.database,
+      fixture.database,
       `DELETE FROM audit_entries WHERE idx = 5; DELETE FROM audit_contents WHERE idx = 15;
        UPDATE audit_checkpoints SET note = 'x' WHERE size = 20`,
     )
-    expect((await verify(held)).findings.map(({ code, from }) => [code, from])).toEqual([
+    expect((await verify(fixture)).findings.map(({ code, from }) => [code, from])).toEqual([
       ['audit/entry-missing', 5],
       ['audit/checkpoint', 8],
       ['audit/content-missing', 15],
@@ -243,39 +243,41 @@ describe('verification', () => {
     ])
   })
 
-  it('AUD-1 finds a cut off end by the hashes alone, before the first checkpoint', async () => {
-    const held = await logs.open()
-    for (let i = 0; i < 8; i++) await held.log.append(act(i))
-    tamper(held.database, 'DELETE FROM audit_entries WHERE idx > 4')
-    expect((await verify(held)).findings).toContainEqual(
+  it('AUD-1 detects truncation from the stored hashes, before any checkpoint exists', async () => {
+    const fixture = await logs.open()
+    for (let i = 0; i < 8; i++) await fixture.log.append(sampleEvent(i))
+    tamper(fixture.database, 'DELETE FROM audit_entries WHERE idx > 4')
+    expect((await verify(fixture)).findings).toContainEqual(
       expect.objectContaining({ code: 'audit/cut-off', from: 5, to: 7 }),
     )
   })
 
-  it('AUD-1 tells no more than a hundred findings, and how many there are', async () => {
-    const held = await logs.open()
-    await Promise.all(Array.from({ length: 300 }, (_, i) => held.log.append(act(i))))
-    tamper(held.database, 'DELETE FROM audit_contents WHERE idx % 2 = 0')
-    const { findings, found } = await verify(held)
+  it('AUD-1 lists at most a hundred findings and reports the total', async () => {
+    const fixture = await logs.open()
+    await Promise.all(Array.from({ length: 300 }, (_, i) => fixture.log.append(sampleEvent(i))))
+    tamper(fixture.database, 'DELETE FROM audit_contents WHERE idx % 2 = 0')
+    const { findings, found } = await verify(fixture)
     expect(findings).toHaveLength(100)
     expect(found).toBe(150)
   })
 
-  it('AUD-1 finds a log written anew with all keys, by the checkpoints signed before', async () => {
-    const held = await written()
-    await rewritten(held, 'forged')
-    expect((await verify(held)).findings).toContainEqual(
+  it('AUD-1 detects a log rewritten with all keys, from its earlier checkpoints', async () => {
+    const fixture = await written()
+    await rewritten(fixture, 'forged')
+    expect((await verify(fixture)).findings).toContainEqual(
       expect.objectContaining({ code: 'audit/root-changed', from: 0, to: 7 }),
     )
   })
 
-  it('AUD-1 finds a fork whose own checkpoints were signed anew, by what a witness kept', async () => {
-    const held = await written()
-    await rewritten(held, 'forged')
-    tamper(held.database, 'DELETE FROM audit_checkpoints')
-    checkpoint(held)
-    expect((await verify(held)).findings.filter(({ code }) => code !== 'audit/content-missing')).toEqual([])
-    expect((await verify(held, [held.note])).findings).toContainEqual(
+  it("AUD-1 detects a rewritten and re-signed log, from a witness's checkpoint", async () => {
+    const fixture = await written()
+    await rewritten(fixture, 'forged')
+    tamper(fixture.database, 'DELETE FROM audit_checkpoints')
+    checkpoint(fixture)
+    expect((await verify(fixture)).findings.filter(({ code }) => code !== 'audit/content-missing')).toEqual(
+      [],
+    )
+    expect((await verify(fixture, [fixture.note])).findings).toContainEqual(
       expect.objectContaining({ code: 'audit/root-changed', to: 19 }),
     )
   })

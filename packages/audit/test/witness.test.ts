@@ -16,79 +16,79 @@ import {
 import { EMPTY_ROOT } from '../src/merkle.ts'
 import { signClaim } from '../src/witness/claim.ts'
 import { WITNESS_PROTOCOL } from '../src/witness/protocol.ts'
-import { act, Logs, type OpenLog, tamper } from './support/logs.ts'
-import { ownLog, parts, show, Watching } from './support/watching.ts'
+import { Logs, type OpenLog, sampleEvent, tamper } from './support/logs.ts'
+import { ownLog, parts, sendClaim, TestNetwork } from './support/network.ts'
 
 let logs = new Logs()
-let watching = new Watching()
+let network = new TestNetwork()
 afterEach(async () => {
-  await watching.stop()
+  await network.stop()
   logs.close()
   logs = new Logs()
-  watching = new Watching()
+  network = new TestNetwork()
 })
 
-/** One node that keeps a log and some that watch it, on a mesh in memory. */
+/** Creates one log owner and several witnesses on an in-memory mesh. */
 async function watched(witnesses = 3) {
   const owner = createIdentity(systemRandom)
-  const mesh = await watching.node(owner)
-  const watchers = await Promise.all(Array.from({ length: witnesses }, () => watching.watcher()))
-  const own = (held: OpenLog) => ownLog(held, { identity: owner, mesh })
+  const mesh = await network.node(owner)
+  const watchers = await Promise.all(Array.from({ length: witnesses }, () => network.addWitness()))
+  const own = (fixture: OpenLog) => ownLog(fixture, { identity: owner, mesh })
   return { owner, mesh, watchers, own }
 }
 
-async function write(held: OpenLog, count: number, from = 0): Promise<void> {
-  for (let i = 0; i < count; i++) await held.log.append(act(from + i))
+async function write(fixture: OpenLog, count: number, from = 0): Promise<void> {
+  for (let i = 0; i < count; i++) await fixture.log.append(sampleEvent(from + i))
 }
 
 const refused = (code: string) => ({ code: 'mesh/refused', details: { code } })
 
 describe('witnesses', () => {
-  it('AUD-1 cosign what only grew, and keep it', async () => {
+  it('AUD-1 cosign and store checkpoints of a growing log', async () => {
     const { watchers, own, owner } = await watched()
-    const held = await logs.open()
-    const { checkpointing, standing } = await own(held)
+    const fixture = await logs.open()
+    const { checkpointing, standing } = await own(fixture)
     for (const count of [3, 1, 9]) {
-      await write(held, count)
+      await write(fixture, count)
       checkpointing.sign()
       expect(await checkpointing.cosign()).toBe(3)
     }
     const latest = checkpointing.cosigned()
-    // One more than was written: the act that says that the log began.
+    // Includes the log's start event.
     expect(latest?.size).toBe(14)
     expect(latest?.cosignatures.map(({ witness }) => witness).sort()).toEqual(
       watchers.map(({ id }) => id).sort(),
     )
     for (const { witness, evidence } of watchers) {
-      expect(openCheckpoint(witness.kept(owner.id)[0] as string).root).toEqual(held.log.root())
+      expect(openCheckpoint(witness.kept(owner.id)[0] as string).root).toEqual(fixture.log.root())
       expect(evidence.list()).toEqual([])
     }
     expect(standing.alarms()).toEqual([])
   })
 
-  it('AUD-1 see nothing of a log that nobody was there for, and the owner of a log is no witness of it', async () => {
+  it("AUD-1 exclude the log's owner, whose cosignature does not count", async () => {
     const { own, owner } = await watched(0)
-    const held = await logs.open()
-    const { checkpointing } = await own(held)
+    const fixture = await logs.open()
+    const { checkpointing } = await own(fixture)
     const { size, text } = checkpointing.sign()
     expect(await checkpointing.cosign()).toBe(0)
     expect(checkpointing.cosigned()).toBeUndefined()
     const line = cosign(owner, text, 1_763_640_000_000)
-    held.database.prepare('INSERT INTO audit_cosignatures VALUES (?, ?, ?)').run(size, owner.id, line)
+    fixture.database.prepare('INSERT INTO audit_cosignatures VALUES (?, ?, ?)').run(size, owner.id, line)
     expect(checkpointing.cosigned()).toBeUndefined()
   })
 
-  it('AUD-1 are not shown a log that was rolled back: its owner finds it by their note and does not convict itself', async () => {
+  it('AUD-1 are not sent a rolled-back log, because its owner detects the rollback first', async () => {
     const { own, watchers, owner } = await watched()
-    const held = await logs.open()
-    const before = await own(held)
-    await write(held, 9)
+    const fixture = await logs.open()
+    const before = await own(fixture)
+    await write(fixture, 9)
     before.checkpointing.sign()
     await before.checkpointing.cosign()
     const old = await logs.open('old')
-    copyBeginnings(held, old)
+    copyStartRecords(fixture, old)
     const after = await own(old)
-    // As many as were cosigned, so that a witness that were shown it could prove a fork.
+    // Write as many entries as were cosigned, so that a witness could prove a fork if it saw them.
     await write(old, 10)
     after.checkpointing.sign()
     expect(await after.checkpointing.cosign()).toBe(0)
@@ -100,75 +100,75 @@ describe('witnesses', () => {
     )
   })
 
-  it('AUD-1 find a fork although its owner colludes, prove it, and cosign that log no more', async () => {
+  it('AUD-1 detect a deliberate fork, store evidence, and stop cosigning that log', async () => {
     const { own, watchers, owner, mesh } = await watched(1)
-    const held = await logs.open()
-    const { checkpointing, name } = await own(held)
-    await write(held, 4)
+    const fixture = await logs.open()
+    const { checkpointing, name } = await own(fixture)
+    await write(fixture, 4)
     checkpointing.sign()
     await checkpointing.cosign()
-    const { id, evidence, acts, witness } = watchers[0]!
+    const { id, evidence, events, witness } = watchers[0]!
     const forged = await logs.open('forged')
     await write(forged, 8, 100)
-    const root = held.log.root()
+    const root = fixture.log.root()
     const note = signCheckpoint(owner, { log: name(), size: 8, root: forged.log.root(), extensions: [] })
     const proof = forged.log.proveGrowth(5, 8)
-    await expect(show(mesh, owner, id, { note, from: 5, root, proof })).rejects.toMatchObject(
+    await expect(sendClaim(mesh, owner, id, { note, from: 5, root, proof })).rejects.toMatchObject(
       refused('audit/contradiction'),
     )
     expect(evidence.list()).toMatchObject([{ node: owner.id, log: name(), kind: 'false-growth', source: id }])
-    expect(acts).toContain(`audit.peer-contradicted ${owner.id}`)
+    expect(events).toContain(`audit.peer-contradicted ${owner.id}`)
     expect(openCheckpoint(witness.kept(owner.id)[0] as string).root).toEqual(root)
 
-    // The true branch as well: who signs two has none.
-    await write(held, 1)
+    // The original branch is refused too.
+    await write(fixture, 1)
     checkpointing.sign()
     expect(await checkpointing.cosign()).toBe(0)
     expect(openCheckpoint(witness.kept(owner.id)[0] as string).size).toBe(5)
   })
 
-  it('AUD-1 hold nothing against an owner of whom only a spoilt claim is shown', async () => {
+  it('AUD-1 record no evidence for a corrupted claim', async () => {
     const { own, watchers, owner, mesh } = await watched(1)
-    const held = await logs.open()
-    const { checkpointing, name } = await own(held)
+    const fixture = await logs.open()
+    const { checkpointing, name } = await own(fixture)
     checkpointing.sign()
     await checkpointing.cosign()
     const { id, evidence } = watchers[0]!
-    const root = held.log.root()
-    await write(held, 3)
-    const note = signCheckpoint(owner, { log: name(), size: 4, root: held.log.root(), extensions: [] })
-    const claim = signClaim(owner, { note, from: 1, root, proof: held.log.proveGrowth(1) })
+    const root = fixture.log.root()
+    await write(fixture, 3)
+    const note = signCheckpoint(owner, { log: name(), size: 4, root: fixture.log.root(), extensions: [] })
+    const claim = signClaim(owner, { note, from: 1, root, proof: fixture.log.proveGrowth(1) })
     claim[claim.byteLength - 70]! ^= 1
     await expect(mesh.request(id, WITNESS_PROTOCOL, encode({ claim, beginning: null }))).rejects.toThrow()
-    // Of a size that the witness does not know it says nothing either.
+    // A claim from a size that the witness does not know is no evidence either.
     const other = { note, from: 2, root: new Uint8Array(32), proof: [] }
-    await show(mesh, owner, id, other)
+    await sendClaim(mesh, owner, id, other)
     expect(evidence.list()).toEqual([])
     checkpointing.sign()
     expect(await checkpointing.cosign()).toBe(1)
   })
 
-  it('AUD-1 refuse a note that is larger than any log needs', async () => {
+  it('AUD-1 reject an oversized note', async () => {
     const { watchers, mesh, owner } = await watched(1)
     const extensions = Array.from({ length: 10 }, () => 'x'.repeat(500))
     const note = signCheckpoint(owner, { size: 1, root: new Uint8Array(32), extensions })
     await expect(
-      show(mesh, owner, watchers[0]!.id, { note, from: 0, root: EMPTY_ROOT, proof: [] }),
+      sendClaim(mesh, owner, watchers[0]!.id, { note, from: 0, root: EMPTY_ROOT, proof: [] }),
     ).rejects.toMatchObject(refused('audit/claim'))
   })
 
-  it('AUD-1 a checkpoint that cannot be signed now is signed later, and ends no agent', async () => {
+  it('AUD-1 have a checkpoint to cosign once a failed signing is retried', async () => {
     const { owner, mesh } = await watched(0)
-    const held = await logs.open()
-    const own = await ownLog(held, { identity: owner, mesh })
+    const fixture = await logs.open()
+    const own = await ownLog(fixture, { identity: owner, mesh })
     const ticks: (() => void)[] = []
     let full = true
     const log = {
-      ...held.log,
-      size: () => held.log.size(),
+      ...fixture.log,
+      size: () => fixture.log.size(),
       root: (size?: number) => {
         if (full) throw new Error('database or disk is full')
-        return held.log.root(size)
+        return fixture.log.root(size)
       },
     }
     const checkpointing = createCheckpointing({
@@ -176,7 +176,7 @@ describe('witnesses', () => {
       ...own,
       beginnings: own.beginnings,
       log,
-      database: held.database,
+      database: fixture.database,
       identity: owner,
       mesh,
       timers: {
@@ -196,19 +196,19 @@ describe('witnesses', () => {
     await checkpointing.stop()
   })
 
-  it('AUD-1 keep their last note when the owner lost its own record of them', async () => {
+  it('AUD-1 cosign again after the owner loses its record of their cosignatures', async () => {
     const { own } = await watched(1)
-    const held = await logs.open()
-    const { checkpointing } = await own(held)
+    const fixture = await logs.open()
+    const { checkpointing } = await own(fixture)
     checkpointing.sign()
     await checkpointing.cosign()
-    tamper(held.database, 'DELETE FROM audit_cosignatures')
-    await write(held, 1)
+    tamper(fixture.database, 'DELETE FROM audit_cosignatures')
+    await write(fixture, 1)
     checkpointing.sign()
     expect(await checkpointing.cosign()).toBe(1)
   })
 
-  it('AUD-1 take what they kept before logs had names into the new table, and let it end aloud', async () => {
+  it('AUD-1 migrate checkpoints that predate log names, and log their replacement', async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'askee-witness-')), 'witness.db')
     const { owner, mesh, own } = await watched(0)
     const before = openDatabase(file, WITNESS_MIGRATIONS.slice(0, 1))
@@ -217,19 +217,19 @@ describe('witnesses', () => {
     before.prepare('INSERT INTO witnessed VALUES (?, ?, ?, ?, ?)').run(owner.id, 7, root, note, 1)
     before.close()
     const database = openDatabase(file, WITNESS_MIGRATIONS)
-    const { witness, acts } = await watching.watcher({}, [owner.id], database)
+    const { witness, events } = await network.addWitness({}, [owner.id], database)
     expect(witness.kept(owner.id)).toEqual([note])
     const { checkpointing, standing } = await own(await logs.open())
     checkpointing.sign()
     expect(await checkpointing.cosign()).toBe(1)
     expect(standing.alarms()).toEqual([])
-    expect(acts).toEqual([`audit.peer-began-anew ${owner.id}`])
+    expect(events).toEqual([`audit.peer-began-anew ${owner.id}`])
     expect(mesh.peers()).toHaveLength(1)
     database.close()
     rmSync(dirname(file), { recursive: true })
   })
 
-  it('AUD-1 refuse to sign for another, and what is no request', async () => {
+  it("AUD-1 reject requests for another node's log, and malformed requests", async () => {
     const { watchers, mesh, owner } = await watched(1)
     const { id } = watchers[0]!
     const stranger = createIdentity(systemRandom)
@@ -254,8 +254,8 @@ describe('witnesses', () => {
   })
 })
 
-/** As an older copy of the directory has them. */
-function copyBeginnings(from: OpenLog, to: OpenLog): void {
+/** Copies the start records, as an older copy of the data directory would have them. */
+function copyStartRecords(from: OpenLog, to: OpenLog): void {
   const rows = from.database.prepare('SELECT statement FROM audit_beginnings').pluck().all()
   for (const row of rows) to.database.prepare('INSERT INTO audit_beginnings (statement) VALUES (?)').run(row)
 }

@@ -2,13 +2,13 @@ import type { Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import { parseEntry } from '../entry.ts'
 import type { AuditLog } from '../log.ts'
-import { createTurns, type TurnComponents, type Turns } from '../turns.ts'
-import { contentsDue, DAY_MS } from './due.ts'
+import { createYielder, type Yielder, type YielderComponents } from '../yielder.ts'
+import { DAY_MS, expiredContents } from './expired.ts'
 import { missingHolds } from './holds.ts'
-import { contentsOf, entriesOf, isErased } from './pages.ts'
 import { type ComplianceProfile, type Region, ruleFor } from './profile.ts'
+import { contentsOf, entriesOf, isErased } from './scan.ts'
 
-/** Something in a log that a rule does not allow. */
+/** A violation of a compliance rule. */
 export interface ComplianceFinding {
   readonly code:
     | 'compliance/kept-too-long'
@@ -18,48 +18,54 @@ export interface ComplianceFinding {
     | 'compliance/hold-missing'
   /** Name of the rule. */
   readonly rule: string
-  /** Entries concerned: how many, the first and the last; 0 and null where it is about what is not there. */
+  /**
+   * The number of affected entries, then the first and last. 0 and null if the finding is about a missing
+   * event.
+   */
   readonly count: number
   readonly first: number | null
   readonly last: number | null
   readonly text: string
 }
 
-export interface CheckedLog extends TurnComponents {
+export interface ComplianceCheckComponents extends YielderComponents {
   readonly log: AuditLog
   readonly database: Database
-}
-
-/** An act of a person who asks to be forgotten; it is sealed for that person, so erasing answers it. */
-export const ERASURE_REQUESTED = 'erasure.requested'
-
-interface Checked {
-  readonly log: AuditLog
-  readonly database: Database
-  readonly turns: Turns
 }
 
 /**
- * What in the log is against the rules at `now`. Reads every content that a rule may concern, some 30 µs each, in pages with
- * turns of the event loop between them, and holds none of it.
- * @param region of acts that do not say one themselves
+ * The event for a person's erasure request. It is encrypted under that person's key, so erasure removes it
+ * too.
+ */
+export const ERASURE_REQUESTED = 'erasure.requested'
+
+interface CheckContext {
+  readonly log: AuditLog
+  readonly database: Database
+  readonly yielder: Yielder
+}
+
+/**
+ * Checks the log against a profile at the time `now`. It reads each relevant content (about 30 µs each) in
+ * pages, yields to the event loop between them, and retains none.
+ * @param region the default for events that name no region
  */
 export async function checkCompliance(
-  checked: CheckedLog,
+  checked: ComplianceCheckComponents,
   profile: ComplianceProfile,
   { now, region }: { now: Timestamp; region: Region },
 ): Promise<ComplianceFinding[]> {
-  const parts = { ...checked, turns: createTurns(checked) }
+  const parts = { ...checked, yielder: createYielder(checked) }
   const found = [
     ...(await keptTooLong(parts, profile, now, region)),
-    ...(await goneTooEarly(parts, profile, now, region)),
+    ...(await removedTooEarly(parts, profile, now, region)),
   ]
   for (const rule of profile.evidence) found.push(...(await missingEvidence(parts, rule, now)))
-  return [...found, ...(await overdueErasures(parts, profile, now)), ...(await holdsTakenAway(parts))]
+  return [...found, ...(await overdueErasures(parts, profile, now)), ...(await missingHoldFindings(parts))]
 }
 
-/** Legal holds that the log says and nobody released, and that are not in force. */
-async function holdsTakenAway(parts: Checked): Promise<ComplianceFinding[]> {
+/** Finds legal holds that were logged and never released, but are not in force. */
+async function missingHoldFindings(parts: CheckContext): Promise<ComplianceFinding[]> {
   const tally = new Tally()
   for (const { index } of await missingHolds(parts)) tally.add(index)
   const text =
@@ -67,7 +73,7 @@ async function holdsTakenAway(parts: Checked): Promise<ComplianceFinding[]> {
   return tally.count === 0 ? [] : [finding('compliance/hold-missing', 'legal-hold', tally, text)]
 }
 
-/** How many entries a rule concerns, the first and the last of them. */
+/** The count, first and last of the entries that violate a rule. */
 class Tally {
   count = 0
   first: number | null = null
@@ -98,33 +104,34 @@ function finding(
 }
 
 async function keptTooLong(
-  parts: Checked,
+  parts: CheckContext,
   profile: ComplianceProfile,
   now: Timestamp,
   region: Region,
 ): Promise<ComplianceFinding[]> {
   const late = new Tallies()
-  for await (const { rule, index } of contentsDue(parts, profile, now, region)) late.of(rule.name).add(index)
+  for await (const { rule, index } of expiredContents(parts, profile, now, region))
+    late.of(rule.name).add(index)
   return [...late].map(([name, tally]) => {
     const days = profile.retention.find((rule) => rule.name === name)?.mostDays
     return finding('compliance/kept-too-long', name, tally, `held for more than ${days} days`)
   })
 }
 
-/** Purged, or erased although nobody may ask for that, before the least time is over. */
-async function goneTooEarly(
-  { log, database, turns }: Checked,
+/** Finds contents that were purged, or erased without a right to erasure, before their minimum retention. */
+async function removedTooEarly(
+  { log, database, yielder }: CheckContext,
   profile: ComplianceProfile,
   now: Timestamp,
   region: Region,
 ): Promise<ComplianceFinding[]> {
   const early = new Tallies()
-  for await (const { idx, entry: bytes, subject } of entriesOf(database, turns)) {
+  for await (const { idx, entry: bytes, subject } of entriesOf(database, yielder)) {
     const { at, action } = parseEntry(Uint8Array.from(bytes))
     const rule = ruleFor(profile, action, region)
     if (rule === undefined || at <= now - rule.leastDays * DAY_MS) continue
     if (subject !== null && profile.erasure !== null) continue
-    await turns.spend(1)
+    await yielder.spend(1)
     if (subject !== null && !isErased(log, idx)) continue
     early.of(rule.name).add(idx)
   }
@@ -135,7 +142,7 @@ async function goneTooEarly(
 }
 
 async function missingEvidence(
-  parts: Checked,
+  parts: CheckContext,
   rule: ComplianceProfile['evidence'][number],
   now: Timestamp,
 ): Promise<ComplianceFinding[]> {
@@ -143,7 +150,7 @@ async function missingEvidence(
   const missing = (tally: Tally, text: string) =>
     finding('compliance/evidence-missing', rule.name, tally, text)
   if (rule.kind === 'before') {
-    const tally = await unprepared(parts, rule)
+    const tally = await missingPrerequisites(parts, rule)
     return tally.count === 0 ? [] : [missing(tally, `${rule.act} without ${rule.needs} before it`)]
   }
   const since = now - rule.days * DAY_MS
@@ -161,45 +168,45 @@ async function missingEvidence(
   return old.count === 0 ? [] : [missing(old, `older than ${rule.days} days and not cosigned`)]
 }
 
-/** Acts without what must come before them. */
-async function unprepared(
-  { database, turns }: Checked,
+/** Finds events whose required earlier event is missing. */
+async function missingPrerequisites(
+  { database, yielder }: CheckContext,
   { act, needs }: { act: string; needs: string },
 ): Promise<Tally> {
   const before = database.prepare(
     'SELECT 1 FROM audit_contents WHERE action = ? AND subject = ? AND idx < ? LIMIT 1',
   )
   const tally = new Tally()
-  for await (const { idx, action, subject } of contentsOf(database, turns)) {
+  for await (const { idx, action, subject } of contentsOf(database, yielder)) {
     if (action !== act) continue
-    await turns.spend(1)
+    await yielder.spend(1)
     if (before.get(needs, subject, idx) === undefined) tally.add(idx)
   }
   return tally
 }
 
-/** Entries of before `since` that stand below no cosigned checkpoint. */
-async function notCosigned({ database, turns }: Checked, since: Timestamp): Promise<Tally> {
+/** Finds entries older than `since` that no cosigned checkpoint covers. */
+async function notCosigned({ database, yielder }: CheckContext, since: Timestamp): Promise<Tally> {
   const covered = database.prepare('SELECT max(size) FROM audit_cosignatures').pluck().get() as number | null
   const tally = new Tally()
-  for await (const { idx, entry } of entriesOf(database, turns, covered ?? 0)) {
+  for await (const { idx, entry } of entriesOf(database, yielder, covered ?? 0)) {
     if (parseEntry(Uint8Array.from(entry)).at >= since) break
     tally.add(idx)
   }
   return tally
 }
 
-/** A request is sealed for whom it is about: one that can still be read was not carried out. */
+/** A request is encrypted under its subject's key, so one that is still readable was not carried out. */
 async function overdueErasures(
-  { log, database, turns }: Checked,
+  { log, database, yielder }: CheckContext,
   { erasure }: ComplianceProfile,
   now: Timestamp,
 ): Promise<ComplianceFinding[]> {
   if (erasure === null) return []
   const overdue = new Tally()
-  for await (const { idx, action, at, isHeld } of contentsOf(database, turns)) {
+  for await (const { idx, action, at, isHeld } of contentsOf(database, yielder)) {
     if (action !== ERASURE_REQUESTED || isHeld === 1 || at >= now - erasure.withinDays * DAY_MS) continue
-    await turns.spend(1)
+    await yielder.spend(1)
     if (!isErased(log, idx)) overdue.add(idx)
   }
   const text = `erasure was requested but not done within ${erasure.withinDays} days`

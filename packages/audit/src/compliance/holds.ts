@@ -1,18 +1,18 @@
 import { AskeeError } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import type { Turns } from '../turns.ts'
-import { stateOf } from './pages.ts'
+import type { Yielder } from '../yielder.ts'
+import { contentStateOf } from './scan.ts'
 
-/** An act that is not written yet. */
+/** Placeholder index for a hold whose log event is not written yet. */
 const UNWRITTEN = -1
 
-/** Whether what is held about a subject must stay, whatever any rule or person says. */
+/** Whether a subject is under legal hold, which overrides all retention rules and erasure requests. */
 export function isHeld(database: Database, tag: string): boolean {
   return holdsOn(database, tag).length > 0
 }
 
-/** Numbers of the holds on a subject that are in force, oldest first. */
+/** The numbers of a subject's active holds, oldest first. */
 function holdsOn(database: Database, tag: string): number[] {
   return database
     .prepare('SELECT number FROM audit_legal_holds WHERE subject = ? AND released IS NULL ORDER BY number')
@@ -26,17 +26,17 @@ export function checkNotHeld(database: Database, tag: string): void {
   if (holds.length === 0) return
   throw new AskeeError(
     'audit/legal-hold',
-    `the records of this subject are under legal hold (${named(holds)}): nothing was erased. End each hold first (askee audit release), then ask again. The request is recorded in the log.`,
+    `the records of this subject are under legal hold (${formatHolds(holds)}): nothing was erased. End each hold first (askee audit release), then ask again. The request is recorded in the log.`,
     { holds: holds.join(' ') },
   )
 }
 
 /**
- * That a hold can be released: it is in force, or the log says it and it was taken away.
+ * Checks that a hold can be released: it is active, or it was logged and its row has since been removed.
  * @throws AskeeError `audit/not-held`
  */
-export async function checkHeld(
-  parts: { log: AuditLog; database: Database; turns: Turns },
+export async function checkReleasable(
+  parts: { log: AuditLog; database: Database; yielder: Yielder },
   tag: string,
   hold: number,
 ): Promise<void> {
@@ -47,51 +47,52 @@ export async function checkHeld(
     'audit/not-held',
     holds.length === 0
       ? 'there is no legal hold on this subject: nothing was released. Hold and release take the same full id.'
-      : `hold ${hold} on this subject is not in force: nothing was released. In force: ${named(holds)}.`,
+      : `hold ${hold} on this subject is not in force: nothing was released. In force: ${formatHolds(holds)}.`,
     { holds: holds.join(' ') },
   )
 }
 
 /**
- * In force from here on, before any act says so: a crash in between holds too much, never too little. Beside those that there
- * are: who holds for one case takes nothing from another's.
- * @returns its number
+ * Activates a new hold and returns its number. This precedes the log event, so a crash retains too much
+ * rather than too little. Holds on one subject are independent.
  */
-export function putHold(database: Database, tag: string): number {
+export function insertHold(database: Database, tag: string): number {
   const insert = database.prepare('INSERT INTO audit_legal_holds (subject, held) VALUES (?, ?)')
   return Number(insert.run(tag, UNWRITTEN).lastInsertRowid)
 }
 
-/** @param index the act that says so */
-export function nameHold(database: Database, hold: number, index: number): void {
+/** @param index the log event that records the hold */
+export function linkHoldToEvent(database: Database, hold: number, index: number): void {
   database.prepare('UPDATE audit_legal_holds SET held = ? WHERE number = ?').run(index, hold)
 }
 
-/** @param index the act that says so */
+/** @param index the log event that records the release */
 export function endHold(database: Database, hold: number, index: number): void {
   database.prepare('UPDATE audit_legal_holds SET released = ? WHERE number = ?').run(index, hold)
 }
 
-/** Takes back a hold whose act could not be written; no other. */
+/** Removes a hold whose log event could not be written. Has no effect on other holds. */
 export function withdrawHold(database: Database, hold: number): void {
   database.prepare('DELETE FROM audit_legal_holds WHERE number = ? AND held = ?').run(hold, UNWRITTEN)
 }
 
-/** Names the holds that a crash kept from it. One whose act is not on disk stays in force, under its number. */
-export function nameCrashedHolds(log: AuditLog, database: Database): void {
+/**
+ * Links holds to their log events after a crash between the two writes. A hold without an event stays active.
+ */
+export function relinkHoldsAfterCrash(log: AuditLog, database: Database): void {
   const crashed = database
     .prepare('SELECT number, subject FROM audit_legal_holds WHERE held = ?')
     .all(UNWRITTEN) as { number: number; subject: string }[]
-  const acts = database
+  const events = database
     .prepare("SELECT idx FROM audit_contents WHERE action = 'audit.held' AND subject = ? ORDER BY idx DESC")
     .pluck()
   for (const { number, subject } of crashed) {
-    const index = (acts.all(subject) as number[]).find((at) => holdNamedBy(log, at) === number)
-    if (index !== undefined) nameHold(database, number, index)
+    const index = (events.all(subject) as number[]).find((at) => holdNumberAt(log, at) === number)
+    if (index !== undefined) linkHoldToEvent(database, number, index)
   }
 }
 
-/** Subjects under legal hold. */
+/** The number of subjects under legal hold. */
 export function countHolds(database: Database): number {
   const count = database.prepare(
     'SELECT count(DISTINCT subject) FROM audit_legal_holds WHERE released IS NULL',
@@ -99,20 +100,20 @@ export function countHolds(database: Database): number {
   return count.pluck().get() as number
 }
 
-/** A hold that the log says and nobody released by name, and that is not in force: somebody took it away. */
+/** A hold that was logged and never released, but is not active: its row was tampered with. */
 interface MissingHold {
-  /** The act that says that it began. */
+  /** The log event that recorded the hold. */
   readonly index: number
-  /** None in acts of before holds had numbers. */
+  /** Undefined in old events that predate hold numbers. */
   readonly hold: number | undefined
 }
 
-/** @param tag of one subject; default: of all */
+/** @param tag limits the search to one subject */
 export async function missingHolds(
-  { log, database, turns }: { log: AuditLog; database: Database; turns: Turns },
+  { log, database, yielder }: { log: AuditLog; database: Database; yielder: Yielder },
   tag?: string,
 ): Promise<MissingHold[]> {
-  const acts = database
+  const events = database
     .prepare(
       `SELECT idx, subject FROM audit_contents
        WHERE action = 'audit.held' AND subject = coalesce(?, subject) ORDER BY idx`,
@@ -126,12 +127,12 @@ export async function missingHolds(
     .prepare("SELECT idx FROM audit_contents WHERE action = 'audit.released' AND subject = ? AND idx > ?")
     .pluck()
   const missing: MissingHold[] = []
-  for (const { idx, subject } of acts) {
-    await turns.spend(2)
-    const hold = holdNamedBy(log, idx)
+  for (const { idx, subject } of events) {
+    await yielder.spend(2)
+    const hold = holdNumberAt(log, idx)
     if (inForce.get(subject, idx, hold ?? null) !== undefined) continue
     const isReleased = (releases.all(subject, idx) as number[]).some((at) => {
-      const released = holdNamedBy(log, at)
+      const released = holdNumberAt(log, at)
       return hold === undefined || released === undefined || released === hold
     })
     if (!isReleased) missing.push({ index: idx, hold })
@@ -139,13 +140,13 @@ export async function missingHolds(
   return missing
 }
 
-/** The number in an act of hold or release; none in those of before holds had numbers, and in those that were erased. */
-function holdNamedBy(log: AuditLog, index: number): number | undefined {
-  const event = stateOf(log, index)
+/** The hold number in a hold or release event. Undefined if the event was erased or predates hold numbers. */
+function holdNumberAt(log: AuditLog, index: number): number | undefined {
+  const event = contentStateOf(log, index)
   const hold = typeof event === 'string' ? undefined : event.content.hold
   return typeof hold === 'number' ? hold : undefined
 }
 
-function named(holds: readonly number[]): string {
+function formatHolds(holds: readonly number[]): string {
   return `${holds.length === 1 ? 'hold' : 'holds'} ${holds.join(', ')}`
 }

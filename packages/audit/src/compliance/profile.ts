@@ -1,11 +1,11 @@
 import { AskeeError, errorText, parse } from '@askee/core'
 import { z } from 'zod'
 
-/** Where the people live whom an act is about: what the node is set to, or what the act's content says. */
+/** Where an event's data subjects live: stated in the event, or else configured for the node. */
 export const regionSchema = z.enum(['EU', 'US', 'other'])
 export type Region = z.output<typeof regionSchema>
 
-/** `consent.used`, `consent.*` for all of an area, `*` for all. */
+/** Action patterns: `consent.used`, `consent.*` or `*`. */
 const actions = z
   .array(
     z.string().regex(/^(\*|[a-z][a-z0-9-]*\.(\*|[a-z][a-z0-9-]*))$/, 'expected consent.used, consent.* or *'),
@@ -20,11 +20,11 @@ const retentionSchema = z
     name,
     actions,
     regions: z.union([z.literal('all'), z.array(regionSchema).min(1)]),
-    /** Content must be held so long. */
+    /** Minimum retention of the content. */
     leastDays: days,
-    /** Content must be gone after so long; null: it may stay. */
+    /** Maximum retention of the content, or null for no limit. */
     mostDays: days.nullable(),
-    /** Where the figure comes from; it says when it is this project's own. */
+    /** The legal source of the figures, stating which are this project's own choice. */
     source: text,
   })
   .refine(({ leastDays, mostDays }) => mostDays === null || leastDays <= mostDays, {
@@ -33,23 +33,23 @@ const retentionSchema = z
 export type RetentionRule = z.output<typeof retentionSchema>
 
 const evidenceSchema = z.discriminatedUnion('kind', [
-  /** No `act` about a subject without a `needs` about the same subject before it. */
+  /** Each `act` event must be preceded by a `needs` event about the same subject. */
   z.strictObject({ kind: z.literal('before'), name, act: z.string(), needs: z.string(), source: text }),
-  /** An `act` at least every so many days, once the log is as old. */
+  /** An `act` event must occur at least every `days` days, once the log is that old. */
   z.strictObject({ kind: z.literal('every'), name, act: z.string(), days: days.min(1), source: text }),
-  /** Every entry older than so many days is below a checkpoint that another node cosigned. */
+  /** Every entry older than `days` days must be covered by a cosigned checkpoint. */
   z.strictObject({ kind: z.literal('cosigned'), name, days: days.min(1), source: text }),
 ])
 
-/** A set of rules as data. */
+/** A compliance profile: a set of rules as data. */
 const profileSchema = z
   .strictObject({
     id: name,
     title: text,
-    /** The first that fits an act and a region decides. */
+    /** The first rule that matches an action and region applies. */
     retention: z.array(retentionSchema).min(1),
     evidence: z.array(evidenceSchema),
-    /** A request for erasure is carried out within so many days; null where nobody may ask for it. */
+    /** The deadline for erasure requests, or null if there is no right to erasure. */
     erasure: z.strictObject({ withinDays: days, source: text }).nullable(),
   })
   .refine(
@@ -62,7 +62,7 @@ const profileSchema = z
 export type ComplianceProfile = z.output<typeof profileSchema>
 
 /**
- * A profile from data.
+ * Validates a compliance profile.
  * @throws AskeeError `audit/profile`
  */
 export function parseProfile(data: unknown): ComplianceProfile {
@@ -73,17 +73,23 @@ export function parseProfile(data: unknown): ComplianceProfile {
   }
 }
 
-/** The rule for an act, if there is one. */
-export function ruleFor(profile: ComplianceProfile, act: string, region: Region): RetentionRule | undefined {
+/** The retention rule for an action and region, if any. */
+export function ruleFor(
+  profile: ComplianceProfile,
+  action: string,
+  region: Region,
+): RetentionRule | undefined {
   return profile.retention.find(
     (rule) =>
       (rule.regions === 'all' || rule.regions.includes(region)) &&
-      rule.actions.some((pattern) => matches(pattern, act)),
+      rule.actions.some((pattern) => matches(pattern, action)),
   )
 }
 
-function matches(pattern: string, act: string): boolean {
+function matches(pattern: string, action: string): boolean {
   return (
-    pattern === '*' || pattern === act || (pattern.endsWith('.*') && act.startsWith(pattern.slice(0, -1)))
+    pattern === '*' ||
+    pattern === action ||
+    (pattern.endsWith('.*') && action.startsWith(pattern.slice(0, -1)))
   )
 }

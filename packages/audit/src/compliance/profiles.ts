@@ -1,6 +1,6 @@
 import { type ComplianceProfile, parseProfile } from './profile.ts'
 
-/** The acts of the log itself are its chain of custody and name nobody: they stay. */
+/** The log's own events are its chain of custody. They identify no person and are never purged. */
 const CUSTODY = {
   name: 'custody',
   actions: ['audit.*', 'erasure.*'],
@@ -9,11 +9,11 @@ const CUSTODY = {
   mostDays: null,
   source: 'chain of custody; the acts name subjects only under the key that erasure destroys',
 }
-/** What shows that somebody was at a machine, or when. */
+/** Events that reveal when a person's machine was active. */
 const SESSIONS = ['consent.used', 'consent.told']
 
-/** Rules that come with Askee. They are a start for whoever answers for them, not legal advice. */
-export const PROFILES: ReadonlyMap<string, ComplianceProfile> = new Map(
+/** The built-in profiles. They are a starting point for the responsible person, not legal advice. */
+export const COMPLIANCE_PROFILES: ReadonlyMap<string, ComplianceProfile> = new Map(
   [
     {
       id: 'gdpr',

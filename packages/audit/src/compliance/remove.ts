@@ -1,19 +1,19 @@
 import type { AuditReceipt, Clock } from '@askee/core'
 import { type Database, purge, type Vault } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import { ERASED, PURGED, REMOVALS_SUBJECT, removalContent } from '../removals/act.ts'
 import { formatPositions, MAX_POSITIONS } from '../removals/positions.ts'
+import { ERASED, PURGED, REMOVALS_SUBJECT, removalContent } from '../removals/removal-event.ts'
 import { HELD_SUBJECTS } from '../schema.ts'
-import { createTurns, type TurnComponents, type Turns } from '../turns.ts'
+import { createYielder, type Yielder, type YielderComponents } from '../yielder.ts'
 import { ERASURE_REQUESTED } from './check.ts'
-import { contentsDue } from './due.ts'
+import { expiredContents } from './expired.ts'
 import { checkNotHeld, isHeld } from './holds.ts'
 import type { ComplianceProfile, Region } from './profile.ts'
 
-/** A key destroyed is synchronised to disk: nothing else in that turn. */
+/** Destroying a key syncs to disk, so it takes a whole event-loop turn. */
 const ERASE_UNITS = 1_000
 
-export interface RetentionComponents extends TurnComponents {
+export interface RetentionComponents extends YielderComponents {
   readonly log: AuditLog
   /** The log's own database. */
   readonly database: Database
@@ -22,39 +22,39 @@ export interface RetentionComponents extends TurnComponents {
   readonly clock: Clock
 }
 
-/** Contents that went, and the act of the log that says which. */
-export interface Purged {
+/** One batch of purged contents, and the log event that records it. */
+export interface PurgeResult {
   readonly rule: string
   readonly count: number
   readonly first: number
   readonly last: number
-  /** All of them, `1-4,9`; the act holds it as well. */
+  /** The purged indexes, such as `1-4,9`. The log event contains them too. */
   readonly positions: string
   readonly receipt: AuditReceipt
 }
 
-/** Contents that nobody can read any more. */
-export interface Erased {
+/** The number of contents that an erasure made unreadable. */
+export interface ErasureResult {
   readonly contents: number
-  /** The last act that says which. */
+  /** The last log event that lists them. */
   readonly receipt: AuditReceipt
 }
 
-/** `Retention.purge`. */
+/** Implements `Retention.purge`. */
 export async function purgeAll(
   components: RetentionComponents,
   profile: ComplianceProfile,
   region: Region,
-): Promise<Purged[]> {
-  const turns = createTurns(components)
-  const parts = { ...components, turns }
-  const purged: Purged[] = []
+): Promise<PurgeResult[]> {
+  const yielder = createYielder(components)
+  const parts = { ...components, yielder }
+  const purged: PurgeResult[] = []
   const waiting = new Map<string, number[]>()
   const flush = async (rule: string, indices: readonly number[]): Promise<void> => {
     waiting.delete(rule)
     purged.push(await purgeBatch(parts, `${profile.id}/${rule}`, indices))
   }
-  for await (const { rule, index } of contentsDue(parts, profile, components.clock.now(), region)) {
+  for await (const { rule, index } of expiredContents(parts, profile, components.clock.now(), region)) {
     const indices = waiting.get(rule.name) ?? []
     waiting.set(rule.name, indices)
     indices.push(index)
@@ -64,9 +64,9 @@ export async function purgeAll(
   return purged
 }
 
-type Parts = RetentionComponents & { readonly turns: Turns }
+type Parts = RetentionComponents & { readonly yielder: Yielder }
 
-async function purgeBatch(parts: Parts, rule: string, indices: readonly number[]): Promise<Purged> {
+async function purgeBatch(parts: Parts, rule: string, indices: readonly number[]): Promise<PurgeResult> {
   const { log } = parts
   const content = removalContent({ rule }, indices)
   const receipt = await log.append({ action: PURGED, subject: REMOVALS_SUBJECT, outcome: 'done', content })
@@ -81,15 +81,18 @@ async function purgeBatch(parts: Parts, rule: string, indices: readonly number[]
   }
 }
 
-/** Deletes contents. @param act says that they go */
+/**
+ * Deletes contents, and destroys the keys of subjects that have none left.
+ * @param event the log event that announced the purge
+ */
 export async function deleteContents(
-  { log, database, vault, clock, turns }: Parts,
+  { log, database, vault, clock, yielder }: Parts,
   rule: string,
   indices: readonly number[],
-  act: Pick<AuditReceipt, 'index'>,
+  event: Pick<AuditReceipt, 'index'>,
 ): Promise<void> {
   const list = JSON.stringify(indices)
-  // Asked again in the same statement: a hold that came with the act still holds.
+  // Check holds again in the delete statement, in case one was placed since the event was written.
   const among = `idx IN (SELECT value FROM json_each(?)) AND subject NOT IN (${HELD_SUBJECTS})`
   const tags = database
     .prepare(`SELECT DISTINCT subject FROM audit_contents WHERE ${among}`)
@@ -100,28 +103,28 @@ export async function deleteContents(
       table: 'audit_contents',
       where: among,
       parameters: [list],
-      reason: `${rule}, entry ${act.index}`,
+      reason: `${rule}, entry ${event.index}`,
       at: clock.now(),
     })
   } catch (error) {
-    await cancel(log, PURGED, act)
+    await cancel(log, PURGED, event)
     throw error
   }
   const left = database.prepare('SELECT 1 FROM audit_contents WHERE subject = ?')
   for (const tag of tags) {
-    await turns.spend(ERASE_UNITS)
-    // Whoever has nothing here any more needs no key: copies elsewhere become unreadable with it.
+    await yielder.spend(ERASE_UNITS)
+    // Destroying the unused key also makes copies elsewhere unreadable.
     if (left.get(tag) === undefined) vault.erase(tag)
   }
   database.pragma('wal_checkpoint(TRUNCATE)')
 }
 
-/** `Retention.erase`. */
+/** Implements `Retention.erase`. */
 export async function erase(
   components: RetentionComponents,
   tag: string,
   { subject, reason }: { subject: string; reason: string },
-): Promise<Erased> {
+): Promise<ErasureResult> {
   const { log, database } = components
   const outcome = isHeld(database, tag) ? 'refused' : 'done'
   const request = await log.append({ action: ERASURE_REQUESTED, subject, outcome, content: { reason } })
@@ -129,34 +132,37 @@ export async function erase(
   return destroy(components, tag, request)
 }
 
-/** Says which contents go, and destroys their key. @param request the act that says that it was asked for */
+/**
+ * Logs which contents are erased, then destroys their key.
+ * @param request the log event of the erasure request
+ */
 export async function destroy(
   { log, database, vault }: RetentionComponents,
   tag: string,
   request: AuditReceipt,
-): Promise<Erased> {
+): Promise<ErasureResult> {
   const page = database
     .prepare(
       `SELECT idx FROM audit_contents WHERE subject = ? AND idx > ? ORDER BY idx LIMIT ${MAX_POSITIONS}`,
     )
     .pluck()
   let contents = 0
-  let said = -1
+  let lastListed = -1
   let first: AuditReceipt | undefined
   let receipt = request
-  // What is written about the subject in the meantime goes with the rest, and is said as well.
+  // Loop, so that events written about the subject meanwhile are listed too.
   for (;;) {
-    const indices = page.all(tag, said) as number[]
+    const indices = page.all(tag, lastListed) as number[]
     if (indices.length === 0) break
-    // Names nobody: which entries, and that it was done.
+    // The event lists indexes only, and does not identify the subject.
     const content = removalContent({ request: request.index }, indices)
     receipt = await log.append({ action: ERASED, subject: REMOVALS_SUBJECT, outcome: 'done', content })
     first ??= receipt
     contents += indices.length
-    said = indices.at(-1) as number
+    lastListed = indices.at(-1) as number
   }
   try {
-    // Asked again: a hold that came with the acts still holds.
+    // Check again, in case a hold was placed while the events were written.
     checkNotHeld(database, tag)
     vault.erase(tag)
   } catch (error) {
@@ -166,7 +172,7 @@ export async function destroy(
   return { contents, receipt }
 }
 
-/** The acts before said that contents went; this one says that they did not. */
+/** Logs that an announced removal did not happen. */
 async function cancel(
   log: AuditLog,
   action: typeof PURGED | typeof ERASED,

@@ -1,22 +1,22 @@
 import { AskeeError } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import { ERASED, PURGED, parseRemoval, type Removal } from '../removals/act.ts'
 import { positionsOf } from '../removals/positions.ts'
+import { ERASED, PURGED, parseRemoval, type Removal } from '../removals/removal-event.ts'
 import { HELD_SUBJECTS } from '../schema.ts'
-import { createTurns } from '../turns.ts'
-import { nameCrashedHolds } from './holds.ts'
-import { stateOf } from './pages.ts'
+import { createYielder } from '../yielder.ts'
+import { relinkHoldsAfterCrash } from './holds.ts'
 import { deleteContents, destroy, type RetentionComponents } from './remove.ts'
+import { contentStateOf } from './scan.ts'
 
-/** `Retention.resume`. */
+/** Implements `Retention.resume`. */
 export async function resume(components: RetentionComponents): Promise<boolean> {
   const { log, database } = components
-  nameCrashedHolds(log, database)
+  relinkHoldsAfterCrash(log, database)
   const newest = newestRemoval(log, database)
   if (newest === undefined || newest.removal.kind === 'cancelled') return false
   const { index, removal } = newest
-  const left = positionsOf(removal.ranges).filter((position) => isHere(log, position))
+  const left = positionsOf(removal.ranges).filter((position) => isPresent(log, position))
   const tags = database
     .prepare(
       `SELECT DISTINCT subject FROM audit_contents WHERE idx IN (SELECT value FROM json_each(?))
@@ -26,10 +26,10 @@ export async function resume(components: RetentionComponents): Promise<boolean> 
     .all(JSON.stringify(left)) as string[]
   if (tags.length === 0) return false
   if (removal.kind === 'purged') {
-    await deleteContents({ ...components, turns: createTurns(components) }, removal.rule, left, { index })
+    await deleteContents({ ...components, yielder: createYielder(components) }, removal.rule, left, { index })
     return true
   }
-  // Named anew, with what was written about the same subject since.
+  // Log the erasure again, to include events written about the subject since.
   for (const tag of tags) await destroy(components, tag, { index: removal.request, leaf: '' })
   return true
 }
@@ -45,14 +45,14 @@ function newestRemoval(log: AuditLog, database: Database): { index: number; remo
     const removal = typeof event === 'string' ? undefined : parseRemoval(index, event)
     return removal === undefined ? undefined : { index, removal }
   } catch (error) {
-    // Verification names an act that cannot be read; nothing is removed by it.
+    // An unreadable event removes nothing. Verification reports it.
     if (error instanceof AskeeError) return undefined
     throw error
   }
 }
 
-/** Whether a content can still be read, or could if it were not damaged. */
-function isHere(log: AuditLog, index: number): boolean {
-  const state = stateOf(log, index)
+/** Whether a content is still stored, even if damaged. */
+function isPresent(log: AuditLog, index: number): boolean {
+  const state = contentStateOf(log, index)
   return state !== 'erased' && state !== 'purged'
 }

@@ -1,82 +1,83 @@
 import { AskeeError, type AuditEvent, type AuditReceipt } from '@askee/core'
-import { isCustody } from '../removals/act.ts'
+import { isCustodySubject } from '../removals/removal-event.ts'
 import { subjectTags } from '../subject.ts'
-import { createTurns } from '../turns.ts'
-import { checkHeld, endHold, nameHold, putHold, withdrawHold } from './holds.ts'
+import { createYielder } from '../yielder.ts'
+import { checkReleasable, endHold, insertHold, linkHoldToEvent, withdrawHold } from './holds.ts'
 import type { ComplianceProfile, Region } from './profile.ts'
-import { type Erased, erase, type Purged, purgeAll, type RetentionComponents } from './remove.ts'
+import { type ErasureResult, erase, type PurgeResult, purgeAll, type RetentionComponents } from './remove.ts'
 import { resume } from './resume.ts'
 
-export type { Erased, Purged, RetentionComponents } from './remove.ts'
+export type { ErasureResult, PurgeResult, RetentionComponents } from './remove.ts'
 
 const MAX_REASON = 200
 
-/** A legal hold. */
-export interface Held {
-  /** Its number, by which it is released. */
+/** A newly placed legal hold. */
+export interface LegalHold {
+  /** The hold's number, needed to release it. */
   readonly hold: number
   readonly receipt: AuditReceipt
 }
 
-/** What is held how long, and what is forgotten (AUD-2). */
+/** Retention, legal holds and erasure of log contents (AUD-2). */
 export interface Retention {
   /**
-   * Deletes the contents that a profile does not let stay, but those under legal hold. Entries and hashes stay: the tree is
-   * whole, and its acts prove what went. They are on disk before anything goes.
+   * Deletes contents that exceed the profile's retention, except those under legal hold. Entries and hashes
+   * remain, so the tree stays verifiable. Events that list the contents are written before anything is
+   * deleted.
    */
-  purge(profile: ComplianceProfile, region: Region): Promise<Purged[]>
+  purge(profile: ComplianceProfile, region: Region): Promise<PurgeResult[]>
   /**
-   * From now on nothing about the subject is purged or forgotten. Holds add up: each ends by its own number, and no sooner.
+   * Protects a subject from purges and erasure. A subject can have several holds, each released separately.
    * @throws AskeeError `audit/reason`
    */
-  hold(subject: string, reason: string): Promise<Held>
+  hold(subject: string, reason: string): Promise<LegalHold>
   /**
-   * Ends one hold, by its number; the others go on.
+   * Releases one hold by its number.
    * @throws AskeeError `audit/not-held`, `audit/reason`
    */
   release(subject: string, hold: number, reason: string): Promise<AuditReceipt>
   /**
-   * Destroys the key of all that was written about a subject, in every copy; the tree stays whole. Acts that say which
-   * contents these are, and nothing of whom, are on disk before the key goes.
-   * @throws AskeeError `audit/legal-hold`; that it was asked stands in the log then as well. `audit/custody` for the
-   * subjects of the log's own acts, `audit/reason`, `store/not-settled`
+   * Destroys a subject's key, which makes its contents unreadable in every copy and leaves the tree intact.
+   * Events that list the contents, without identifying the subject, are written first.
+   * @throws AskeeError `audit/legal-hold` (the request is still logged), `audit/custody` for the log's own
+   * subjects, `audit/reason`, `store/not-settled`
    */
-  erase(subject: string, reason: string): Promise<Erased>
+  erase(subject: string, reason: string): Promise<ErasureResult>
   /**
-   * Ends the newest removal when a crash came between its act and the deed: at the start. Where that fails, for the disk for
-   * instance, `purge` and `erase` try it again before anything else is removed.
-   * @returns whether there was one
+   * Completes a removal that was logged but interrupted by a crash. Call it at startup. If it fails, `purge`
+   * and `erase` retry it before removing anything else.
+   * @returns whether there was such a removal
    */
   resume(): Promise<boolean>
 }
 
-/** @param init.subjectKey the log's own */
+/** @param init.subjectKey the same key that the log uses */
 export function createRetention(
   components: RetentionComponents,
   { subjectKey }: { subjectKey: Uint8Array },
 ): Retention {
   const { log, database } = components
   const tagOf = subjectTags(subjectKey)
-  // One removal after the other: an act that cancels one is always about the newest.
+  // Removals run one at a time, so a cancellation always refers to the newest.
   let last: Promise<unknown> = Promise.resolve()
-  /** Only the newest removal can be ended or cancelled: before another one begins, it is. */
-  let isEnded = false
-  const inTurn = <T>(work: () => Promise<T>): Promise<T> => {
+  /** Only the newest removal can be completed or cancelled, so that must happen before the next one starts. */
+  let isResumed = false
+  const enqueue = <T>(work: () => Promise<T>): Promise<T> => {
     const done = last.then(work)
     last = done.catch(() => {
-      isEnded = false
+      isResumed = false
     })
     return done
   }
-  const end = async (): Promise<boolean> => {
-    if (isEnded) return false
+  const resumeOnce = async (): Promise<boolean> => {
+    if (isResumed) return false
     const wasOpen = await resume(components)
-    isEnded = true
+    isResumed = true
     return wasOpen
   }
   const remove = <T>(work: () => Promise<T>): Promise<T> =>
-    inTurn(async () => {
-      await end()
+    enqueue(async () => {
+      await resumeOnce()
       return work()
     })
 
@@ -90,7 +91,7 @@ export function createRetention(
     purge: (profile, region) => remove(() => purgeAll(components, profile, region)),
     async hold(subject, reason) {
       checkReason(reason)
-      const hold = putHold(database, tagOf(subject))
+      const hold = insertHold(database, tagOf(subject))
       let receipt: AuditReceipt
       try {
         receipt = await write('audit.held', subject, { reason, hold })
@@ -98,20 +99,20 @@ export function createRetention(
         withdrawHold(database, hold)
         throw error
       }
-      nameHold(database, hold, receipt.index)
+      linkHoldToEvent(database, hold, receipt.index)
       return { hold, receipt }
     },
     async release(subject, hold, reason) {
       checkReason(reason)
-      await checkHeld({ ...components, turns: createTurns(components) }, tagOf(subject), hold)
-      // First: a crash in between holds too much, never too little.
+      await checkReleasable({ ...components, yielder: createYielder(components) }, tagOf(subject), hold)
+      // Log first, so that a crash retains too much rather than too little.
       const receipt = await write('audit.released', subject, { reason, hold })
       endHold(database, hold, receipt.index)
       return receipt
     },
     async erase(subject, reason) {
       checkReason(reason)
-      if (isCustody(subject)) {
+      if (isCustodySubject(subject)) {
         throw new AskeeError(
           'audit/custody',
           `${subject} is not a person. It is the log's own record of removals, exports and verifications, and it stays. Nothing was erased.`,
@@ -119,7 +120,7 @@ export function createRetention(
       }
       return remove(() => erase(components, tagOf(subject), { subject, reason }))
     },
-    resume: () => inTurn(end),
+    resume: () => enqueue(resumeOnce),
   }
 }
 

@@ -4,34 +4,34 @@ import { type Identity, signDocument } from '@askee/keys'
 import type { Database } from '@askee/store'
 import { parseContent, parseEntry } from '../entry.ts'
 import type { AuditLog } from '../log.ts'
-import { removalActs } from '../removals/list.ts'
-import { createTurns, type TurnComponents, type Turns } from '../turns.ts'
+import { removalEvents } from '../removals/list.ts'
 import type { Checkpointing } from '../witness/checkpointing.ts'
+import { createYielder, type Yielder, type YielderComponents } from '../yielder.ts'
 import {
   EXPORT_DOMAIN,
   EXPORTED,
   type ExportBody,
-  type Exported,
   type ExportItem,
+  type ExportRecord,
   exportedSchema,
   frame,
   MAGIC,
   MAX_EXPORT_BYTES,
   MAX_EXPORT_ENTRIES,
-  MAX_PREVIOUS,
+  MAX_PREVIOUS_EXPORTS,
   MAX_REASON,
 } from './format.ts'
 
-/** Whose data the acts of exports are; they name no other subject. */
+/** The subject of export events. */
 const SUBJECT = 'audit-exports'
-/** Room in a file for all that is not an item. */
+/** Space reserved in a file for everything but its items. */
 const END_BYTES = 128 * 1024
-/** What a proof and its item cost, in units of a turn. */
+/** The cost of one item with its proof, in yielder units. */
 const ITEM_UNITS = 4
-/** Parts of a file, of some 700 bytes, that are copied for the price of one unit. */
-const PARTS_A_UNIT = 64
+/** File parts, of about 700 bytes each, copied per yielder unit. */
+const PARTS_PER_UNIT = 64
 
-export interface ExporterComponents extends TurnComponents {
+export interface ExporterComponents extends YielderComponents {
   readonly log: AuditLog
   /** The log's own database. */
   readonly database: Database
@@ -41,99 +41,104 @@ export interface ExporterComponents extends TurnComponents {
   readonly logger: Logger
 }
 
-export interface ExportOrder {
-  /** Why, 1 to 500 characters: it stands in the file and in the log. */
+export interface ExportRequest {
+  /** The reason for the export, 1 to 500 characters. It is recorded in the file and in the log. */
   readonly reason: string
-  /** On whose behalf: the owner's id. */
+  /** The id of the owner on whose behalf the export is made. */
   readonly exporter: string
-  /** First entry, by default 0. */
+  /** Index of the first entry. Default: 0. */
   readonly from?: number
-  /** One after the last, by default all. */
+  /** Index after the last entry. Default: the log's size. */
   readonly to?: number
   readonly content: 'included' | 'withheld'
 }
 
-/** Takes parts of the log away, for others to verify (AUD-3). */
+/** Exports parts of the log for others to verify (AUD-3). */
 export interface Exporter {
   /**
-   * One file for `verifyExport`. That it was made, with its digest, is on disk as an act of the log before this resolves.
-   * Works in pieces with turns of the event loop between them; the file itself is held in memory.
-   * While an alarm is open it takes what was signed before, and no content that is gone by an act that was not.
-   * @throws AskeeError `audit/export-range`, `audit/export-too-large`, `audit/export-reason`, `audit/export-held`
+   * Builds a file for `verifyExport` in memory, yielding to the event loop. The export and its digest are
+   * logged before this resolves. While an alarm is open, only entries signed earlier can be exported, and
+   * none whose removal is still unsigned.
+   * @throws AskeeError `audit/export-range`, `audit/export-too-large`, `audit/export-reason`,
+   * `audit/export-held`
    */
-  make(order: ExportOrder): Promise<Uint8Array>
+  make(request: ExportRequest): Promise<Uint8Array>
 }
 
 export function createExporter(components: ExporterComponents): Exporter {
-  // One after the other: each names the one before it.
+  // Exports run one at a time, because each refers to the previous one.
   let last: Promise<unknown> = Promise.resolve()
   return {
-    make(order) {
-      const made = last.then(() => make(components, order))
+    make(request) {
+      const made = last.then(() => make(components, request))
       last = made.catch(() => undefined)
       return made
     },
   }
 }
 
-async function make(components: ExporterComponents, order: ExportOrder): Promise<Uint8Array> {
+async function make(components: ExporterComponents, request: ExportRequest): Promise<Uint8Array> {
   const { log, checkpointing, identity, clock, logger } = components
-  const closed = signed(checkpointing)
-  // While an alarm is open nothing new is signed; what was signed before is the evidence that is wanted then.
-  const most = closed === undefined ? log.size() : (checkpointing.latest()?.size ?? 0)
-  const { from, to } = checkOrder(order, most, closed)
-  const turns = createTurns(components)
-  const found = await collect(components, { ...order, from, to, ...(closed && { most, closed }) }, turns)
-  if (closed === undefined) {
-    // Only now: all acts that say why a content is gone are below this checkpoint.
+  const signError = trySign(checkpointing)
+  // An open alarm prevents signing, but earlier signed entries are needed as evidence just then.
+  const signedSize = signError === undefined ? log.size() : (checkpointing.latest()?.size ?? 0)
+  const { from, to } = checkRequest(request, signedSize, signError)
+  const yielder = createYielder(components)
+  const found = await collect(
+    components,
+    { ...request, from, to, ...(signError && { signedSize, signError }) },
+    yielder,
+  )
+  if (signError === undefined) {
+    // Sign after collecting, so that the checkpoint covers every removal event.
     checkpointing.sign()
-    // With as many witnesses as there are; an export without any says less, and is still one.
+    // Best effort: an export without cosignatures is weaker but still valid.
     await checkpointing
       .cosign()
       .catch((error: unknown) => logger.debug({ error: errorText(error) }, 'witnesses could not be asked'))
   }
-  const items = closed === undefined ? found.items : found.items.filter(({ index }) => index < most)
-  const unproven = found.items.filter(({ kind, index }) => kind === 'export' && index >= most).length
+  const items = signError === undefined ? found.items : found.items.filter(({ index }) => index < signedSize)
+  const unproven = found.items.filter(({ kind, index }) => kind === 'export' && index >= signedSize).length
   const end = 1 + items.reduce((last, { index }) => Math.max(last, index), to - 1)
   const checkpoint = checkpointing.covering(end) ?? checkpointing.sign()
   const file = new ExportFile()
-  // The first last, so that each content is let go once it stands in the file.
+  // Pop from a reversed list, so that each content can be freed once it is in the file.
   items.reverse()
   for (let item = items.pop(); item !== undefined; item = items.pop()) {
     const { kind, index, content } = item
-    await turns.spend(ITEM_UNITS)
+    await yielder.spend(ITEM_UNITS)
     const { entry, hashes } = log.prove(index, checkpoint.size)
     file.add({ kind, index, entry, proof: [...hashes], content })
   }
   const body: Omit<ExportBody, 'items'> = {
     v: 2,
     node: identity.id,
-    exporter: order.exporter,
-    reason: order.reason,
+    exporter: request.exporter,
+    reason: request.reason,
     at: clock.now(),
     from,
     to,
     number: (found.newest?.number ?? 0) + 1,
-    ...(closed === undefined || unproven === 0 ? {} : { unproven }),
+    ...(signError === undefined || unproven === 0 ? {} : { unproven }),
     note: checkpoint.note,
   }
   const digest = file.end((items) => signDocument(identity, EXPORT_DOMAIN, { ...body, items }))
-  const exported: Exported = {
+  const exported: ExportRecord = {
     number: body.number,
     digest,
     previous: found.newest?.digest ?? null,
     from,
     to,
-    reason: order.reason,
-    exporter: order.exporter,
-    content: order.content,
+    reason: request.reason,
+    exporter: request.exporter,
+    content: request.content,
   }
-  const bytes = await file.bytes(turns)
+  const bytes = await file.bytes(yielder)
   await log.append({ action: EXPORTED, subject: SUBJECT, outcome: 'done', content: exported })
   return bytes
 }
 
-/** A file in the making: hashed as it grows, so that no step of it is longer than its item. */
+/** Builds an export file, hashing incrementally to keep each step short. */
 class ExportFile {
   readonly #parts: Uint8Array[] = []
   readonly #hash: Hashing = createHash('sha256')
@@ -156,7 +161,7 @@ class ExportFile {
   }
 
   /**
-   * @param sign makes the signed body of the SHA-256 of all before it
+   * @param sign returns the signed trailer, given the SHA-256 of everything before it
    * @returns the SHA-256 of the file
    */
   end(sign: (items: string) => Uint8Array): string {
@@ -164,22 +169,22 @@ class ExportFile {
     return this.#hash.digest('hex')
   }
 
-  /** The file; its parts are let go. */
-  async bytes(turns: Turns): Promise<Uint8Array> {
+  /** Concatenates the parts and releases them. */
+  async bytes(yielder: Yielder): Promise<Uint8Array> {
     const bytes = new Uint8Array(this.#bytes)
     let at = 0
     for (const [i, part] of this.#parts.entries()) {
       bytes.set(part, at)
       at += part.byteLength
-      if (i % PARTS_A_UNIT === 0) await turns.spend(1)
+      if (i % PARTS_PER_UNIT === 0) await yielder.spend(1)
     }
     this.#parts.length = 0
     return bytes
   }
 }
 
-/** Why nothing can be signed now, an alarm or a damaged tree; undefined when all that is written is. */
-function signed(checkpointing: Checkpointing): AskeeError | undefined {
+/** Signs the log. Returns the error if an alarm or a damaged tree prevents that. */
+function trySign(checkpointing: Checkpointing): AskeeError | undefined {
   try {
     checkpointing.sign()
     return undefined
@@ -194,60 +199,60 @@ type Collected = Pick<ExportItem, 'kind' | 'index' | 'content'>
 interface Collecting {
   readonly from: number
   readonly to: number
-  readonly content: ExportOrder['content']
-  /** Nothing is signed from this entry on. */
-  readonly most?: number
-  /** Why. */
-  readonly closed?: AskeeError
+  readonly content: ExportRequest['content']
+  /** The first index that no checkpoint covers. */
+  readonly signedSize?: number
+  /** Why later entries cannot be signed. */
+  readonly signError?: AskeeError
 }
 
-/** What the file will hold, without proofs: contents are read before the checkpoint that their proofs lead to is signed. */
+/** Collects the file's items without proofs. Contents must be read before the checkpoint is signed. */
 async function collect(
   components: ExporterComponents,
-  { from, to, content, most = Number.POSITIVE_INFINITY, closed }: Collecting,
-  turns: Turns,
-): Promise<{ items: Collected[]; newest: Exported | undefined }> {
+  { from, to, content, signedSize = Number.POSITIVE_INFINITY, signError }: Collecting,
+  yielder: Yielder,
+): Promise<{ items: Collected[]; newest: ExportRecord | undefined }> {
   const { log } = components
   const items: Collected[] = []
-  const gone = { purged: new Set<number>(), erased: new Set<number>() }
+  const removed = { purged: new Set<number>(), erased: new Set<number>() }
   let bytes = 0
   for (let index = from; index < to; index++) {
-    await turns.spend(1)
+    await yielder.spend(1)
     const found = content === 'included' ? contentOf(log, index) : 'withheld'
-    if (found === 'purged' || found === 'erased') gone[found].add(index)
+    if (found === 'purged' || found === 'erased') removed[found].add(index)
     bytes += typeof found === 'string' ? 0 : found.byteLength
     if (bytes > MAX_EXPORT_BYTES) throw tooLarge()
     items.push({ kind: 'entry', index, content: found })
   }
-  const acts = await previousExports(components, turns)
-  for (const { index } of acts) items.push({ kind: 'export', index, content: contentOf(log, index) })
-  if (gone.purged.size + gone.erased.size > 0) {
-    const said = new Set<number>()
-    for await (const { index, removal } of removalActs(components, turns, from + 1)) {
+  const events = await previousExports(components, yielder)
+  for (const { index } of events) items.push({ kind: 'export', index, content: contentOf(log, index) })
+  if (removed.purged.size + removed.erased.size > 0) {
+    const explained = new Set<number>()
+    for await (const { index, removal } of removalEvents(components, yielder, from + 1)) {
       const covered: number[] = []
       for (const { first, last } of removal.ranges) {
         for (let at = Math.max(first, from); at <= Math.min(last, to - 1); at++) {
-          if (gone[removal.kind].has(at)) covered.push(at)
+          if (removed[removal.kind].has(at)) covered.push(at)
         }
       }
-      if (index >= most) {
-        // Without the act the file would say that somebody took the content away.
-        const unsaid = covered.find((at) => !said.has(at))
-        if (unsaid !== undefined) throw unproven(unsaid, removal.kind, index, closed)
+      if (index >= signedSize) {
+        // Without its removal event, the file would suggest that the content was tampered with.
+        const unexplained = covered.find((at) => !explained.has(at))
+        if (unexplained !== undefined) throw unproven(unexplained, removal.kind, index, signError)
         continue
       }
-      for (const at of covered) said.add(at)
+      for (const at of covered) explained.add(at)
       if (covered.length > 0) items.push({ kind: 'removal', index, content: contentOf(log, index) })
     }
   }
-  return { items, newest: acts.at(-1)?.exported }
+  return { items, newest: events.at(-1)?.exported }
 }
 
 function contentOf(log: AuditLog, index: number): ExportItem['content'] {
   try {
     return log.content(index)
   } catch (error) {
-    // A damaged content must not keep the others from those who are to look into the damage.
+    // A damaged content must not block the export that is needed to investigate it.
     if (error instanceof AskeeError) return 'damaged'
     throw error
   }
@@ -256,14 +261,14 @@ function contentOf(log: AuditLog, index: number): ExportItem['content'] {
 function unproven(
   index: number,
   kind: 'purged' | 'erased',
-  act: number,
-  closed: AskeeError | undefined,
+  eventIndex: number,
+  signError: AskeeError | undefined,
 ): AskeeError {
   return new AskeeError(
     'audit/export-held',
-    `entry ${index} was ${kind} by entry ${act}, which cannot be signed now (${closed?.code}): leave it out with --from and --to, export --without-content, or accept the state first with askee audit accept --reason WHY`,
+    `entry ${index} was ${kind} by entry ${eventIndex}, which cannot be signed now (${signError?.code}): leave it out with --from and --to, export --without-content, or accept the state first with askee audit accept --reason WHY`,
     { index },
-    { cause: closed },
+    { cause: signError },
   )
 }
 
@@ -274,10 +279,10 @@ function tooLarge(): AskeeError {
   )
 }
 
-function checkOrder(
-  { reason, from = 0, to, exporter }: ExportOrder,
+function checkRequest(
+  { reason, from = 0, to, exporter }: ExportRequest,
   size: number,
-  closed: AskeeError | undefined,
+  signError: AskeeError | undefined,
 ): { from: number; to: number } {
   if (reason.length === 0 || reason.length > MAX_REASON || exporter.length === 0) {
     throw new AskeeError(
@@ -286,12 +291,12 @@ function checkOrder(
     )
   }
   const end = to ?? size
-  if (closed !== undefined && (size === 0 || end > size)) {
+  if (signError !== undefined && (size === 0 || end > size)) {
     throw new AskeeError(
       'audit/export-held',
-      `nothing new can be signed (${closed.code}): ${size === 0 ? 'no entry was signed before it' : `the entries before ${size} can be exported, with --to ${size}`}`,
+      `nothing new can be signed (${signError.code}): ${size === 0 ? 'no entry was signed before it' : `the entries before ${size} can be exported, with --to ${size}`}`,
       {},
-      { cause: closed },
+      { cause: signError },
     )
   }
   if (!(Number.isSafeInteger(from) && Number.isSafeInteger(end) && from >= 0 && from < end && end <= size)) {
@@ -309,22 +314,25 @@ function checkOrder(
   return { from, to: end }
 }
 
-/** The newest exports whose acts can be read, without a gap, oldest first. */
+/** The most recent unbroken run of readable export events, oldest first. */
 async function previousExports(
   { log, database }: ExporterComponents,
-  turns: Turns,
-): Promise<{ index: number; exported: Exported }[]> {
+  yielder: Yielder,
+): Promise<{ index: number; exported: ExportRecord }[]> {
   const indices = database
     .prepare('SELECT idx FROM audit_contents WHERE action = ? ORDER BY idx DESC LIMIT ?')
     .pluck()
-    .all(EXPORTED, MAX_PREVIOUS) as number[]
-  const acts: { index: number; exported: Exported }[] = []
+    .all(EXPORTED, MAX_PREVIOUS_EXPORTS) as number[]
+  const events: { index: number; exported: ExportRecord }[] = []
   for (const index of indices) {
-    await turns.spend(ITEM_UNITS)
+    await yielder.spend(ITEM_UNITS)
     const { entry } = log.prove(index)
     const content = contentOf(log, index)
     if (typeof content === 'string') break
-    acts.unshift({ index, exported: parse(parseContent(content, parseEntry(entry)).content, exportedSchema) })
+    events.unshift({
+      index,
+      exported: parse(parseContent(content, parseEntry(entry)).content, exportedSchema),
+    })
   }
-  return acts
+  return events
 }

@@ -5,27 +5,27 @@ import { MAX_NOTE_CHARACTERS } from '../checkpoint.ts'
 import { MAX_ENTRY_BYTES, MAX_OPENED_BYTES } from '../entry.ts'
 import { MAX_PROOF_HASHES } from '../merkle.ts'
 
-/** Largest file; a longer log is exported in parts. */
+/** Maximum file size. Longer logs are exported in parts. */
 export const MAX_EXPORT_BYTES = 64 * 1024 * 1024
-/** Entries in one file: some seconds of work to make and to verify. */
+/** Maximum entries per file, which take a few seconds to export or verify. */
 export const MAX_EXPORT_ENTRIES = 20_000
-/** Earlier exports that a file names, the newest of them; each names the one before it. */
-export const MAX_PREVIOUS = 100
+/** Maximum number of earlier exports that a file lists. Each refers to its predecessor. */
+export const MAX_PREVIOUS_EXPORTS = 100
 export const MAX_REASON = 500
-/** Entries, earlier exports, and for each entry at most one act that says why its content is gone. */
-const MAX_ITEMS = 2 * MAX_EXPORT_ENTRIES + MAX_PREVIOUS
+/** Entries, earlier exports, and at most one removal event per entry. */
+const MAX_ITEMS = 2 * MAX_EXPORT_ENTRIES + MAX_PREVIOUS_EXPORTS
 
-/** What the node's signature over an export is for. */
+/** Domain separation string for an export's signature. */
 export const EXPORT_DOMAIN = 'askee/audit/export/2'
-/** The act of the log that says an export was made. */
+/** The action of the log event that records an export. */
 export const EXPORTED = 'audit.exported'
 
 export const MAGIC = utf8('askee audit export 2\n')
-/** What a frame is and its length. */
+/** Size of a frame header: type and length. */
 const FRAME_BYTES = 5
 const ITEM = 0
 const END = 1
-/** The end of a file: its signed body. */
+/** Maximum size of the signed trailer. */
 const MAX_END_BYTES = MAX_NOTE_CHARACTERS * 4 + 8_192
 
 const bytes = (max: number) =>
@@ -35,49 +35,51 @@ const position = z.int().min(0)
 const digest = z.string().regex(/^[0-9a-f]{64}$/)
 
 export const itemSchema = z.strictObject({
-  /** One of the entries that were asked for; the act of an earlier export; an act that says why contents of them are gone. */
+  /** A requested entry, the event of an earlier export, or the removal event of a requested entry's content. */
   kind: z.enum(['entry', 'export', 'removal']),
   index: position,
   entry: bytes(MAX_ENTRY_BYTES),
-  /** That it stands at `index` below the checkpoint's root. */
+  /** Inclusion proof for `index` under the checkpoint's root. */
   proof: z.array(hash).max(MAX_PROOF_HASHES),
-  /** What the entry committed to, or why it is not here. */
+  /** The content that the entry committed to, or why it is absent. */
   content: z.union([bytes(MAX_OPENED_BYTES), z.enum(['erased', 'purged', 'withheld', 'damaged'])]),
 })
 export type ExportItem = z.output<typeof itemSchema>
-/** An item in canonical encoding. */
+/** Maximum size of an item in canonical encoding. */
 export const MAX_ITEM_BYTES = MAX_ENTRY_BYTES + MAX_OPENED_BYTES + 40 * MAX_PROOF_HASHES + 256
 
-/** What the node signs, at the end of the file. */
+/** The signed trailer at the end of the file. */
 export const exportSchema = z.strictObject({
   v: z.literal(2),
-  /** Whose log. */
+  /** The node that owns the log. */
   node: z.string().max(64),
-  /** On whose behalf: the owner's id. */
+  /** The id of the owner on whose behalf the export was made. */
   exporter: z.string().min(1).max(255),
   reason: z.string().min(1).max(MAX_REASON),
   at: position,
-  /** Entries from this one… */
+  /** Index of the first entry. */
   from: position,
-  /** …to before this one. */
+  /** Index after the last entry. */
   to: position,
-  /** The how manieth export of this log. */
+  /** This export's sequence number, starting at 1. */
   number: z.int().min(1),
-  /** Of the exports before it, the newest that nothing proves: an alarm was open, and no checkpoint above them was signed. */
+  /**
+   * The number of immediately preceding exports that have no proof, because an alarm prevented signing them.
+   */
   unproven: z.int().min(1).optional(),
   /** Signed checkpoint with its cosignatures. */
   note: z.string().max(MAX_NOTE_CHARACTERS),
-  /** SHA-256 of all of the file before its end: the signature covers every item. */
+  /** SHA-256 of everything before the trailer, so that the signature covers every item. */
   items: digest,
 })
 export type ExportBody = z.output<typeof exportSchema>
 
-/** Content of the act that says an export was made. */
+/** The content of the log event that records an export. */
 export const exportedSchema = z.strictObject({
   number: z.int().min(1),
   /** SHA-256 of the file. */
   digest,
-  /** Digest of the export before. */
+  /** SHA-256 of the previous export. */
   previous: digest.nullable(),
   from: position,
   to: position,
@@ -85,14 +87,14 @@ export const exportedSchema = z.strictObject({
   exporter: z.string(),
   content: z.enum(['included', 'withheld']),
 })
-export type Exported = z.output<typeof exportedSchema>
+export type ExportRecord = z.output<typeof exportedSchema>
 
-/** SHA-256 of a file, as the log names it. */
+/** The SHA-256 of an export file, as recorded in the log. */
 export function exportDigest(file: Uint8Array): string {
   return toHex(new Uint8Array(createHash('sha256').update(file).digest()))
 }
 
-/** One part of a file: an item, or the signed body that ends it. */
+/** Frames an item or the signed trailer. */
 export function frame(kind: 'item' | 'end', body: Uint8Array): Uint8Array {
   const framed = new Uint8Array(FRAME_BYTES + body.byteLength)
   framed[0] = kind === 'item' ? ITEM : END
@@ -101,17 +103,17 @@ export function frame(kind: 'item' | 'end', body: Uint8Array): Uint8Array {
   return framed
 }
 
-/** The parts of a file, undecoded. */
+/** The undecoded frames of a file. */
 export interface Unframed {
   readonly items: readonly Uint8Array[]
-  /** The signed body. */
+  /** The signed trailer. */
   readonly end: Uint8Array
-  /** SHA-256 of all before the end. */
+  /** SHA-256 of everything before the trailer. */
   readonly digest: string
 }
 
 /**
- * Takes a file apart.
+ * Splits a file into its frames.
  * @throws AskeeError `audit/export-too-large`, `audit/export-format`, `audit/export-truncated`
  */
 export function unframe(file: Uint8Array): Unframed {

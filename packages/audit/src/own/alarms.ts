@@ -2,33 +2,36 @@ import { AskeeError, type AuditEvent, errorText, type Logger, type NodeId, type 
 import type { Database } from '@askee/store'
 import { openCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
-import { LOG_SUBJECT } from './beginnings.ts'
+import { LOG_SUBJECT } from './log-start-store.ts'
 
-/** Open alarms kept; one is enough to hold this node, and peers must not choose how many rows there are. */
+/**
+ * Maximum number of open alarms. One suffices to suspend the node, and peers must not be able to grow the
+ * table.
+ */
 const MAX_ALARMS = 32
 const ALARM = 'audit.alarm'
 
-/** What speaks against this node's own state. Stable; the text beside it says what happened. */
+/** Stable codes for evidence that this node's data was rolled back or modified. */
 export type AlarmCode =
-  /** A checkpoint of this log has more entries than are here. */
+  /** A checkpoint of this log has more entries than the log. */
   | 'audit/rolled-back'
-  /** The first entries are not those of a checkpoint of this log. */
+  /** The log does not match the root of one of its checkpoints. */
   | 'audit/forked'
-  /** A log of this node is known of which this one says nothing. */
+  /** A witness has a checkpoint of a log that this node does not know. */
   | 'audit/log-anew'
-  /** Others hold a proof that this log has two histories. */
+  /** A peer has proof that this log has two histories. */
   | 'audit/convicted'
-  /** A database is older than a checkpoint says, or another. */
+  /** A database is older than its checkpointed fingerprint, or was replaced. */
   | 'store/rolled-back'
   | 'store/swapped'
 
-/** Why this node's own state cannot be trusted as it is. */
+/** A reason why this node's stored state cannot be trusted. */
 export interface Alarm {
   readonly code: AlarmCode
-  /** Who showed it; null when it stands in the own checkpoints. */
+  /** The witness that supplied the evidence. Null if it came from this node's own checkpoints. */
   readonly witness: NodeId | null
   readonly text: string
-  /** The checkpoint that contradicts; give it to `verifyLog`. */
+  /** The contradicting checkpoint, which can be passed to `verifyLog`. */
   readonly note: string | null
   readonly at: Timestamp
 }
@@ -36,9 +39,9 @@ export interface Alarm {
 interface Unwritten {
   readonly log: string
   readonly alarm: Alarm
-  /** Where it is not yet: in its table, or in the log. */
-  isKept: boolean
-  told: 'no' | 'being' | 'yes'
+  /** Progress of the two writes: to the alarm table, and to the log. */
+  isStored: boolean
+  logged: 'no' | 'pending' | 'yes'
 }
 
 interface AlarmsComponents {
@@ -49,35 +52,35 @@ interface AlarmsComponents {
 }
 
 /**
- * Alarms, in force from the moment they are raised: whatever the disk says, for an alarm that a full disk swallowed would open
- * the gate. What it did not take is written when it does.
+ * Stores alarms. An alarm takes effect as soon as it is raised, even if it cannot be written, because
+ * otherwise a full disk would open the consent gate. Failed writes are retried.
  */
-export class Alarms {
+export class AlarmStore {
   readonly #components: AlarmsComponents
-  /** Of the log `#of`: asked each second. */
+  /** Cached alarms of the log `#cachedLog`, which are read every second. */
   #open: Alarm[] = []
-  #of: string | undefined
+  #cachedLog: string | undefined
   readonly #unwritten: Unwritten[] = []
 
   constructor(components: AlarmsComponents) {
     this.#components = components
   }
 
-  /** Those of a log, oldest first. */
+  /** A log's alarms, oldest first. */
   of(log: string): readonly Alarm[] {
-    if (this.#of !== log) {
+    if (this.#cachedLog !== log) {
       const rows = this.#components.database
         .prepare('SELECT code, witness, text, note, at FROM audit_alarms WHERE log = ? ORDER BY number')
         .all(log) as (Alarm & { witness: string })[]
-      const kept = rows.map((row) => ({ ...row, witness: row.witness === '' ? null : row.witness }))
-      const more = this.#unwritten.filter((one) => one.log === log && !one.isKept)
-      this.#open = [...kept, ...more.map(({ alarm }) => alarm)]
-      this.#of = log
+      const stored = rows.map((row) => ({ ...row, witness: row.witness === '' ? null : row.witness }))
+      const more = this.#unwritten.filter((one) => one.log === log && !one.isStored)
+      this.#open = [...stored, ...more.map(({ alarm }) => alarm)]
+      this.#cachedLog = log
     }
     return this.#open
   }
 
-  /** @returns false when it is known, or when there are so many that one more says nothing */
+  /** @returns false if the alarm is a duplicate or the limit is reached */
   add(log: string, alarm: Alarm): boolean {
     const { logger } = this.#components
     let open: readonly Alarm[] = []
@@ -87,62 +90,64 @@ export class Alarms {
       logger.error({ error: errorText(error) }, 'earlier alarms could not be read')
     }
     if (open.length >= MAX_ALARMS || open.some((one) => isSame(one, alarm))) return false
-    if (this.#of === log) this.#open.push(alarm)
-    this.#unwritten.push({ log, alarm, isKept: false, told: 'no' })
+    if (this.#cachedLog === log) this.#open.push(alarm)
+    this.#unwritten.push({ log, alarm, isStored: false, logged: 'no' })
     this.settle()
     return true
   }
 
-  /** Writes what is not written yet. */
+  /** Retries all pending writes. */
   settle(): void {
     for (const one of this.#unwritten) {
-      this.#keep(one)
-      this.#tell(one)
+      this.#store(one)
+      this.#appendToLog(one)
     }
-    this.#forget()
+    this.#dropWritten()
   }
 
-  /** What a crash kept between the table of alarms and the log is an act of the log after all. */
-  tellAgain(log: string): void {
+  /** Logs alarms that reached the table but not the log before a crash. */
+  logMissing(log: string): void {
     const { log: own } = this.#components
-    const acts = own.about(LOG_SUBJECT).flatMap((index) => contentAt(own, index))
+    const events = own.about(LOG_SUBJECT).flatMap((index) => contentAt(own, index))
     for (const alarm of this.of(log)) {
       if (this.#unwritten.some((one) => one.alarm === alarm)) continue
       const { code, witness, text } = alarm
-      const isTold = acts.some((act) => act.code === code && act.witness === witness && act.text === text)
-      if (!isTold) this.#unwritten.push({ log, alarm, isKept: true, told: 'no' })
+      const isLogged = events.some(
+        (logged) => logged.code === code && logged.witness === witness && logged.text === text,
+      )
+      if (!isLogged) this.#unwritten.push({ log, alarm, isStored: true, logged: 'no' })
     }
     this.settle()
   }
 
-  #keep(one: Unwritten): void {
-    if (one.isKept) return
+  #store(one: Unwritten): void {
+    if (one.isStored) return
     const { database, logger } = this.#components
     const { code, witness, text, note, at } = one.alarm
     try {
       database
         .prepare('INSERT INTO audit_alarms (log, code, witness, text, note, at) VALUES (?, ?, ?, ?, ?, ?)')
         .run(one.log, code, witness ?? '', text, note, at)
-      one.isKept = true
+      one.isStored = true
     } catch (error) {
       logger.error({ code, error: errorText(error) }, 'an alarm could not be stored yet')
     }
   }
 
-  #tell(one: Unwritten): void {
-    if (one.told !== 'no') return
+  #appendToLog(one: Unwritten): void {
+    if (one.logged !== 'no') return
     const { log, logger } = this.#components
     const { code, witness, text } = one.alarm
-    one.told = 'being'
+    one.logged = 'pending'
     log
       .append({ action: ALARM, subject: LOG_SUBJECT, outcome: 'failed', content: { code, witness, text } })
       .then(
         () => {
-          one.told = 'yes'
-          this.#forget()
+          one.logged = 'yes'
+          this.#dropWritten()
         },
         (error: unknown) => {
-          one.told = 'no'
+          one.logged = 'no'
           logger.error(
             { code, error: errorText(error) },
             'an alarm could not be written to the audit log yet',
@@ -151,20 +156,20 @@ export class Alarms {
       )
   }
 
-  #forget(): void {
+  #dropWritten(): void {
     for (let i = this.#unwritten.length - 1; i >= 0; i--) {
       const one = this.#unwritten[i] as Unwritten
-      if (one.isKept && one.told === 'yes') this.#unwritten.splice(i, 1)
+      if (one.isStored && one.logged === 'yes') this.#unwritten.splice(i, 1)
     }
   }
 }
 
-/** A log that was rolled back grows again, and then the same note says another thing of it. */
+/** Compares notes first: as a rolled-back log grows again, the same note yields a different code. */
 function isSame(open: Alarm, alarm: Alarm): boolean {
   if (open.witness !== alarm.witness) return false
   if (open.note !== null && open.note === alarm.note) return true
   if (open.code !== alarm.code) return false
-  // One witness may know several logs that are not here: whoever accepts them accepts all.
+  // A witness may know several missing logs. Each needs its own alarm, so that accepting covers them all.
   return alarm.code !== 'audit/log-anew' || logOf(open) === logOf(alarm)
 }
 
@@ -172,7 +177,7 @@ function logOf({ note }: Alarm): string | undefined {
   return note === null ? undefined : openCheckpoint(note).log
 }
 
-/** What an alarm in the log says; nothing when it is another act, or cannot be read. */
+/** The content of an alarm event, or nothing if the entry is another event or unreadable. */
 function contentAt(log: AuditLog, index: number): AuditEvent['content'][] {
   try {
     const { entry, event } = log.read(index)

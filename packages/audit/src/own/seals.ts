@@ -18,12 +18,13 @@ const sealSchema = z.strictObject({
 })
 
 /**
- * What an audit key says before its secret is destroyed: how the log was, and which key follows. Whoever noted one of these keys
- * finds any later change of what was written until the machine was taken, whatever keys the thief found there.
+ * An audit key's last signature before its secret is destroyed, over the log's state and the next key. Anyone
+ * who recorded one of these keys can detect later changes to sealed entries, even by a thief with all current
+ * keys.
  */
 export interface Seal {
   readonly node: NodeId
-  /** The key that sealed (`kidOf`). */
+  /** The id of the sealing key (`kidOf`). */
   readonly key: string
   readonly at: Timestamp
   readonly size: number
@@ -33,13 +34,13 @@ export interface Seal {
 
 export interface SealLogComponents {
   readonly log: AuditLog
-  /** The log's own. */
+  /** The log's database. */
   readonly database: Database
   readonly node: NodeId
   readonly clock: Clock
 }
 
-/** Seals the log as it is. */
+/** Signs the log's current size and root with an audit key, naming the key that follows. */
 export function sealLog(
   { log, database, node, clock }: SealLogComponents,
   key: Identity,

@@ -1,6 +1,6 @@
-import type { Removal } from './act.ts'
+import type { Removal } from './removal-event.ts'
 
-/** Positions in a log, one bit each. */
+/** A growable bit set of log positions. */
 export class PositionSet {
   #bits = new Uint8Array(1024)
 
@@ -19,29 +19,29 @@ export class PositionSet {
   }
 }
 
-type Act = Exclude<Removal, { kind: 'cancelled' }>
+type EffectiveRemoval = Exclude<Removal, { kind: 'cancelled' }>
 
-/** For which contents the log says that they went: two bits an entry, whatever was removed how often. */
-export class Coverage {
+/** Tracks which contents are covered by removal events, in two bits per entry. */
+export class RemovalCoverage {
   readonly #covered = { purged: new PositionSet(), erased: new PositionSet() }
   /**
-   * The acts of the newest removal, which alone can still be cancelled: removals come one after the other. Not in the sets yet:
-   * what an earlier one covers as well stays covered when this one is cancelled.
+   * The events of the newest removal, the only one that can still be cancelled. They are added to the bit
+   * sets later, so that a cancellation does not clear bits of earlier removals.
    */
-  #newest: { index: number; removal: Act }[] = []
+  #newest: { index: number; removal: EffectiveRemoval }[] = []
   readonly #from: number
   readonly #to: number
 
-  /** @param part the entries that are asked about: of no others a bit is held */
+  /** @param range the entries to track; others use no memory */
   constructor({ from, to }: { from: number; to: number } = { from: 0, to: Number.MAX_SAFE_INTEGER }) {
     this.#from = from
     this.#to = to
   }
 
-  /** In the order of the log, all of them before the first question. */
+  /** Add all removals in log order before calling `has`. */
   add(index: number, removal: Removal): void {
     if (removal.kind === 'cancelled') {
-      if (this.#newest.some((act) => act.index === removal.cancels)) this.#newest = []
+      if (this.#newest.some((event) => event.index === removal.cancels)) this.#newest = []
       return
     }
     if (!isSameRemoval(this.#newest[0]?.removal, removal)) this.#settle()
@@ -65,7 +65,9 @@ export class Coverage {
   }
 }
 
-/** Whether two acts are parts of one removal: an act names 500 contents at most. */
-export function isSameRemoval(before: Act | undefined, next: Act): boolean {
+/**
+ * Whether two events belong to one removal. A large one needs several, since each lists at most 500 contents.
+ */
+export function isSameRemoval(before: EffectiveRemoval | undefined, next: EffectiveRemoval): boolean {
   return before?.kind === 'erased' && next.kind === 'erased' && before.request === next.request
 }

@@ -1,94 +1,94 @@
 import type { Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import { createTurns, type TurnComponents, type Turns } from '../turns.ts'
-import { ERASED, PURGED, parseRemoval, type Removal } from './act.ts'
+import { createYielder, type Yielder, type YielderComponents } from '../yielder.ts'
 import { isSameRemoval } from './coverage.ts'
 import { formatRanges } from './positions.ts'
+import { ERASED, PURGED, parseRemoval, type Removal } from './removal-event.ts'
 
-/** Acts read at once. */
+/** Events per query. */
 const PAGE = 64
-const ACT_UNITS = 3
+const EVENT_UNITS = 3
 
-export interface RemovalComponents extends TurnComponents {
+export interface RemovalComponents extends YielderComponents {
   readonly log: AuditLog
   /** The log's own database. */
   readonly database: Database
 }
 
-/** A removal that was not cancelled, and the act that says so. */
-export interface RemovalAct {
+/** A removal that was not cancelled, with the position and time of its event. */
+export interface RemovalEvent {
   readonly index: number
   readonly at: Timestamp
   readonly removal: Exclude<Removal, { kind: 'cancelled' }>
 }
 
-/** What went, for people to read. */
+/** A summary of one removal event, for display. */
 export interface RemovalSummary {
-  /** The act. */
+  /** The index of the removal event. */
   readonly index: number
   readonly at: Timestamp
   readonly kind: 'purged' | 'erased'
-  /** `gdpr/sessions-eu`, or the entry that asked for it. */
+  /** The retention rule, such as `gdpr/sessions-eu`, or a reference to the erasure request. */
   readonly because: string
   readonly count: number
   readonly positions: string
-  /** Contents that can still be read although the act says that they went: the removal was interrupted. */
+  /** The number of listed contents that are still readable because the removal was interrupted. */
   readonly left: number
 }
 
 /**
- * Acts that say which contents went, oldest first, from entry `from` on. Acts that do not say it, or cannot be read, cover
- * nothing and are left out: verification names them.
+ * Yields removal events from index `from`, oldest first. Skips cancelled, malformed and unreadable ones;
+ * verification reports the latter two.
  */
-export async function* removalActs(
+export async function* removalEvents(
   { log, database }: { log: AuditLog; database: Database },
-  turns: Turns,
+  yielder: Yielder,
   from = 0,
-): AsyncGenerator<RemovalAct> {
+): AsyncGenerator<RemovalEvent> {
   const page = database
     .prepare(
       `SELECT idx FROM audit_contents WHERE action IN ('${PURGED}', '${ERASED}') AND idx >= ?
        ORDER BY idx LIMIT ${PAGE}`,
     )
     .pluck()
-  /** Those that a later act may still cancel. */
-  let newest: RemovalAct[] = []
+  /** Held back, because a later event may cancel them. */
+  let newest: RemovalEvent[] = []
   let next = from
   for (;;) {
     const indices = page.all(next) as number[]
     for (const index of indices) {
-      await turns.spend(ACT_UNITS)
+      await yielder.spend(EVENT_UNITS)
       const removal = read(log, index)
       next = index + 1
       if (removal?.removal.kind === 'cancelled') {
         const { cancels } = removal.removal
-        if (newest.some((act) => act.index === cancels)) newest = []
+        if (newest.some((event) => event.index === cancels)) newest = []
         continue
       }
       if (removal === undefined) continue
-      const act = { ...removal, removal: removal.removal }
-      if (!isSameRemoval(newest[0]?.removal, act.removal)) {
+      const event = { ...removal, removal: removal.removal }
+      if (!isSameRemoval(newest[0]?.removal, event.removal)) {
         yield* newest
         newest = []
       }
-      newest.push(act)
+      newest.push(event)
     }
     if (indices.length < PAGE) break
   }
   yield* newest
 }
 
-/** What went from the log, and the acts that say so, oldest first. */
+/** Lists all removals, oldest first. */
 export async function listRemovals(components: RemovalComponents): Promise<RemovalSummary[]> {
   const { log } = components
-  const turns = createTurns(components)
+  const yielder = createYielder(components)
   const found: RemovalSummary[] = []
-  for await (const { index, at, removal } of removalActs(components, turns)) {
+  for await (const { index, at, removal } of removalEvents(components, yielder)) {
     let left = 0
     for (const { first, last } of removal.ranges) {
       for (let position = first; position <= last; position++) {
-        await turns.spend(1)
+        await yielder.spend(1)
         if (isReadable(log, position)) left++
       }
     }

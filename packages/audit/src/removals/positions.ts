@@ -1,20 +1,20 @@
 import { AskeeError } from '@askee/core'
 
-/** Entries from `first` to `last`, both of them included. */
+/** An inclusive range of entry indexes. */
 export interface PositionRange {
   readonly first: number
   readonly last: number
 }
 
-/** Positions in one text at most: it fits into the content of an act, whatever they are. */
+/** Maximum positions per list, so that any list fits in an event's content. */
 export const MAX_POSITIONS = 500
 /** 500 numbers of 15 digits with their commas. */
 const MAX_TEXT = 16 * MAX_POSITIONS
 const TEXT = /^\d{1,15}(-\d{1,15})?(,\d{1,15}(-\d{1,15})?)*$/
 
 /**
- * `1-4,9` for 1, 2, 3, 4 and 9.
- * @param positions ascending, 1 to 500 of them
+ * Formats positions as ranges: 1, 2, 3, 4 and 9 become `1-4,9`.
+ * @param positions 1 to 500 indexes in ascending order
  */
 export function formatPositions(positions: readonly number[]): string {
   const ranges: { first: number; last: number }[] = []
@@ -26,13 +26,13 @@ export function formatPositions(positions: readonly number[]): string {
   return formatRanges(ranges)
 }
 
-/** The same of ranges that do not touch. */
+/** Formats ascending, non-adjacent ranges. */
 export function formatRanges(ranges: readonly PositionRange[]): string {
   return ranges.map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`)).join(',')
 }
 
 /**
- * What `formatPositions` wrote, and no other text of the same positions.
+ * Parses the output of `formatPositions`, rejecting any non-canonical form.
  * @throws AskeeError `audit/removal`
  */
 export function parsePositions(text: string): PositionRange[] {

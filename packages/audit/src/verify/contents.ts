@@ -1,12 +1,12 @@
 import { AskeeError, errorCode, errorText } from '@askee/core'
 import type { Vault } from '@askee/store'
 import { type LogEntry, parseContent } from '../entry.ts'
-import { placeOf } from '../log.ts'
-import { mayBe, parseRemoval } from '../removals/act.ts'
-import { Coverage, PositionSet } from '../removals/coverage.ts'
-import type { Finding, Findings } from './findings.ts'
+import { vaultLocationOf } from '../log.ts'
+import { PositionSet, RemovalCoverage } from '../removals/coverage.ts'
+import { isRemovable, parseRemoval } from '../removals/removal-event.ts'
+import type { Findings, VerificationFinding } from './findings.ts'
 
-/** A content as it stands on disk; null where there is none. */
+/** A content's columns, which are null if its row is missing. */
 export interface ContentRow {
   readonly subject: string | null
   readonly action: string | null
@@ -14,31 +14,31 @@ export interface ContentRow {
   readonly sealed: Uint8Array | null
 }
 
-/** Contents of a log. */
+/** The number of contents in each state. */
 export interface ContentCounts {
   readonly readable: number
-  /** An act of the log says that their key was destroyed. */
+  /** Covered by an erasure event. */
   readonly erased: number
-  /** An act of the log says that they were deleted. */
+  /** Covered by a purge event. */
   readonly purged: number
-  /** Changed, damaged, or gone although no act says so. */
+  /** Modified, damaged, or missing without a removal event. */
   readonly lost: number
 }
 
-const GONE = {
+const UNEXPLAINED = {
   purged: 'its content is gone, and no purge in the log says so',
   erased: 'the key of its content was destroyed, and no erasure in the log says so',
 }
 
 /**
- * The contents of a log against what their entries committed to. What cannot be read any more must be covered by an act
- * further on in the log that says that it went; four bits an entry are held for that.
+ * Verifies contents against their entries' commitments. Each unreadable content must be covered by a later
+ * removal event, which takes four bits per entry to track.
  */
-export class Contents {
+export class ContentVerifier {
   readonly #vault: Vault
   readonly #findings: Findings
-  readonly #coverage = new Coverage()
-  readonly #gone = { purged: new PositionSet(), erased: new PositionSet() }
+  readonly #coverage = new RemovalCoverage()
+  readonly #removed = { purged: new PositionSet(), erased: new PositionSet() }
   readonly #counts = { readable: 0, erased: 0, purged: 0, lost: 0 }
 
   constructor(vault: Vault, findings: Findings) {
@@ -56,11 +56,15 @@ export class Contents {
       return
     }
     if (action !== entry.action || at !== entry.at) {
-      this.#lose('audit/content-changed', index, 'its content is stored under a different action or time')
+      this.#reportLost(
+        'audit/content-changed',
+        index,
+        'its content is stored under a different action or time',
+      )
       return
     }
     try {
-      const content = this.#vault.open(subject, placeOf(index), Uint8Array.from(sealed))
+      const content = this.#vault.open(subject, vaultLocationOf(index), Uint8Array.from(sealed))
       const event = parseContent(content, entry)
       this.#counts.readable++
       const removal = parseRemoval(index, event)
@@ -71,27 +75,28 @@ export class Contents {
       if (code === 'store/erased') this.#missing('erased', index, entry.action)
       else if (code === 'audit/removal') this.#findings.at('audit/removal', index, errorText(error))
       else if (code === 'store/unknown-key') {
-        this.#lose('audit/content-missing', index, 'the key of its content is gone')
-      } else this.#lose('audit/content-changed', index, errorText(error))
+        this.#reportLost('audit/content-missing', index, 'the key of its content is gone')
+      } else this.#reportLost('audit/content-changed', index, errorText(error))
     }
   }
 
   #missing(kind: 'purged' | 'erased', index: number, action: string): void {
-    if (mayBe(kind, action)) this.#gone[kind].add(index)
-    else this.#lose('audit/content-missing', index, `its content is gone, and an ${action} always stays`)
+    if (isRemovable(kind, action)) this.#removed[kind].add(index)
+    else
+      this.#reportLost('audit/content-missing', index, `its content is gone, and an ${action} always stays`)
   }
 
-  #lose(code: Finding['code'], index: number, why: string): void {
+  #reportLost(code: VerificationFinding['code'], index: number, why: string): void {
     this.#counts.lost++
     this.#findings.at(code, index, why)
   }
 
-  /** Once the whole log was read: one step of this for each entry. */
-  judge(index: number): void {
+  /** Checks that a removed content has a removal event. Call it for each entry after reading the whole log. */
+  checkRemoved(index: number): void {
     for (const kind of ['purged', 'erased'] as const) {
-      if (!this.#gone[kind].has(index)) continue
+      if (!this.#removed[kind].has(index)) continue
       if (this.#coverage.has(kind, index)) this.#counts[kind]++
-      else this.#lose('audit/content-missing', index, GONE[kind])
+      else this.#reportLost('audit/content-missing', index, UNEXPLAINED[kind])
     }
   }
 }

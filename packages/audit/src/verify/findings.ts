@@ -1,5 +1,5 @@
-/** Something in a log that is not as it was written. */
-export interface Finding {
+/** An inconsistency that verification found in a log. */
+export interface VerificationFinding {
   readonly code:
     | 'audit/entry-changed'
     | 'audit/entry-missing'
@@ -14,63 +14,63 @@ export interface Finding {
     | 'audit/content-missing'
     | 'audit/content-foreign'
     | 'audit/removal'
-  /** First entry concerned, and the last. */
+  /** The inclusive range of affected entries. */
   readonly from: number
   readonly to: number
   readonly text: string
 }
 
-/** Findings told at most; a log that is changed all over needs no more of them. */
+/** Maximum number of findings that are listed. Further ones are only counted. */
 export const MAX_FINDINGS = 100
 
 interface Found {
-  readonly code: Finding['code']
+  readonly code: VerificationFinding['code']
   readonly from: number
   to: number
   readonly why: string
 }
 
-/** What was found: neighbours with the same fault are one finding, and no more than `MAX_FINDINGS` are held. */
+/** Collects up to `MAX_FINDINGS` findings, merging adjacent entries with the same fault. */
 export class Findings {
-  readonly #told: { found: Found; says: 'which' | 'all' }[] = []
-  readonly #last = new Map<Finding['code'], Found>()
+  readonly #listed: { found: Found; says: 'which' | 'all' }[] = []
+  readonly #last = new Map<VerificationFinding['code'], Found>()
   #count = 0
 
-  /** Findings in all, told or not. */
+  /** The total number of findings, including unlisted ones. */
   get count(): number {
     return this.#count
   }
 
-  has(code: Finding['code']): boolean {
+  has(code: VerificationFinding['code']): boolean {
     return this.#last.has(code)
   }
 
-  /** Of one entry; the text names it. */
-  at(code: Finding['code'], index: number, why: string): void {
+  /** Reports a fault of one entry. The entry's index is prefixed to the text. */
+  at(code: VerificationFinding['code'], index: number, why: string): void {
     const last = this.#last.get(code)
     if (last?.why === why && last.to === index - 1) last.to = index
     else this.#add({ code, from: index, to: index, why }, 'which')
   }
 
-  /** Of a part of the log; the text says all. */
-  over(code: Finding['code'], from: number, to: number, text: string): void {
+  /** Reports a fault of a range, with the text as given. */
+  over(code: VerificationFinding['code'], from: number, to: number, text: string): void {
     this.#add({ code, from, to, why: text }, 'all')
   }
 
   #add(found: Found, says: 'which' | 'all'): void {
     this.#count++
     this.#last.set(found.code, found)
-    if (this.#told.length < MAX_FINDINGS) this.#told.push({ found, says })
+    if (this.#listed.length < MAX_FINDINGS) this.#listed.push({ found, says })
   }
 
-  list(): Finding[] {
-    return this.#told.map(({ found: { why, ...where }, says }) => ({
+  list(): VerificationFinding[] {
+    return this.#listed.map(({ found: { why, ...where }, says }) => ({
       ...where,
-      text: says === 'all' ? why : `${named(where)}: ${why}`,
+      text: says === 'all' ? why : `${formatRange(where)}: ${why}`,
     }))
   }
 }
 
-function named({ from, to }: { from: number; to: number }): string {
+function formatRange({ from, to }: { from: number; to: number }): string {
   return from === to ? `entry ${from}` : `entries ${from} to ${to}`
 }

@@ -2,15 +2,17 @@ import { bytesEqual, errorText, type NodeId, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { Frontier } from '../frontier.ts'
 import { openSeal, type Seal } from '../own/seals.ts'
-import { SIGNATURE_UNITS } from '../turns.ts'
+import { SIGNATURE_UNITS } from '../yielder.ts'
 import type { Findings } from './findings.ts'
 
-/** How far the log is proven to be what it was. */
+/** The prefix of the log that seals prove unchanged. */
 export interface SealedPart {
   readonly size: number
-  /** Null when nothing is. */
+  /** The time of the last seal in the chain, or null if there is none. */
   readonly at: Timestamp | null
-  /** The key that had to seal next. Is it not the one of today, then it was void, or the log was written anew from here on. */
+  /**
+   * The key due to seal next. If it is not the active key, it was revoked or the log was rewritten from here.
+   */
   readonly next: string
 }
 
@@ -19,14 +21,14 @@ interface Row {
   readonly statement: Uint8Array
 }
 
-/** The seals of the audit keys, each compared with the root that the log has at its size. */
-export class Seals {
+/** Compares each seal with the tree's root as verification reaches its size. */
+export class SealVerifier {
   readonly #origin: NodeId
   readonly #findings: Findings
-  /** One a day; the newest first. */
+  /** Seals not yet checked, newest first. There is one per day. */
   readonly #waiting: Row[]
   readonly #good: Seal[] = []
-  /** Up to here the log is what was sealed. */
+  /** The largest size at which the log matched a seal. */
   #trusted = 0
 
   constructor(database: Database, origin: NodeId, findings: Findings) {
@@ -41,8 +43,8 @@ export class Seals {
   }
 
   /**
-   * Compares what was sealed at the size that the tree has now.
-   * @returns what it cost, in units of a turn
+   * Compares the seals at the tree's current size.
+   * @returns the cost in yielder units
    */
   check(tree: Frontier): number {
     let units = 0
@@ -54,7 +56,7 @@ export class Seals {
     return units
   }
 
-  /** What was sealed of entries that are not there; the last call. */
+  /** Reports seals beyond the end of the log. Call it last. */
   end(tree: Frontier): void {
     const [last] = this.#waiting
     if (last === undefined) return
@@ -66,7 +68,7 @@ export class Seals {
     )
   }
 
-  /** What the key sealed, and those that follow from it without a gap. A key that sealed nothing, and that none names, is a finding. */
+  /** Follows the unbroken chain of seals from a key. Reports a key that appears in no seal. */
   since(key: string): SealedPart {
     const first = this.#good.findIndex((seal) => seal.key === key)
     if (first < 0) {
@@ -77,7 +79,8 @@ export class Seals {
       return { size: 0, at: null, next: key }
     }
     let last = this.#good[first] as Seal
-    // Ended after it sealed and before the next key was kept, the agent has it seal again and name another one.
+    // After a crash between sealing and storing the next key, the same key seals again and names another
+    // successor.
     for (const seal of this.#good.slice(first + 1)) if ([last.next, last.key].includes(seal.key)) last = seal
     return { size: last.size, at: last.at, next: last.next }
   }

@@ -2,13 +2,13 @@ import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 
 const DAY: Milliseconds = 86_400_000
 
-/** A node that was watched over at least this time keeps its place against every stranger. */
-export const TENURE: Milliseconds = DAY
+/** A node witnessed for at least this long cannot be evicted by an unknown peer. */
+export const ESTABLISHED_AFTER: Milliseconds = DAY
 
-/** A node whose logs are watched here. */
-export interface Tenant {
+/** A node whose logs this node witnesses. */
+export interface WitnessedNode {
   readonly node: NodeId
-  /** First and last time that a checkpoint of it was cosigned here. */
+  /** When this node first and last cosigned one of its checkpoints. */
   readonly first: Timestamp
   readonly last: Timestamp
 }
@@ -18,33 +18,35 @@ export type Admission =
   | { readonly state: 'refused' }
 
 /**
- * Whether a new node's log finds a place, and whose it takes. Node ids cost nothing and are always connected when they ask, so
- * neither being there nor being the newest earns anything:
- * - Who has a live consent here, or is connected now, is never put out (`isProtected`).
- * - A stranger takes the place only of a node that was watched for less than `TENURE`, the shortest watched first: floods of
- *   new ids put out one another.
- * - Who has a live consent (`newcomer` `consented`) takes the place of any that is not protected, the shortest watched first.
+ * Decides whether to witness a new node, and which node to evict for it. Ids are free and every applicant is
+ * connected, so neither fact earns a slot.
+ * - Nodes with a live consent or a connection are never evicted (`isProtected`).
+ * - An unknown peer evicts only nodes witnessed for less than `ESTABLISHED_AFTER`, so a flood of ids evicts
+ *   itself.
+ * - A node with a live consent evicts any unprotected node.
+ *
+ * The node witnessed for the shortest time is evicted first.
  */
 export function admit(
-  tenants: readonly Tenant[],
+  entries: readonly WitnessedNode[],
   newcomer: 'stranger' | 'consented',
   limit: number,
   isProtected: (node: NodeId) => boolean,
 ): Admission {
-  if (tenants.length < limit) return { state: 'admitted', evict: null }
-  let victim: Tenant | undefined
-  for (const tenant of tenants) {
-    if (isProtected(tenant.node)) continue
-    if (newcomer === 'stranger' && tenureOf(tenant) >= TENURE) continue
-    if (victim === undefined || isLess(tenant, victim)) victim = tenant
+  if (entries.length < limit) return { state: 'admitted', evict: null }
+  let victim: WitnessedNode | undefined
+  for (const entry of entries) {
+    if (isProtected(entry.node)) continue
+    if (newcomer === 'stranger' && witnessedFor(entry) >= ESTABLISHED_AFTER) continue
+    if (victim === undefined || evictsBefore(entry, victim)) victim = entry
   }
   return victim === undefined ? { state: 'refused' } : { state: 'admitted', evict: victim.node }
 }
 
-function tenureOf({ first, last }: Tenant): Milliseconds {
+function witnessedFor({ first, last }: WitnessedNode): Milliseconds {
   return last - first
 }
 
-function isLess(a: Tenant, b: Tenant): boolean {
-  return tenureOf(a) === tenureOf(b) ? a.last < b.last : tenureOf(a) < tenureOf(b)
+function evictsBefore(a: WitnessedNode, b: WitnessedNode): boolean {
+  return witnessedFor(a) === witnessedFor(b) ? a.last < b.last : witnessedFor(a) < witnessedFor(b)
 }

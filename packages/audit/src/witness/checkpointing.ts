@@ -15,37 +15,45 @@ import type { Identity } from '@askee/keys'
 import type { Database } from '@askee/store'
 import { openCheckpoint, type SignedCheckpoint, signCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
-import type { Beginnings } from '../own/beginnings.ts'
-import { Checkpoints, type NoteRow } from '../own/checkpoints.ts'
-import type { Standing } from '../own/standing.ts'
-import { storeLines } from '../own/stores.ts'
+import { CheckpointTable, type NoteRow } from '../own/checkpoint-table.ts'
+import type { LogHealth } from '../own/log-health.ts'
+import type { LogStartStore } from '../own/log-start-store.ts'
+import { storeFingerprintLines } from '../own/store-fingerprints.ts'
 import { signClaim } from './claim.ts'
-import type { Inquiry } from './inquiry.ts'
-import { MAX_WITNESS_BYTES, WITNESS_PROTOCOL, type WitnessAnswer, witnessAnswerSchema } from './protocol.ts'
+import {
+  MAX_WITNESS_BYTES,
+  WITNESS_PROTOCOL,
+  type WitnessResponse,
+  witnessResponseSchema,
+} from './protocol.ts'
+import type { RollbackDetector } from './rollback-detector.ts'
 
-/** A new checkpoint at most so often, and only when there is something new. */
+/** Minimum interval between checkpoints. None is signed if the log has not grown. */
 const SIGN_PERIOD_MS = 1_000
-/** Others are asked less often: they are the persons' machines. */
+/** Witnesses are contacted less often, because they are volunteers' machines. */
 const COSIGN_PERIOD_MS = 10_000
 const PRUNE_PERIOD_MS = 3_600_000
-/** One may be away and one may be the owner's friend. */
+/** Target number of cosignatures: one witness may be offline, and one may collude with the owner. */
 const WITNESSES = 3
-/** Asked in one round at most, while too few have answered. */
+/** Maximum number of peers contacted in one round. */
 const ASKED_PER_ROUND = 8
 
 export interface CheckpointingComponents {
   readonly log: AuditLog
   /** The log's own database. */
   readonly database: Database
-  readonly beginnings: Beginnings
-  readonly standing: Standing
-  readonly inquiry: Inquiry
+  /** The start records of this node's logs. */
+  readonly beginnings: LogStartStore
+  /** Tracks alarms about this node's log. */
+  readonly standing: LogHealth
+  /** Checks a peer's stored checkpoints before it is asked to cosign. */
+  readonly inquiry: RollbackDetector
   readonly identity: Identity
   readonly mesh: Mesh
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  /** Sealed databases whose fingerprints are signed along: who puts an old copy back must also make the witnesses forget. */
+  /** Encrypted databases whose fingerprints are signed too, so that witnesses can reveal their rollback. */
   readonly stores?: readonly Database[]
 }
 
@@ -55,24 +63,24 @@ export interface CheckpointingInit {
   readonly witnesses?: number
 }
 
-/** Signs the log's state and has others cosign it. */
+/** Periodically signs checkpoints of the log and collects cosignatures. */
 export interface Checkpointing extends Startable {
-  /** The newest checkpoint with the cosignatures it has so far. */
+  /** The newest checkpoint, with its cosignatures so far. */
   latest(): SignedCheckpoint | undefined
-  /** The newest checkpoint of this log that another node cosigned: what is after it nobody else has seen. */
+  /** The active log's newest cosigned checkpoint. No witness has seen later entries. */
   cosigned(): SignedCheckpoint | undefined
-  /** The newest checkpoint of at least `size` entries that somebody cosigned, else the newest at all. */
+  /** The newest checkpoint of at least `size` entries, preferring cosigned ones. */
   covering(size: number): SignedCheckpoint | undefined
   /**
-   * A checkpoint of all that is written, now.
-   * @throws AskeeError with the code of the alarm while one is open: a second root of a size that a witness holds would convict an
-   * innocent node
+   * Signs a checkpoint of the whole log now.
+   * @throws AskeeError with an open alarm's code, because signing a second root for a witnessed size would
+   * incriminate an honest node
    */
   sign(): SignedCheckpoint
   /**
-   * Asks witnesses until enough have cosigned the newest checkpoint; nobody while an alarm is open: a history that others
-   * contradict must not be spread, and an innocent node must not convict itself.
-   * @returns how many have
+   * Requests cosignatures of the newest checkpoint until there are enough. Does nothing while an alarm is
+   * open, so that an honest node neither spreads a disputed history nor incriminates itself.
+   * @returns the number of cosignatures
    */
   cosign(signal?: AbortSignal): Promise<number>
 }
@@ -87,9 +95,9 @@ export function createCheckpointing(
 class LogCheckpointing implements Checkpointing {
   readonly #components: CheckpointingComponents
   readonly #init: CheckpointingInit
-  readonly #checkpoints: Checkpoints
-  /** Asked since the start what they keep, with an answer that fits. */
-  readonly #judged = new Set<NodeId>()
+  readonly #checkpoints: CheckpointTable
+  /** Peers whose stored checkpoints were found consistent since startup. */
+  readonly #checkedPeers = new Set<NodeId>()
   #cancels: (() => void)[] = []
   #round: Promise<number> | undefined
   readonly #stopped = new AbortController()
@@ -97,7 +105,7 @@ class LogCheckpointing implements Checkpointing {
   constructor(components: CheckpointingComponents, init: CheckpointingInit) {
     this.#components = components
     this.#init = init
-    this.#checkpoints = new Checkpoints(components.database)
+    this.#checkpoints = new CheckpointTable(components.database)
   }
 
   async start(): Promise<void> {
@@ -149,69 +157,70 @@ class LogCheckpointing implements Checkpointing {
     if (newest?.size === size) return openCheckpoint(newest.note)
     this.#components.standing.assertGood()
     const { log: name } = beginnings.current()
-    const extensions = storeLines(stores)
+    const extensions = storeFingerprintLines(stores)
     const note = signCheckpoint(identity, { log: name, size, root: log.root(), extensions })
     this.#checkpoints.add(size, clock.now(), note)
     return openCheckpoint(note)
   }
 
   cosign(signal?: AbortSignal): Promise<number> {
-    this.#round ??= this.#ask(signal).finally(() => {
+    this.#round ??= this.#collectCosignatures(signal).finally(() => {
       this.#round = undefined
     })
     return this.#round
   }
 
-  async #ask(signal: AbortSignal | undefined): Promise<number> {
+  async #collectCosignatures(signal: AbortSignal | undefined): Promise<number> {
     const { mesh, logger, standing, beginnings } = this.#components
     const newest = this.#checkpoints.newest()
     if (newest === undefined || standing.isHeld()) return 0
-    // A log began and is not signed yet: the one before is over.
+    // A new log has started but has no checkpoint yet, and the previous one has ended.
     if (openCheckpoint(newest.note).log !== beginnings.current().log) return 0
     const wanted = this.#init.witnesses ?? WITNESSES
-    const held = new Set(this.#checkpoints.witnessesOf(newest.size))
-    // Those asked before first: what they keep reaches farther back.
+    const cosigners = new Set(this.#checkpoints.witnessesOf(newest.size))
+    // Prefer earlier witnesses, because their records reach further back.
     const known = new Set(this.#checkpoints.recentWitnesses())
-    const peers = mesh.peers().filter((peer) => !held.has(peer))
+    const peers = mesh.peers().filter((peer) => !cosigners.has(peer))
     const order = [...peers.filter((peer) => known.has(peer)), ...peers.filter((peer) => !known.has(peer))]
     for (const peer of order.slice(0, ASKED_PER_ROUND)) {
-      if (held.size >= wanted || signal?.aborted) break
+      if (cosigners.size >= wanted || signal?.aborted) break
       try {
-        if (await this.#askOne(peer, newest, signal)) held.add(peer)
+        if (await this.#cosignWith(peer, newest, signal)) cosigners.add(peer)
       } catch (error) {
         logger.debug({ peer, error: errorText(error) }, 'a witness did not cosign')
       }
       if (standing.isHeld()) return 0
     }
-    return held.size
+    return cosigners.size
   }
 
-  async #askOne(peer: NodeId, newest: NoteRow, signal: AbortSignal | undefined): Promise<boolean> {
+  async #cosignWith(peer: NodeId, newest: NoteRow, signal: AbortSignal | undefined): Promise<boolean> {
     const { standing, inquiry, beginnings } = this.#components
-    // Before it is shown anything: what an innocent owner signs on a log that was rolled back would speak against him.
-    if (!this.#judged.has(peer)) {
+    // Check for a rollback first: a checkpoint of a rolled-back log would be evidence against its honest
+    // owner.
+    if (!this.#checkedPeers.has(peer)) {
       if (!(await inquiry.ask(peer, signal))) return false
-      this.#judged.add(peer)
+      this.#checkedPeers.add(peer)
     }
-    let answer = await this.#request(peer, newest, this.#checkpoints.lastCosignedBy(peer), signal)
-    if (answer.state === 'unknown') answer = await this.#request(peer, newest, 0, signal)
-    if (answer.state === 'known') {
-      if (!standing.judge(answer.note, peer)) return false
-      const { log } = openCheckpoint(answer.note)
+    let response = await this.#request(peer, newest, this.#checkpoints.lastCosignedBy(peer), signal)
+    if (response.state === 'unknown') response = await this.#request(peer, newest, 0, signal)
+    if (response.state === 'known') {
+      if (!standing.judge(response.note, peer)) return false
+      const { log } = openCheckpoint(response.note)
       if (log !== beginnings.current().log) {
-        // It still watches one of before, older than the newest that the statement names.
-        answer = await this.#request(peer, newest, 0, signal, beginnings.naming(log))
+        // The witness still tracks a former log that the current start record does not list.
+        response = await this.#request(peer, newest, 0, signal, beginnings.naming(log))
       } else {
-        if (answer.size > newest.size) return false
-        answer = await this.#request(peer, newest, answer.size, signal)
+        if (response.size > newest.size) return false
+        response = await this.#request(peer, newest, response.size, signal)
       }
     }
-    if (answer.state !== 'cosigned') return false
-    const { cosignatures } = openCheckpoint(newest.note + answer.line)
+    if (response.state !== 'cosigned') return false
+    const { cosignatures } = openCheckpoint(newest.note + response.line)
     if (!cosignatures.some(({ witness }) => witness === peer)) {
       throw new AskeeError('audit/cosignature', `${peer} sent an invalid cosignature`)
     }
-    this.#checkpoints.addCosignature(newest.size, peer, answer.line)
+    this.#checkpoints.addCosignature(newest.size, peer, response.line)
     return true
   }
 
@@ -221,7 +230,7 @@ class LogCheckpointing implements Checkpointing {
     known: number,
     signal: AbortSignal | undefined,
     statement?: Uint8Array,
-  ): Promise<WitnessAnswer> {
+  ): Promise<WitnessResponse> {
     const { mesh, log, identity, beginnings } = this.#components
     const from = Math.min(known, size)
     const claim = signClaim(identity, {
@@ -235,7 +244,7 @@ class LogCheckpointing implements Checkpointing {
       maxResponseBytes: MAX_WITNESS_BYTES,
       ...(signal === undefined ? {} : { signal }),
     })
-    return decode(bytes, witnessAnswerSchema, MAX_WITNESS_BYTES)
+    return decode(bytes, witnessResponseSchema, MAX_WITNESS_BYTES)
   }
 
   #signNew(): void {
@@ -248,11 +257,14 @@ class LogCheckpointing implements Checkpointing {
     if (pruned > 0) logger.debug({ pruned }, 'superfluous checkpoints deleted')
   }
 
-  /** A full disk, for instance: what a timer throws would end the agent. The next period tries again. */
-  #guarded(what: string, act: () => void): () => void {
+  /**
+   * Logs errors such as a full disk, which would crash the agent if a timer threw them. The next period
+   * retries.
+   */
+  #guarded(what: string, action: () => void): () => void {
     return () => {
       try {
-        act()
+        action()
       } catch (error) {
         this.#components.logger.error({ error: errorText(error) }, what)
       }

@@ -6,8 +6,8 @@ import { type Hash, MAX_PROOF_HASHES } from '../merkle.ts'
 
 const DOMAIN = 'askee/audit/growth/1'
 /**
- * Largest note that a witness looks at and keeps: a checkpoint with some twenty signatures. Each is verified, and each log has
- * its place on the witness's disk, so a stranger must not choose how large that is.
+ * Maximum size of a note that a witness accepts, enough for about twenty signatures. It bounds the
+ * verification work and disk space that a peer can cause.
  */
 export const MAX_WITNESSED_CHARACTERS = 4_096
 export const MAX_CLAIM_BYTES = 8 * 1024
@@ -16,17 +16,17 @@ const hash = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength === 32,
 
 const claimSchema = z.strictObject({
   note: z.string().max(MAX_WITNESSED_CHARACTERS),
-  /** The size that the witness is thought to know; 0 when none. */
+  /** The size that the witness is assumed to know, or 0. */
   from: z.int().min(0),
   /** The log's root at that size. */
   root: hash,
-  /** That the log of `from` entries is the beginning of this one. */
+  /** Consistency proof from size `from` to this checkpoint. */
   proof: z.array(hash).max(MAX_PROOF_HASHES),
 })
 
 /**
- * A log's owner says that a checkpoint grew from an earlier state, with the proof, and signs the whole. Were only the note
- * signed, a proof that fails would prove nothing against anybody: whoever passed it on could have spoilt it.
+ * A signed claim that a checkpoint extends an earlier state, including the proof. If only the checkpoint were
+ * signed, an invalid proof would not incriminate the owner: anyone relaying it could have altered it.
  */
 export interface GrowthClaim {
   readonly checkpoint: SignedCheckpoint

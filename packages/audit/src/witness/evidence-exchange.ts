@@ -10,20 +10,21 @@ import {
   type Startable,
   type Timers,
 } from '@askee/core'
-import { type Evidence, evidenceDigest, MAX_EVIDENCE_BYTES, openEvidence } from './evidence.ts'
-import type { EvidenceBook } from './evidence-book.ts'
-import { EVIDENCE_LIMITS, EVIDENCE_PROTOCOL, evidenceAnswerSchema } from './protocol.ts'
+import { evidenceDigest, type ForkEvidence, MAX_EVIDENCE_BYTES, openEvidence } from './evidence.ts'
+import type { EvidenceStore } from './evidence-store.ts'
+import { EVIDENCE_LIMITS, EVIDENCE_PROTOCOL, evidenceResponseSchema } from './protocol.ts'
 
-/** Proofs told to a peer that connects; the newest concern the most. */
-const TOLD_AT_ONCE = 8
-/** Whom nothing could be told, a node that has only just started perhaps, is told after this. */
+/** The number of newest proofs sent to a peer when it connects. */
+const PROOFS_PER_PEER = 8
+/** Retry interval for peers that did not accept a proof, perhaps because they were starting. */
 const RETRY_MS = 30_000
-/** Pairs of peer and proof remembered as told. */
-const MAX_TOLD = 10_000
+/** Maximum number of remembered pairs of peer and sent proof. */
+const MAX_SENT = 10_000
 
 export interface EvidenceExchangeComponents {
   readonly mesh: Mesh
-  readonly book: EvidenceBook
+  /** Stores received evidence and supplies the evidence to send. */
+  readonly book: EvidenceStore
   readonly timers: Timers
   readonly logger: Logger
 }
@@ -33,29 +34,29 @@ export interface EvidenceExchangeInit {
 }
 
 /**
- * Tells connected peers, the log's owner among them, of every proof that a log has two histories, and takes theirs: verified from its bytes alone, and never
- * on anybody's word. What is new here is told on, so that it reaches the log's other witnesses.
+ * Exchanges fork evidence with connected peers, including the log's owner. Received evidence is verified from
+ * its bytes alone, and forwarded if new so that it reaches the log's other witnesses.
  */
 export function createEvidenceExchange(
   { mesh, book, timers, logger }: EvidenceExchangeComponents,
   { retryPeriod = RETRY_MS }: EvidenceExchangeInit = {},
 ): Startable {
-  const told = new Set<string>()
+  const sent = new Set<string>()
   const cleanup: (() => void)[] = []
   const stopping = new AbortController()
   const running = new Set<Promise<void>>()
 
-  const tell = async (peer: NodeId, evidence: Evidence): Promise<void> => {
+  const send = async (peer: NodeId, evidence: ForkEvidence): Promise<void> => {
     const key = `${peer}/${evidenceDigest(evidence)}`
-    if (told.has(key)) return
-    if (told.size >= MAX_TOLD) told.clear()
-    told.add(key)
+    if (sent.has(key)) return
+    if (sent.size >= MAX_SENT) sent.clear()
+    sent.add(key)
     try {
       const { signal } = stopping
       const bytes = await mesh.request(peer, EVIDENCE_PROTOCOL, evidence.bytes, { signal })
-      decode(bytes, evidenceAnswerSchema, EVIDENCE_LIMITS.maxResponseBytes)
+      decode(bytes, evidenceResponseSchema, EVIDENCE_LIMITS.maxResponseBytes)
     } catch (error) {
-      told.delete(key)
+      sent.delete(key)
       logger.debug({ peer, error: errorText(error) }, 'a peer did not accept evidence')
     }
   }
@@ -65,9 +66,9 @@ export function createEvidenceExchange(
       .finally(() => running.delete(done))
     running.add(done)
   }
-  const tellAll = async (peers: readonly NodeId[]): Promise<void> => {
-    const newest = peers.length === 0 ? [] : book.list(TOLD_AT_ONCE)
-    for (const evidence of newest) for (const peer of peers) await tell(peer, evidence)
+  const sendNewest = async (peers: readonly NodeId[]): Promise<void> => {
+    const newest = peers.length === 0 ? [] : book.list(PROOFS_PER_PEER)
+    for (const evidence of newest) for (const peer of peers) await send(peer, evidence)
   }
 
   return {
@@ -80,14 +81,14 @@ export function createEvidenceExchange(
           return encode({ state: book.add(openEvidence(body), from) })
         }),
         book.onNew((evidence) => {
-          for (const peer of mesh.peers()) if (peer !== evidence.source) track(tell(peer, evidence))
+          for (const peer of mesh.peers()) if (peer !== evidence.source) track(send(peer, evidence))
         }),
         mesh.onPeer((peer, state) => {
-          if (state === 'connected') track(tellAll([peer]))
+          if (state === 'connected') track(sendNewest([peer]))
         }),
-        timers.every(retryPeriod, () => track(tellAll(mesh.peers()))),
+        timers.every(retryPeriod, () => track(sendNewest(mesh.peers()))),
       )
-      track(tellAll(mesh.peers()))
+      track(sendNewest(mesh.peers()))
     },
     async stop() {
       for (const clean of cleanup.splice(0)) clean()

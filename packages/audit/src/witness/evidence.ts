@@ -5,14 +5,14 @@ import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
 import { verifyConsistency } from '../merkle.ts'
 import { type GrowthClaim, MAX_CLAIM_BYTES, MAX_WITNESSED_CHARACTERS, openClaim } from './claim.ts'
 
-/** Two documents with their envelope. */
+/** Enough for two documents and their envelope. */
 export const MAX_EVIDENCE_BYTES = 16 * 1024
 
 const note = z.string().max(MAX_WITNESSED_CHARACTERS)
 const evidenceSchema = z.discriminatedUnion('kind', [
-  /** Two roots of one size. */
+  /** Two different roots for one size. */
   z.strictObject({ v: z.literal(1), kind: z.literal('fork'), kept: note, received: note }),
-  /** A growth from `kept` that the owner claimed, and that is none. */
+  /** A signed but invalid claim to extend the checkpoint `kept`. */
   z.strictObject({
     v: z.literal(1),
     kind: z.literal('false-growth'),
@@ -22,12 +22,12 @@ const evidenceSchema = z.discriminatedUnion('kind', [
 ])
 
 /**
- * That the owner of a log signed two histories of it. Everything in it is signed by that owner, so it convinces whoever holds
- * just these bytes, and nobody can make it of an honest log.
+ * Proof that a log's owner signed two histories of it. The owner signed every part, so anyone can verify it
+ * from its bytes, and it cannot be built from an honest log.
  */
-export interface Evidence {
+export interface ForkEvidence {
   readonly node: NodeId
-  /** Which of the node's logs. */
+  /** The name of the forked log. */
   readonly log: string
   readonly kind: 'fork' | 'false-growth'
   readonly text: string
@@ -35,41 +35,41 @@ export interface Evidence {
 }
 
 /** SHA-256 of the evidence, hexadecimal. */
-export function evidenceDigest({ bytes }: Evidence): string {
+export function evidenceDigest({ bytes }: ForkEvidence): string {
   return toHex(new Uint8Array(createHash('sha256').update(bytes).digest()))
 }
 
 /**
- * What a claim proves against its owner, beside a note that was kept of the same log; undefined when it proves nothing: a log
- * that grew, or a claim that speaks of another size.
- * @param kept the note that was kept
+ * Builds evidence if a claim contradicts a stored checkpoint of the same log. Returns undefined if the claim
+ * is consistent or starts from another size.
+ * @param kept the stored checkpoint, as a note
  */
-export function contradiction(kept: string, claim: GrowthClaim): Evidence | undefined {
+export function findContradiction(kept: string, claim: GrowthClaim): ForkEvidence | undefined {
   const before = openCheckpoint(kept)
   const { checkpoint } = claim
   if (before.origin !== checkpoint.origin || before.log !== checkpoint.log) return undefined
   if (isFork(before, checkpoint)) {
-    return found(before, 'fork', encode({ v: 1, kind: 'fork', kept, received: checkpoint.note }))
+    return evidenceOf(before, 'fork', encode({ v: 1, kind: 'fork', kept, received: checkpoint.note }))
   }
-  if (!isFalse(before, claim)) return undefined
-  return found(before, 'false-growth', encode({ v: 1, kind: 'false-growth', kept, claim: claim.bytes }))
+  if (!isFalseClaim(before, claim)) return undefined
+  return evidenceOf(before, 'false-growth', encode({ v: 1, kind: 'false-growth', kept, claim: claim.bytes }))
 }
 
 /**
  * Verifies evidence from its bytes alone.
- * @throws AskeeError `audit/evidence` when it does not prove what it says
+ * @throws AskeeError `audit/evidence` if it is invalid
  */
-export function openEvidence(bytes: Uint8Array): Evidence {
-  const { document, kept, received, claim } = parsed(bytes)
+export function openEvidence(bytes: Uint8Array): ForkEvidence {
+  const { document, kept, received, claim } = parseEvidence(bytes)
   if (kept.origin !== received.origin || kept.log !== received.log) {
-    throw nothing('the two checkpoints belong to different logs')
+    throw invalidEvidence('the two checkpoints belong to different logs')
   }
-  const proves = claim === undefined ? isFork(kept, received) : isFalse(kept, claim)
-  if (!proves) throw nothing('the two documents do not contradict each other')
-  return found(kept, document.kind, bytes)
+  const proves = claim === undefined ? isFork(kept, received) : isFalseClaim(kept, claim)
+  if (!proves) throw invalidEvidence('the two documents do not contradict each other')
+  return evidenceOf(kept, document.kind, bytes)
 }
 
-function parsed(bytes: Uint8Array) {
+function parseEvidence(bytes: Uint8Array) {
   try {
     const document = decode(bytes, evidenceSchema, MAX_EVIDENCE_BYTES)
     const kept = openCheckpoint(document.kept)
@@ -87,14 +87,21 @@ function isFork(a: SignedCheckpoint, b: SignedCheckpoint): boolean {
   return a.size === b.size && !bytesEqual(a.root, b.root)
 }
 
-/** The owner signed another root for the size of the kept note, or a proof that does not lead from it to the new one. */
-function isFalse(kept: SignedCheckpoint, { from, root, proof, checkpoint }: GrowthClaim): boolean {
+/**
+ * Whether the claim has another root for the stored checkpoint's size, or an invalid consistency proof from
+ * it.
+ */
+function isFalseClaim(kept: SignedCheckpoint, { from, root, proof, checkpoint }: GrowthClaim): boolean {
   if (from !== kept.size) return false
   if (!bytesEqual(root, kept.root)) return true
   return !verifyConsistency(kept.size, kept.root, checkpoint.size, checkpoint.root, proof)
 }
 
-function found({ origin, log, size }: SignedCheckpoint, kind: Evidence['kind'], bytes: Uint8Array): Evidence {
+function evidenceOf(
+  { origin, log, size }: SignedCheckpoint,
+  kind: ForkEvidence['kind'],
+  bytes: Uint8Array,
+): ForkEvidence {
   const text =
     kind === 'fork'
       ? `two histories of ${size} entries were signed`
@@ -102,6 +109,6 @@ function found({ origin, log, size }: SignedCheckpoint, kind: Evidence['kind'], 
   return { node: origin, log, kind, text, bytes }
 }
 
-function nothing(why: string): AskeeError {
+function invalidEvidence(why: string): AskeeError {
   return new AskeeError('audit/evidence', `this proves nothing: ${why}`)
 }

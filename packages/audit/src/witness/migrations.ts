@@ -8,7 +8,7 @@ export const WITNESS_MIGRATIONS: readonly Migration[] = [
       CREATE TABLE witnessed (
         origin TEXT PRIMARY KEY, size INTEGER NOT NULL, root BLOB NOT NULL, note TEXT NOT NULL, at INTEGER NOT NULL
       ) STRICT;
-      -- what was signed and does not grow from it
+      -- signed checkpoints that do not extend it
       CREATE TABLE contradictions (
         origin TEXT NOT NULL, kept TEXT NOT NULL, received TEXT NOT NULL, at INTEGER NOT NULL
       ) STRICT;
@@ -18,11 +18,11 @@ export const WITNESS_MIGRATIONS: readonly Migration[] = [
   {
     version: 2,
     sql: `
-      -- the last checkpoint cosigned of each log of a node, and the owner's statement that it began
+      -- the last checkpoint cosigned of each log of a node, and the log's start record
       CREATE TABLE witnessed_logs (
         node TEXT NOT NULL, log TEXT NOT NULL, size INTEGER NOT NULL, root BLOB NOT NULL, note TEXT NOT NULL,
         beginning BLOB, first INTEGER NOT NULL, last INTEGER NOT NULL,
-        ended INTEGER, -- since when a newer log of the node says that this one is over
+        ended INTEGER, -- when a newer log of the node ended this one
         PRIMARY KEY (node, log)
       ) STRICT, WITHOUT ROWID;
       INSERT INTO witnessed_logs SELECT origin, '', size, root, note, NULL, at, at, NULL FROM witnessed;
@@ -38,7 +38,7 @@ export const WITNESS_MIGRATIONS: readonly Migration[] = [
   {
     version: 3,
     sql: `
-      -- whether the audit log says so as well, or need not
+      -- whether it is recorded in the audit log, or need not be
       ALTER TABLE evidence ADD COLUMN told INTEGER NOT NULL DEFAULT 1;
     `,
   },

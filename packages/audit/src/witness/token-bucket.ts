@@ -1,6 +1,6 @@
 import type { Clock } from '@askee/core'
 
-/** So many at once, and then so many a second, over whatever asks for them together. */
+/** A token bucket. The returned function takes one token and reports whether there was one. */
 export function tokenBucket(
   clock: Clock,
   { burst, perSecond }: { burst: number; perSecond: number },

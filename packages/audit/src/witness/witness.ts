@@ -14,60 +14,65 @@ import {
 import type { Database } from '@askee/store'
 import { cosign, type NoteSigner, type SignedCheckpoint } from '../checkpoint.ts'
 import { verifyConsistency } from '../merkle.ts'
-import { type Beginning, openBeginning } from '../own/beginning.ts'
-import { admit, TENURE } from './admission.ts'
+import { type LogStartRecord, openLogStartRecord } from '../own/log-start-record.ts'
+import { admit, ESTABLISHED_AFTER } from './admission.ts'
 import { type GrowthClaim, openClaim } from './claim.ts'
-import { contradiction } from './evidence.ts'
-import type { EvidenceBook, KeptEvidence } from './evidence-book.ts'
+import { findContradiction } from './evidence.ts'
+import type { EvidenceStore, StoredEvidence } from './evidence-store.ts'
 import {
-  KEPT_LIMITS,
-  KEPT_PROTOCOL,
-  keptRequestSchema,
-  MAX_LOGS_OF_NODE,
+  MAX_LOGS_PER_NODE,
   MAX_WITNESS_BYTES,
+  STORED_NOTES_LIMITS,
+  STORED_NOTES_PROTOCOL,
+  storedNotesRequestSchema,
   WITNESS_LIMITS,
   WITNESS_PROTOCOL,
-  type WitnessAnswer,
+  type WitnessResponse,
   witnessRequestSchema,
 } from './protocol.ts'
 import { tokenBucket } from './token-bucket.ts'
 import { type WitnessedLog, WitnessedLogs } from './witnessed-logs.ts'
 
-/** Nodes whose logs are watched; some 6 KiB of disk each. */
+/** Maximum number of witnessed nodes, at about 6 KiB of disk each. */
 const MAX_NODES = 5_000
-/** Strangers that are taken on in a time, all together: each is a write to this disk. */
-const NEWCOMERS = { burst: 100, perSecond: 0.1 }
-/** Acts that other nodes cause in this node's log, all together: how often a log begins or has two histories is theirs to choose. */
-const ACTS = { burst: 20, perSecond: 1 / 3_600 }
-/** An ended log is kept so long before it makes room for a newer one of its node. */
-const ENDED_KEPT_MS = 90 * 86_400_000
+/** Shared rate limit for admitting unknown peers, since each costs a disk write. */
+const NEWCOMER_RATE = { burst: 100, perSecond: 0.1 }
+/**
+ * Shared rate limit for audit events that peers cause, since they control how often they restart or fork a
+ * log.
+ */
+const PEER_EVENT_RATE = { burst: 20, perSecond: 1 / 3_600 }
+/** How long an ended log is retained before a newer log of the same node can replace it. */
+const ENDED_LOG_RETENTION_MS = 90 * 86_400_000
 
 export interface WitnessComponents {
   readonly mesh: Mesh
   readonly identity: NoteSigner
-  /** With the tables of `WITNESS_MIGRATIONS`. */
+  /** Opened with `WITNESS_MIGRATIONS`. */
   readonly database: Database
-  /** Over the same database. */
-  readonly evidence: EvidenceBook
-  /** Where it is written down that a peer's log began anew, or has two histories. */
+  /** Must use the same database. */
+  readonly evidence: EvidenceStore
+  /** Records that a peer started a new log or forked one. */
   readonly audit: AuditSink
-  /** Whether a node has a live consent here: its log keeps its place whatever others do. */
+  /** Whether a node has a live consent here, which protects it from eviction. */
   readonly isConsented?: (node: NodeId) => boolean
   readonly clock: Clock
   readonly logger: Logger
 }
 
 export interface WitnessInit {
-  /** Nodes watched at most. */
+  /** Maximum number of witnessed nodes. */
   readonly maxNodes?: number
   readonly newcomers?: { readonly burst: number; readonly perSecond: number }
 }
 
-/** Cosigns other nodes' checkpoints after a proof that their logs only grew, and keeps what it cosigned. */
+/**
+ * Cosigns other nodes' checkpoints after verifying a consistency proof, and stores the last one of each log.
+ */
 export interface Witness extends Startable {
-  /** The last cosigned notes of a node's logs, the newest log first. */
+  /** The last cosigned note of each of a node's logs, newest log first. */
   kept(node: NodeId): string[]
-  /** Nodes that are watched. */
+  /** The number of witnessed nodes. */
   watched(): number
 }
 
@@ -80,30 +85,33 @@ class LogWitness implements Witness {
   readonly #maxNodes: number
   readonly #logs: WitnessedLogs
   readonly #mayAdd: () => boolean
-  readonly #mayTellBeginning: () => boolean
-  readonly #mayTellStranger: () => boolean
+  readonly #mayLogRestart: () => boolean
+  readonly #mayLogUnrelated: () => boolean
   readonly #cleanup: (() => void)[] = []
 
-  constructor(components: WitnessComponents, { maxNodes = MAX_NODES, newcomers = NEWCOMERS }: WitnessInit) {
+  constructor(
+    components: WitnessComponents,
+    { maxNodes = MAX_NODES, newcomers = NEWCOMER_RATE }: WitnessInit,
+  ) {
     this.#components = components
     this.#maxNodes = maxNodes
     this.#logs = new WitnessedLogs(components.database)
     this.#mayAdd = tokenBucket(components.clock, newcomers)
-    this.#mayTellBeginning = tokenBucket(components.clock, ACTS)
-    this.#mayTellStranger = tokenBucket(components.clock, ACTS)
+    this.#mayLogRestart = tokenBucket(components.clock, PEER_EVENT_RATE)
+    this.#mayLogUnrelated = tokenBucket(components.clock, PEER_EVENT_RATE)
   }
 
   async start(): Promise<void> {
     const { mesh, evidence } = this.#components
     this.#cleanup.push(
-      mesh.handle(WITNESS_PROTOCOL, WITNESS_LIMITS, async (request) => encode(this.#answer(request))),
-      mesh.handle(KEPT_PROTOCOL, KEPT_LIMITS, async ({ from, body }) => {
-        decode(body, keptRequestSchema, KEPT_LIMITS.maxRequestBytes)
+      mesh.handle(WITNESS_PROTOCOL, WITNESS_LIMITS, async (request) => encode(this.#handle(request))),
+      mesh.handle(STORED_NOTES_PROTOCOL, STORED_NOTES_LIMITS, async ({ from, body }) => {
+        decode(body, storedNotesRequestSchema, STORED_NOTES_LIMITS.maxRequestBytes)
         return encode({ notes: this.kept(from) })
       }),
-      evidence.onNew((kept) => this.#tell(kept)),
+      evidence.onNew((stored) => this.#logEvidence(stored)),
     )
-    for (const kept of evidence.untold()) this.#tell(kept)
+    for (const stored of evidence.untold()) this.#logEvidence(stored)
   }
 
   async stop(): Promise<void> {
@@ -114,14 +122,14 @@ class LogWitness implements Witness {
     return this.#logs
       .of(node)
       .map(({ note }) => note)
-      .slice(0, MAX_LOGS_OF_NODE)
+      .slice(0, MAX_LOGS_PER_NODE)
   }
 
   watched(): number {
-    return this.#logs.tenants().length
+    return this.#logs.nodes().length
   }
 
-  #answer(request: MeshRequest): WitnessAnswer {
+  #handle(request: MeshRequest): WitnessResponse {
     const { claim: bytes, beginning } = decode(request.body, witnessRequestSchema, MAX_WITNESS_BYTES)
     const claim = openClaim(bytes)
     const { checkpoint } = claim
@@ -129,50 +137,50 @@ class LogWitness implements Witness {
     if (origin !== request.from) {
       throw new AskeeError('audit/origin', `${request.from} asks for the log of ${origin}`)
     }
-    if (this.#components.evidence.has(origin, log)) throw contradicted(origin)
+    if (this.#components.evidence.has(origin, log)) throw forkError(origin)
     const logs = this.#logs.of(origin)
-    const kept = logs.find((one) => one.log === log)
-    if (kept === undefined) return this.#begin(checkpoint, beginning, logs)
-    if (kept.ended !== null) throw new AskeeError('audit/ended', `the owner of ${origin} ended this log`)
-    return this.#continue(claim, kept)
+    const stored = logs.find((one) => one.log === log)
+    if (stored === undefined) return this.#startLog(checkpoint, beginning, logs)
+    if (stored.ended !== null) throw new AskeeError('audit/ended', `the owner of ${origin} ended this log`)
+    return this.#extendLog(claim, stored)
   }
 
-  #continue(claim: GrowthClaim, kept: WitnessedLog): WitnessAnswer {
+  #extendLog(claim: GrowthClaim, stored: WitnessedLog): WitnessResponse {
     const { checkpoint, from, proof } = claim
-    const evidence = contradiction(kept.note, claim)
+    const evidence = findContradiction(stored.note, claim)
     if (evidence !== undefined) {
       this.#components.evidence.add(evidence, this.#components.mesh.self)
-      throw contradicted(checkpoint.origin)
+      throw forkError(checkpoint.origin)
     }
-    if (kept.size !== from) return { state: 'known', size: kept.size, note: kept.note }
-    const root = Uint8Array.from(kept.root)
-    if (!verifyConsistency(kept.size, root, checkpoint.size, checkpoint.root, proof)) {
-      throw contradicted(checkpoint.origin)
+    if (stored.size !== from) return { state: 'known', size: stored.size, note: stored.note }
+    const root = Uint8Array.from(stored.root)
+    if (!verifyConsistency(stored.size, root, checkpoint.size, checkpoint.root, proof)) {
+      throw forkError(checkpoint.origin)
     }
-    // Kept already: who asks for it again and again gets no write to this disk each time.
-    if (kept.note !== checkpoint.note) this.#logs.update(checkpoint, this.#components.clock.now())
+    // Skip the write for a repeated request.
+    if (stored.note !== checkpoint.note) this.#logs.update(checkpoint, this.#components.clock.now())
     return this.#cosign(checkpoint)
   }
 
-  /** A log that is not known here: of a new node, or a newer one of a node whose owner says that the others are over. */
-  #begin(
+  /** Handles an unknown log: a new node's first, or a known node's successor log. */
+  #startLog(
     checkpoint: SignedCheckpoint,
     statement: Uint8Array | null,
     logs: readonly WitnessedLog[],
-  ): WitnessAnswer {
+  ): WitnessResponse {
     if (statement === null) return { state: 'unknown' }
-    const beginning = openBeginning(statement)
+    const beginning = openLogStartRecord(statement)
     const { origin, log } = checkpoint
     if (beginning.node !== origin || beginning.log !== log) {
       throw new AskeeError('audit/beginning', 'the statement is about another log')
     }
-    // One log of a node goes on at a time. It ends here only by a statement that names it: nobody loses a log silently.
+    // A node has one active log, which ends only by a start record that lists it. No log is dropped silently.
     const open = logs.find((one) => one.ended === null && one.log !== '')
     if (open !== undefined && !beginning.former.some((named) => named.log === open.log)) {
       return { state: 'known', size: open.size, note: open.note }
     }
     if (logs.length === 0) this.#admit(origin)
-    else this.#succeed(beginning, logs)
+    else this.#replaceLog(beginning, logs)
     this.#logs.add(checkpoint, statement, this.#components.clock.now())
     return this.#cosign(checkpoint)
   }
@@ -180,28 +188,28 @@ class LogWitness implements Witness {
   #admit(node: NodeId): void {
     const { mesh } = this.#components
     const newcomer = this.#isConsented(node) ? 'consented' : 'stranger'
-    if (newcomer === 'stranger' && !this.#mayAdd()) throw full()
+    if (newcomer === 'stranger' && !this.#mayAdd()) throw fullError()
     const connected = new Set(mesh.peers())
-    const isProtected = (tenant: NodeId): boolean => connected.has(tenant) || this.#isConsented(tenant)
-    const admission = admit(this.#logs.tenants(), newcomer, this.#maxNodes, isProtected)
-    if (admission.state === 'refused') throw full()
+    const isProtected = (entry: NodeId): boolean => connected.has(entry) || this.#isConsented(entry)
+    const admission = admit(this.#logs.nodes(), newcomer, this.#maxNodes, isProtected)
+    if (admission.state === 'refused') throw fullError()
     if (admission.evict !== null) this.#logs.remove(admission.evict)
   }
 
-  /** Only the owner who began the log before says that it is over. */
-  #succeed({ owner, node, log, reason }: Beginning, logs: readonly WitnessedLog[]): void {
+  /** Accepts a successor log, if the owner of the previous log signed its start record. */
+  #replaceLog({ owner, node, log, reason }: LogStartRecord, logs: readonly WitnessedLog[]): void {
     const { clock } = this.#components
     const [last] = logs.flatMap(({ beginning }) => beginning ?? [])
-    const before = last === undefined ? undefined : openBeginning(Uint8Array.from(last)).owner
+    const before = last === undefined ? undefined : openLogStartRecord(Uint8Array.from(last)).owner
     if (before !== undefined && before !== owner) {
       throw new AskeeError(
         'audit/beginning',
         `the logs of ${node} were started by ${before}, not by ${owner}`,
       )
     }
-    if (logs.length >= MAX_LOGS_OF_NODE) {
+    if (logs.length >= MAX_LOGS_PER_NODE) {
       const oldest = logs.at(-1) as WitnessedLog
-      if (oldest.ended === null || clock.now() - oldest.ended < ENDED_KEPT_MS) {
+      if (oldest.ended === null || clock.now() - oldest.ended < ENDED_LOG_RETENTION_MS) {
         throw new AskeeError(
           'audit/witness-full',
           `${node} has already started ${logs.length} logs: wait, or ask another witness`,
@@ -212,41 +220,47 @@ class LogWitness implements Witness {
     const size = logs[0]?.size ?? 0
     const former = logs[0]?.log ?? ''
     this.#components.logger.debug({ node, log, size, reason }, 'a peer started a new log')
-    // A stranger's word costs nothing: it does not grow this log.
-    if (!this.#isBusiness(node) || !this.#mayTellBeginning()) return
+    // Unknown peers cannot grow this node's audit log.
+    if (!this.#isPartner(node) || !this.#mayLogRestart()) return
     this.#components.logger.warn({ node, log, size, reason }, 'a peer started a new log')
-    void this.#writeDown('audit.peer-began-anew', node, 'done', { log, former, size, reason })
+    void this.#appendEvent('audit.peer-began-anew', node, 'done', { log, former, size, reason })
   }
 
-  #cosign({ text }: SignedCheckpoint): WitnessAnswer {
+  #cosign({ text }: SignedCheckpoint): WitnessResponse {
     const { identity, clock } = this.#components
     return { state: 'cosigned', line: cosign(identity, text, clock.now()) }
   }
 
-  /** A proof about somebody who concerns nobody here stands in the book alone, once there are many. */
-  #tell(kept: KeptEvidence): void {
-    const { node, log, kind, source } = kept
+  /**
+   * Records evidence in the audit log. Evidence about unrelated nodes is rate limited, and otherwise only
+   * stored.
+   */
+  #logEvidence(stored: StoredEvidence): void {
+    const { node, log, kind, source } = stored
     const { evidence, mesh } = this.#components
-    if (node !== mesh.self && !this.#isBusiness(node) && !this.#mayTellStranger()) {
-      evidence.markTold(kept)
+    if (node !== mesh.self && !this.#isPartner(node) && !this.#mayLogUnrelated()) {
+      evidence.markTold(stored)
       return
     }
-    void this.#writeDown('audit.peer-contradicted', node, 'failed', { log, kind, source }, () =>
-      evidence.markTold(kept),
+    void this.#appendEvent('audit.peer-contradicted', node, 'failed', { log, kind, source }, () =>
+      evidence.markTold(stored),
     )
   }
 
-  /** Somebody that this node works for, or watches since a while. */
-  #isBusiness(node: NodeId): boolean {
-    return this.#isConsented(node) || this.#logs.tenureOf(node) >= TENURE
+  /** Whether a node has a live consent here or has been witnessed for a day. */
+  #isPartner(node: NodeId): boolean {
+    return this.#isConsented(node) || this.#logs.witnessedFor(node) >= ESTABLISHED_AFTER
   }
 
   #isConsented(node: NodeId): boolean {
     return this.#components.isConsented?.(node) ?? false
   }
 
-  /** @param done called when it is in the log; never throws */
-  async #writeDown(
+  /**
+   * Appends to the audit log and never throws.
+   * @param done called after a successful write
+   */
+  async #appendEvent(
     action: `audit.${string}`,
     subject: NodeId,
     outcome: 'done' | 'failed',
@@ -263,11 +277,11 @@ class LogWitness implements Witness {
   }
 }
 
-function full(): AskeeError {
+function fullError(): AskeeError {
   return new AskeeError('audit/witness-full', 'this node accepts no more logs now: ask another witness')
 }
 
-function contradicted(node: NodeId): AskeeError {
+function forkError(node: NodeId): AskeeError {
   return new AskeeError(
     'audit/contradiction',
     `the log of ${node} has two histories: this node no longer cosigns it`,

@@ -1,29 +1,29 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { SignedCheckpoint } from '../checkpoint.ts'
-import type { Tenant } from './admission.ts'
+import type { WitnessedNode } from './admission.ts'
 
-/** What is kept of one log of one node. */
+/** A witness's record of one log: its last cosigned checkpoint and its start record. */
 export interface WitnessedLog {
   readonly log: string
   readonly size: number
   readonly root: Uint8Array
   readonly note: string
   readonly beginning: Uint8Array | null
-  /** Since when a newer log of the node says that this one is over. */
+  /** When a newer log of the same node ended this one. */
   readonly ended: Timestamp | null
 }
 
-/** The logs that are watched here, on disk. */
+/** Database access to the logs that this node witnesses. */
 export class WitnessedLogs {
   readonly #database: Database
 
-  /** @param database with `WITNESS_MIGRATIONS` */
+  /** @param database opened with `WITNESS_MIGRATIONS` */
   constructor(database: Database) {
     this.#database = database
   }
 
-  /** Those of a node, the newest first. */
+  /** A node's logs, newest first. */
   of(node: NodeId): WitnessedLog[] {
     return this.#database
       .prepare(
@@ -33,26 +33,26 @@ export class WitnessedLogs {
       .all(node) as WitnessedLog[]
   }
 
-  tenants(): Tenant[] {
+  nodes(): WitnessedNode[] {
     return this.#database
       .prepare('SELECT node, min(first) AS first, max(last) AS last FROM witnessed_logs GROUP BY node')
-      .all() as Tenant[]
+      .all() as WitnessedNode[]
   }
 
-  /** From the first to the last checkpoint of it that was cosigned here; 0 when there is none. */
-  tenureOf(node: NodeId): Milliseconds {
+  /** The time between the first and last cosignature for a node, or 0 if there is none. */
+  witnessedFor(node: NodeId): Milliseconds {
     const tenure = this.#database.prepare('SELECT max(last) - min(first) FROM witnessed_logs WHERE node = ?')
     return (tenure.pluck().get(node) as number | null) ?? 0
   }
 
-  /** A checkpoint of a log that is watched already. */
+  /** Stores a newer checkpoint of a known log. */
   update({ origin, log, size, root, note }: SignedCheckpoint, now: Timestamp): void {
     this.#database
       .prepare('UPDATE witnessed_logs SET size = ?, root = ?, note = ?, last = ? WHERE node = ? AND log = ?')
       .run(size, root, note, now, origin, log)
   }
 
-  /** The first checkpoint of a log; the others of the node end with it. */
+  /** Stores a new log's first checkpoint, and marks the node's other logs as ended. */
   add(checkpoint: SignedCheckpoint, beginning: Uint8Array, now: Timestamp): void {
     const { origin, log, size, root, note } = checkpoint
     this.#database.transaction(() => {

@@ -14,16 +14,16 @@ import {
 } from '../../src/export/format.ts'
 import { createExporter } from '../../src/index.ts'
 import type { OpenLog } from './logs.ts'
-import { ownLog, parts, Watching } from './watching.ts'
+import { ownLog, parts, TestNetwork } from './network.ts'
 
-/** What makes exports of a log, on a mesh with one witness. */
-export async function exporting(held: OpenLog, owner: Identity = createIdentity(systemRandom)) {
-  const watching = new Watching()
-  const mesh = await watching.node(owner)
-  const watcher = await watching.watcher()
-  const { checkpointing, standing } = await ownLog(held, { identity: owner, mesh })
-  const exporter = createExporter({ ...parts, ...held, checkpointing, identity: owner })
-  return { owner, watcher: watcher.id, checkpointing, standing, exporter }
+/** Creates an exporter for a log, on a mesh with one witness. */
+export async function setupExporter(fixture: OpenLog, owner: Identity = createIdentity(systemRandom)) {
+  const network = new TestNetwork()
+  const mesh = await network.node(owner)
+  const watcher = await network.addWitness()
+  const { checkpointing, standing } = await ownLog(fixture, { identity: owner, mesh })
+  const exporter = createExporter({ ...parts, ...fixture, checkpointing, identity: owner })
+  return { owner, addWitness: watcher.id, checkpointing, standing, exporter }
 }
 
 const envelopeSchema = z.object({
@@ -40,12 +40,14 @@ type Mutable<T> = T extends Uint8Array
       ? { -readonly [Key in keyof T]: Mutable<T[Key]> }
       : T
 
-/** An export taken apart. */
+/** A decoded, mutable export. */
 type Draft = Mutable<
   Omit<ExportBody, 'items'> & { items: ExportItem[]; previous: ExportItem[]; removals: ExportItem[] }
 >
 
-/** The file with other parts: signed as before, which does not hold, or anew by whoever has the key. */
+/**
+ * Modifies an export. It is signed again if `signer` is given, and otherwise keeps its now invalid signature.
+ */
 export function altered(file: Uint8Array, change: (draft: Draft) => void, signer?: Identity): Uint8Array {
   const unframed = unframe(file)
   const envelope = decode(unframed.end, envelopeSchema, file.byteLength)

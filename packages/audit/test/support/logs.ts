@@ -29,7 +29,7 @@ export interface OpenLog {
 
 export const SUBJECT_KEY = new Uint8Array(32).fill(7)
 
-/** Logs on disk in a folder of their own. */
+/** Opens test logs in a temporary folder. */
 export class Logs {
   readonly directory = mkdtempSync(join(tmpdir(), 'askee-audit-'))
   readonly #open: Database[] = []
@@ -40,10 +40,13 @@ export class Logs {
     const parts = { database, clock, random: systemRandom }
     const vault = await createVault({ ...parts, deviceKey: PLAIN, timers: systemTimers })
     const log = createAuditLog({ ...parts, vault }, { subjectKey: SUBJECT_KEY })
-    const held = { log, database, vault, timers: systemTimers }
-    // A content is over when it is older than its rule says, and an act of this very millisecond is not older than nothing.
+    const fixture = { log, database, vault, timers: systemTimers }
+    // Run the retention clock a millisecond ahead, so that a zero-day rule expires events written just now.
     const later: Clock = { now: () => clock.now() + 1, monotonic: () => clock.monotonic() }
-    return { ...held, retention: createRetention({ ...held, clock: later }, { subjectKey: SUBJECT_KEY }) }
+    return {
+      ...fixture,
+      retention: createRetention({ ...fixture, clock: later }, { subjectKey: SUBJECT_KEY }),
+    }
   }
 
   close(): void {
@@ -52,11 +55,11 @@ export class Logs {
   }
 }
 
-/** The log alone is tried here; the device key has tests of its own. */
+/** A no-op device key. Real ones have their own tests. */
 const PLAIN = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
 
-/** Contents of the acts here are over at once. */
-export const OLD = parseProfile({
+/** A profile under which all ordinary contents expire immediately. */
+export const PURGE_ALL = parseProfile({
   id: 'old',
   title: 'Nothing is kept',
   retention: [
@@ -74,7 +77,7 @@ export const OLD = parseProfile({
   erasure: null,
 })
 
-export function act(number: number, subject = 'consent-1'): AuditEvent {
+export function sampleEvent(number: number, subject = 'consent-1'): AuditEvent {
   return {
     action: 'consent.used',
     subject,
@@ -83,7 +86,7 @@ export function act(number: number, subject = 'consent-1'): AuditEvent {
   }
 }
 
-/** As somebody does it who holds the disk and the keys: the triggers go first. */
+/** Runs SQL as an attacker with the disk and keys would, after dropping the append-only triggers. */
 export function tamper(database: Database, sql: string): void {
   const triggers = database.prepare("SELECT name FROM sqlite_master WHERE type = 'trigger'").pluck().all()
   for (const name of triggers) database.exec(`DROP TRIGGER ${name}`)

@@ -6,87 +6,87 @@ import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import { openCheckpoint, signCheckpoint } from '../src/index.ts'
-import { KEPT_LIMITS, KEPT_PROTOCOL } from '../src/witness/protocol.ts'
-import { act, Logs } from './support/logs.ts'
-import { ownLog, Watching } from './support/watching.ts'
+import { STORED_NOTES_LIMITS, STORED_NOTES_PROTOCOL } from '../src/witness/protocol.ts'
+import { Logs, sampleEvent } from './support/logs.ts'
+import { ownLog, TestNetwork } from './support/network.ts'
 
 let logs = new Logs()
-let watching = new Watching()
+let network = new TestNetwork()
 afterEach(async () => {
-  await watching.stop()
+  await network.stop()
   logs.close()
   logs = new Logs()
-  watching = new Watching()
+  network = new TestNetwork()
 })
 
 const OTHER_LOG = 'ab'.repeat(16)
 
 async function node() {
   const identity = createIdentity(systemRandom)
-  const mesh = await watching.node(identity)
-  const held = await logs.open()
-  return { identity, mesh, held, own: await ownLog(held, { identity, mesh }) }
+  const mesh = await network.node(identity)
+  const fixture = await logs.open()
+  return { identity, mesh, held: fixture, own: await ownLog(fixture, { identity, mesh }) }
 }
 
-/** A node that answers the question with these notes, whatever was cosigned. */
-async function showing(notes: readonly string[] | Uint8Array): Promise<NodeId> {
+/** Starts a peer that returns these notes as its stored checkpoints. */
+async function peerReturning(notes: readonly string[] | Uint8Array): Promise<NodeId> {
   const identity = createIdentity(systemRandom)
-  const mesh = await watching.node(identity)
+  const mesh = await network.node(identity)
   const answer = notes instanceof Uint8Array ? notes : encode({ notes })
-  mesh.handle(KEPT_PROTOCOL, KEPT_LIMITS, async () => answer)
+  mesh.handle(STORED_NOTES_PROTOCOL, STORED_NOTES_LIMITS, async () => answer)
   return identity.id
 }
 
 const noteOf = (signer: Identity, log: string, size: number): string =>
   signCheckpoint(signer, { log, size, root: new Uint8Array(32).fill(size), extensions: [] })
 
-describe('what witnesses keep', () => {
-  it('STO-1 is asked of every node that connects, before anything is done, and holds the node when it is newer', async () => {
+describe('the rollback detector', () => {
+  it('STO-1 queries each connecting peer, and raises an alarm for a newer checkpoint', async () => {
     const { identity, own } = await node()
     await own.inquiry.start()
     expect(own.inquiry.isAnswered()).toBe(false)
     expect(own.standing.isHeld()).toBe(false)
-    const told: string[] = []
+    const raised: string[] = []
     const alarmed = new Promise<void>((resolve) => {
       own.standing.onAlarm(({ code }) => {
-        told.push(code)
+        raised.push(code)
         resolve()
       })
     })
-    const witness = await showing([noteOf(identity, own.name(), 7)])
+    const witness = await peerReturning([noteOf(identity, own.name(), 7)])
     await alarmed
     expect(own.inquiry.isAnswered()).toBe(true)
     expect(own.standing.alarms()).toMatchObject([{ code: 'audit/rolled-back', witness }])
-    expect(told).toEqual(['audit/rolled-back'])
+    expect(raised).toEqual(['audit/rolled-back'])
     expect(() => own.standing.assertGood()).toThrow(/had 7 entries and has 1/)
     await own.inquiry.stop()
   })
 
-  it('STO-1 finds another beginning of the same length, and a log of which this one says nothing', async () => {
+  it('STO-1 detects a different root for the same size, and an unknown log', async () => {
     const { identity, own } = await node()
-    await showing([noteOf(identity, own.name(), 1), noteOf(identity, OTHER_LOG, 3)])
+    await peerReturning([noteOf(identity, own.name(), 1), noteOf(identity, OTHER_LOG, 3)])
     await own.inquiry.askAll()
     expect(own.standing.alarms().map(({ code }) => code)).toEqual(['audit/forked', 'audit/log-anew'])
   })
 
-  it('AUD-1 is on disk: the alarm is there after a restart, and an act of the log', async () => {
-    const { identity, mesh, held, own } = await node()
-    await showing([noteOf(identity, own.name(), 7)])
+  it('AUD-1 logs an alarm and persists it across a restart', async () => {
+    const { identity, mesh, held: fixture, own } = await node()
+    await peerReturning([noteOf(identity, own.name(), 7)])
     await own.inquiry.askAll()
-    await held.log.append(act(1))
-    const again = await ownLog(held, { identity, mesh })
+    await fixture.log.append(sampleEvent(1))
+    const again = await ownLog(fixture, { identity, mesh })
     expect(again.standing.alarms()).toEqual(own.standing.alarms())
-    expect(held.log.read(1).entry).toMatchObject({ action: 'audit.alarm', outcome: 'failed' })
-    // A second root of a size that somebody holds would convict this node by its own signature.
+    expect(fixture.log.read(1).entry).toMatchObject({ action: 'audit.alarm', outcome: 'failed' })
+    // Signing a second root for a witnessed size would incriminate this node.
     expect(() => again.checkpointing.sign()).toThrow(expect.objectContaining({ code: 'audit/rolled-back' }))
     expect(await again.checkpointing.cosign()).toBe(0)
   })
 
-  it('AUD-1 is accepted by the owner alone, by a new log that names the ones before', async () => {
+  it('AUD-1 clears alarms when the owner accepts them, by starting a log that lists the former ones', async () => {
     const { identity, own } = await node()
     await expect(own.standing.accept('x')).rejects.toMatchObject({ code: 'audit/nothing-to-accept' })
     const first = own.name()
-    await showing([noteOf(identity, first, 7), noteOf(identity, OTHER_LOG, 3)])
+    await peerReturning([noteOf(identity, first, 7), noteOf(identity, OTHER_LOG, 3)])
     await own.inquiry.askAll()
     await expect(own.standing.accept('two\nlines')).rejects.toMatchObject({ code: 'audit/reason' })
     const beginning = await own.standing.accept('the disk was lost')
@@ -97,28 +97,28 @@ describe('what witnesses keep', () => {
       ]),
     )
     expect(own.standing.alarms()).toEqual([])
-    // What was accepted is no alarm again.
+    // Accepted logs raise no new alarm.
     await own.inquiry.askAll()
     expect(own.standing.alarms()).toEqual([])
   })
 
-  it('AUD-1 is not believed of a node that shows another’s log, or nothing that can be read', async () => {
+  it("AUD-1 ignores another node's checkpoints and malformed responses", async () => {
     const { own } = await node()
     const stranger = createIdentity(systemRandom)
-    await showing([noteOf(stranger, own.name(), 9)])
-    await showing(['x'])
-    await showing(new Uint8Array(9))
+    await peerReturning([noteOf(stranger, own.name(), 9)])
+    await peerReturning(['x'])
+    await peerReturning(new Uint8Array(9))
     await own.inquiry.askAll()
     expect(own.standing.alarms()).toEqual([])
   })
 
-  it('AUD-1 that was cosigned before does not count for a log that begins anew', async () => {
+  it("AUD-1 does not count a former log's cosignatures for a new log", async () => {
     const { identity, own } = await node()
-    await watching.watcher()
+    await network.addWitness()
     own.checkpointing.sign()
     await own.checkpointing.cosign()
     expect(own.checkpointing.cosigned()?.size).toBe(1)
-    await showing([noteOf(identity, OTHER_LOG, 3)])
+    await peerReturning([noteOf(identity, OTHER_LOG, 3)])
     await own.inquiry.askAll()
     await own.standing.accept('x')
     own.checkpointing.sign()
@@ -127,15 +127,15 @@ describe('what witnesses keep', () => {
     expect(own.checkpointing.cosigned()?.log).toBe(own.name())
   })
 
-  it('STO-1 is no answer while it cannot be compared: the peer is asked again until the disk lets it', async () => {
-    const { identity, held, own } = await node()
-    // Whatever fails there: nothing of the log can be read.
-    held.database.exec('ALTER TABLE audit_nodes RENAME TO away')
+  it('STO-1 retries a peer until a local disk error is resolved', async () => {
+    const { identity, held: fixture, own } = await node()
+    // Make the log unreadable.
+    fixture.database.exec('ALTER TABLE audit_nodes RENAME TO away')
     let asked = 0
     const peer = createIdentity(systemRandom)
-    const mesh = await watching.node(peer)
+    const mesh = await network.node(peer)
     const note = noteOf(identity, own.name(), 1)
-    mesh.handle(KEPT_PROTOCOL, KEPT_LIMITS, async () => {
+    mesh.handle(STORED_NOTES_PROTOCOL, STORED_NOTES_LIMITS, async () => {
       asked++
       return encode({ notes: [note] })
     })
@@ -143,15 +143,15 @@ describe('what witnesses keep', () => {
     await own.inquiry.start()
     while (asked < 6) await new Promise((resolve) => setTimeout(resolve, 5))
     expect(own.inquiry.isAnswered()).toBe(false)
-    held.database.exec('ALTER TABLE away RENAME TO audit_nodes')
+    fixture.database.exec('ALTER TABLE away RENAME TO audit_nodes')
     while (!own.inquiry.isAnswered()) await new Promise((resolve) => setTimeout(resolve, 5))
     expect(own.standing.alarms()).toMatchObject([{ code: 'audit/forked', witness: peer.id }])
     await own.inquiry.stop()
   })
 
-  it('AUD-1 shows only to a log’s owner, and changes nothing', async () => {
+  it("AUD-1 receives stored checkpoints, which a witness returns only to the log's owner", async () => {
     const { identity, mesh, own } = await node()
-    const watcher = await watching.watcher()
+    const watcher = await network.addWitness()
     own.checkpointing.sign()
     await own.checkpointing.cosign()
     const { asked, answered, kept: all } = await own.inquiry.askAll()
@@ -159,14 +159,14 @@ describe('what witnesses keep', () => {
     const [kept] = all
     expect(kept?.witness).toBe(watcher.id)
     expect(openCheckpoint(kept?.notes[0] as string)).toMatchObject({ origin: identity.id, log: own.name() })
-    const stranger = await watching.node(createIdentity(systemRandom))
-    const answer = await stranger.request(watcher.id, KEPT_PROTOCOL, encode({ v: 1 }))
+    const stranger = await network.node(createIdentity(systemRandom))
+    const answer = await stranger.request(watcher.id, STORED_NOTES_PROTOCOL, encode({ v: 1 }))
     expect(answer).toEqual(encode({ notes: [] }))
     expect(mesh.peers()).toContain(watcher.id)
   })
 })
 
-describe('databases that stand in a checkpoint', () => {
+describe('database fingerprints in checkpoints', () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-stores-'))
   const key = new Uint8Array(32).fill(3)
   const opened: Database[] = []
@@ -180,22 +180,22 @@ describe('databases that stand in a checkpoint', () => {
     rmSync(directory, { recursive: true, force: true })
   })
 
-  it('STO-1 are found when they alone are older, by the own checkpoint and by that of a witness', async () => {
+  it('STO-1 reveal the rollback of one database, through local and witnessed checkpoints', async () => {
     const identity = createIdentity(systemRandom)
-    const mesh = await watching.node(identity)
-    await watching.watcher()
-    const held = await logs.open()
+    const mesh = await network.node(identity)
+    await network.addWitness()
+    const fixture = await logs.open()
     const consents = open('consents.db')
-    const before = await ownLog(held, { identity, mesh, stores: [consents] })
+    const before = await ownLog(fixture, { identity, mesh, stores: [consents] })
     before.checkpointing.sign()
     await before.checkpointing.cosign()
     before.standing.checkOwn()
     await before.inquiry.askAll()
     expect(before.standing.alarms()).toEqual([])
 
-    // A copy of before, and one of another history: the log itself is as it was.
+    // Swap in an older database while the log is unchanged.
     const other = open('older.db')
-    const after = await ownLog(held, { identity, mesh, stores: [other] })
+    const after = await ownLog(fixture, { identity, mesh, stores: [other] })
     after.standing.checkOwn()
     await after.inquiry.askAll()
     expect(after.standing.alarms()).toMatchObject([

@@ -4,8 +4,8 @@ import { purges } from '@askee/store'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyLog } from '../src/index.ts'
-import { Checkpoints } from '../src/own/checkpoints.ts'
-import { act, Logs } from './support/logs.ts'
+import { CheckpointTable } from '../src/own/checkpoint-table.ts'
+import { Logs, sampleEvent } from './support/logs.ts'
 
 let logs = new Logs()
 afterEach(() => {
@@ -18,15 +18,15 @@ const DAY = 24 * HOUR
 const NOW = 20_000 * DAY + 12 * HOUR
 const [W1, W2] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
 
-describe('checkpoints that later ones make superfluous', () => {
-  it('AUD-1 go: what stays is the last hour, the newest, what witnesses know, and one or two a day', async () => {
-    // Sizes grow with time; who cosigned is drawn.
+describe('pruning checkpoints', () => {
+  it("AUD-1 retains the last hour, the newest, each witness's last, and one or two per day", async () => {
+    // Sizes grow with time, and the cosigner is random.
     const entry = fc.record({ minutes: fc.integer({ min: 1, max: 900 }), by: fc.constantFrom(0, 0, 0, 1, 2) })
     let opened = 0
     await fc.assert(
       fc.asyncProperty(fc.array(entry, { minLength: 1, maxLength: 40 }), async (entries) => {
         const { database } = await logs.open(`log-${opened++}`)
-        const checkpoints = new Checkpoints(database)
+        const checkpoints = new CheckpointTable(database)
         let at = NOW - entries.reduce((sum, { minutes }) => sum + minutes, 0) * 60_000
         const all = entries.map(({ minutes, by }, i) => {
           at += minutes * 60_000
@@ -55,7 +55,7 @@ describe('checkpoints that later ones make superfluous', () => {
         expect(left).toEqual([...kept].filter((size) => size !== undefined).sort((a, b) => a - b))
         const cosigned = database.prepare('SELECT size FROM audit_cosignatures').pluck().all() as number[]
         expect(cosigned.every((size) => left.includes(size))).toBe(true)
-        // Once more takes nothing, and writes nothing down.
+        // Pruning again deletes and records nothing.
         const written = purges(database).length
         expect(checkpoints.prune(NOW)).toBe(0)
         expect(purges(database)).toHaveLength(written)
@@ -64,31 +64,31 @@ describe('checkpoints that later ones make superfluous', () => {
     )
   })
 
-  it('AUD-1 stay bounded over a busy month, and the log verifies without them', async () => {
+  it('AUD-1 bounds a month of checkpoints and leaves the log verifiable', async () => {
     const owner = createIdentity(systemRandom)
-    const held = await logs.open()
-    const checkpoints = new Checkpoints(held.database)
-    await Promise.all(Array.from({ length: 300 }, (_, i) => held.log.append(act(i))))
-    held.database.transaction(() => {
+    const fixture = await logs.open()
+    const checkpoints = new CheckpointTable(fixture.database)
+    await Promise.all(Array.from({ length: 300 }, (_, i) => fixture.log.append(sampleEvent(i))))
+    fixture.database.transaction(() => {
       for (let i = 1; i <= 300; i++) {
-        const note = signCheckpoint(owner, { size: i, root: held.log.root(i), extensions: [] })
+        const note = signCheckpoint(owner, { size: i, root: fixture.log.root(i), extensions: [] })
         checkpoints.add(i, NOW - 30 * DAY + i * 2 * HOUR, note)
       }
     })()
     expect(checkpoints.prune(NOW)).toBeGreaterThan(250)
-    expect(await verifyLog({ ...held, origin: owner.id })).toMatchObject({ findings: [], checkpoints: 26 })
-    expect(purges(held.database)).toContainEqual(
+    expect(await verifyLog({ ...fixture, origin: owner.id })).toMatchObject({ findings: [], checkpoints: 26 })
+    expect(purges(fixture.database)).toContainEqual(
       expect.objectContaining({ table: 'audit_checkpoints', reason: 'superfluous checkpoints' }),
     )
   })
 
-  it('AUD-1 stay bounded whoever cosigns: of two thousand ids, of years, with the newest of all', async () => {
+  it('AUD-1 bounds checkpoints cosigned by two thousand different ids over years', async () => {
     const { database } = await logs.open()
-    const checkpoints = new Checkpoints(database)
+    const checkpoints = new CheckpointTable(database)
     const DAYS = 2_000
     database.transaction(() => {
       for (let size = 1; size <= DAYS; size++) {
-        // Ids cost nothing: each cosigns once, and is never seen again.
+        // Each id cosigns once and never returns.
         for (const half of [0, 1]) checkpoints.add(2 * size + half, NOW - (DAYS - size) * DAY + half, 'note')
         checkpoints.addCosignature(2 * size, `witness ${size}` as NodeId, 'line')
       }
@@ -98,10 +98,10 @@ describe('checkpoints that later ones make superfluous', () => {
       .prepare('SELECT size FROM audit_checkpoints ORDER BY size')
       .pluck()
       .all() as number[]
-    // Two a day of 400 days, two a month of the years before, and those of the newest 64 witnesses are among them.
+    // Two per day for 400 days and two per month before that, which include those of the newest 64 witnesses.
     expect(sizes.length).toBeLessThan(2 * (401 + DAYS / 30 + 2))
     expect(sizes).toEqual(expect.arrayContaining([2 * DAYS + 1, 2 * DAYS, 2 * (DAYS - 63)]))
-    // Of every thirty days of the first years something proves when it was written, cosigned and not.
+    // Each thirty-day period of the early years retains a cosigned and an uncosigned checkpoint.
     for (let from = 2; from < 2 * (DAYS - 400); from += 60) {
       const within = sizes.filter((size) => size >= from && size < from + 120)
       expect(within.some((size) => size % 2 === 0)).toBe(true)

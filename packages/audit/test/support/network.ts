@@ -12,18 +12,18 @@ import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
 import {
   type AuditLog,
-  type Beginnings,
   type Checkpointing,
   createCheckpointing,
-  createEvidenceBook,
   createEvidenceExchange,
-  createInquiry,
-  createStanding,
+  createEvidenceStore,
+  createLogHealth,
+  createRollbackDetector,
   createWitness,
-  type EvidenceBook,
-  type Inquiry,
-  openBeginnings,
-  type Standing,
+  type EvidenceStore,
+  type LogHealth,
+  type LogStartStore,
+  openLogStartStore,
+  type RollbackDetector,
   WITNESS_MIGRATIONS,
   type Witness,
 } from '../../src/index.ts'
@@ -33,13 +33,13 @@ import type { OpenLog } from './logs.ts'
 
 export const parts = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 
-/** A node's own log with all that watches over it. */
+/** A node's log with its start records, alarms and checkpointing. */
 export interface OwnLog {
-  readonly beginnings: Beginnings
-  readonly standing: Standing
-  readonly inquiry: Inquiry
+  readonly beginnings: LogStartStore
+  readonly standing: LogHealth
+  readonly inquiry: RollbackDetector
   readonly checkpointing: Checkpointing
-  /** The name of the log that is written now. */
+  /** The name of the active log. */
   readonly name: () => string
   readonly beginning: () => Uint8Array
 }
@@ -47,7 +47,7 @@ export interface OwnLog {
 export interface OwnLogInit {
   readonly identity: Identity
   readonly mesh: Mesh
-  /** The person; default: the node itself. */
+  /** The owner's identity. Defaults to the node's. */
   readonly owner?: Identity
   readonly stores?: readonly Database[]
 }
@@ -55,9 +55,9 @@ export interface OwnLogInit {
 export async function ownLog({ log, database }: OpenLog, init: OwnLogInit): Promise<OwnLog> {
   const { identity, mesh, owner = identity, stores = [] } = init
   const node = identity.id
-  const beginnings = await openBeginnings({ ...parts, log, database, node, owner, random: systemRandom })
-  const standing = createStanding({ ...parts, log, database, beginnings, node, stores })
-  const inquiry = createInquiry({ ...parts, mesh, standing }, { retryPeriod: 10 })
+  const beginnings = await openLogStartStore({ ...parts, log, database, node, owner, random: systemRandom })
+  const standing = createLogHealth({ ...parts, log, database, beginnings, node, stores })
+  const inquiry = createRollbackDetector({ ...parts, mesh, standing }, { retryPeriod: 10 })
   const own = { ...parts, log, database, identity, mesh, beginnings, standing, inquiry, stores }
   const { current } = beginnings
   return {
@@ -70,19 +70,19 @@ export async function ownLog({ log, database }: OpenLog, init: OwnLogInit): Prom
   }
 }
 
-export interface Watcher {
+export interface TestWitness {
   readonly id: NodeId
   readonly mesh: Mesh
   readonly witness: Witness
-  readonly evidence: EvidenceBook
-  /** Acts that the witness wrote down. */
-  readonly acts: string[]
-  /** Ends the witness and its node. */
+  readonly evidence: EvidenceStore
+  /** The audit events that the witness logged. */
+  readonly events: string[]
+  /** Stops the witness and its node. */
   stop(): Promise<void>
 }
 
-/** Nodes on a mesh in memory. */
-export class Watching {
+/** Nodes and witnesses on an in-memory mesh. */
+export class TestNetwork {
   readonly #network = createMemoryMeshNetwork()
   readonly #stops: (() => Promise<void>)[] = []
 
@@ -93,22 +93,22 @@ export class Watching {
     return mesh
   }
 
-  async watcher(
+  async addWitness(
     init: Parameters<typeof createWitness>[1] = {},
     consented: readonly NodeId[] = [],
     database = openDatabase(':memory:', WITNESS_MIGRATIONS),
-  ): Promise<Watcher> {
+  ): Promise<TestWitness> {
     const identity = createIdentity(systemRandom)
     const mesh = await this.node(identity)
-    const acts: string[] = []
+    const events: string[] = []
     const audit: Pick<AuditLog, 'append'> = {
       append: async ({ action, subject }) => {
-        acts.push(`${action} ${subject}`)
-        return { index: acts.length - 1, leaf: '' }
+        events.push(`${action} ${subject}`)
+        return { index: events.length - 1, leaf: '' }
       },
     }
     const isConsented = (node: NodeId): boolean => consented.includes(node)
-    const evidence = createEvidenceBook({
+    const evidence = createEvidenceStore({
       ...parts,
       database,
       concerns: (node) => isConsented(node) || witness.kept(node).length > 0,
@@ -123,7 +123,7 @@ export class Watching {
       await mesh.stop()
     }
     this.#stops.push(stop)
-    return { id: identity.id, mesh, witness, evidence, acts, stop }
+    return { id: identity.id, mesh, witness, evidence, events, stop }
   }
 
   async stop(): Promise<void> {
@@ -131,7 +131,7 @@ export class Watching {
   }
 }
 
-export interface Shown {
+export interface RawClaim {
   readonly note: string
   readonly from: number
   readonly root: Uint8Array
@@ -139,12 +139,12 @@ export interface Shown {
   readonly beginning?: Uint8Array
 }
 
-/** What a node that keeps to no rule sends to a witness. */
-export function show(
+/** Sends an arbitrary claim to a witness, bypassing the checks of an honest node. */
+export function sendClaim(
   mesh: Mesh,
   signer: Identity,
   to: NodeId,
-  { beginning, ...claim }: Shown,
+  { beginning, ...claim }: RawClaim,
 ): Promise<Uint8Array> {
   const body = encode({ claim: signClaim(signer, claim), beginning: beginning ?? null })
   return mesh.request(to, WITNESS_PROTOCOL, body)

@@ -4,11 +4,11 @@ import { z } from 'zod'
 import { LOG_NAME } from '../checkpoint.ts'
 
 const DOMAIN = 'askee/audit/beginning/1'
-/** Largest signed statement. */
-export const MAX_BEGINNING_BYTES = 2_048
-/** Logs of before that one statement names. */
-export const MAX_FORMER = 8
-/** Characters of a reason: one line, and peers read it. */
+/** Maximum size of a signed start record. */
+export const MAX_START_RECORD_BYTES = 2_048
+/** Maximum number of former logs that one start record lists. */
+export const MAX_FORMER_LOGS = 8
+/** The reason is one short line, because peers display it. */
 const MAX_REASON = 200
 
 const logName = z.string().regex(LOG_NAME)
@@ -18,26 +18,27 @@ const reason = z
   .max(MAX_REASON)
   .regex(/^\P{C}*$/u, 'expected one line of text')
 
-const beginningSchema = z.strictObject({
+const startRecordSchema = z.strictObject({
   v: z.literal(1),
   node: z.string().max(64),
   log: logName,
   at: z.int().min(0),
   reason,
-  former: z.array(z.strictObject({ log: logName, size: z.int().min(0) })).max(MAX_FORMER),
+  former: z.array(z.strictObject({ log: logName, size: z.int().min(0) })).max(MAX_FORMER_LOGS),
 })
 
-/** A log of before, and how far it is known to have reached. */
+/** An earlier log of this node, with its largest known size. */
 export interface FormerLog {
   readonly log: string
   readonly size: number
 }
 
 /**
- * That a log of a node begins, said by the node's owner. Without a former log it is a node's first; with some, the owner says
- * that those end here: a node that lost its log or was rolled back says so aloud, and is not taken for a forger for ever.
+ * The owner's signed statement that a node starts a new log, and that the listed former logs have ended. It
+ * lets a node that lost its log, or was rolled back, declare that openly instead of being treated as a forger
+ * forever.
  */
-export interface Beginning {
+export interface LogStartRecord {
   readonly owner: NodeId
   readonly node: NodeId
   readonly log: string
@@ -49,21 +50,24 @@ export interface Beginning {
 }
 
 /** @throws AskeeError `audit/reason` */
-export function signBeginning(owner: Identity, beginning: Omit<Beginning, 'owner' | 'bytes'>): Beginning {
-  const { success } = reason.safeParse(beginning.reason)
+export function signLogStartRecord(
+  owner: Identity,
+  record: Omit<LogStartRecord, 'owner' | 'bytes'>,
+): LogStartRecord {
+  const { success } = reason.safeParse(record.reason)
   if (!success) {
     throw new AskeeError('audit/reason', `expected a reason of one line, 1 to ${MAX_REASON} characters`)
   }
-  const { node, log, at, former } = beginning
-  const body = { v: 1, node, log, at, reason: beginning.reason, former: former.slice(-MAX_FORMER) }
-  return openBeginning(signDocument(owner, DOMAIN, body))
+  const { node, log, at, former } = record
+  const body = { v: 1, node, log, at, reason: record.reason, former: former.slice(-MAX_FORMER_LOGS) }
+  return openLogStartRecord(signDocument(owner, DOMAIN, body))
 }
 
 /** @throws AskeeError `audit/beginning` */
-export function openBeginning(bytes: Uint8Array): Beginning {
+export function openLogStartRecord(bytes: Uint8Array): LogStartRecord {
   try {
-    const { signer, value } = verifyDocument(bytes, DOMAIN, beginningSchema, {
-      maxBytes: MAX_BEGINNING_BYTES,
+    const { signer, value } = verifyDocument(bytes, DOMAIN, startRecordSchema, {
+      maxBytes: MAX_START_RECORD_BYTES,
     })
     publicKeyFromNodeId(value.node)
     const { node, log, at, reason, former } = value

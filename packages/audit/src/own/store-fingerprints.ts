@@ -1,8 +1,8 @@
 import { AskeeError } from '@askee/core'
 import { checkNotOlder, type Database, type Fingerprint, fingerprint } from '@askee/store'
 
-/** What stands in a checkpoint for each database that must not be older than it (C2SP extension lines). */
-export function storeLines(databases: readonly Database[]): string[] {
+/** The C2SP extension lines that record each database's fingerprint in a checkpoint. */
+export function storeFingerprintLines(databases: readonly Database[]): string[] {
   return databases.map((database) => {
     const { name, epoch, generation, digest } = fingerprint(database)
     return `store ${name} ${epoch} ${generation} ${digest}`
@@ -10,10 +10,10 @@ export function storeLines(databases: readonly Database[]): string[] {
 }
 
 /**
- * What of the databases is older than a checkpoint says, or undefined. Lines of other kinds and of databases that are not open
- * here say nothing.
+ * Returns an error if a database is older than its fingerprint in a checkpoint. Ignores other extension
+ * lines, and those of databases that are not open.
  */
-export function olderStore(
+export function findStoreRollback(
   databases: readonly Database[],
   extensions: readonly string[],
 ): AskeeError | undefined {

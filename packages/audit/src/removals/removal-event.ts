@@ -2,12 +2,12 @@ import { AskeeError, type AuditEvent, errorText, parse } from '@askee/core'
 import { z } from 'zod'
 import { countOf, formatPositions, type PositionRange, parsePositions } from './positions.ts'
 
-/** Contents were deleted because a rule does not let them stay. */
+/** The action logged when a retention rule deletes contents. */
 export const PURGED = 'audit.purged'
-/** The key of contents was destroyed because somebody asked for it. */
+/** The action logged when an erasure request destroys a subject's key. */
 export const ERASED = 'audit.erased'
 
-/** Whose data the acts of removal are when they name nobody: it is never erased, or nothing would show what was. */
+/** The subject of removal events. It is never erased, because they are the proof of what was removed. */
 export const REMOVALS_SUBJECT = 'audit-retention'
 
 const position = z.int().min(0)
@@ -16,7 +16,7 @@ const purgedSchema = z.strictObject({ rule: z.string().min(1).max(160), ...which
 const erasedSchema = z.strictObject({ request: position, ...which })
 const cancelledSchema = z.strictObject({ cancels: position })
 
-/** Whose contents went, and why. */
+/** The entries whose contents a removal covers. */
 export interface RemovedContents {
   readonly count: number
   readonly first: number
@@ -24,15 +24,15 @@ export interface RemovedContents {
   readonly ranges: readonly PositionRange[]
 }
 
-/** What an act of the log says about contents that nobody can read any more. */
+/** A parsed removal event. */
 export type Removal =
   | (RemovedContents & { readonly kind: 'purged'; readonly rule: string })
-  /** `request`: the entry that says that it was asked for. */
+  /** `request` is the index of the erasure request. */
   | (RemovedContents & { readonly kind: 'erased'; readonly request: number })
-  /** The removal whose first act is entry `cancels` did not succeed. */
+  /** The removal whose first event is at index `cancels` failed. */
   | { readonly kind: 'cancelled'; readonly cancels: number }
 
-/** Content of an act that says which contents go. */
+/** Builds the content of a removal event. */
 export function removalContent(
   why: { rule: string } | { request: number },
   positions: readonly number[],
@@ -47,8 +47,8 @@ export function removalContent(
 }
 
 /**
- * What the act at `index` removes; undefined for other acts. An act covers only entries before it: what went earlier than the
- * log said so is not covered.
+ * Parses the removal event at `index`, or returns undefined for other events. A removal may cover only
+ * earlier entries.
  * @throws AskeeError `audit/removal`
  */
 export function parseRemoval(index: number, { action, outcome, content }: AuditEvent): Removal | undefined {
@@ -56,11 +56,11 @@ export function parseRemoval(index: number, { action, outcome, content }: AuditE
   try {
     if (outcome !== 'done') return { kind: 'cancelled', ...parse(content, cancelledSchema) }
     if (action === PURGED) {
-      const { positions, ...said } = parse(content, purgedSchema)
-      return { kind: 'purged', ...said, ranges: checked(index, said, positions) }
+      const { positions, ...fields } = parse(content, purgedSchema)
+      return { kind: 'purged', ...fields, ranges: checkedRanges(index, fields, positions) }
     }
-    const { positions, ...said } = parse(content, erasedSchema)
-    return { kind: 'erased', ...said, ranges: checked(index, said, positions) }
+    const { positions, ...fields } = parse(content, erasedSchema)
+    return { kind: 'erased', ...fields, ranges: checkedRanges(index, fields, positions) }
   } catch (cause) {
     throw new AskeeError(
       'audit/removal',
@@ -71,7 +71,7 @@ export function parseRemoval(index: number, { action, outcome, content }: AuditE
   }
 }
 
-function checked(
+function checkedRanges(
   index: number,
   { count, first, last }: { count: number; first: number; last: number },
   positions: string,
@@ -82,15 +82,15 @@ function checked(
   throw new AskeeError('audit/removal', 'its count, first and last do not match its positions')
 }
 
-/** Acts of the log itself that are about somebody, and go when that one is erased. */
-const ABOUT_SOMEBODY: ReadonlySet<string> = new Set(['audit.held', 'audit.released'])
+/** The log's own events that concern a person, and are erased with that person's data. */
+const PERSONAL_AUDIT_ACTIONS: ReadonlySet<string> = new Set(['audit.held', 'audit.released'])
 
-/** Subjects of the acts of the log itself: without these nobody could tell what was removed, exported or verified. */
-export function isCustody(subject: string): boolean {
+/** Whether a subject belongs to the log's own record of removals, exports and verifications. */
+export function isCustodySubject(subject: string): boolean {
   return subject.startsWith('audit-')
 }
 
-/** Whether the content of an act may be gone for this cause. The acts of the log itself are never purged. */
-export function mayBe(kind: 'purged' | 'erased', action: string): boolean {
-  return !action.startsWith('audit.') || (kind === 'erased' && ABOUT_SOMEBODY.has(action))
+/** Whether an action's content may be removed in this way. The log's own events are never purged. */
+export function isRemovable(kind: 'purged' | 'erased', action: string): boolean {
+  return !action.startsWith('audit.') || (kind === 'erased' && PERSONAL_AUDIT_ACTIONS.has(action))
 }

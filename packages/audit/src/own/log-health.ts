@@ -2,66 +2,71 @@ import { AskeeError, bytesEqual, type Clock, errorText, type Logger, type NodeId
 import type { Database } from '@askee/store'
 import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
-import { type Alarm, type AlarmCode, Alarms } from './alarms.ts'
-import type { Beginning, FormerLog } from './beginning.ts'
-import type { Beginnings } from './beginnings.ts'
-import { olderStore } from './stores.ts'
+import { type Alarm, type AlarmCode, AlarmStore } from './alarms.ts'
+import type { FormerLog, LogStartRecord } from './log-start-record.ts'
+import type { LogStartStore } from './log-start-store.ts'
+import { findStoreRollback } from './store-fingerprints.ts'
 
-export interface StandingComponents {
+export interface LogHealthComponents {
   readonly log: AuditLog
   /** The log's own database. */
   readonly database: Database
-  readonly beginnings: Beginnings
+  /** The start records of this node's logs. */
+  readonly beginnings: LogStartStore
   readonly node: NodeId
-  /** Sealed databases whose fingerprints stand in the checkpoints. */
+  /** Encrypted databases whose fingerprints are included in checkpoints. */
   readonly stores?: readonly Database[]
   readonly clock: Clock
   readonly logger: Logger
 }
 
-/** Whether what is on this disk is what was here last, as far as anybody can tell (STO-1). */
-export interface Standing {
-  /** Alarms of the log that is written now, oldest first: on disk, until the owner accepts them. */
+/** Detects rollback or modification of this node's data, and tracks the resulting alarms (STO-1). */
+export interface LogHealth {
+  /** The active log's alarms, oldest first. They persist until the owner accepts them. */
   alarms(): readonly Alarm[]
-  /** An alarm is open: nothing new is granted or taken on, and nothing is cosigned. */
+  /** Whether an alarm is open. If so, no new consent or work is accepted and no cosignatures are requested. */
   isHeld(): boolean
   /** @throws AskeeError with the code of the first open alarm */
   assertGood(): void
-  /** @throws AskeeError `audit/nothing-to-accept` */
+  /** @throws AskeeError `audit/nothing-to-accept` if no alarm is open */
   assertHeld(): void
-  /** Compares the newest own checkpoint with log and databases, and writes down what a crash kept from the log. */
+  /**
+   * Compares the newest local checkpoint with the log and databases, and logs alarms that a crash left
+   * unlogged.
+   */
   checkOwn(): void
-  /** Writes the alarms that the disk has not taken yet; to be called again and again. Those are in force all the same. */
+  /** Retries writing alarms, which are in effect meanwhile. Call it periodically. */
   settle(): void
   /**
-   * Compares a checkpoint of this node that a witness kept with what is here; raises an alarm when they do not fit.
-   * @returns whether they fit
-   * @throws AskeeError `audit/checkpoint`, `audit/signature`, `audit/origin` when it is none of this node's
+   * Compares a witness's checkpoint of this node with the local state, and raises an alarm on a mismatch.
+   * @returns whether they match
+   * @throws AskeeError `audit/checkpoint`, `audit/signature`, or `audit/origin` for another node's checkpoint
    */
   judge(note: string, witness: NodeId): boolean
-  /** Others can prove that this log has two histories. */
+  /** Raises an alarm because a peer proved that this log has two histories. */
   convicted(log: string, from: NodeId, text: string): void
   /**
-   * The owner takes the state as it is: a new log begins, which names the ones that the alarms speak of.
+   * Accepts the current state on the owner's behalf, by starting a new log that ends those named in the
+   * alarms.
    * @throws AskeeError `audit/nothing-to-accept`, `audit/reason`
    */
-  accept(reason: string): Promise<Beginning>
-  /** The returned function ends it. */
+  accept(reason: string): Promise<LogStartRecord>
+  /** Registers a listener for new alarms. Returns a function that unsubscribes. */
   onAlarm(listener: (alarm: Alarm) => void): () => void
 }
 
-export function createStanding(components: StandingComponents): Standing {
-  return new LogStanding(components)
+export function createLogHealth(components: LogHealthComponents): LogHealth {
+  return new LogHealthMonitor(components)
 }
 
-class LogStanding implements Standing {
-  readonly #components: StandingComponents
-  readonly #alarms: Alarms
+class LogHealthMonitor implements LogHealth {
+  readonly #components: LogHealthComponents
+  readonly #alarms: AlarmStore
   readonly #listeners = new Set<(alarm: Alarm) => void>()
 
-  constructor(components: StandingComponents) {
+  constructor(components: LogHealthComponents) {
     this.#components = components
-    this.#alarms = new Alarms(components)
+    this.#alarms = new AlarmStore(components)
   }
 
   alarms(): readonly Alarm[] {
@@ -93,7 +98,7 @@ class LogStanding implements Standing {
   checkOwn(): void {
     const { database, beginnings, logger } = this.#components
     try {
-      this.#alarms.tellAgain(beginnings.current().log)
+      this.#alarms.logMissing(beginnings.current().log)
     } catch (error) {
       logger.error({ error: errorText(error) }, 'audit: the alarms in the log could not be read')
     }
@@ -106,26 +111,26 @@ class LogStanding implements Standing {
       const checkpoint = openCheckpoint(note as string)
       if (checkpoint.log === beginnings.current().log) this.#compare(checkpoint, null)
     } catch (error) {
-      // A damaged one is named by `verifyLog`; it must not keep the agent from starting.
+      // A damaged checkpoint must not prevent startup. `verifyLog` reports it.
       logger.error({ error: errorText(error) }, 'audit: the newest checkpoint is damaged')
     }
   }
 
   judge(note: string, witness: NodeId): boolean {
     const { node, beginnings } = this.#components
-    const kept = openCheckpoint(note)
-    if (kept.origin !== node) {
+    const checkpoint = openCheckpoint(note)
+    if (checkpoint.origin !== node) {
       throw new AskeeError(
         'audit/origin',
-        `${witness} showed a checkpoint of ${kept.origin}, not of this node`,
+        `${witness} showed a checkpoint of ${checkpoint.origin}, not of this node`,
       )
     }
-    if (kept.log === beginnings.current().log) return this.#compare(kept, witness)
-    if (beginnings.knows(kept.log)) return true
+    if (checkpoint.log === beginnings.current().log) return this.#compare(checkpoint, witness)
+    if (beginnings.knows(checkpoint.log)) return true
     this.#raise(
       'audit/log-anew',
       witness,
-      `this node had a log of ${kept.size} entries that is not here: it was lost, or the data directory was recreated`,
+      `this node had a log of ${checkpoint.size} entries that is not here: it was lost, or the data directory was recreated`,
       note,
     )
     return false
@@ -135,7 +140,7 @@ class LogStanding implements Standing {
     if (log === this.#components.beginnings.current().log) this.#raise('audit/convicted', from, text, null)
   }
 
-  async accept(reason: string): Promise<Beginning> {
+  async accept(reason: string): Promise<LogStartRecord> {
     const { beginnings } = this.#components
     this.assertHeld()
     const alarms = this.alarms()
@@ -162,7 +167,7 @@ class LogStanding implements Standing {
       const text = `the log's first ${size} entries have changed`
       return this.#raise('audit/forked', witness, text, note)
     }
-    const older = olderStore(stores, extensions)
+    const older = findStoreRollback(stores, extensions)
     if (older === undefined) return true
     return this.#raise(older.code as AlarmCode, witness, older.message, note)
   }

@@ -2,10 +2,10 @@ import { bytesEqual, errorText, type NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
 import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
 import type { Frontier } from '../frontier.ts'
-import { SIGNATURE_UNITS } from '../turns.ts'
+import { SIGNATURE_UNITS } from '../yielder.ts'
 import { type Findings, MAX_FINDINGS } from './findings.ts'
 
-/** Notes read at once: no more than entries are. */
+/** Maximum notes per query. A page of entries never has more. */
 const MAX_AT_ONCE = 256
 
 interface Note {
@@ -13,20 +13,17 @@ interface Note {
   readonly note: string
 }
 
-/**
- * The checkpoints of a log, its own and those that others kept, compared with its root at the very size that each of them
- * names, while the log is read from its beginning.
- */
-export class Notes {
+/** Compares local and witnessed checkpoints with the tree's root as verification reaches each one's size. */
+export class CheckpointVerifier {
   readonly #select: ReturnType<Database['prepare']>
   readonly #origin: NodeId
   readonly #findings: Findings
-  /** Smallest size last. */
+  /** Checkpoints from witnesses, smallest size last. */
   readonly #known: SignedCheckpoint[]
-  /** Of the log's own, smallest size last. */
+  /** Local checkpoints, smallest size last. */
   #own: Note[] = []
   #after = -1
-  /** Up to here the log is what was signed. */
+  /** The largest size at which the log matched a checkpoint. */
   #trusted = 0
   #checked = 0
 
@@ -39,20 +36,20 @@ export class Notes {
     this.#known = known.flatMap((note) => this.#open(note, 0)).sort((a, b) => b.size - a.size)
   }
 
-  /** The log's own checkpoints that were compared. */
+  /** The number of local checkpoints compared. */
   get checked(): number {
     return this.#checked
   }
 
-  /** Reads what was signed up to `size`, the last that the tree is to have before the next call. */
+  /** Loads the local checkpoints up to `size`, which the tree must not pass before the next call. */
   load(size: number): void {
     this.#own = (this.#select.all(this.#after, size) as Note[]).reverse()
     this.#after = size
   }
 
   /**
-   * Compares what was signed at the size that the tree has now.
-   * @returns what it cost, in units of a turn
+   * Compares the checkpoints at the tree's current size.
+   * @returns the cost in yielder units
    */
   check(tree: Frontier): number {
     let units = 0
@@ -76,7 +73,7 @@ export class Notes {
     return units
   }
 
-  /** What was signed of entries that are not there; the last call. */
+  /** Reports checkpoints beyond the end of the log. Call it last. */
   end(tree: Frontier): void {
     const own = this.#select.all(tree.size, Number.MAX_SAFE_INTEGER) as Note[]
     const beyond = [

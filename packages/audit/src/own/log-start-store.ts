@@ -2,59 +2,65 @@ import { type Clock, type NodeId, type Random, toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import { type Beginning, type FormerLog, MAX_FORMER, openBeginning, signBeginning } from './beginning.ts'
+import {
+  type FormerLog,
+  type LogStartRecord,
+  MAX_FORMER_LOGS,
+  openLogStartRecord,
+  signLogStartRecord,
+} from './log-start-record.ts'
 
-/** Whose data the acts of the log itself are. */
+/** The subject of the log's own events. */
 export const LOG_SUBJECT = 'audit-log'
 const NAME_BYTES = 16
 
-export interface BeginningsComponents {
+export interface LogStartStoreComponents {
   readonly log: AuditLog
   /** The log's own database. */
   readonly database: Database
   readonly node: NodeId
-  /** The person whose machine it is: only they say that a log begins. */
+  /** The machine owner's identity. Only the owner can start a log. */
   readonly owner: Identity
   readonly clock: Clock
   readonly random: Random
 }
 
-/** Which logs this node has begun; the entries of all stand in one tree. */
-export interface Beginnings {
-  /** The log that is written now. */
-  current(): Beginning
-  /** Whether a log of this name was begun here, or was said to have ended. */
+/** The start records of this node's logs. The entries of all these logs share one tree. */
+export interface LogStartStore {
+  /** The start record of the active log. */
+  current(): LogStartRecord
+  /** Whether a log with this name was started here or declared ended. */
   knows(log: string): boolean
   /**
-   * The statement that the current log began, naming a log of before beside the newest ones: for a witness that still watches
-   * that one. One statement holds only `MAX_FORMER` names.
-   * @param log one that `knows`
+   * A start record of the active log that also lists `log` as ended, for a witness that still tracks that
+   * log. Needed because one record lists only `MAX_FORMER_LOGS` logs.
+   * @param log a name for which `knows` is true
    */
   naming(log: string): Uint8Array
   /**
-   * A new log from now on. It is an act of the log, on disk before it is told to anybody.
-   * @param former what is known of logs of before, beside those begun here
+   * Starts a new log. The start is logged and on disk before any peer learns of it.
+   * @param former earlier logs to end, in addition to those started here
    * @throws AskeeError `audit/reason`
    */
-  begin(reason: string, former: readonly FormerLog[]): Promise<Beginning>
+  begin(reason: string, former: readonly FormerLog[]): Promise<LogStartRecord>
 }
 
-/** Opens the beginnings of a log; one that has none begins now. */
-export async function openBeginnings(components: BeginningsComponents): Promise<Beginnings> {
+/** Loads the start records, and starts the first log if there is none. */
+export async function openLogStartStore(components: LogStartStoreComponents): Promise<LogStartStore> {
   const { database, log, owner, node, clock, random } = components
   const rows = database.prepare('SELECT statement FROM audit_beginnings ORDER BY number').pluck()
-  const all = (rows.all() as Uint8Array[]).map((bytes) => openBeginning(Uint8Array.from(bytes)))
-  const over = new FormerLogs(database)
-  // Of statements that were written before the names had a table.
-  for (const { former } of all) over.add(former)
-  const begin = async (reason: string, more: readonly FormerLog[]): Promise<Beginning> => {
+  const all = (rows.all() as Uint8Array[]).map((bytes) => openLogStartRecord(Uint8Array.from(bytes)))
+  const ended = new FormerLogs(database)
+  // Backfill from records that predate the table of former logs.
+  for (const { former } of all) ended.add(former)
+  const begin = async (reason: string, more: readonly FormerLog[]): Promise<LogStartRecord> => {
     const name = toHex(random.bytes(NAME_BYTES))
     const former = merge(
       all.map((own) => ({ log: own.log, size: log.size() })),
       more,
     )
-    const named = former.slice(-MAX_FORMER)
-    const beginning = signBeginning(owner, { node, log: name, at: clock.now(), reason, former: named })
+    const named = former.slice(-MAX_FORMER_LOGS)
+    const record = signLogStartRecord(owner, { node, log: name, at: clock.now(), reason, former: named })
     await log.append({
       action: 'audit.began',
       subject: LOG_SUBJECT,
@@ -62,28 +68,28 @@ export async function openBeginnings(components: BeginningsComponents): Promise<
       content: { log: name, reason, former: named.map((one) => `${one.log}:${one.size}`).join(' ') },
     })
     database.transaction(() => {
-      over.add(former)
-      database.prepare('INSERT INTO audit_beginnings (statement) VALUES (?)').run(beginning.bytes)
+      ended.add(former)
+      database.prepare('INSERT INTO audit_beginnings (statement) VALUES (?)').run(record.bytes)
     })()
-    all.push(beginning)
-    return beginning
+    all.push(record)
+    return record
   }
   if (all.length === 0) await begin('the first log of this data directory', [])
-  const current = (): Beginning => all.at(-1) as Beginning
+  const current = (): LogStartRecord => all.at(-1) as LogStartRecord
   return {
     current,
-    knows: (name) => name === '' || all.some((own) => own.log === name) || over.has(name),
+    knows: (name) => name === '' || all.some((own) => own.log === name) || ended.has(name),
     naming(name) {
       const { log: own, at, reason, former, bytes } = current()
       if (name === '' || name === own || former.some((one) => one.log === name)) return bytes
-      const named = [...former.slice(1 - MAX_FORMER), { log: name, size: over.sizeOf(name) }]
-      return signBeginning(owner, { node, log: own, at, reason, former: named }).bytes
+      const named = [...former.slice(1 - MAX_FORMER_LOGS), { log: name, size: ended.sizeOf(name) }]
+      return signLogStartRecord(owner, { node, log: own, at, reason, former: named }).bytes
     },
     begin,
   }
 }
 
-/** Names of all logs that are over, on disk: as many as the owner ever ended. */
+/** The table of all logs that the owner has ended. */
 class FormerLogs {
   readonly #database: Database
 
@@ -106,7 +112,10 @@ class FormerLogs {
   }
 }
 
-/** Each log once, with the largest size that is known of it: the newest last, after what others showed the newest own one. */
+/**
+ * Merges lists of logs, keeping each log's largest size. Newer logs come last, ending with this node's
+ * latest.
+ */
 function merge(own: readonly FormerLog[], more: readonly FormerLog[]): FormerLog[] {
   const sizes = new Map<string, number>()
   for (const { log, size } of [...own, ...more]) {
@@ -114,7 +123,7 @@ function merge(own: readonly FormerLog[], more: readonly FormerLog[]): FormerLog
     sizes.delete(log)
     sizes.set(log, Math.max(size, known))
   }
-  // Every witness that kept up watches the log that was written last.
+  // Put the latest log last, so that it is never truncated away: up-to-date witnesses track it.
   const last = own.at(-1)
   if (last !== undefined) {
     const size = sizes.get(last.log) ?? last.size

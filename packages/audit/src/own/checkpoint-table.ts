@@ -4,15 +4,18 @@ import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 86_400_000
-/** Older than this, two a thirty days prove when something was written: some 24 a year. */
+/** Beyond this age, only two checkpoints per thirty days are retained. */
 const DAYS_KEPT = 400
 const PERIOD_MS = 30 * DAY_MS
-/** A peer that cosigned before so many others since is asked what it knows, as every new one is. */
+/**
+ * The number of recent witnesses whose last checkpoint is retained. Older witnesses are queried like new
+ * ones.
+ */
 const WITNESSES_KEPT = 64
 
 /**
- * As far as it is looked back for what a witness knows: all cosignatures of years would be read every few seconds. Who cosigned
- * before that says itself what it keeps.
+ * Limits the search to recent cosignatures, because it runs every few seconds. Earlier witnesses report their
+ * own state.
  */
 const RECENT_COSIGNATURES = 'SELECT size, witness FROM audit_cosignatures ORDER BY size DESC LIMIT 1000'
 
@@ -21,12 +24,12 @@ export interface NoteRow {
   readonly note: string
 }
 
-/** The checkpoints of this node's log and their cosignatures, on disk. */
-export class Checkpoints {
+/** Database access to this node's checkpoints and their cosignatures. */
+export class CheckpointTable {
   readonly #database: Database
   #last: { readonly text: string; readonly checkpoint: SignedCheckpoint } | undefined
 
-  /** @param database the log's own */
+  /** @param database the log's database */
   constructor(database: Database) {
     this.#database = database
   }
@@ -38,7 +41,7 @@ export class Checkpoints {
     return select.get() as NoteRow | undefined
   }
 
-  /** The newest of at least `size` entries that somebody cosigned, else the newest at all of that many. */
+  /** The newest checkpoint of at least `size` entries, preferring cosigned ones. */
   covering(size: number): SignedCheckpoint | undefined {
     const row = this.#database
       .prepare(
@@ -49,7 +52,7 @@ export class Checkpoints {
     return row === undefined ? undefined : this.open(row)
   }
 
-  /** The newest that somebody cosigned. */
+  /** The newest cosigned checkpoint. */
   cosigned(): SignedCheckpoint | undefined {
     const row = this.#database
       .prepare(
@@ -60,11 +63,11 @@ export class Checkpoints {
     return checkpoint?.cosignatures.length === 0 ? undefined : checkpoint
   }
 
-  /** With the cosignatures that there are. */
+  /** Parses a row together with its cosignatures. */
   open({ size, note }: NoteRow): SignedCheckpoint {
     const lines = this.#database.prepare('SELECT line FROM audit_cosignatures WHERE size = ?').pluck()
     const text = note + (lines.all(size) as string[]).join('')
-    // Whoever asks for the status asks again for the same: its signatures are verified once.
+    // Cache the result, so that status polling does not verify the same signatures again.
     if (this.#last?.text !== text) this.#last = { text, checkpoint: openCheckpoint(text) }
     return this.#last.checkpoint
   }
@@ -89,7 +92,7 @@ export class Checkpoints {
     return select.all() as NodeId[]
   }
 
-  /** The largest size that the peer cosigned; 0 when none. */
+  /** The largest size that the peer cosigned, or 0. */
   lastCosignedBy(peer: NodeId): number {
     const select = this.#database
       .prepare(`SELECT max(size) FROM (${RECENT_COSIGNATURES}) WHERE witness = ?`)
@@ -98,14 +101,15 @@ export class Checkpoints {
   }
 
   /**
-   * Deletes the checkpoints that later ones make superfluous. What stays: all of the last hour, the newest, the newest that was
-   * cosigned, the last that each of the newest `WITNESSES_KEPT` witnesses cosigned (whoever cosigns makes up how many ids they
-   * are), and the last and the last cosigned of every day (UTC), of those older than `DAYS_KEPT` days of every thirty days.
-   * @returns how many went
+   * Deletes superseded checkpoints and returns how many. It retains:
+   * - the newest, and all from the last hour
+   * - the last one cosigned by each of the `WITNESSES_KEPT` most recent witnesses (bounded, because ids are
+   *   free)
+   * - the last one and the last cosigned one of each UTC day, or of each thirty days beyond `DAYS_KEPT`
    */
   prune(now: Timestamp): number {
     const period = `CASE WHEN at >= ${now - DAYS_KEPT * DAY_MS} THEN at / ${DAY_MS} ELSE -1 - at / ${PERIOD_MS} END`
-    const gone = `at < ?
+    const isSuperseded = `at < ?
       AND size NOT IN (SELECT max(size) FROM audit_checkpoints)
       AND size NOT IN (
         SELECT max(size) FROM audit_cosignatures GROUP BY witness ORDER BY max(size) DESC LIMIT ${WITNESSES_KEPT}
@@ -116,14 +120,17 @@ export class Checkpoints {
       )`
     const database = this.#database
     const before = now - HOUR_MS
-    const count = database.prepare(`SELECT count(*) FROM audit_checkpoints WHERE ${gone}`).pluck().get(before)
+    const count = database
+      .prepare(`SELECT count(*) FROM audit_checkpoints WHERE ${isSuperseded}`)
+      .pluck()
+      .get(before)
     if (count === 0) return 0
     return database.transaction(() => {
       const order = { reason: 'superfluous checkpoints', at: now }
       const rows = purge(database, {
         ...order,
         table: 'audit_checkpoints',
-        where: gone,
+        where: isSuperseded,
         parameters: [before],
       })
       const where = 'size NOT IN (SELECT size FROM audit_checkpoints)'

@@ -1,0 +1,43 @@
+import type { Timestamp } from '@askee/core'
+import type { Database } from '@askee/store'
+import type { AuditLog } from '../log.ts'
+import type { Yielder } from '../yielder.ts'
+import { type ComplianceProfile, type Region, type RetentionRule, regionSchema, ruleFor } from './profile.ts'
+import { contentStateOf, contentsOf } from './scan.ts'
+
+export const DAY_MS = 86_400_000
+
+/** A content that has exceeded its rule's maximum retention. */
+export interface ExpiredContent {
+  readonly rule: RetentionRule
+  readonly index: number
+}
+
+/** Yields expired contents in log order, skipping those that are erased or under legal hold. */
+export async function* expiredContents(
+  { log, database, yielder }: { log: AuditLog; database: Database; yielder: Yielder },
+  profile: ComplianceProfile,
+  now: Timestamp,
+  region: Region,
+): AsyncGenerator<ExpiredContent> {
+  const shortestRetention = Math.min(
+    ...profile.retention.map(({ mostDays }) => mostDays ?? Number.POSITIVE_INFINITY),
+  )
+  if (shortestRetention === Number.POSITIVE_INFINITY) return
+  for await (const { idx, action, at, isHeld } of contentsOf(database, yielder)) {
+    if (isHeld === 1 || at >= now - shortestRetention * DAY_MS) continue
+    await yielder.spend(1)
+    const event = contentStateOf(log, idx)
+    if (event === 'erased' || event === 'purged') continue
+    const stated = event === 'damaged' ? undefined : event.content.region
+    const rule = ruleFor(profile, action, regionOf(stated, region))
+    if (rule?.mostDays == null || at >= now - rule.mostDays * DAY_MS) continue
+    yield { rule, index: idx }
+  }
+}
+
+/** The region named in the event, or else the default. */
+function regionOf(stated: unknown, region: Region): Region {
+  const parsed = regionSchema.safeParse(stated)
+  return parsed.success ? parsed.data : region
+}

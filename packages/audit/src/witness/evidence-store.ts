@@ -1,0 +1,138 @@
+import type { Clock, NodeId, Timestamp } from '@askee/core'
+import type { Database } from '@askee/store'
+import { type ForkEvidence, openEvidence } from './evidence.ts'
+import { tokenBucket } from './token-bucket.ts'
+
+/** Maximum number of stored proofs, of up to 16 KiB each. */
+const MAX_EVIDENCE = 1_000
+/**
+ * Rate limit for proofs about unrelated nodes. An attacker can invent nodes and convict them, to waste disk
+ * and bandwidth with valid but irrelevant proofs.
+ */
+const UNRELATED_NODE_RATE = { burst: 10, perSecond: 1 / 60 }
+
+/** Evidence with its source and time of receipt. */
+export interface StoredEvidence extends ForkEvidence {
+  /** The peer that sent it, or this node if it was detected here. */
+  readonly source: NodeId
+  readonly at: Timestamp
+}
+
+export interface EvidenceStoreComponents {
+  /** Opened with `WITNESS_MIGRATIONS`. */
+  readonly database: Database
+  readonly clock: Clock
+  /** Whether a node is relevant here: this node witnesses it or works with it. */
+  readonly concerns: (node: NodeId) => boolean
+  /** This node's id. New evidence against it is accepted regardless of the per-node limit. */
+  readonly self?: NodeId
+}
+
+export interface EvidenceStoreInit {
+  readonly limit?: number
+}
+
+/** Persistent store of proofs that a log has two histories. */
+export interface EvidenceStore {
+  /** Stores verified evidence, and notifies listeners if it is new. */
+  add(evidence: ForkEvidence, source: NodeId): 'new' | 'known' | 'full'
+  /**
+   * Whether there is evidence against this log, or against so many of the node's logs that all are
+   * distrusted.
+   */
+  has(node: NodeId, log: string): boolean
+  /** Stored evidence, newest first. */
+  list(count?: number): StoredEvidence[]
+  /** The evidence against one node, newest first. */
+  of(node: NodeId): StoredEvidence[]
+  /** Evidence not yet recorded in the audit log, for example after a crash. Oldest first. */
+  untold(): StoredEvidence[]
+  /** Marks evidence as recorded in the audit log, or as not needing that. */
+  markTold(evidence: ForkEvidence): void
+  /** Registers a listener for new evidence. Returns a function that unsubscribes. */
+  onNew(listener: (evidence: StoredEvidence) => void): () => void
+}
+
+/**
+ * Maximum proofs per node. A node could fork many invented logs to fill this table and everyone's audit log,
+ * so at this limit all of its logs are distrusted.
+ */
+const MAX_PER_NODE = 4
+
+export function createEvidenceStore(
+  { database, clock, concerns, self }: EvidenceStoreComponents,
+  { limit = MAX_EVIDENCE }: EvidenceStoreInit = {},
+): EvidenceStore {
+  const listeners = new Set<(evidence: StoredEvidence) => void>()
+  const mayAdd = tokenBucket(clock, UNRELATED_NODE_RATE)
+  const countOf = (node: NodeId): number =>
+    (database.prepare('SELECT count(*) AS n FROM evidence WHERE node = ?').get(node) as { n: number }).n
+  const exists = (node: NodeId, log: string): boolean =>
+    database.prepare('SELECT 1 FROM evidence WHERE node = ? AND log = ?').get(node, log) !== undefined
+  const has = (node: NodeId, log: string): boolean => exists(node, log) || countOf(node) >= MAX_PER_NODE
+  const read = (where: string, ...values: readonly (string | number)[]): StoredEvidence[] => {
+    const rows = database.prepare(`SELECT bytes, source, at FROM evidence ${where}`).all(...values) as {
+      bytes: Uint8Array
+      source: NodeId
+      at: Timestamp
+    }[]
+    return rows.map(({ bytes, source, at }) => ({ ...openEvidence(Uint8Array.from(bytes)), source, at }))
+  }
+  /** Frees a slot for evidence against this node's active log, by dropping that against an ended one. */
+  const deleteOldestOwn = (): void => {
+    database
+      .prepare(
+        `DELETE FROM evidence WHERE node = ? AND log =
+           (SELECT log FROM evidence WHERE node = ? ORDER BY at LIMIT 1)`,
+      )
+      .run(self, self)
+  }
+
+  /** Frees a slot if the table is full, evicting the oldest proof about an unrelated node first. */
+  const ensureCapacity = (isRelevant: boolean): boolean => {
+    const rows = database.prepare('SELECT node, log FROM evidence ORDER BY at').all() as {
+      node: NodeId
+      log: string
+    }[]
+    if (rows.length < limit) return true
+    // Evict a node's second proof before any node's only one, so that forking again cannot clear others.
+    const spare = (): (typeof rows)[number] | undefined =>
+      rows.find(({ node }) => countOf(node) > 1) ?? rows[0]
+    const victim = rows.find(({ node }) => !concerns(node)) ?? (isRelevant ? spare() : undefined)
+    if (victim === undefined) return false
+    database.prepare('DELETE FROM evidence WHERE node = ? AND log = ?').run(victim.node, victim.log)
+    return true
+  }
+
+  return {
+    add(evidence, source) {
+      const { node, log, bytes } = evidence
+      if (node === self ? exists(node, log) : has(node, log)) return 'known'
+      const isRelevant = concerns(node)
+      if (!isRelevant && !mayAdd()) return 'full'
+      const at = clock.now()
+      const added = database.transaction(() => {
+        if (node === self && countOf(node) >= MAX_PER_NODE) deleteOldestOwn()
+        if (!ensureCapacity(isRelevant)) return false
+        database
+          .prepare('INSERT INTO evidence (node, log, bytes, source, at, told) VALUES (?, ?, ?, ?, ?, 0)')
+          .run(node, log, bytes, source, at)
+        return true
+      })()
+      if (!added) return 'full'
+      for (const listener of listeners) listener({ ...evidence, source, at })
+      return 'new'
+    },
+    has,
+    list: (count = limit) => read('ORDER BY at DESC LIMIT ?', count),
+    of: (node) => read('WHERE node = ? ORDER BY at DESC', node),
+    untold: () => read('WHERE told = 0 ORDER BY at'),
+    markTold({ node, log }) {
+      database.prepare('UPDATE evidence SET told = 1 WHERE node = ? AND log = ?').run(node, log)
+    },
+    onNew(listener) {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    },
+  }
+}

@@ -1,0 +1,154 @@
+import { systemRandom, systemTimers, type Timers } from '@askee/core'
+import { createIdentity } from '@askee/keys'
+import type { Vault } from '@askee/store'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import {
+  COMPLIANCE_PROFILES,
+  type ComplianceProfile,
+  checkCompliance,
+  createExporter,
+  createRetention,
+  listRemovals,
+  verifyLog,
+} from '../src/index.ts'
+import { createYielder, UNITS_PER_TURN } from '../src/yielder.ts'
+import { setupExporter } from './support/exports.ts'
+import { Logs, type OpenLog, PURGE_ALL, SUBJECT_KEY, sampleEvent } from './support/logs.ts'
+import { parts } from './support/network.ts'
+
+/** Enough entries for several dozen event-loop turns. */
+const ENTRIES = 600
+const owner = createIdentity(systemRandom)
+const gdpr = COMPLIANCE_PROFILES.get('gdpr') as ComplianceProfile
+const hipaa = COMPLIANCE_PROFILES.get('hipaa') as ComplianceProfile
+
+/** Counts content decryptions, the costliest step, per event-loop turn. */
+class Meter {
+  turns = 0
+  maxPerTurn = 0
+  #opened = 0
+  readonly timers: Timers = {
+    ...systemTimers,
+    sleep: async (delay, signal) => {
+      this.#endTurn()
+      await systemTimers.sleep(delay, signal)
+    },
+  }
+
+  watch(vault: Vault): () => void {
+    const open = vault.open.bind(vault)
+    vault.open = (...given) => {
+      this.#opened++
+      return open(...given)
+    }
+    return () => {
+      vault.open = open
+      this.#endTurn()
+    }
+  }
+
+  #endTurn(): void {
+    this.turns++
+    this.maxPerTurn = Math.max(this.maxPerTurn, this.#opened)
+    this.#opened = 0
+  }
+}
+
+describe('work over a whole log', () => {
+  const logs = new Logs()
+  let fixture: OpenLog
+
+  beforeAll(async () => {
+    fixture = await logs.open()
+    await Promise.all(
+      Array.from({ length: ENTRIES }, (_, i) => fixture.log.append(sampleEvent(i, `s${i % 7}`))),
+    )
+  })
+  afterAll(() => logs.close())
+
+  const metered = async (work: (timers: Timers) => Promise<unknown>): Promise<Meter> => {
+    const meter = new Meter()
+    const end = meter.watch(fixture.vault)
+    try {
+      await work(meter.timers)
+    } finally {
+      end()
+    }
+    return meter
+  }
+
+  it.each<[string, (timers: Timers) => Promise<unknown>]>([
+    ['verification', (timers) => verifyLog({ ...fixture, timers, origin: owner.id })],
+    [
+      'a check of maximum retention',
+      (timers) => checkCompliance({ ...fixture, timers }, PURGE_ALL, { now: Date.now() + 1e9, region: 'EU' }),
+    ],
+    [
+      'a check of minimum retention',
+      (timers) => checkCompliance({ ...fixture, timers }, hipaa, { now: Date.now(), region: 'EU' }),
+    ],
+    [
+      'an export',
+      async (timers) => {
+        const { checkpointing } = await setupExporter(fixture, owner)
+        const exporter = createExporter({ ...parts, ...fixture, timers, checkpointing, identity: owner })
+        await exporter.make({ reason: 'x', exporter: 'y', content: 'included' })
+      },
+    ],
+    [
+      'a purge',
+      (timers) =>
+        createRetention({ ...parts, ...fixture, timers }, { subjectKey: SUBJECT_KEY }).purge(PURGE_ALL, 'EU'),
+    ],
+    ['a list of removals', (timers) => listRemovals({ ...fixture, timers })],
+  ])('AUD-2 yields to the event loop regularly: %s', async (_, work) => {
+    const { turns, maxPerTurn } = await metered(work)
+    // Each decryption costs at least one unit, and each content is decrypted at least once.
+    expect(maxPerTurn).toBeLessThanOrEqual(UNITS_PER_TURN)
+    expect(turns).toBeGreaterThan((ENTRIES / UNITS_PER_TURN) * 0.8)
+  })
+
+  it('AUD-1 verifies events that are appended during verification', async () => {
+    const before = fixture.log.size()
+    let written = 0
+    const timers: Timers = {
+      ...systemTimers,
+      sleep: async (delay) => {
+        await systemTimers.sleep(delay)
+        if (written < 20) await fixture.log.append(sampleEvent(written++, 'meanwhile'))
+        if (written === 10) await fixture.retention.erase('meanwhile', 'asked for')
+      },
+    }
+    const verified = await verifyLog({ ...fixture, timers, origin: owner.id })
+    expect(verified).toMatchObject({ findings: [], entries: fixture.log.size() })
+    expect(fixture.log.size()).toBeGreaterThan(before + 20)
+  })
+
+  it('AUD-1 stops when its signal is aborted', async () => {
+    const end = new AbortController()
+    let turns = 0
+    const timers: Timers = {
+      ...systemTimers,
+      sleep: async (delay, signal) => {
+        if (++turns === 3) end.abort(new Error('the agent stops'))
+        await systemTimers.sleep(delay, signal)
+      },
+    }
+    const { signal } = end
+    await expect(verifyLog({ ...fixture, timers, signal, origin: owner.id })).rejects.toThrow()
+    expect(turns).toBe(3)
+    const ended = checkCompliance({ ...fixture, timers, signal }, gdpr, { now: Date.now(), region: 'EU' })
+    await expect(ended).rejects.toThrow('the agent stops')
+  })
+
+  it("AUD-1 yields exactly when a turn's units are used up", async () => {
+    let slept = 0
+    const turns = createYielder({ timers: { ...systemTimers, sleep: async () => void slept++ } })
+    for (let i = 1; i < UNITS_PER_TURN; i++) await turns.spend(1)
+    expect(slept).toBe(0)
+    await turns.spend(1)
+    expect(slept).toBe(1)
+    await turns.spend(10 * UNITS_PER_TURN)
+    expect(slept).toBe(2)
+  })
+})
