@@ -58,7 +58,9 @@ describe('the rollback detector', () => {
     expect(own.inquiry.isAnswered()).toBe(true)
     expect(own.standing.alarms()).toMatchObject([{ code: 'audit/rolled-back', witness }])
     expect(raised).toEqual(['audit/rolled-back'])
-    expect(() => own.standing.assertGood()).toThrow(/had 7 entries and has 1/)
+    expect(() => own.standing.assertGood()).toThrow(
+      /seen 7 entries.* has 1: either a copy .* or an older copy .*each machine needs its own/,
+    )
     await own.inquiry.stop()
   })
 
@@ -67,6 +69,7 @@ describe('the rollback detector', () => {
     await peerReturning([noteOf(identity, own.name(), 1), noteOf(identity, OTHER_LOG, 3)])
     await own.inquiry.askAll()
     expect(own.standing.alarms().map(({ code }) => code)).toEqual(['audit/forked', 'audit/log-anew'])
+    expect(own.standing.alarms()[0]?.text).toMatch(/either a copy .* or the log was changed/)
   })
 
   it('AUD-1 logs an alarm and persists it across a restart', async () => {

@@ -82,7 +82,7 @@ class LogHealthMonitor implements LogHealth {
     if (first === undefined) return
     throw new AskeeError(
       first.code,
-      `${first.text}. Nothing new is granted or taken on, and nothing removed from the log. Put the newest copy back, or accept this state with askee audit accept --reason WHY.`,
+      `${first.text}. Nothing new is granted or taken on, and nothing removed from the log. If you copied the data directory to set up another machine, stop that copy and give it a new, empty data directory: each machine needs its own. Otherwise put the newest copy back, or accept this state with askee audit accept --reason WHY.`,
     )
   }
 
@@ -159,12 +159,20 @@ class LogHealthMonitor implements LogHealth {
 
   #compare({ size, root, extensions, note }: SignedCheckpoint, witness: NodeId | null): boolean {
     const { log, stores = [] } = this.#components
+    // A witness's checkpoint cannot distinguish a restored directory from a second copy that also ran.
+    const cloned = 'either a copy of this data directory runs or ran elsewhere'
     if (size > log.size()) {
-      const text = `the log had ${size} entries and has ${log.size()} now: it was rolled back`
+      const text =
+        witness === null
+          ? `the log had ${size} entries and has ${log.size()} now: it was rolled back`
+          : `another node has seen ${size} entries of this log, and this machine has ${log.size()}: ${cloned}, or an older copy was restored here`
       return this.#raise('audit/rolled-back', witness, text, note)
     }
     if (!bytesEqual(log.root(size), root)) {
-      const text = `the log's first ${size} entries have changed`
+      const text =
+        witness === null
+          ? `the log's first ${size} entries have changed`
+          : `the first ${size} entries of this log differ from those that another node has seen: ${cloned}, or the log was changed`
       return this.#raise('audit/forked', witness, text, note)
     }
     const older = findStoreRollback(stores, extensions)
