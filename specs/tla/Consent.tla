@@ -1,23 +1,22 @@
 ------------------------------ MODULE Consent ------------------------------
-\* The life of one consent and of the work under it. The actions have the names
-\* of those in packages/consent/src/life/state.ts; Begin and Finish are the
-\* worker's, PassTime is the clock's.
+\* The life cycle of one consent and of the work under it. The actions are named after those in
+\* packages/consent/src/life/state.ts. Begin and Finish belong to the worker, and PassTime to the clock.
 EXTENDS Naturals
 
 CONSTANTS
-  Kinds,       \* kinds of work that can be asked for
-  MaxRenewals  \* how often the person lets it be renewed
+  Kinds,       \* kinds of work that can be requested
+  MaxRenewals  \* maximum number of renewals that the user allows
 
 VARIABLES
-  phase,    \* as in the code
-  asked,    \* kinds of work that somebody asks for
-  terms,    \* those that the person is shown, later those that are allowed
-  agreed,   \* those in the text that the person agreed to
-  left,     \* renewals that are left
-  late,     \* its time is over
-  running   \* kinds of the tasks that run under it
+  phase,         \* the consent's phase, as in the code
+  requested,     \* kinds of work that were requested
+  terms,         \* kinds shown to the user, and later the kinds that are allowed
+  agreed,        \* kinds in the text that the user agreed to
+  renewalsLeft,  \* remaining renewals
+  overdue,       \* whether the expiry time has passed
+  running        \* kinds of the running tasks
 
-vars == <<phase, asked, terms, agreed, left, late, running>>
+vars == <<phase, requested, terms, agreed, renewalsLeft, overdue, running>>
 
 Offered == {"invited", "reviewed"}
 Live  == {"granted", "renewed"}
@@ -26,110 +25,109 @@ Final == {"refused", "revoked", "expired"}
 
 Init ==
   /\ phase = "unknown"
-  /\ asked = {}
+  /\ requested = {}
   /\ terms = {}
   /\ agreed = {}
-  /\ left = MaxRenewals
-  /\ late = FALSE
+  /\ renewalsLeft = MaxRenewals
+  /\ overdue = FALSE
   /\ running = {}
 
-Open == phase \in Live /\ ~late
+Open == phase \in Live /\ ~overdue
 
-Invite(some) ==
+Invite(kinds) ==
   /\ phase = "unknown"
   /\ phase' = "invited"
-  /\ asked' = some
-  /\ UNCHANGED <<terms, agreed, left, late, running>>
+  /\ requested' = kinds
+  /\ UNCHANGED <<terms, agreed, renewalsLeft, overdue, running>>
 
-\* The person may narrow the terms, as often as they like.
+\* The user may narrow the terms any number of times.
 Review(shown) ==
-  /\ phase \in Offered /\ ~late
-  /\ shown \subseteq asked
+  /\ phase \in Offered /\ ~overdue
+  /\ shown \subseteq requested
   /\ phase' = "reviewed"
   /\ terms' = shown
-  /\ UNCHANGED <<asked, agreed, left, late, running>>
+  /\ UNCHANGED <<requested, agreed, renewalsLeft, overdue, running>>
 
-\* The person agrees to a text, perhaps one that was shown earlier.
+\* The user agrees to a text, possibly one that was shown earlier.
 Grant(text) ==
-  /\ phase = "reviewed" /\ ~late
+  /\ phase = "reviewed" /\ ~overdue
   /\ text = terms
   /\ phase' = "granted"
   /\ agreed' = text
-  /\ UNCHANGED <<asked, terms, left, late, running>>
+  /\ UNCHANGED <<requested, terms, renewalsLeft, overdue, running>>
 
 Refuse ==
   /\ phase \in Offered
   /\ phase' = "refused"
-  /\ UNCHANGED <<asked, terms, agreed, left, late, running>>
+  /\ UNCHANGED <<requested, terms, agreed, renewalsLeft, overdue, running>>
 
 Renew(narrowed) ==
-  /\ Open /\ left > 0
+  /\ Open /\ renewalsLeft > 0
   /\ narrowed \subseteq terms
   /\ phase' = "renewed"
   /\ terms' = narrowed
-  /\ left' = left - 1
-  /\ UNCHANGED <<asked, agreed, late, running>>
+  /\ renewalsLeft' = renewalsLeft - 1
+  /\ UNCHANGED <<requested, agreed, overdue, running>>
 
 Suspend ==
   /\ Open
   /\ phase' = "suspended"
   /\ running' = {}
-  /\ UNCHANGED <<asked, terms, agreed, left, late>>
+  /\ UNCHANGED <<requested, terms, agreed, renewalsLeft, overdue>>
 
 Resume ==
-  /\ phase = "suspended" /\ ~late
-  /\ phase' = IF left = MaxRenewals THEN "granted" ELSE "renewed"
-  /\ UNCHANGED <<asked, terms, agreed, left, late, running>>
+  /\ phase = "suspended" /\ ~overdue
+  /\ phase' = IF renewalsLeft = MaxRenewals THEN "granted" ELSE "renewed"
+  /\ UNCHANGED <<requested, terms, agreed, renewalsLeft, overdue, running>>
 
 Revoke ==
   /\ phase \in Given
   /\ phase' = "revoked"
   /\ running' = {}
-  /\ UNCHANGED <<asked, terms, agreed, left, late>>
+  /\ UNCHANGED <<requested, terms, agreed, renewalsLeft, overdue>>
 
 PassTime ==
-  /\ phase \in Offered \cup Given /\ ~late
-  /\ late' = TRUE
-  /\ UNCHANGED <<phase, asked, terms, agreed, left, running>>
+  /\ phase \in Offered \cup Given /\ ~overdue
+  /\ overdue' = TRUE
+  /\ UNCHANGED <<phase, requested, terms, agreed, renewalsLeft, running>>
 
-\* The agent looks at the time every second.
+\* The agent checks for expiry every second.
 Expire ==
-  /\ phase \in Offered \cup Given /\ late
+  /\ phase \in Offered \cup Given /\ overdue
   /\ phase' = "expired"
   /\ running' = {}
-  /\ UNCHANGED <<asked, terms, agreed, left, late>>
+  /\ UNCHANGED <<requested, terms, agreed, renewalsLeft, overdue>>
 
 Begin(kind) ==
   /\ Open
   /\ kind \in terms
   /\ running' = running \cup {kind}
-  /\ UNCHANGED <<phase, asked, terms, agreed, left, late>>
+  /\ UNCHANGED <<phase, requested, terms, agreed, renewalsLeft, overdue>>
 
 Finish(kind) ==
   /\ kind \in running
   /\ running' = running \ {kind}
-  /\ UNCHANGED <<phase, asked, terms, agreed, left, late>>
+  /\ UNCHANGED <<phase, requested, terms, agreed, renewalsLeft, overdue>>
 
 Next ==
-  \/ \E some \in SUBSET Kinds : Invite(some) \/ Review(some) \/ Grant(some) \/ Renew(some)
+  \/ \E kinds \in SUBSET Kinds : Invite(kinds) \/ Review(kinds) \/ Grant(kinds) \/ Renew(kinds)
   \/ \E kind \in Kinds : Begin(kind) \/ Finish(kind)
   \/ Refuse \/ Suspend \/ Resume \/ Revoke \/ PassTime \/ Expire
 
-\* Time passes, and the agent looks at it. Nobody has to answer.
+\* Time passes and the agent checks for expiry. The user need not respond.
 Spec == Init /\ [][Next]_vars /\ WF_vars(PassTime) /\ WF_vars(Expire)
 
 -----------------------------------------------------------------------------
 \* Safety
 
-\* Work runs only while the consent stands.
-WorkIsAllowed == running # {} => phase \in Live
+\* Work runs only while the consent is live.
+WorkRequiresConsent == running # {} => phase \in Live
 
-\* Work begins only of kinds that are allowed, and not once the time is over,
-\* also when the agent has not looked yet.
-BeginsAllowed == [][running' \subseteq running \cup IF late THEN {} ELSE terms]_vars
+\* Only allowed kinds of work start, and none after the expiry time, even if the agent has not noticed the expiry yet.
+StartsOnlyIfAllowed == [][running' \subseteq running \cup IF overdue THEN {} ELSE terms]_vars
 
-\* Nothing is allowed that was not asked for, nor what the person did not agree to.
-AllowedWasAgreed == phase \in Given => terms \subseteq agreed \cap asked
+\* Everything allowed was both requested and agreed to by the user.
+AllowedWasAgreed == phase \in Given => terms \subseteq agreed \cap requested
 
 \* A revoked, expired or refused consent stays so.
 EndIsFinal == [][(phase \in Final) => phase' = phase]_vars
@@ -139,9 +137,9 @@ NeverWidens == [][(phase \in Given) => terms' \subseteq terms]_vars
 
 \* Liveness
 
-\* Each question is answered, or ends by itself.
-QuestionsEnd == phase \in Offered ~> phase \notin Offered
+\* Every consent request is answered or expires.
+RequestsResolve == phase \in Offered ~> phase \notin Offered
 
-\* After its time nothing runs.
-WorkEnds == late ~> running = {}
+\* All work eventually stops after the expiry time.
+WorkStopsAfterExpiry == overdue ~> running = {}
 =============================================================================

@@ -1,13 +1,12 @@
 ---------------------------- MODULE ConsentTrace ----------------------------
-\* Whether Consent allows what a real agent wrote into its history and ran. One
-\* trace is one consent. Each task counts as a kind of its own: the history does
-\* not say which kinds were allowed. A trace that Consent does not allow ends in
-\* a deadlock, before the refused event.
+\* Checks a real agent's consent history and tasks against Consent. One trace is one consent. Each task is modelled as
+\* its own kind, because the history does not record which kinds were allowed. An invalid trace deadlocks before the
+\* offending event.
 EXTENDS Consent, Traces
 
-VARIABLES which, at
+VARIABLES traceIndex, at
 
-Trace == Traces[which]
+Trace == Traces[traceIndex]
 
 Replay ==
   LET event == Trace[at].event
@@ -26,8 +25,8 @@ Replay ==
        [] event = "finished"  -> Finish(task)
 
 TraceNext ==
-  /\ UNCHANGED which
+  /\ UNCHANGED traceIndex
   /\ IF at > Len(Trace) THEN UNCHANGED <<vars, at>> ELSE at' = at + 1 /\ Replay
 
-TraceSpec == Init /\ which \in 1..Len(Traces) /\ at = 1 /\ [][TraceNext]_<<vars, which, at>>
+TraceSpec == Init /\ traceIndex \in 1..Len(Traces) /\ at = 1 /\ [][TraceNext]_<<vars, traceIndex, at>>
 =============================================================================

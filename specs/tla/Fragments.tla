@@ -1,70 +1,70 @@
 ------------------------------ MODULE Fragments ------------------------------
-\* One fragment of a personality and the computers that keep it: packages/fragments.
-\* Every version is signed, so nobody can make one up.
+\* One fragment of a personality and the nodes that store it: packages/fragments. Every version is signed, so versions
+\* cannot be forged.
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS
   Holders,
-  Liars,     \* they answer with any version that they were ever given, or with none
-  Lifetime,  \* in moments; the owner refreshes at half of it
-  Versions   \* refreshes that there will be
+  Liars,     \* holders that may return any version they ever received, or none
+  Lifetime,  \* lifetime in ticks; the owner refreshes at half of it
+  Versions   \* number of refreshes in the model
 
 VARIABLES
-  kept,     \* of each holder, the version that it has; 0: none
-  age,      \* moments since it was given that one
-  here,     \* holders that can be reached
-  version,  \* the owner's newest
-  since,    \* moments since its last refresh
-  alive     \* the owner is there
+  stored,        \* the version that each holder stores, or 0 for none
+  age,           \* ticks since each holder received its version
+  online,        \* holders that are reachable
+  version,       \* the owner's newest version
+  sinceRefresh,  \* ticks since the last refresh
+  alive          \* whether the owner is running
 
-vars == <<kept, age, here, version, since, alive>>
+vars == <<stored, age, online, version, sinceRefresh, alive>>
 
 Init ==
-  /\ kept = [h \in Holders |-> 0]
+  /\ stored = [h \in Holders |-> 0]
   /\ age = [h \in Holders |-> 0]
-  /\ here = Holders
+  /\ online = Holders
   /\ version = 0
-  /\ since = 0
+  /\ sinceRefresh = 0
   /\ alive = TRUE
 
 MayRefresh == alive /\ version < Versions
-IsDue == MayRefresh /\ (version = 0 \/ 2 * since >= Lifetime)
+IsDue == MayRefresh /\ (version = 0 \/ 2 * sinceRefresh >= Lifetime)
 
-\* When it is due, and before that whenever a holder is gone or a new one there.
+\* The owner refreshes when due, and earlier whenever a holder leaves or joins.
 Refresh ==
   /\ MayRefresh
   /\ version' = version + 1
-  /\ since' = 0
-  /\ kept' = [h \in Holders |-> IF h \in here THEN version' ELSE kept[h]]
-  /\ age' = [h \in Holders |-> IF h \in here THEN 0 ELSE age[h]]
-  /\ UNCHANGED <<here, alive>>
+  /\ sinceRefresh' = 0
+  /\ stored' = [h \in Holders |-> IF h \in online THEN version' ELSE stored[h]]
+  /\ age' = [h \in Holders |-> IF h \in online THEN 0 ELSE age[h]]
+  /\ UNCHANGED <<online, alive>>
 
-\* Holders erase what is over.
+\* Holders erase expired fragments.
 PassTime ==
   /\ ~IsDue
-  /\ LET isOver(h) == age[h] + 1 >= Lifetime
-     IN /\ kept' = [h \in Holders |-> IF isOver(h) THEN 0 ELSE kept[h]]
-        /\ age' = [h \in Holders |-> IF kept[h] = 0 \/ isOver(h) THEN 0 ELSE age[h] + 1]
-  /\ since' = IF since < Lifetime THEN since + 1 ELSE since
-  /\ UNCHANGED <<here, version, alive>>
+  /\ LET isExpired(h) == age[h] + 1 >= Lifetime
+     IN /\ stored' = [h \in Holders |-> IF isExpired(h) THEN 0 ELSE stored[h]]
+        /\ age' = [h \in Holders |-> IF stored[h] = 0 \/ isExpired(h) THEN 0 ELSE age[h] + 1]
+  /\ sinceRefresh' = IF sinceRefresh < Lifetime THEN sinceRefresh + 1 ELSE sinceRefresh
+  /\ UNCHANGED <<online, version, alive>>
 
-\* What a holder had is lost with it. It is asked again when it is back.
+\* A departing holder loses its fragment. It receives one again after it returns.
 Depart(h) ==
-  /\ h \in here
-  /\ here' = here \ {h}
-  /\ kept' = [kept EXCEPT ![h] = 0]
+  /\ h \in online
+  /\ online' = online \ {h}
+  /\ stored' = [stored EXCEPT ![h] = 0]
   /\ age' = [age EXCEPT ![h] = 0]
-  /\ UNCHANGED <<version, since, alive>>
+  /\ UNCHANGED <<version, sinceRefresh, alive>>
 
 Arrive(h) ==
-  /\ h \notin here
-  /\ here' = here \cup {h}
-  /\ UNCHANGED <<kept, age, version, since, alive>>
+  /\ h \notin online
+  /\ online' = online \cup {h}
+  /\ UNCHANGED <<stored, age, version, sinceRefresh, alive>>
 
 Die ==
   /\ alive
   /\ alive' = FALSE
-  /\ UNCHANGED <<kept, age, here, version, since>>
+  /\ UNCHANGED <<stored, age, online, version, sinceRefresh>>
 
 Next ==
   \/ Refresh \/ PassTime \/ Die
@@ -73,26 +73,26 @@ Next ==
 Spec == Init /\ [][Next]_vars /\ WF_vars(PassTime)
 
 -----------------------------------------------------------------------------
-\* What somebody finds who asks all holders that are there. Of what liars say the
-\* newest counts too: a version is signed, or it is none.
+\* The results of querying all reachable holders. A liar's newest version counts too, because only signed versions are
+\* accepted.
 
 Max(S) == CHOOSE x \in S : \A y \in S : y <= x
-Honest == {h \in here \ Liars : kept[h] # 0}
-Newest == Max({kept[h] : h \in Honest} \cup {0})
-Found == IF here \cap Liars = {} THEN {Newest} ELSE Newest..version
+Honest == {h \in online \ Liars : stored[h] # 0}
+Newest == Max({stored[h] : h \in Honest} \cup {0})
+Found == IF online \cap Liars = {} THEN {Newest} ELSE Newest..version
 
-\* One honest holder is enough for the newest version.
-OneIsEnough == Honest # {} => Found = {version}
+\* One honest holder is enough to find the newest version.
+OneHonestHolderSuffices == Honest # {} => Found = {version}
 
-\* Nothing is kept longer than it lives, with its owner or without.
-ErasedInTime == \A h \in Holders \ Liars : kept[h] # 0 => age[h] < Lifetime
+\* No fragment is stored beyond its lifetime, whether or not the owner is running.
+ErasedInTime == \A h \in Holders \ Liars : stored[h] # 0 => age[h] < Lifetime
 
-\* While its owner is there, who was given it has it.
-KeptWhileAlive ==
-  [][alive /\ version < Versions => \A h \in here' : kept[h] # 0 => kept'[h] # 0]_vars
+\* While the owner is running, a reachable holder never loses its fragment.
+StoredWhileOwnerAlive ==
+  [][alive /\ version < Versions => \A h \in online' : stored[h] # 0 => stored'[h] # 0]_vars
 
 \* Liveness
 
-\* When the owner is gone, so is its personality.
-Forgotten == ~alive ~> \A h \in Holders : kept[h] = 0
+\* After the owner is gone, all its fragments are eventually erased.
+EventuallyErased == ~alive ~> \A h \in Holders : stored[h] = 0
 =============================================================================

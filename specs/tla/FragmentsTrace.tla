@@ -1,12 +1,11 @@
 --------------------------- MODULE FragmentsTrace ---------------------------
-\* Whether Fragments allows what a real owner and real holders did. After each
-\* event somebody looks who has the fragment, and searches for it. A trace that it
-\* does not allow ends in a deadlock, before the refused event.
+\* Checks a real owner and real holders against Fragments. After each event the trace records who stores the fragment
+\* and what a search finds. An invalid trace deadlocks before the offending event.
 EXTENDS Fragments, Traces
 
-VARIABLES which, at
+VARIABLES traceIndex, at
 
-Trace == Traces[which]
+Trace == Traces[traceIndex]
 
 Replay ==
   LET event == Trace[at].event
@@ -17,13 +16,13 @@ Replay ==
        [] event = "arrived"   -> Arrive(h)
        [] event = "died"      -> Die
        [] event = "searched"  ->
-            /\ {x \in Holders \ Liars : kept[x] # 0} = Trace[at].keepers
+            /\ {x \in Holders \ Liars : stored[x] # 0} = Trace[at].keepers
             /\ Trace[at].found \in Found
             /\ UNCHANGED vars
 
 TraceNext ==
-  /\ UNCHANGED which
+  /\ UNCHANGED traceIndex
   /\ IF at > Len(Trace) THEN UNCHANGED <<vars, at>> ELSE at' = at + 1 /\ Replay
 
-TraceSpec == Init /\ which \in 1..Len(Traces) /\ at = 1 /\ [][TraceNext]_<<vars, which, at>>
+TraceSpec == Init /\ traceIndex \in 1..Len(Traces) /\ at = 1 /\ [][TraceNext]_<<vars, traceIndex, at>>
 =============================================================================

@@ -1,11 +1,10 @@
 ---------------------------- MODULE GovernorTrace ----------------------------
-\* Whether Governor allows what a real governor decided. A trace that it does not
-\* allow ends in a deadlock, before the refused event.
+\* Checks a real governor's decisions against Governor. An invalid trace deadlocks before the offending event.
 EXTENDS Governor, Traces
 
-VARIABLES which, at
+VARIABLES traceIndex, at
 
-Trace == Traces[which]
+Trace == Traces[traceIndex]
 
 Replay ==
   LET event == Trace[at].event
@@ -13,17 +12,17 @@ Replay ==
           [] event = "finish"   -> Finish
           [] event = "anyway"   -> RunAnyway
           [] event = "resumed"  -> Resume
-          [] event = "lapsed"   -> Lapse
+          [] event = "lapsed"   -> ExpireOverride
           [] event = "reported" -> Report(Trace[at].source, Trace[at].act)
           [] event = "begun"    -> Begin
           [] event = "ended"    -> End
           [] event = "killed"   -> Kill
-     \* Not said where several things happened at once.
+     \* The field is empty for all but the last of several simultaneous events.
      /\ Trace[at].admitted \in {"", admitted'}
 
 TraceNext ==
-  /\ UNCHANGED which
+  /\ UNCHANGED traceIndex
   /\ IF at > Len(Trace) THEN UNCHANGED <<vars, at>> ELSE at' = at + 1 /\ Replay
 
-TraceSpec == Init /\ which \in 1..Len(Traces) /\ at = 1 /\ [][TraceNext]_<<vars, which, at>>
+TraceSpec == Init /\ traceIndex \in 1..Len(Traces) /\ at = 1 /\ [][TraceNext]_<<vars, traceIndex, at>>
 =============================================================================

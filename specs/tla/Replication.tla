@@ -1,99 +1,98 @@
 ---------------------------- MODULE Replication ----------------------------
-\* How the answer to one task is decided: leases, commitments, reveals, f+1
-\* equal answers. The actions have the names of the events and effects in
-\* packages/compute/src/coordinator/events.ts.
+\* How the answer to one task is decided: leases, commitments, reveals and f+1 equal answers. The actions are named
+\* after the events and effects in packages/compute/src/coordinator/events.ts.
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS
   Nodes,
-  Liars,    \* nodes that may say anything, at any time
-  Steady,   \* honest nodes that stay, and whose owners keep their consent
-  F,        \* liars that the requester reckons with
-  Answers   \* "right" and wrong ones
+  Liars,     \* Byzantine nodes, which may send any answer at any time
+  Reliable,  \* honest nodes that stay online and keep their consent
+  F,         \* number of liars that the requester tolerates
+  Answers    \* "right" and the wrong answers
 
 VARIABLES
-  willing,  \* nodes that are there, with a live consent
-  lease,    \* of each node, how far it is with the task
-  sealed,   \* what each node committed to
-  said,     \* what each node revealed
-  outcome,  \* "open", "undecidable", or the accepted answer
+  willing,     \* nodes that are online with a live consent
+  lease,       \* each node's progress on the task
+  commitment,  \* what each node committed to
+  revealed,    \* what each node revealed
+  outcome,     \* "open", "undecidable", or the accepted answer
   accused
 
-vars == <<willing, lease, sealed, said, outcome, accused>>
+vars == <<willing, lease, commitment, revealed, outcome, accused>>
 
 Honest == Nodes \ Liars
 
 Init ==
   /\ willing = {}
   /\ lease = [n \in Nodes |-> "none"]
-  /\ sealed = [n \in Nodes |-> "nothing"]
-  /\ said = [n \in Nodes |-> "nothing"]
+  /\ commitment = [n \in Nodes |-> "nothing"]
+  /\ revealed = [n \in Nodes |-> "nothing"]
   /\ outcome = "open"
   /\ accused = {}
 
-With(stage) == {n \in Nodes : lease[n] = stage}
-Votes(a) == {n \in With("revealed") : said[n] = a}
+InStage(stage) == {n \in Nodes : lease[n] = stage}
+Votes(a) == {n \in InStage("revealed") : revealed[n] = a}
 
-\* Whether those who committed and have not revealed could still contradict.
+\* Whether nodes that committed but have not revealed could still contradict the result.
 Contestable ==
-  /\ With("committed") # {}
-  /\ Cardinality(With("committed") \cup With("revealed")) > 2 * F + 1
+  /\ InStage("committed") # {}
+  /\ Cardinality(InStage("committed") \cup InStage("revealed")) > 2 * F + 1
 
 Offer(n) ==
   /\ n \notin willing
   /\ willing' = willing \cup {n}
-  /\ UNCHANGED <<lease, sealed, said, outcome, accused>>
+  /\ UNCHANGED <<lease, commitment, revealed, outcome, accused>>
 
-\* The node is gone, or its consent is. Its lease was taken from it before.
+\* The node goes offline or its consent ends. Its lease was withdrawn first.
 Depart(n) ==
-  /\ n \in willing \ Steady
+  /\ n \in willing \ Reliable
   /\ lease[n] # "live"
   /\ willing' = willing \ {n}
-  /\ UNCHANGED <<lease, sealed, said, outcome, accused>>
+  /\ UNCHANGED <<lease, commitment, revealed, outcome, accused>>
 
 Assign(n) ==
   /\ outcome = "open"
   /\ n \in willing \ accused
   /\ lease[n] = "none"
   /\ lease' = [lease EXCEPT ![n] = "live"]
-  /\ UNCHANGED <<willing, sealed, said, outcome, accused>>
+  /\ UNCHANGED <<willing, commitment, revealed, outcome, accused>>
 
-\* Also when it was not heard of for a while.
+\* A node may also commit after it was considered away.
 Commit(n, a) ==
-  /\ lease[n] = "live" \/ (lease[n] = "away" /\ sealed[n] = "nothing")
+  /\ lease[n] = "live" \/ (lease[n] = "away" /\ commitment[n] = "nothing")
   /\ n \in Liars \/ a = "right"
   /\ lease' = [lease EXCEPT ![n] = "committed"]
-  /\ sealed' = [sealed EXCEPT ![n] = a]
-  /\ UNCHANGED <<willing, said, outcome, accused>>
+  /\ commitment' = [commitment EXCEPT ![n] = a]
+  /\ UNCHANGED <<willing, revealed, outcome, accused>>
 
-\* Only what was committed to is a vote.
+\* A reveal counts as a vote only if it matches the commitment.
 Reveal(n, a) ==
   /\ lease[n] = "committed"
-  /\ n \in Liars \/ a = sealed[n]
-  /\ lease' = [lease EXCEPT ![n] = IF a = sealed[n] THEN "revealed" ELSE "broken"]
-  /\ said' = [said EXCEPT ![n] = a]
-  /\ UNCHANGED <<willing, sealed, outcome, accused>>
+  /\ n \in Liars \/ a = commitment[n]
+  /\ lease' = [lease EXCEPT ![n] = IF a = commitment[n] THEN "revealed" ELSE "broken"]
+  /\ revealed' = [revealed EXCEPT ![n] = a]
+  /\ UNCHANGED <<willing, commitment, outcome, accused>>
 
-\* Refused, failed, too slow or forgotten: others get the task.
+\* The node refused, failed, timed out or forgot the task, so it is reassigned.
 Lose(n) ==
   /\ lease[n] \in {"live", "committed", "away"}
-  /\ n \notin Steady \/ outcome # "open"
+  /\ n \notin Reliable \/ outcome # "open"
   /\ lease' = [lease EXCEPT ![n] = "none"]
-  /\ sealed' = [sealed EXCEPT ![n] = "nothing"]
-  /\ UNCHANGED <<willing, said, outcome, accused>>
+  /\ commitment' = [commitment EXCEPT ![n] = "nothing"]
+  /\ UNCHANGED <<willing, revealed, outcome, accused>>
 
-\* Not heard of: others get the task, and this node may still come back with it.
+\* The node is unresponsive. The task is reassigned, but the node may still return with it.
 Miss(n) ==
   /\ lease[n] \in {"live", "committed"}
-  /\ n \notin Steady
+  /\ n \notin Reliable
   /\ lease' = [lease EXCEPT ![n] = "away"]
-  /\ UNCHANGED <<willing, sealed, said, outcome, accused>>
+  /\ UNCHANGED <<willing, commitment, revealed, outcome, accused>>
 
 Return(n) ==
   /\ lease[n] = "away"
   /\ n \in willing
-  /\ lease' = [lease EXCEPT ![n] = IF sealed[n] = "nothing" THEN "live" ELSE "committed"]
-  /\ UNCHANGED <<willing, sealed, said, outcome, accused>>
+  /\ lease' = [lease EXCEPT ![n] = IF commitment[n] = "nothing" THEN "live" ELSE "committed"]
+  /\ UNCHANGED <<willing, commitment, revealed, outcome, accused>>
 
 Accept(a) ==
   /\ outcome = "open"
@@ -101,21 +100,21 @@ Accept(a) ==
   /\ ~Contestable
   /\ \A b \in Answers \ {a} : Cardinality(Votes(b)) <= F
   /\ outcome' = a
-  /\ UNCHANGED <<willing, lease, sealed, said, accused>>
+  /\ UNCHANGED <<willing, lease, commitment, revealed, accused>>
 
-\* Votes that contradict each other, the deadline, the requester's wish: any time.
+\* The requester may give up at any time: on conflicting votes, at the deadline or by cancelling.
 GiveUp ==
   /\ outcome = "open"
   /\ outcome' = "undecidable"
-  /\ UNCHANGED <<willing, lease, sealed, said, accused>>
+  /\ UNCHANGED <<willing, lease, commitment, revealed, accused>>
 
-\* Proven by its own signature: it broke its commitment, or was outvoted.
+\* The node's own signature proves that it broke its commitment or was outvoted.
 Accuse(n) ==
   /\ n \notin accused
   /\ \/ lease[n] = "broken"
-     \/ outcome \in Answers /\ lease[n] = "revealed" /\ said[n] # outcome
+     \/ outcome \in Answers /\ lease[n] = "revealed" /\ revealed[n] # outcome
   /\ accused' = accused \cup {n}
-  /\ UNCHANGED <<willing, lease, sealed, said, outcome>>
+  /\ UNCHANGED <<willing, lease, commitment, revealed, outcome>>
 
 Step(n) ==
   \/ Offer(n) \/ Depart(n) \/ Assign(n) \/ Accuse(n)
@@ -126,35 +125,35 @@ Decide == \E a \in Answers : Accept(a)
 
 Next == GiveUp \/ Decide \/ \E n \in Nodes : Step(n)
 
-\* Steady nodes do their part, silent ones lose their leases, and what can be
-\* decided is decided. Nobody gives up before the deadline.
+\* Reliable nodes make progress, silent nodes lose their leases, and a decidable task is decided. The requester does
+\* not give up before the deadline.
 Fair ==
-  /\ \A n \in Steady : WF_vars(Step(n))
-  /\ \A n \in Nodes \ Steady : WF_vars(Lose(n))
+  /\ \A n \in Reliable : WF_vars(Step(n))
+  /\ \A n \in Nodes \ Reliable : WF_vars(Lose(n))
   /\ SF_vars(Decide)
 
 Spec == Init /\ [][Next]_vars
-Patient == Init /\ [][Next /\ ~GiveUp]_vars /\ Fair
+LiveSpec == Init /\ [][Next /\ ~GiveUp]_vars /\ Fair
 
 -----------------------------------------------------------------------------
 \* Safety
 
 \* Nothing wrong is accepted.
-OnlyRight == outcome \in {"open", "undecidable", "right"}
+NoWrongResult == outcome \in {"open", "undecidable", "right"}
 
-\* Each accepted answer has f+1 nodes behind it that committed to it before.
-IsBacked ==
+\* Every accepted answer has f+1 nodes that committed to it and then revealed it.
+AcceptedHasQuorum ==
   outcome \in Answers =>
-    Cardinality({n \in Nodes : sealed[n] = outcome /\ said[n] = outcome}) > F
+    Cardinality({n \in Nodes : commitment[n] = outcome /\ revealed[n] = outcome}) > F
 
-HonestStayClean == accused \subseteq Liars
+HonestNeverAccused == accused \subseteq Liars
 
-\* Nobody computes who does not want to.
-WorkIsWanted == With("live") \subseteq willing
+\* Only willing nodes hold a live lease.
+OnlyWillingNodesWork == InStage("live") \subseteq willing
 
 DecidedOnce == [][outcome # "open" => outcome' = outcome]_vars
 
-\* Liveness, where f+1 steady nodes are left
+\* Liveness, provided that f+1 reliable nodes remain
 
 Decided == <>(outcome = "right")
 =============================================================================

@@ -1,13 +1,12 @@
 -------------------------- MODULE ReplicationTrace --------------------------
-\* Whether Replication allows what a real requester did. One trace is one task.
-\* A requester that was killed goes on with what its journal has; steps that
-\* nobody was told of are not in the trace.
-\* A trace that it does not allow ends in a deadlock, before the refused event.
+\* Checks a real requester's trace against Replication. One trace is one task. A killed requester resumes from its
+\* journal, and steps that it never reported are not in the trace. An invalid trace deadlocks before the offending
+\* event.
 EXTENDS Replication, Traces
 
-VARIABLES which, at
+VARIABLES traceIndex, at
 
-Trace == Traces[which]
+Trace == Traces[traceIndex]
 
 Replay ==
   LET event == Trace[at].event
@@ -27,8 +26,8 @@ Replay ==
        [] event = "restarted"   -> UNCHANGED vars
 
 TraceNext ==
-  /\ UNCHANGED which
+  /\ UNCHANGED traceIndex
   /\ IF at > Len(Trace) THEN UNCHANGED <<vars, at>> ELSE at' = at + 1 /\ Replay
 
-TraceSpec == Init /\ which \in 1..Len(Traces) /\ at = 1 /\ [][TraceNext]_<<vars, which, at>>
+TraceSpec == Init /\ traceIndex \in 1..Len(Traces) /\ at = 1 /\ [][TraceNext]_<<vars, traceIndex, at>>
 =============================================================================

@@ -1,17 +1,17 @@
 ------------------------------ MODULE Volunteer ------------------------------
-\* A volunteer's machine as a whole: one consent and the governor, over the same
-\* tasks. The governor hears of the consent's end later than the worker.
+\* A volunteer's machine as a whole: one consent and the governor, over the same tasks. The governor learns of the
+\* consent's end later than the worker does.
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS Kinds, MaxRenewals, Sources, Slots
 
 VARIABLES
-  phase, asked, terms, agreed, left, late, running,  \* of the consent
-  wish, objection, admitted                          \* of the governor
+  phase, requested, terms, agreed, renewalsLeft, overdue, running,  \* consent variables
+  override, objection, admitted                                     \* governor variables
 
-ofConsent == <<phase, asked, terms, agreed, left, late>>
-ofGovernor == <<wish, objection, admitted>>
-vars == <<ofConsent, running, ofGovernor>>
+consentVars == <<phase, requested, terms, agreed, renewalsLeft, overdue>>
+governorVars == <<override, objection, admitted>>
+vars == <<consentVars, running, governorVars>>
 
 Tasks == Cardinality(running)
 C == INSTANCE Consent
@@ -19,56 +19,56 @@ G == INSTANCE Governor WITH running <- Tasks
 
 Init == C!Init /\ G!Init
 
-\* What people do about the consent, and time.
-Life ==
-  /\ \/ \E some \in SUBSET Kinds :
-          C!Invite(some) \/ C!Review(some) \/ C!Grant(some) \/ C!Renew(some)
+\* User actions on the consent, and the passing of time.
+ConsentStep ==
+  /\ \/ \E kinds \in SUBSET Kinds :
+          C!Invite(kinds) \/ C!Review(kinds) \/ C!Grant(kinds) \/ C!Renew(kinds)
      \/ C!Refuse \/ C!Suspend \/ C!Resume \/ C!Revoke \/ C!PassTime \/ C!Expire
-  /\ UNCHANGED ofGovernor
+  /\ UNCHANGED governorVars
 
-\* What people and their machine say to the governor.
-Rule ==
-  /\ wish' \in G!Wishes
-  /\ objection' \in [Sources -> G!Acts]
+\* Changes to the governor's override and objections.
+GovernorStep ==
+  /\ override' \in G!Overrides
+  /\ objection' \in [Sources -> G!Actions]
   /\ objection'["consent"] = IF C!Open THEN "none" ELSE "stop"
-  /\ admitted' = G!Admits(wish', objection')
-  /\ UNCHANGED <<ofConsent, running>>
+  /\ admitted' = G!Admits(override', objection')
+  /\ UNCHANGED <<consentVars, running>>
 
 Begin(kind) ==
   /\ admitted = "all" /\ Tasks < Slots
   /\ kind \notin running
   /\ C!Begin(kind)
-  /\ UNCHANGED ofGovernor
+  /\ UNCHANGED governorVars
 
 Finish(kind) ==
   /\ admitted \in {"all", "begun"}
   /\ C!Finish(kind)
-  /\ UNCHANGED ofGovernor
+  /\ UNCHANGED governorVars
 
 Kill ==
   /\ admitted = "nothing" /\ running # {}
   /\ running' = {}
-  /\ UNCHANGED <<ofConsent, ofGovernor>>
+  /\ UNCHANGED <<consentVars, governorVars>>
 
-Next == Life \/ Rule \/ Kill \/ \E kind \in Kinds : Begin(kind) \/ Finish(kind)
+Next == ConsentStep \/ GovernorStep \/ Kill \/ \E kind \in Kinds : Begin(kind) \/ Finish(kind)
 
-Spec == Init /\ [][Next]_vars /\ WF_vars(Kill) /\ WF_vars(C!Expire /\ UNCHANGED ofGovernor)
+Spec == Init /\ [][Next]_vars /\ WF_vars(Kill) /\ WF_vars(C!Expire /\ UNCHANGED governorVars)
 
 -----------------------------------------------------------------------------
 \* Safety
 
-\* Work begins only with both: a consent that allows it, and a machine that is free.
-BeginsWithBoth ==
+\* A task starts only if both the consent and the governor allow it.
+StartNeedsConsentAndGovernor ==
   [][\A kind \in running' \ running : C!Open /\ kind \in terms /\ admitted = "all"]_vars
 
-\* Work runs only while the consent stands, whatever the governor knows.
-WorkIsAllowed == C!WorkIsAllowed
+\* Work runs only while the consent is live, whatever the governor's state.
+WorkRequiresConsent == C!WorkRequiresConsent
 
-\* The parts keep their own promises together.
-PersonDecides == G!LastWordHolds /\ G!ProtectionStands
+\* The governor's safety properties also hold in the composition.
+GovernorInvariantsHold == G!PauseStopsWork /\ G!ProtectionsNotOverridden
 
 \* Liveness
 
-\* Who paused the machine or ended the consent has it back.
-GivenBack == wish = "pause" \/ phase \in C!Final ~> running = {} \/ (wish # "pause" /\ phase \notin C!Final)
+\* After a pause or the end of the consent, all tasks eventually stop.
+WorkEventuallyStops == override = "pause" \/ phase \in C!Final ~> running = {} \/ (override # "pause" /\ phase \notin C!Final)
 =============================================================================

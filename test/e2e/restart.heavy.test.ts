@@ -4,9 +4,9 @@ import { fileURLToPath } from 'node:url'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { prepareTlc } from '../../scripts/tlc.ts'
-import { refusalOf } from '../specs/replay.ts'
-import { consentsOf, votesAmong } from '../specs/specified.ts'
-import { judgedByHonest, tracesIn } from '../specs/written-traces.ts'
+import { consentRecording, replicationRecording } from '../specs/models.ts'
+import { findViolation } from '../specs/replay.ts'
+import { labelByHonestNodes, readTraces } from '../specs/trace-files.ts'
 import { grant, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
 
 /** Tasks run at idle priority: on a machine that is busy otherwise ten seconds become minutes. */
@@ -168,16 +168,18 @@ describe('a mesh of real agents', () => {
     async () => {
       const isSingle = (of: string): boolean => of.startsWith(`${unreplicated}/`)
       for (const f of [0, 1]) {
-        const votes = tracesIn(traces, 'ReplicationTrace', (of) => isSingle(of) === (f === 0))
+        const votes = readTraces(traces, 'ReplicationTrace', (of) => isSingle(of) === (f === 0))
         const nodes = new Set(votes.flat().flatMap(({ node }) => (node === '' ? [] : [String(node)])))
-        expect(await refusalOf(votesAmong([...nodes], [], judgedByHonest(votes, []), f))).toBeNull()
+        expect(
+          await findViolation(replicationRecording([...nodes], [], labelByHonestNodes(votes, []), f)),
+        ).toBeNull()
         const isTakenOver = votes.some((trace) => {
           const events = trace.map(({ event }) => event)
           return events.includes('restarted') && events.indexOf('accepted') > events.indexOf('restarted')
         })
         expect(isTakenOver).toBe(f === 1)
       }
-      expect(await refusalOf(consentsOf(tracesIn(traces, 'ConsentTrace')))).toBeNull()
+      expect(await findViolation(consentRecording(readTraces(traces, 'ConsentTrace')))).toBeNull()
     },
     DEADLINE_MS,
   )

@@ -4,21 +4,21 @@ import type { CoordinatorStep } from '../../packages/compute/src/coordinator/mac
 import type { Vote } from '../../packages/compute/src/coordinator/state.ts'
 import type { TraceEvent } from './replay.ts'
 
-/** A lease as a task of `Adaptive.tla`: its number is its place among those of its node. */
-interface Part {
+/** A lease modelled as a task of `Adaptive.tla`, numbered in the order of its node's leases. */
+interface LeaseTask {
   readonly number: number
   readonly node: NodeId
   readonly task: number
-  /** The task rests on it alone, or will. */
-  isSingle: boolean
+  /** Whether the task depends, or will depend, on this lease alone. */
+  isUnreplicated: boolean
 }
 
-/** Writes down what one adaptive campaign makes of the word of each node, in the words of `Adaptive.tla`. */
+/** Records how one adaptive campaign treats each node's answers, as events of `Adaptive.tla`. */
 export class AdaptiveRecorder {
   readonly #isRight: (vote: Vote) => boolean
-  readonly #parts = new Map<LeaseId, Part>()
+  readonly #parts = new Map<LeaseId, LeaseTask>()
   readonly #traces = new Map<NodeId, TraceEvent[]>()
-  /** What turned out to be wrong: a commitment does not show it. */
+  /** Leases whose answer was revealed to be wrong. The commitment alone does not show that. */
   readonly #wrong = new Set<string>()
 
   constructor(isRight: (vote: Vote) => boolean) {
@@ -31,15 +31,15 @@ export class AdaptiveRecorder {
         const part = this.#parts.get(lease)
         if (part === undefined) continue
         if (!this.#isRight(vote)) this.#wrong.add(`${part.node}/${part.number}`)
-        if (part.isSingle) this.#write(part, 'revealed')
+        if (part.isUnreplicated) this.#write(part, 'revealed')
       }
     }
     for (const effect of effects) {
       if (effect.type === 'committed') this.#write(this.#parts.get(effect.lease), 'committed')
     }
     for (const [lease, part] of this.#parts) {
-      if (!part.isSingle || state.tasks[part.task]?.single === lease) continue
-      part.isSingle = false
+      if (!part.isUnreplicated || state.tasks[part.task]?.single === lease) continue
+      part.isUnreplicated = false
       this.#write(part, 'checked')
     }
     for (const effect of effects) {
@@ -48,21 +48,21 @@ export class AdaptiveRecorder {
         const trace = this.#traces.get(node) ?? []
         this.#traces.set(node, trace)
         const number = new Set(trace.map((one) => one.task)).size + 1
-        const part = { number, node, task, isSingle: state.tasks[task]?.single === lease }
+        const part = { number, node, task, isUnreplicated: state.tasks[task]?.single === lease }
         this.#parts.set(lease, part)
-        this.#write(part, part.isSingle ? 'assigned' : 'checked')
+        this.#write(part, part.isUnreplicated ? 'assigned' : 'checked')
       } else if (effect.type === 'settle' && effect.outcome !== 'cancelled') {
         const part = this.#parts.get(effect.lease)
         if (part === undefined) continue
         const outcome = state.tasks[part.task]?.outcome
         const answer = outcome?.kind === 'accepted' && this.#isRight(outcome.vote) ? 'right' : 'wrong'
-        this.#write(part, part.isSingle ? 'taken' : 'decided', { answer })
+        this.#write(part, part.isUnreplicated ? 'taken' : 'decided', { answer })
         this.#parts.delete(effect.lease)
       }
     }
   }
 
-  /** One for each node. */
+  /** Returns one trace per node. */
   traces(): TraceEvent[][] {
     return [...this.#traces].map(([node, trace]) => {
       let hasTurned = false
@@ -76,7 +76,7 @@ export class AdaptiveRecorder {
     })
   }
 
-  #write(part: Part | undefined, event: string, more: Readonly<Record<string, string>> = {}): void {
+  #write(part: LeaseTask | undefined, event: string, more: Readonly<Record<string, string>> = {}): void {
     if (part !== undefined) this.#traces.get(part.node)?.push({ event, task: part.number, ...more })
   }
 }

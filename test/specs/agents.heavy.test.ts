@@ -7,9 +7,9 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { prepareTlc } from '../../scripts/tlc.ts'
 import { grant, PURPOSE, type RunningAgent, TestMesh, until } from '../e2e/mesh.ts'
 import { expectSound, simulate } from '../e2e/simulation.ts'
-import { type Recording, refusalOf, unseenIn } from './replay.ts'
-import { consentsOf, governorOf, votesAmong } from './specified.ts'
-import { judgedByHonest, tracesIn } from './written-traces.ts'
+import { consentRecording, governorRecording, replicationRecording } from './models.ts'
+import { findViolation, type Recording, uncoveredEvents } from './replay.ts'
+import { labelByHonestNodes, readTraces } from './trace-files.ts'
 
 const missing = await prepareTlc()
 
@@ -27,11 +27,11 @@ afterEach(() => {
 async function expectAllowed(...recordings: readonly Recording[]): Promise<void> {
   for (const recording of recordings) {
     expect(recording.traces.length, recording.specification).toBeGreaterThan(0)
-    expect(await refusalOf(recording)).toBeNull()
+    expect(await findViolation(recording)).toBeNull()
   }
 }
 
-/** Primes, of which each part takes tenths of a second. */
+/** Submits the primes workload, whose tasks take some tenths of a second each. */
 async function submit(requester: RunningAgent): Promise<void> {
   const workload = WORKLOADS.get('primes')!
   const inputs = workload.plan('default').next().value as readonly Uint8Array[]
@@ -45,56 +45,52 @@ async function submit(requester: RunningAgent): Promise<void> {
   })
 }
 
-describe.skipIf(missing !== null)(
-  'what agents in processes of their own do is what the specifications allow',
-  () => {
-    it('SPC-1 SIM-1 replicates as specified in askee simulate, with a liar and a node that crashes', async () => {
-      const faults = ['--nodes', '5', '--faulty', '2', '--f', '1', '--faults', 'liar,crasher']
-      const { report } = await simulate(...faults, '--workload', 'primes')
-      expectSound(report)
-      const traces = tracesIn(folder, 'ReplicationTrace')
-      const nodes = new Set(traces.flat().flatMap(({ node }) => (node === '' ? [] : [String(node)])))
-      expect(report.accused).toHaveLength(1)
-      await expectAllowed(
-        votesAmong([...nodes], report.accused, judgedByHonest(traces, report.accused)),
-        consentsOf(tracesIn(folder, 'ConsentTrace')),
-      )
-    })
+describe.skipIf(missing !== null)('traces of agent processes conform to the specifications', () => {
+  it('SPC-1 SIM-1 a simulation with a liar and a crashing node conforms to the replication and consent specifications', async () => {
+    const faults = ['--nodes', '5', '--faulty', '2', '--f', '1', '--faults', 'liar,crasher']
+    const { report } = await simulate(...faults, '--workload', 'primes')
+    expectSound(report)
+    const traces = readTraces(folder, 'ReplicationTrace')
+    const nodes = new Set(traces.flat().flatMap(({ node }) => (node === '' ? [] : [String(node)])))
+    expect(report.accused).toHaveLength(1)
+    await expectAllowed(
+      replicationRecording([...nodes], report.accused, labelByHonestNodes(traces, report.accused)),
+      consentRecording(readTraces(folder, 'ConsentTrace')),
+    )
+  })
 
-    it('SPC-1 begins and ends work as specified, whatever the person at the machine wishes', async () => {
-      const mesh = new TestMesh()
-      try {
-        const requester = await mesh.start('requester')
-        const worker = await mesh.start('worker', requester.addresses)
-        await grant(worker, requester)
-        const [consent] = await worker.client.consents()
-        await submit(requester)
-        const working = () =>
-          until('a task runs', async () => (await worker.client.state()).running.length > 0)
-        const id = consent!.id
-        await until('a task is done', async () => (await worker.client.status()).worker.completed > 0)
-        const wishes = [
-          () => worker.client.suspend(id, 'a test'),
-          () => worker.client.resume(id),
-          () => worker.client.pause({ until: 'resumed' }),
-          () => worker.client.runAnyway({ forMs: 60_000 }),
-          () => worker.client.finish(),
-          () => worker.client.resumeWork(),
-          () => worker.client.revoke(id, 'a test'),
-        ]
-        for (const [i, wish] of wishes.entries()) {
-          if (i % 2 === 0) await working()
-          await wish()
-        }
-      } finally {
-        await mesh.stop()
+  it('SPC-1 an agent that is paused, suspended and revoked conforms to the consent and governor specifications', async () => {
+    const mesh = new TestMesh()
+    try {
+      const requester = await mesh.start('requester')
+      const worker = await mesh.start('worker', requester.addresses)
+      await grant(worker, requester)
+      const [consent] = await worker.client.consents()
+      await submit(requester)
+      const working = () => until('a task runs', async () => (await worker.client.state()).running.length > 0)
+      const id = consent!.id
+      await until('a task is done', async () => (await worker.client.status()).worker.completed > 0)
+      const wishes = [
+        () => worker.client.suspend(id, 'a test'),
+        () => worker.client.resume(id),
+        () => worker.client.pause({ until: 'resumed' }),
+        () => worker.client.runAnyway({ forMs: 60_000 }),
+        () => worker.client.finish(),
+        () => worker.client.resumeWork(),
+        () => worker.client.revoke(id, 'a test'),
+      ]
+      for (const [i, wish] of wishes.entries()) {
+        if (i % 2 === 0) await working()
+        await wish()
       }
-      const consents = consentsOf(tracesIn(folder, 'ConsentTrace'))
-      const governor = governorOf(tracesIn(folder, 'GovernorTrace'))
-      await expectAllowed(consents, governor)
-      expect(unseenIn(consents)).toEqual(['refused', 'renewed', 'late', 'expired'])
-      const wishes = ['paused', 'anyway', 'finish', 'resumed']
-      expect(wishes.filter((wish) => unseenIn(governor).includes(wish))).toEqual([])
-    })
-  },
-)
+    } finally {
+      await mesh.stop()
+    }
+    const consents = consentRecording(readTraces(folder, 'ConsentTrace'))
+    const governor = governorRecording(readTraces(folder, 'GovernorTrace'))
+    await expectAllowed(consents, governor)
+    expect(uncoveredEvents(consents)).toEqual(['refused', 'renewed', 'late', 'expired'])
+    const wishes = ['paused', 'anyway', 'finish', 'resumed']
+    expect(wishes.filter((wish) => uncoveredEvents(governor).includes(wish))).toEqual([])
+  })
+})

@@ -4,20 +4,20 @@ import type { CoordinatorStep } from '../../packages/compute/src/coordinator/mac
 import type { CoordinatorState, LeaseRecord } from '../../packages/compute/src/coordinator/state.ts'
 import type { TraceEvent } from './replay.ts'
 
-/** What an agent tells on the channel `askee:campaign`. */
+/** A message on the `askee:campaign` diagnostics channel. */
 export interface CampaignMessage {
   readonly event: CoordinatorEvent
   readonly result: CoordinatorStep
 }
 
-/** Writes down what a requester's machine does, task by task, in the words of `Replication.tla`; answers by their digests. */
+/** Records a coordinator's steps per task as events of `Replication.tla`, with answers given by their digests. */
 export class CampaignRecorder {
-  /** One for each task. */
+  /** One trace per task. */
   readonly traces: TraceEvent[][] = []
   #leases = new Map<LeaseId, LeaseRecord>()
   #present = new Set<NodeId>()
 
-  /** @param restored where a requester took the campaign over from its journal; missing where it begins */
+  /** @param restored the state restored from the journal; undefined for a new campaign */
   constructor(restored?: CoordinatorState) {
     if (restored === undefined) return
     this.traces.push(...restored.tasks.map(() => []))
@@ -25,7 +25,7 @@ export class CampaignRecorder {
     this.#present = presentIn(restored)
   }
 
-  /** @param result of the event; its state is as the event left it */
+  /** Records an event and the step that it caused. */
   record(event: CoordinatorEvent, { state, effects }: CoordinatorStep): void {
     while (this.traces.length < state.tasks.length) this.traces.push([])
     const before = this.#leases
@@ -51,7 +51,10 @@ export class CampaignRecorder {
     this.#present = present
   }
 
-  /** Of nodes that were away: they are back, or no longer waited for, of which no effect speaks. Who commits is back without a word. */
+  /**
+   * Records nodes that were away and have returned or been given up, for which there is no effect. A commit implies a
+   * return.
+   */
   #writeReturns(before: ReadonlyMap<LeaseId, LeaseRecord>): void {
     for (const { id, task, node, away, stage } of before.values()) {
       const now = this.#leases.get(id)
@@ -89,8 +92,11 @@ function presentIn({ nodes }: CoordinatorState): Set<NodeId> {
   return new Set(Object.values(nodes).flatMap((node) => (node.present ? [node.id] : [])))
 }
 
-/** What the requester knows of a task, by which the step is found again that its journal had last; `[]` at the beginning. */
-export function knownOf(state: CoordinatorState, task: number): string {
+/**
+ * Serializes the requester's state for a task, to find the trace position that a restored journal corresponds to. It is
+ * `[]` initially.
+ */
+export function serializeTaskState(state: CoordinatorState, task: number): string {
   const { leases = [], outcome } = state.tasks[task] ?? {}
   const votes = leases.map((id) => {
     const { node, stage, away, vote } = state.leases.get(id) ?? {}
@@ -99,8 +105,14 @@ export function knownOf(state: CoordinatorState, task: number): string {
   return JSON.stringify([...[...presentIn(state)].sort(), ...votes, ...(outcome ? [outcome.kind] : [])])
 }
 
-/** The trace of one task with right and wrong answers. A commitment hides its answer, which is taken to be what its node reveals. */
-export function judged(trace: readonly TraceEvent[], isRight: (output: string) => boolean): TraceEvent[] {
+/**
+ * Labels the answers in one task's trace as right or wrong. A commitment is assumed to hide the answer that its node
+ * later reveals.
+ */
+export function labelAnswers(
+  trace: readonly TraceEvent[],
+  isRight: (output: string) => boolean,
+): TraceEvent[] {
   const nameOf = (answer: unknown): string => (isRight(String(answer)) ? 'right' : 'wrong')
   return trace.map((event, i) => {
     if (event.event === 'revealed' || event.event === 'accepted')

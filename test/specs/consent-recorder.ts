@@ -3,10 +3,10 @@ import { systemClock } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 import type { TraceEvent } from './replay.ts'
 
-/** Acts of the history that say nothing of whether work is allowed. */
-const OTHERS: ReadonlySet<string> = new Set(['used', 'erased', 'told'])
+/** History events that do not affect whether work is allowed. */
+const IGNORED_EVENTS: ReadonlySet<string> = new Set(['used', 'erased', 'told'])
 
-/** Puts together what an agent wrote into the history of its consents, and what it ran under each. */
+/** Merges an agent's consent history with the tasks that it ran under each consent. */
 export class ConsentRecorder {
   readonly #tasks: string[] = []
   readonly #traces = new Map<string, TraceEvent[]>()
@@ -18,8 +18,8 @@ export class ConsentRecorder {
     this.#registry = registry
   }
 
-  /** The executor, as it is, with its tasks written down. */
-  around(executor: Executor): Executor {
+  /** Wraps an executor so that its tasks are recorded. */
+  wrap(executor: Executor): Executor {
     return {
       ...executor,
       execute: async (request) => {
@@ -28,7 +28,7 @@ export class ConsentRecorder {
         this.#tasks.push(task)
         this.#write(consent, 'begun', task)
         const execution = await executor.execute(request)
-        // What is killed ends with the act that ended it.
+        // A killed task ends with the consent event that killed it.
         void execution.outcome.then(({ kind }) => {
           if (kind === 'completed') this.#write(consent, 'finished', task)
         })
@@ -37,7 +37,7 @@ export class ConsentRecorder {
     }
   }
 
-  /** One for each consent. */
+  /** Returns one trace per consent. */
   traces(): readonly TraceEvent[][] {
     this.#readHistory()
     return [...this.#traces.values()]
@@ -53,7 +53,7 @@ export class ConsentRecorder {
   #readHistory(): void {
     const entries = this.#registry?.history.entries() ?? []
     for (const { consent, act, outcome } of entries.slice(this.#read)) {
-      if (outcome !== 'done' || OTHERS.has(act)) continue
+      if (outcome !== 'done' || IGNORED_EVENTS.has(act)) continue
       if (act === 'expired') this.#passTime(consent)
       this.#traceOf(consent).push({ event: act, task: '' })
     }

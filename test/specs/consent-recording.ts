@@ -3,8 +3,8 @@ import { systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import fc from 'fast-check'
+import { consentRecording } from './models.ts'
 import type { Recording, TraceEvent } from './replay.ts'
-import { consentsOf } from './specified.ts'
 
 const DAY = 24 * 3_600_000
 const [REQUESTER, VOLUNTEER] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
@@ -17,7 +17,7 @@ const QUESTION = {
   requesterReputation: 0,
 } as const
 
-/** Consents that people change their minds about, and a worker that begins whatever it may. */
+/** Records random user actions on consents, with a worker that starts every task that it is allowed to. */
 export async function recordConsents(): Promise<Recording> {
   const act = fc.constantFrom(
     'begin',
@@ -34,7 +34,7 @@ export async function recordConsents(): Promise<Recording> {
   const walks = fc.sample(fc.array(act, { minLength: 20, maxLength: 20 }), { seed: 16, numRuns: 30 })
   const traces: TraceEvent[][] = []
   for (const walk of walks) traces.push(await follow(walk))
-  return consentsOf(traces)
+  return consentRecording(traces)
 }
 
 async function follow(walk: readonly string[]): Promise<TraceEvent[]> {
@@ -83,7 +83,7 @@ async function follow(walk: readonly string[]): Promise<TraceEvent[]> {
     try {
       acts[name]?.(`task ${i}`)
     } catch {
-      // What is not possible changes nothing.
+      // A refused action changes nothing.
     }
     writeHistory()
   }

@@ -4,14 +4,17 @@ import { FIND, FIND_LIMITS, KEEP, KEEP_LIMITS } from '../../packages/fragments/s
 import { holders, VERSIONED } from '../../packages/fragments/test/nodes.ts'
 import type { Recording, TraceEvent } from './replay.ts'
 
-/** A quarter of the lifetime of `relationships`. */
-const MOMENT = 75_000
-/** In which a lost holder is replaced. */
-const SOON = 3000
+/** One tick of the model: a quarter of the lifetime of the `relationships` fragment. */
+const TICK_MS = 75_000
+/** Time within which a lost holder is replaced. */
+const REPLACEMENT_MS = 3000
 const HOLDERS = ['holder-0', 'holder-1'] as const
 const LIAR = 'liar'
 
-/** An owner's fragment with holders that come and go, one that only ever shows the first version, and the owner's end. */
+/**
+ * Records a fragment with holders that come and go, one holder that always returns the first version, and the owner's
+ * shutdown.
+ */
 export async function recordFragments(): Promise<Recording> {
   const act = fc.constantFrom('wait', 'wait', 'wait', ...HOLDERS)
   const walks = fc.sample(fc.array(act, { minLength: 30, maxLength: 30 }), { seed: 16, numRuns: 20 })
@@ -21,7 +24,7 @@ export async function recordFragments(): Promise<Recording> {
   return {
     specification: 'FragmentsTrace',
     constants: { Holders: [...HOLDERS, LIAR], Liars: [LIAR], Lifetime: 4, Versions: 1000 },
-    invariants: ['OneIsEnough', 'ErasedInTime'],
+    invariants: ['OneHonestHolderSuffices', 'ErasedInTime'],
     traces,
   }
 }
@@ -51,13 +54,13 @@ async function follow(acts: readonly string[]): Promise<TraceEvent[]> {
     trace.push({ event: 'searched', keepers, found: (await search)?.version ?? 0 })
   }
   await fragments.start()
-  await time.advance(SOON)
+  await time.advance(REPLACEMENT_MS)
   await look()
   for (const name of acts) {
     if (name === 'wait') {
       const before = trace.length
-      await time.advance(MOMENT)
-      // What was refreshed meanwhile is not a moment old.
+      await time.advance(TICK_MS)
+      // The tick precedes any refresh made during it.
       trace.splice(before, 0, { event: 'passed' })
     } else if (name === 'die') {
       trace.push({ event: 'died' })
@@ -71,7 +74,7 @@ async function follow(acts: readonly string[]): Promise<TraceEvent[]> {
         await held.holder.stop()
         await held.mesh.stop()
       }
-      await time.advance(SOON)
+      await time.advance(REPLACEMENT_MS)
     }
     await look()
   }

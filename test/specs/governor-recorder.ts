@@ -4,39 +4,39 @@ import type { GovernorEvent, GovernorState, Source } from '../../packages/govern
 import { anywayUntil } from '../../packages/governor/src/verdict.ts'
 import type { TraceEvent } from './replay.ts'
 
-/** What asks for something; `work` never does. */
-export const OBJECTORS = ['consent', 'stop', 'safety', 'rules'] as const satisfies readonly Source[]
+/** The sources that can object. `work` never does. */
+export const OBJECTION_SOURCES = ['consent', 'stop', 'safety', 'rules'] as const satisfies readonly Source[]
 
-const WISHES: Readonly<Record<string, string>> = {
+const OVERRIDE_EVENTS: Readonly<Record<string, string>> = {
   Pause: 'paused',
   Finish: 'finish',
   RunAnyway: 'anyway',
   Resume: 'resumed',
 }
 
-/** What an agent tells on the channel `askee:governor`. */
+/** A message on the `askee:governor` diagnostics channel. */
 export interface GovernorMessage {
   readonly before: GovernorState
   readonly event: GovernorEvent
   readonly result: GovernorStep
 }
 
-/** Writes down what a governor's machine does, in the words of `Governor.tla`. */
+/** Records the governor's steps as events of `Governor.tla`. */
 export class GovernorRecorder {
   readonly trace: TraceEvent[] = []
-  #wish = 'none'
+  #override = 'none'
   #objections = new Map<string, string>()
   #running = 0
 
   record({ before, event, result: { state } }: GovernorMessage): void {
     const { now } = event
     const events: { event: string; source?: string; act?: string }[] = []
-    const spoken = WISHES[event.type]
-    // The end of a wish counts from the next look on, and a new one takes the place of the old one.
+    const spoken = OVERRIDE_EVENTS[event.type]
+    // An override expires at the next evaluation, and a new override replaces the old one.
     const ended = nameOf({ ...state, wish: before.wish }, now)
-    if (ended !== this.#wish && this.#wish !== 'none') events.push({ event: 'lapsed' })
+    if (ended !== this.#override && this.#override !== 'none') events.push({ event: 'lapsed' })
     if (spoken !== undefined) events.push({ event: spoken })
-    for (const source of OBJECTORS) {
+    for (const source of OBJECTION_SOURCES) {
       const act = strictest(state, source, now)
       if ((this.#objections.get(source) ?? 'none') !== act) events.push({ event: 'reported', source, act })
       this.#objections.set(source, act)
@@ -48,7 +48,7 @@ export class GovernorRecorder {
       for (let i = 0; i < count; i++) events.push({ event: isKilled ? 'killed' : 'ended' })
     }
     this.#running = state.running
-    this.#wish = nameOf(state, now)
+    this.#override = nameOf(state, now)
     const admitted = state.verdict.admitted
     for (const [index, one] of events.entries()) {
       const isLast = index === events.length - 1

@@ -7,21 +7,21 @@ import { createGovernor, type Report } from '../../packages/governor/src/index.t
 import { prepareTlc } from '../../scripts/tlc.ts'
 import { recordConsents } from './consent-recording.ts'
 import { recordFragments } from './fragments-recording.ts'
-import { type GovernorMessage, GovernorRecorder, OBJECTORS } from './governor-recorder.ts'
-import { recordSingles, recordTrust, recordVotes } from './recordings.ts'
-import { refusalOf, type TraceEvent, unseenIn } from './replay.ts'
-import { governorOf } from './specified.ts'
+import { type GovernorMessage, GovernorRecorder, OBJECTION_SOURCES } from './governor-recorder.ts'
+import { governorRecording } from './models.ts'
+import { recordAdaptive, recordTrust, recordVotes } from './recordings.ts'
+import { findViolation, type TraceEvent, uncoveredEvents } from './replay.ts'
 
 let governor: GovernorRecorder
 subscribe('askee:governor', (message) => governor.record(message as GovernorMessage))
 
 const missing = await prepareTlc()
 
-/** What a person, the rules and the worker may do next. */
+/** The next action of the user, the rules or the worker. */
 type Act = { readonly type: string; readonly until: number; readonly source: number; readonly act: number }
 
-/** A governor whose worker does what it is admitted, through a day of a person and through acts at random. */
-function governed(acts: readonly Act[]): readonly TraceEvent[] {
+/** Runs a governor through the actions with a worker that obeys it, and returns the trace. */
+function runGovernor(acts: readonly Act[]): readonly TraceEvent[] {
   governor = new GovernorRecorder()
   let now: Timestamp = 0
   let running = 0
@@ -41,7 +41,9 @@ function governed(acts: readonly Act[]): readonly TraceEvent[] {
     else if (type === 'resume') real.resume()
     else if (type === 'anyway') real.runAnyway(now + 1 + until)
     else if (type === 'report')
-      real.report(OBJECTORS[source % OBJECTORS.length]!, [{ ...reasons[act]!, until: now + 4 * until }])
+      real.report(OBJECTION_SOURCES[source % OBJECTION_SOURCES.length]!, [
+        { ...reasons[act]!, until: now + 4 * until },
+      ])
     else real.verdict()
     if (admitted === 'all' && running < 2) running++
     else if (admitted === 'begun' && running > 0) running--
@@ -51,8 +53,8 @@ function governed(acts: readonly Act[]): readonly TraceEvent[] {
   return governor.trace
 }
 
-describe.skipIf(missing !== null)('what the real machines decide is what the specifications allow', () => {
-  it('SPC-1 lets a machine work as specified, on a day of a person and whatever is wished and reported', async () => {
+describe.skipIf(missing !== null)('traces of the state machines conform to the specifications', () => {
+  it('SPC-1 the governor conforms over a simulated day and under random overrides and objections', async () => {
     const act = fc.record({
       type: fc.constantFrom('pause', 'finish', 'resume', 'anyway', 'report', 'report', 'look'),
       until: fc.nat(5),
@@ -60,30 +62,30 @@ describe.skipIf(missing !== null)('what the real machines decide is what the spe
       act: fc.nat(3),
     })
     const walks = fc.sample(fc.array(act, { minLength: 40, maxLength: 40 }), { seed: 16, numRuns: 50 })
-    const traces = walks.map(governed)
+    const traces = walks.map(runGovernor)
     governor = new GovernorRecorder()
     simulateDay(16)
     traces.push(governor.trace)
-    const recording = governorOf(traces)
-    expect(await refusalOf(recording)).toBeNull()
-    expect(unseenIn(recording)).toEqual([])
+    const recording = governorRecording(traces)
+    expect(await findViolation(recording)).toBeNull()
+    expect(uncoveredEvents(recording)).toEqual([])
   })
 
-  // Mistakes are put into these two; the traces of real nodes have every event.
+  // mistakes.heavy.test.ts seeds bugs into these two. The traces of real nodes cover all their events.
   it.each([
-    ['begins no task without a consent, whatever people do about theirs', recordConsents],
-    ['votes, with a node that comes and goes', recordVotes],
-  ])('SPC-1 %s, as specified', async (_, record) => {
-    expect(await refusalOf(await record())).toBeNull()
+    ['the consent life cycle under random user actions', recordConsents],
+    ['voting with a crashing node', recordVotes],
+  ])('SPC-1 %s conforms to its specification', async (_, record) => {
+    expect(await findViolation(await record())).toBeNull()
   })
 
   it.each([
-    ['takes the word of one node, until it lies', recordSingles],
-    ['keeps fragments, with holders that come and go and one that lies', recordFragments],
-    ['trusts, with two who conspire, proofs, and months that pass', recordTrust],
-  ])('SPC-1 %s, as specified', async (_, record) => {
+    ['an adaptive campaign with a trusted node that starts lying', recordAdaptive],
+    ['fragment storage with departing and lying holders', recordFragments],
+    ['the trust store with two colluding nodes', recordTrust],
+  ])('SPC-1 %s conforms to its specification', async (_, record) => {
     const recording = await record()
-    expect(await refusalOf(recording)).toBeNull()
-    expect(unseenIn(recording)).toEqual([])
+    expect(await findViolation(recording)).toBeNull()
+    expect(uncoveredEvents(recording)).toEqual([])
   })
 })

@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { prepareTlc } from '../../scripts/tlc.ts'
-import type { Change } from './mistaken.ts'
-import { refusalOf } from './replay.ts'
+import type { Mutation } from './record-mutant.ts'
+import { findViolation } from './replay.ts'
 
-const MISTAKEN = fileURLToPath(new URL('mistaken.ts', import.meta.url))
+const RECORD_MUTANT = fileURLToPath(new URL('record-mutant.ts', import.meta.url))
 
-const mistakes: readonly (Change & { readonly mistake: string; readonly refused: object })[] = [
+const mistakes: readonly (Mutation & { readonly mistake: string; readonly refused: object })[] = [
   {
     mistake: 'f equal answers are enough',
     file: 'packages/compute/src/coordinator/decision.ts',
@@ -17,11 +17,11 @@ const mistakes: readonly (Change & { readonly mistake: string; readonly refused:
     refused: { event: 'accepted' },
   },
   {
-    mistake: 'a right answer speaks for all others of its node',
+    mistake: 'a verified answer vouches for all other answers of its node',
     file: 'packages/compute/src/coordinator/provisional.ts',
     replace: 'return orderOf(one, other) < 0',
     with: 'return true',
-    ...{ module: './recordings.ts', record: 'recordSingles' },
+    ...{ module: './recordings.ts', record: 'recordAdaptive' },
     refused: { event: 'taken' },
   },
   {
@@ -33,15 +33,15 @@ const mistakes: readonly (Change & { readonly mistake: string; readonly refused:
     refused: { event: 'begun' },
   },
   {
-    mistake: 'who was in quarantine is trusted without good work',
-    file: 'packages/trust/src/standing.ts',
-    replace: "return standingAt({ ...standing, zone: 'monitored', since: standing.until, until: null }, now)",
-    with: "return { ...standing, zone: 'trusted', since: standing.until, until: null }",
+    mistake: 'a node leaves quarantine as trusted',
+    file: 'packages/trust/src/trust-state.ts',
+    replace: "return trustStateAt({ ...state, zone: 'monitored', since: state.until, until: null }, now)",
+    with: "return { ...state, zone: 'trusted', since: state.until, until: null }",
     ...{ module: './recordings.ts', record: 'recordTrust' },
     refused: { event: 'passed', zone: 'trusted' },
   },
   {
-    mistake: 'a fragment is refreshed when it is over',
+    mistake: 'a fragment is refreshed only when it expires',
     file: 'packages/fragments/src/own-fragments.ts',
     replace: 'const refresh = lifetime / 2',
     with: 'const refresh = lifetime',
@@ -52,14 +52,14 @@ const mistakes: readonly (Change & { readonly mistake: string; readonly refused:
 
 const missing = await prepareTlc()
 
-describe.skipIf(missing !== null)('the specifications refuse what machines do with a mistake in them', () => {
-  it.each(mistakes)('SPC-1 $mistake', async ({ mistake: _, refused, ...change }) => {
-    const { status, stdout, stderr } = spawnSync(process.execPath, [MISTAKEN, JSON.stringify(change)], {
+describe.skipIf(missing !== null)('the specifications reject traces of code with a seeded bug', () => {
+  it.each(mistakes)('SPC-1 rejects the trace when $mistake', async ({ mistake: _, refused, ...change }) => {
+    const { status, stdout, stderr } = spawnSync(process.execPath, [RECORD_MUTANT, JSON.stringify(change)], {
       encoding: 'utf8',
       maxBuffer: 1 << 26,
     })
     expect(status, stderr).toBe(0)
-    const refusal = await refusalOf(JSON.parse(stdout))
+    const refusal = await findViolation(JSON.parse(stdout))
     expect(JSON.parse(refusal?.split('\n').at(-1) ?? 'null')).toMatchObject(refused)
   })
 })

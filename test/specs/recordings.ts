@@ -5,13 +5,13 @@ import { createTrustBook, TRUST_MIGRATIONS } from '@askee/trust'
 import fc from 'fast-check'
 import { type Conduct, RIGHT, simulateCrowd } from '../../packages/compute/test/support/crowd.ts'
 import { AdaptiveRecorder } from './adaptive-recorder.ts'
-import { CampaignRecorder, judged } from './campaign-recorder.ts'
+import { CampaignRecorder, labelAnswers } from './campaign-recorder.ts'
+import { replicationRecording } from './models.ts'
 import type { Recording, TraceEvent } from './replay.ts'
-import { votesAmong } from './specified.ts'
 
 const DAY = 24 * 3_600_000
 
-/** A campaign with a node that is gone now and then. */
+/** Records a campaign with a node that crashes intermittently. */
 export function recordVotes(): Recording {
   const conducts: readonly Conduct[] = ['crasher', 'honest', 'honest', 'honest']
   const nodes = conducts.map((_, i) => `node-${i}`)
@@ -20,12 +20,12 @@ export function recordVotes(): Recording {
     ...{ seed: 16, f: 1, nodes: conducts, campaigns: [20] },
     watch: (event, result) => recorder.record(event, result),
   })
-  const traces = recorder.traces.map((trace) => judged(trace, (output) => output === RIGHT))
-  return votesAmong(nodes, [], traces)
+  const traces = recorder.traces.map((trace) => labelAnswers(trace, (output) => output === RIGHT))
+  return replicationRecording(nodes, [], traces)
 }
 
-/** Adaptive campaigns in which a trusted node begins to lie. */
-export function recordSingles(): Recording {
+/** Records adaptive campaigns in which a trusted node starts lying. */
+export function recordAdaptive(): Recording {
   const provisional = 6
   const recorders = new Map<string, AdaptiveRecorder>()
   simulateCrowd({
@@ -48,13 +48,13 @@ export function recordSingles(): Recording {
   const tasks = Array.from({ length: longest }, (_, i) => i + 1)
   return {
     specification: 'AdaptiveTrace',
-    constants: { Tasks: tasks, Provisional: provisional, Fickle: false },
-    invariants: ['OnlyRight', 'DoubtIsBounded', 'ProvisionalIsNoResult'],
+    constants: { Tasks: tasks, Provisional: provisional, LiesIntermittently: false },
+    invariants: ['NoWrongResult', 'UnreplicatedBounded', 'ProvisionalNotAccepted'],
     traces,
   }
 }
 
-/** A book of trust through months, with two who conspire. */
+/** Records a trust store over several months, with two colluding nodes. */
 export async function recordTrust(): Promise<Recording> {
   const liars = ['dora', 'emil']
   const nodes = ['anna', 'bert', 'cleo', ...liars]
@@ -106,9 +106,9 @@ export async function recordTrust(): Promise<Recording> {
   }
   return {
     specification: 'ZonesTrace',
-    // Ten are enough for a node that was trusted before and computed nothing for long.
+    // Ten results suffice for a node that was trusted before and then idle for a long time.
     constants: { Nodes: nodes, Liars: liars, F: 1, Needed: 10, Faults: 60 },
-    invariants: ['HonestNotIsolated', 'OneWordOneStop', 'FewShutOut'],
+    invariants: ['HonestNotIsolated', 'OneQuarantinePerAccuser', 'ExclusionsBounded'],
     traces,
   }
 }

@@ -6,16 +6,16 @@ import { checkModel } from '../../scripts/tlc.ts'
 
 const SPECS = fileURLToPath(new URL('../../specs/tla/', import.meta.url))
 
-/** `event`, and what it is about. */
+/** An event name and its parameters. */
 export type TraceEvent = { readonly event: string } & Readonly<Record<string, Value>>
 
-/** Lists are sets. */
+/** A TLA+ value. Arrays become sets. */
 type Value = string | number | readonly (string | number)[]
 type Constants = Readonly<Record<string, Value | boolean>>
 
-/** What real machines did, and what of the specification it is held against. */
+/** Recorded traces, with the specification, constants and invariants to check them against. */
 export interface Recording {
-  /** A trace specification. */
+  /** Name of the trace specification module. */
   readonly specification: string
   readonly constants: Constants
   readonly invariants: readonly string[]
@@ -23,10 +23,10 @@ export interface Recording {
 }
 
 /**
- * Has a trace specification replay what was recorded.
- * @returns null when everything is allowed, else the refused event and those before it
+ * Replays a recording against its trace specification.
+ * @returns null if all events are allowed, otherwise the offending event and those before it
  */
-export async function refusalOf(recording: Recording): Promise<string | null> {
+export async function findViolation(recording: Recording): Promise<string | null> {
   const { specification, constants, invariants, traces } = recording
   const folder = mkdtempSync(join(tmpdir(), 'askee-trace-'))
   try {
@@ -49,8 +49,8 @@ export async function refusalOf(recording: Recording): Promise<string | null> {
   }
 }
 
-/** Events that the trace specification knows and no trace has. */
-export function unseenIn({ specification, traces }: Recording): string[] {
+/** Returns the events that the trace specification defines but no trace contains. */
+export function uncoveredEvents({ specification, traces }: Recording): string[] {
   const text = readFileSync(join(SPECS, `${specification}.tla`), 'utf8')
   const seen = new Set(traces.flat().map(({ event }) => event))
   return [...text.matchAll(/event = "(\w+)"/g)].flatMap(([, name = '']) => (seen.has(name) ? [] : [name]))
@@ -69,7 +69,7 @@ function toConstant(value: Value | boolean): string {
 function describe(traces: Recording['traces'], output: string): string {
   const last = (name: string): number =>
     Number([...output.matchAll(new RegExp(`/\\\\ ${name} = (\\d+)`, 'g'))].at(-1)?.[1])
-  const trace = traces[last('which') - 1] ?? []
+  const trace = traces[last('traceIndex') - 1] ?? []
   const events = trace.slice(0, last('at')).map((event) => JSON.stringify(event))
   const violated = /^Error: (Invariant .*)/m.exec(output)?.[1] ?? 'The last event is not allowed.'
   return [violated, ...events].join('\n')

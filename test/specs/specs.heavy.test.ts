@@ -4,7 +4,7 @@ import { prepareTlc } from '../../scripts/tlc.ts'
 
 const missing = await prepareTlc()
 
-it.skipIf(missing !== null)('SPC-1 keeps every specified property, and refutes every seeded mistake', () => {
+it.skipIf(missing !== null)('SPC-1 all specified properties hold and every seeded mistake is refuted', () => {
   const { status, stdout, stderr } = spawnSync('node', ['scripts/specs.ts'], { encoding: 'utf8' })
   expect(status, stdout + stderr).toBe(0)
 })

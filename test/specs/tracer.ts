@@ -1,25 +1,25 @@
 /**
- * Preloaded into an agent, writes what its machines do, in the words of the specifications: one event a line, one file a process.
+ * Preloaded into an agent, writes its state machines' steps as specification events: one per line, in one file per process.
  *
  *     ASKEE_TRACES=/tmp/traces NODE_OPTIONS=--import=$PWD/test/specs/tracer.ts askee agent
  */
 import { subscribe } from 'node:diagnostics_channel'
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type CampaignMessage, CampaignRecorder, knownOf } from './campaign-recorder.ts'
+import { type CampaignMessage, CampaignRecorder, serializeTaskState } from './campaign-recorder.ts'
 import { type GovernorMessage, GovernorRecorder } from './governor-recorder.ts'
 import type { TraceEvent } from './replay.ts'
-import { KNOWN, RESTORED } from './written-traces.ts'
+import { KNOWN, RESTORED } from './trace-files.ts'
 
 const file = join(process.env.ASKEE_TRACES ?? '.', `${Date.now()}-${process.pid}.ndjson`)
-/** Characters. What comes later is not written. */
-const LONGEST = 64_000_000
+/** Maximum size of the trace file, in characters. Later events are dropped. */
+const MAX_LENGTH = 64_000_000
 let length = 0
 
-/** How many events of each trace stand in the file. */
+/** Number of events already written, per trace. */
 const written = new Map<string, number>()
 
-/** Appends what is new of a trace. */
+/** Appends the events of a trace that have not been written yet. */
 function write(specification: string, of: string, trace: readonly TraceEvent[]): void {
   const id = `${specification}/${of}`
   append(specification, of, trace.slice(written.get(id) ?? 0))
@@ -29,17 +29,17 @@ function write(specification: string, of: string, trace: readonly TraceEvent[]):
 function append(specification: string, of: string, events: readonly TraceEvent[]): void {
   const lines = events.map((event) => `${JSON.stringify({ specification, of, ...event })}\n`).join('')
   length += lines.length
-  if (lines !== '' && length <= LONGEST) appendFileSync(file, lines)
+  if (lines !== '' && length <= MAX_LENGTH) appendFileSync(file, lines)
 }
 
 const campaigns = new Map<string, CampaignRecorder>()
-/** Of each task, what was known of it last. */
+/** The last serialized state of each task. */
 const knowledge = new Map<string, string>()
 subscribe('askee:campaign', (message) => {
   const { event, result } = message as CampaignMessage
   const { state } = result
   const { campaign } = state.config
-  // It began in an earlier process.
+  // The campaign began in an earlier process.
   const isRestored = event.type === 'resumed'
   const recorder = campaigns.get(campaign) ?? new CampaignRecorder(isRestored ? state : undefined)
   campaigns.set(campaign, recorder)
@@ -47,7 +47,7 @@ subscribe('askee:campaign', (message) => {
   for (const [task, trace] of recorder.traces.entries()) {
     const of = `${campaign}/${task}`
     write('ReplicationTrace', of, trace)
-    const known = knownOf(state, task)
+    const known = serializeTaskState(state, task)
     if (knowledge.get(of) === known) continue
     knowledge.set(of, known)
     append('ReplicationTrace', of, [{ event: isRestored ? RESTORED : KNOWN, known }])
@@ -60,13 +60,20 @@ subscribe('askee:governor', (message) => {
   write('GovernorTrace', String(process.pid), governor.trace)
 })
 
-/** What the specification does not speak of; a task that is killed ends with the act that ended it. */
-const OTHERS: ReadonlySet<string> = new Set(['used', 'erased', 'told', 'killed', 'checkpointed', 'fault'])
+/** Events that the specification does not model. A killed task ends with the consent event that killed it. */
+const IGNORED_EVENTS: ReadonlySet<string> = new Set([
+  'used',
+  'erased',
+  'told',
+  'killed',
+  'checkpointed',
+  'fault',
+])
 const consents = new Map<string, TraceEvent[]>()
 const tasks = new Map<object, string>()
 subscribe('askee:consent', (message) => {
   const { consent, act, request } = message as { consent: string; act: string; request?: object }
-  if (OTHERS.has(act)) return
+  if (IGNORED_EVENTS.has(act)) return
   const trace = consents.get(consent) ?? []
   consents.set(consent, trace)
   if (request !== undefined && !tasks.has(request)) tasks.set(request, `task ${tasks.size}`)

@@ -10,10 +10,10 @@ import {
   wrong,
 } from '../../packages/compute/test/support/function-executor.ts'
 import { prepareTlc } from '../../scripts/tlc.ts'
-import { type CampaignMessage, CampaignRecorder, judged } from './campaign-recorder.ts'
+import { type CampaignMessage, CampaignRecorder, labelAnswers } from './campaign-recorder.ts'
 import { ConsentRecorder } from './consent-recorder.ts'
-import { refusalOf, type TraceEvent, unseenIn } from './replay.ts'
-import { consentsOf, votesAmong } from './specified.ts'
+import { consentRecording, replicationRecording } from './models.ts'
+import { findViolation, type TraceEvent, uncoveredEvents } from './replay.ts'
 
 /** A recorder for each campaign, by its id. */
 const recorders = new Map<string, CampaignRecorder>()
@@ -41,8 +41,8 @@ function eventsIn(traces: readonly (readonly TraceEvent[])[]): Set<string> {
   return new Set(traces.flat().map(({ event }) => event))
 }
 
-describe.skipIf(missing !== null)('what real nodes do is what the specifications allow', () => {
-  it('SPC-1 replicates as specified, with a liar, a node that was cut off, one that left and a cancelled campaign', async () => {
+describe.skipIf(missing !== null)('traces of in-process nodes conform to the specifications', () => {
+  it('SPC-1 replication conforms with a liar, a partitioned node, a departing node and a cancelled campaign', async () => {
     const open = Promise.withResolvers<void>()
     const whenOpen: TaskFunction = async (request) => {
       await open.promise
@@ -71,19 +71,19 @@ describe.skipIf(missing !== null)('what real nodes do is what the specifications
     await requester.cancel(await requester.submit(spec), 'a test')
 
     const traces = [...recorders.values()].flatMap((recorder) =>
-      recorder.traces.map((trace, task) => judged(trace, (output) => output === right[task])),
+      recorder.traces.map((trace, task) => labelAnswers(trace, (output) => output === right[task])),
     )
     const nodes = [sleeper!, leaver!, ...others, liar].map((volunteer) => volunteer.id)
-    const recording = votesAmong(nodes, [liar.id], traces)
-    expect(await refusalOf(recording)).toBeNull()
+    const recording = replicationRecording(nodes, [liar.id], traces)
+    expect(await findViolation(recording)).toBeNull()
     // `test/e2e/restart.heavy.test.ts` kills requesters.
-    expect(unseenIn(recording)).toEqual(['restarted'])
+    expect(uncoveredEvents(recording)).toEqual(['restarted'])
   })
 
-  it('SPC-1 works under consents as specified, from the question to each kind of end', async () => {
+  it('SPC-1 consents conform from the request to refusal, revocation or expiry', async () => {
     const recorder = new ConsentRecorder()
     const requester = await cluster.requester()
-    const executor = recorder.around(createFunctionExecutor(honest))
+    const executor = recorder.wrap(createFunctionExecutor(honest))
     const { registry, consent } = await cluster.volunteer(honest, { executor })
     recorder.follow(registry)
     const run = async (): Promise<unknown> =>
@@ -107,8 +107,8 @@ describe.skipIf(missing !== null)('what real nodes do is what the specifications
     }
     await expect.poll(isExpired, { timeout: 10_000 }).toBe(true)
 
-    const recording = consentsOf(recorder.traces())
-    expect(await refusalOf(recording)).toBeNull()
-    expect(unseenIn(recording)).toEqual([])
+    const recording = consentRecording(recorder.traces())
+    expect(await findViolation(recording)).toBeNull()
+    expect(uncoveredEvents(recording)).toEqual([])
   })
 })

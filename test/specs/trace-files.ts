@@ -1,28 +1,31 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { judged } from './campaign-recorder.ts'
+import { labelAnswers } from './campaign-recorder.ts'
 import type { Recording, TraceEvent } from './replay.ts'
 
-/** Lines about a trace: what its requester knew after the events before, and what a new process found in the journal. */
+/**
+ * Marker events: `known` holds the requester's state after the preceding events, and `restored` the state that a new
+ * process found in the journal.
+ */
 export const KNOWN = 'known'
 export const RESTORED = 'restored'
 
 /**
- * What agents with the tracer wrote for a trace specification. After a restart the trace of a task goes on behind the last step that the
- * journal had: nobody was told of later ones.
- * @param isMeant by campaign and task, or consent; missing: all
- * @throws Error when a journal restored what never was
+ * Reads the traces that the tracer wrote for one specification. After a restart, a task's trace continues from the last
+ * journalled step, because later steps were never reported.
+ * @param include filters by campaign and task, or by consent; default: all
+ * @throws Error if a journal restored a state that never existed
  */
-export function tracesIn(
+export function readTraces(
   folder: string,
   specification: string,
-  isMeant: (of: string) => boolean = () => true,
+  include: (of: string) => boolean = () => true,
 ): TraceEvent[][] {
   const traces = new Map<string, { readonly events: TraceEvent[]; readonly known: Map<string, number> }>()
   for (const file of readdirSync(folder).sort()) {
     for (const line of readFileSync(join(folder, file), 'utf8').trim().split('\n')) {
       const { specification: its, of, ...event } = JSON.parse(line)
-      if (its !== specification || !isMeant(of)) continue
+      if (its !== specification || !include(of)) continue
       const trace = traces.get(of) ?? { events: [], known: new Map([['[]', 0]]) }
       traces.set(of, trace)
       const { events, known } = trace
@@ -38,10 +41,10 @@ export function tracesIn(
   return [...traces.values()].map(({ events }) => events)
 }
 
-/** Votes of tasks whose answers nobody here knows: right is what the honest nodes say. */
-export function judgedByHonest(traces: Recording['traces'], liars: readonly string[]): TraceEvent[][] {
+/** Labels answers when the correct ones are unknown, by treating the honest nodes' answer as right. */
+export function labelByHonestNodes(traces: Recording['traces'], liars: readonly string[]): TraceEvent[][] {
   return traces.map((trace) => {
     const honest = trace.find(({ event, node }) => event === 'revealed' && !liars.includes(String(node)))
-    return judged(trace, (output) => output === honest?.answer)
+    return labelAnswers(trace, (output) => output === honest?.answer)
   })
 }

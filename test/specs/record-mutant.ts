@@ -1,17 +1,20 @@
-/** Prints what machines do with a mistake in their source, as JSON: `node mistaken.ts CHANGE`. The file itself stays as it is. */
+/**
+ * Prints, as JSON, a recording made with a bug seeded into one source file: `node record-mutant.ts MUTATION`. The file
+ * is patched in memory only.
+ */
 import { registerHooks } from 'node:module'
 
-/** One place in a source file, and a recording that goes by it. */
-export interface Change {
+/** A replacement in one source file, and the recording that exercises it. */
+export interface Mutation {
   readonly file: string
   readonly replace: string
   readonly with: string
-  /** Exports `record`. */
+  /** The module that exports the function named by `record`. */
   readonly module: string
   readonly record: string
 }
 
-const { file, replace, with: wrong, module, record } = JSON.parse(process.argv[2] ?? '') as Change
+const { file, replace, with: wrong, module, record } = JSON.parse(process.argv[2] ?? '') as Mutation
 registerHooks({
   load: (url, context, nextLoad) => {
     const loaded = nextLoad(url, context)

@@ -1,0 +1,40 @@
+/** Recorded traces, which the functions below pair with their specification. */
+import { OBJECTION_SOURCES } from './governor-recorder.ts'
+import type { Recording } from './replay.ts'
+
+type Traces = Recording['traces']
+
+/** Pairs the traces of tasks that these nodes voted on with the replication specification. */
+export function replicationRecording(
+  nodes: readonly string[],
+  liars: readonly string[],
+  traces: Traces,
+  f = 1,
+): Recording {
+  return {
+    specification: 'ReplicationTrace',
+    constants: { Nodes: nodes, Liars: liars, Reliable: [], F: f, Answers: ['right', 'wrong'] },
+    invariants: ['NoWrongResult', 'AcceptedHasQuorum', 'HonestNeverAccused', 'OnlyWillingNodesWork'],
+    traces,
+  }
+}
+
+export function consentRecording(traces: Traces): Recording {
+  const tasks = new Set(traces.flat().flatMap(({ task }) => (task === undefined ? [] : [String(task)])))
+  return {
+    specification: 'ConsentTrace',
+    constants: { Kinds: [...tasks], MaxRenewals: 3 },
+    invariants: ['WorkRequiresConsent', 'AllowedWasAgreed'],
+    traces,
+  }
+}
+
+/** Pairs governor traces with their specification, for machines that run up to two tasks at a time. */
+export function governorRecording(traces: Traces): Recording {
+  return {
+    specification: 'GovernorTrace',
+    constants: { Sources: OBJECTION_SOURCES, Slots: 2 },
+    invariants: ['PauseStopsWork', 'ProtectionsNotOverridden', 'WorksWithoutObjection'],
+    traces,
+  }
+}
