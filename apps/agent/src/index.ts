@@ -2,7 +2,12 @@ export { hasPublicAddress, isPrivateHost } from '@askee/network'
 /** Floor 9: the node agent. `startAgent` is the composition root; the control API is how everything else talks to it. */
 export { type Agent, type AgentDecorators, startAgent, tryData } from './agent.ts'
 export { type RestoreInit, restoreBackup } from './backup.ts'
-export { type DeviceKeyChoice, readSecretFile } from './device-key.ts'
+export {
+  changeDevicePassphrase,
+  type DeviceKeyChoice,
+  readSecretFile,
+  unlockWithPassphraseFile,
+} from './device-key.ts'
 export type { AgentEnvironment } from './environment.ts'
 export { eraseData, isDataDirectory, isInUse } from './erase-data.ts'
 export { findHindrances, type Hindrance } from './hindrances.ts'
