@@ -16,7 +16,7 @@ function file(name: string, content: string | Uint8Array): string {
   return path
 }
 
-/** An agent that keeps what it is sent, with so much room. */
+/** A mock agent that stores blocks and reports the given storage limit. */
 function agent(maxBytes = 2 ** 30) {
   const blocks = new Map<string, Uint8Array>()
   const client = {
@@ -33,7 +33,7 @@ function agent(maxBytes = 2 ** 30) {
 }
 
 describe('input files', () => {
-  it('CLI-1 300 of them need no 300 open files', () => {
+  it('CLI-1 opens one file at a time', () => {
     const paths = Array.from({ length: 300 }, (_, i) => file(`many ${i}`, new Uint8Array(20_000).fill(i)))
     const list = file('list.json', JSON.stringify(paths))
     const module = new URL('../src/commands/inputs.ts', import.meta.url).href
@@ -58,7 +58,7 @@ describe('input files', () => {
     await expect(readInputs([join(directory, 'none')])).rejects.toThrow(/none: there is no such file/)
   })
 
-  it('CLI-1 sends small ones along with the request and large ones as streams, each content once', async () => {
+  it('CLI-1 sends small inputs inline and uploads each large content once', async () => {
     const content = new Uint8Array(3_000_000).fill(5)
     const paths = [file('s', 'small'), file('a', content), file('b', content), file('e', '')]
     const { client, blocks } = agent()
@@ -73,7 +73,7 @@ describe('input files', () => {
     expect([...blocks.keys()]).toEqual([digest])
   })
 
-  it('CLI-1 names a file that was changed while it was sent, and an agent with too little room', async () => {
+  it('CLI-1 reports a file that changed during the upload, and too little storage', async () => {
     const path = file('changing', new Uint8Array(50_000))
     const inputs = await readInputs([path])
     appendFileSync(path, utf8('more'))

@@ -1,4 +1,5 @@
 import type { OwnInvitationView } from '@askee/client'
+import { INVITATION_LIMITS } from '@askee/consent/terms'
 import { describe, expect, it } from 'vitest'
 import { invitedWork } from '../src/commands/invited-work.ts'
 
@@ -10,8 +11,8 @@ const client = (...standing: OwnInvitationView[]) => ({ invitations: async () =>
 const one = invitation('aa11', ['data-processing'])
 const two = invitation('bb22', ['ml-training', 'scientific-compute'])
 
-describe('what a campaign is for', () => {
-  it('CLI-1 comes from the invitation that is named, or from the only one', async () => {
+describe('invitedWork', () => {
+  it('CLI-1 uses the named invitation, or the only one', async () => {
     const first = { purpose: 'purpose aa11', kind: 'data-processing' }
     expect(await invitedWork(client(one), {})).toEqual(first)
     expect(await invitedWork(client(one, two), { invitation: 'aa' })).toEqual(first)
@@ -25,7 +26,19 @@ describe('what a campaign is for', () => {
     })
   })
 
-  it('CLI-1 is asked for where that leaves a choice', async () => {
+  it('CMP-1 takes the largest limits of several invitations to the same work', async () => {
+    const old = { ...one, limits: { ...INVITATION_LIMITS, ramMbMax: 256, maxDurationHours: 1 } }
+    const both = client(old, { ...one, id: 'cc33', limits: INVITATION_LIMITS })
+    const invited = { memoryBytes: 2 ** 31, timeMs: 8 * 3_600_000 }
+    expect(await invitedWork(both, {})).toMatchObject({ invited })
+    expect(await invitedWork(both, { purpose: one.purpose })).toMatchObject({
+      invited,
+      kind: 'data-processing',
+    })
+    expect(await invitedWork(both, { invitation: 'aa' })).toMatchObject({ invited: { timeMs: 3_600_000 } })
+  })
+
+  it('CLI-1 asks for an option when the invitations leave a choice', async () => {
     const asked: [Promise<unknown>, RegExp][] = [
       [invitedWork(client(), {}), /askee invite create/],
       [invitedWork(client(one, two), {}), /--invitation.*aa11 .*bb22/],

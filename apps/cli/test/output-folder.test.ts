@@ -12,8 +12,8 @@ const ONE = '1'.repeat(64)
 const OTHER = '2'.repeat(64)
 const usage = { code: 'cli/usage' }
 
-describe('the folder that results go to', () => {
-  it('CLI-1 takes the results of one campaign, and goes on where a command was ended', async () => {
+describe('OutputFolder', () => {
+  it('CLI-1 resumes after an interrupted command', async () => {
     const path = join(directory, 'new folder', 'it\'s "here"')
     const first = await OutputFolder.open(path)
     await first.belongTo(ONE)
@@ -27,7 +27,7 @@ describe('the folder that results go to', () => {
     expect(readdirSync(path).sort()).toEqual(['.askee-campaign', '0.out', '1.out'])
   })
 
-  it('CLI-1 takes the same results from two commands at once, each whole', async () => {
+  it('CLI-1 lets two commands write the same results at once', async () => {
     const path = join(directory, 'shared')
     const first = await OutputFolder.open(path, ONE)
     const goOn = Promise.withResolvers<void>()
@@ -47,7 +47,7 @@ describe('the folder that results go to', () => {
     for (const name of ['0.out', '1.out']) expect(readFileSync(join(path, name), 'utf8')).toBe('answer')
   })
 
-  it('CLI-1 removes what an ended command left, before it fills the disk for those that come after', async () => {
+  it('CLI-1 removes abandoned temporary files', async () => {
     const path = join(directory, 'ended')
     await OutputFolder.open(path, ONE)
     const [left, written] = ['.0.out.a.part', '.0.out.b.part'].map((name) => join(path, name)) as [
@@ -61,16 +61,26 @@ describe('the folder that results go to', () => {
     expect(readdirSync(path).sort()).toEqual(['.0.out.b.part', '.askee-campaign'])
   })
 
-  it('CLI-1 knows whose a folder is while another command says it again', async () => {
+  it('CLI-1 writes every result while another command rewrites the folder’s marker', async () => {
     const folder = await OutputFolder.open(join(directory, 'named'), ONE)
     const naming = (async () => {
       for (let i = 0; i < 300; i++) await folder.belongTo(ONE)
     })()
     for (let i = 0; i < 100; i++) await folder.write(i, [utf8('answer')])
     await naming
+    const results = Array.from({ length: 100 }, (_, i) => `${i}.out`)
+    expect(readdirSync(folder.path).sort()).toEqual(['.askee-campaign', ...results].sort())
   })
 
-  it('CLI-1 never mixes results: other ones are named, and left alone', async () => {
+  it('CLI-1 stores the output of a failed task under a name that is no result’s', async () => {
+    const path = join(directory, 'failed')
+    await (await OutputFolder.open(path, ONE)).write(2, [utf8('half')], 'failed')
+    expect(readdirSync(path).sort()).toEqual(['.askee-campaign', '2.failed'])
+    expect((await OutputFolder.open(path, ONE)).has(2)).toBe(true)
+    await expect(OutputFolder.open(path, OTHER)).rejects.toThrow(/already \(2\.failed\)/)
+  })
+
+  it('CLI-1 refuses a folder with the results of another campaign', async () => {
     const path = join(directory, 'held')
     const folder = await OutputFolder.open(path, ONE)
     await folder.write(3, [utf8('old')])
@@ -87,7 +97,7 @@ describe('the folder that results go to', () => {
     expect(readFileSync(join(path, '3.out'), 'utf8')).toBe('old')
   })
 
-  it('CLI-1 gives nothing to a folder that another command has taken meanwhile', async () => {
+  it('CLI-1 stops writing once another campaign has taken the folder', async () => {
     const path = join(directory, 'taken')
     const first = await OutputFolder.open(path, ONE)
     const second = await OutputFolder.open(path)
@@ -99,7 +109,7 @@ describe('the folder that results go to', () => {
     expect(readdirSync(path)).toEqual(['.askee-campaign'])
   })
 
-  it('CLI-1 leaves no part of a result that broke off, and names the file', async () => {
+  it('CLI-1 removes an incomplete result and names it in the error', async () => {
     const path = join(directory, 'broken')
     const folder = await OutputFolder.open(path, ONE)
     const broken = async function* () {
@@ -110,7 +120,7 @@ describe('the folder that results go to', () => {
     expect(readdirSync(path)).toEqual(['.askee-campaign'])
   })
 
-  it('CLI-1 says before anything is sent that a folder cannot be written', async () => {
+  it('CLI-1 reports an unwritable folder when it is opened', async () => {
     const file = join(directory, 'a file')
     writeFileSync(file, '')
     await expect(OutputFolder.open(file)).rejects.toMatchObject({

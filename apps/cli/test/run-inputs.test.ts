@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import {
   closeSync,
   mkdirSync,
@@ -10,11 +10,18 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { afterAll, expect, it } from 'vitest'
-import { findInputs, inputOf } from '../src/commands/run/inputs.ts'
+import { afterAll, expect, it, vi } from 'vitest'
+import { commonFiles, findInputs, inputEncoder } from '../src/commands/run/inputs.ts'
+import { printNote } from '../src/terminal/output.ts'
+
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+  printData: vi.fn(),
+}))
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-run-inputs-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -24,52 +31,52 @@ for (const name of ['a.csv', 'b.csv', 'b.out', 'a.csv.out', 'a.csv.err', '.DS_St
 mkdirSync(join(directory, 'empty'))
 
 const names = async (options: Parameters<typeof findInputs>[0]) =>
-  (await findInputs(options)).map(({ name }) => name)
+  (await findInputs(options)).map(({ path }) => basename(path ?? ''))
 
-it('CMP-9 takes the same inputs again where results lie beside them, and no hidden file', async () => {
+it('CMP-9 skips hidden files, and earlier results beside their inputs', async () => {
   const inputs = ['a.csv', 'b.csv', 'b.out']
-  expect(await names({ inputDir: directory, outputDir: directory })).toEqual(inputs)
+  expect(await names({ inputDir: [directory], outputDir: directory })).toEqual(inputs)
   expect(await names({ each: [join(directory, '*.*')], outputDir: directory })).toEqual(inputs)
-  // Results of something else, as far as this command can know.
+  // Outside of the output folder they are ordinary inputs.
   const all = ['a.csv', 'a.csv.err', 'a.csv.out', 'b.csv', 'b.out']
-  expect(await names({ inputDir: directory, outputDir: join(directory, 'empty') })).toEqual(all)
+  expect(await names({ inputDir: [directory], outputDir: join(directory, 'empty') })).toEqual(all)
 })
 
-it('CMP-9 says why there are no inputs', async () => {
+it('CMP-9 explains why there are no inputs', async () => {
   const empty = join(directory, 'empty')
   await expect(findInputs({ each: [empty] })).rejects.toThrow(/is a folder: name it with --input-dir/)
-  await expect(findInputs({ inputDir: empty })).rejects.toThrow(/has no file in it/)
+  await expect(findInputs({ inputDir: [directory, empty] })).rejects.toThrow(/has no file in it/)
   await expect(findInputs({ each: [join(empty, '*.csv')] })).rejects.toThrow(/no file matches .*\*\.csv/)
 })
 
-it('CMP-9 leaves out no input unnoticed: links count, and a name that is nothing is an error', async () => {
+it('CMP-9 follows links, and refuses a missing file', async () => {
   const linked = join(directory, 'linked')
   mkdirSync(linked)
   symlinkSync(join(directory, 'a.csv'), join(linked, 'a.csv'))
   symlinkSync(directory, join(linked, 'folder'))
   symlinkSync(join(directory, 'gone'), join(linked, 'gone.csv'))
-  expect(await names({ inputDir: linked })).toEqual(['a.csv', 'gone.csv'])
+  expect(await names({ inputDir: [linked] })).toEqual(['a.csv', 'gone.csv'])
   expect(await names({ each: [join(linked, '*')] })).toEqual(['a.csv', 'gone.csv'])
   const [there, typo, latin] = ['a.csv', 'c.csv', 'm\u{fffd}ll.csv'].map((name) => join(directory, name))
   await expect(findInputs({ each: [there, typo] as string[] })).rejects.toThrow(/c\.csv: there is no such/)
   await expect(findInputs({ each: [there, latin] as string[] })).rejects.toThrow(/not in UTF-8\. Rename it/)
 })
 
-it('CMP-9 says of a file that is too large for a task what to do, without reading it', async () => {
+it('CMP-9 refuses a file that is too large, without reading it', async () => {
   const path = join(directory, 'large')
   writeFileSync(path, '')
   truncateSync(path, 5e9)
-  const start = { program: 'p.wasm', args: [], files: [] }
-  await expect(inputOf({ name: 'large', path }, 'program', start)).rejects.toThrow(/Split it into several/)
+  const [input] = await findInputs({ each: [path] })
+  expect(input?.read).toThrow(/Split it into several/)
 })
 
-it('CMP-9 takes what the shell gives as < FILE, and does not wait for a pipe', async () => {
+it('CMP-9 reads redirected standard input, and does not wait for a pipe', async () => {
   const file = join(directory, 'a.csv')
   writeFileSync(file, 'from the shell')
   const module = new URL('../src/commands/run/inputs.ts', import.meta.url)
-  const script = `const { findInputs, inputOf } = await import('${module}')
+  const script = `const { findInputs } = await import('${module}')
     const [input] = await findInputs({})
-    process.stdout.write(await inputOf(input, 'task', { program: 'p', args: [], files: [] }))`
+    process.stdout.write(input.read())`
   const said = (stdin: number | 'pipe'): Promise<string> => {
     const child = spawn(process.execPath, ['--input-type=module', '-e', script], {
       stdio: [stdin, 'pipe', 'inherit'],
@@ -80,4 +87,37 @@ it('CMP-9 takes what the shell gives as < FILE, and does not wait for a pipe', a
   expect(await said(descriptor)).toBe('from the shell')
   closeSync(descriptor)
   expect(await said('pipe')).toBe('')
+})
+
+it('CMP-9 reports a folder beside a good input', async () => {
+  vi.mocked(printNote).mockClear()
+  expect(await names({ each: [join(directory, 'a.csv'), join(directory, 'empty')] })).toEqual(['a.csv'])
+  expect(printNote).toHaveBeenCalledWith(expect.stringMatching(/skipped 1 folder: .*empty/))
+})
+
+it.skipIf(process.platform === 'win32')('CMP-9 reads a named pipe once, and keeps its content', async () => {
+  const pipe = join(directory, '.pipe')
+  execFileSync('mkfifo', [pipe])
+  spawn('sh', ['-c', 'printf piped > "$0"', pipe])
+  const [input] = await findInputs({ each: [pipe] })
+  expect([input?.read(), input?.read()].map(String)).toEqual(['piped', 'piped'])
+})
+
+it('CMP-9 expands patterns in --files', async () => {
+  const files = await commonFiles({ files: [join(directory, '?.csv')] })
+  expect(files.map(({ path }) => path)).toEqual(['a.csv', 'b.csv'])
+})
+
+it.each([
+  ['{}', "--in=Main$$1$&$'.txt\0@@\0"],
+  ['@@', "--in={}\0Main$$1$&$'.txt\0"],
+])('CMP-9 replaces only the placeholder %s, with the unchanged name', async (placeholder, args) => {
+  const encode = await inputEncoder('program', {
+    program: 'p',
+    args: ['--in={}', '@@'],
+    placeholder,
+    files: [],
+  })
+  const input = encode({ path: "/in/Main$$1$&$'.txt", read: () => new Uint8Array() })
+  expect(Buffer.from(input).toString()).toContain(args)
 })

@@ -1,140 +1,184 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import type { ControlClient, ResultView } from '@askee/client'
+import { createHash } from 'node:crypto'
+import { appendFileSync, renameSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs'
 import { concat, digestOf, utf8 } from '@askee/core'
-import type { PreparedTask } from '@askee/wasi'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Collector } from '../src/commands/run/collect.ts'
-import type { RunOptions } from '../src/commands/run/index.ts'
-import { runOnMesh } from '../src/commands/run/mesh.ts'
+import { describeInput } from '@askee/wasi'
+import { describe, expect, it, vi } from 'vitest'
 import { RunRecord } from '../src/commands/run/record.ts'
+import { outputRecord, programOutput } from './mock-agent.ts'
+import { PROGRAM, researcher } from './run-command.ts'
 
-let directory: string
-beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'askee-run-results-'))
-})
-afterEach(() => rmSync(directory, { recursive: true }))
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+  printData: vi.fn(),
+}))
 
-/** One record of a program's output. */
-function part(kind: number, content: Uint8Array): Uint8Array {
-  const head = new Uint8Array(5)
-  head[0] = kind
-  new DataView(head.buffer).setUint32(1, content.byteLength, true)
-  return concat(head, content)
-}
-const file = (path: string, text: string): Uint8Array =>
-  part(3, concat(new Uint8Array(new Uint32Array([utf8(path).length]).buffer), utf8(path), utf8(text)))
-const ended = (text: string): Uint8Array => concat(part(1, utf8(text)), part(0, new Uint8Array(4)))
+const fileRecord = (path: string, text: string): Uint8Array =>
+  outputRecord(3, concat(new Uint8Array(Uint32Array.of(utf8(path).length).buffer), utf8(path), utf8(text)))
 
-/** An agent whose campaign `c` has these results. */
-function agentWith(outputs: readonly Uint8Array[]): ControlClient {
-  async function* results(): AsyncGenerator<ResultView> {
-    for (const [index, output] of outputs.entries()) {
-      const base64 = Buffer.from(output).toString('base64')
-      yield { type: 'accepted', index, trap: null, digest: 'd', output: base64 }
-    }
-  }
-  return { results } as Partial<ControlClient> as ControlClient
-}
-
-async function collect(outputs: readonly Uint8Array[]): Promise<(string | null | undefined)[]> {
-  const record = await RunRecord.open(directory)
-  const wanted = outputs.map((_, index) => ({ name: `${index}`, key: 'k' }))
-  wanted.forEach(({ name, key }, index) => {
-    if (record.get(name, key) === undefined) record.set(name, { key, campaign: 'c', index })
+describe('result names of askee run', () => {
+  it('CMP-9 stay the same when a later run has other inputs', async () => {
+    const { run, write, results } = await researcher({ 'x/a': '1', 'y/a': '2', 'z/b': '4' })
+    await run(['x/a', 'y/a'])
+    write('y/a', '3')
+    await run(['y/a'])
+    await run(['z/b'])
+    expect(results()).toEqual({ 'x/a.out': '1', 'y/a.out': '3', 'z/b.out': '4' })
   })
-  await new Collector(wanted, 'program', directory, record).follow(agentWith(outputs), 'c')
-  return wanted.map(({ name, key }) => record.get(name, key)?.failure)
-}
 
-describe('results of askee run', () => {
-  it('CMP-9 are written though another one cannot be read, or has files that no disk takes', async () => {
-    const long = 'n'.repeat(300)
+  it('CMP-9 differ for namesakes in separate runs, with a warning', async () => {
+    const { run, results, agent } = await researcher({ 'x/a': '1', 'y/a': '2' })
+    await run(['x/a'])
+    expect((await run(['y/a'])).notes).toMatch(/out\/a\.out belongs to another input.*out\/y\/a\.out/)
+    await run(['x/a', 'y/a'])
+    expect(results()).toEqual({ 'a.out': '1', 'y/a.out': '2' })
+    expect(agent.requests).toHaveLength(2)
+  })
+
+  it('CMP-9 follow an input that is moved, or named through a link', async () => {
+    const { run, at, write, results, agent } = await researcher({ 'x/a': '1' })
+    await run(['x/a'])
+    renameSync(at('x'), at('moved'))
+    await run(['moved/a'])
+    expect(agent.requests).toHaveLength(1)
+    symlinkSync(at('moved'), at('link'))
+    write('moved/a', '2')
+    await run(['link/a'])
+    expect(results()).toEqual({ 'a.out': '2' })
+  })
+
+  it('CMP-9 never replace a file that no run has written', async () => {
+    const { run, results, agent } = await researcher({ a: '1', 'out/a.out': 'mine' })
+    await expect(run(['a'])).rejects.toThrow(/a\.out already exists.* Nothing was sent or changed/)
+    expect([results(), agent.requests]).toEqual([{ 'a.out': 'mine' }, []])
+  })
+})
+
+describe('askee run with an existing output folder', () => {
+  it('CMP-9 fetches a deleted result again without recomputing it', async () => {
+    const { run, at, results, agent } = await researcher({ a: '1' })
+    await run(['a'])
+    rmSync(at('out/a.out'))
+    await run(['a'])
+    expect([results(), agent.requests.length]).toEqual([{ 'a.out': '1' }, 1])
+  })
+
+  it('CMP-9 recomputes a result for another assurance', async () => {
+    const { run, agent } = await researcher({ a: '1' })
+    await run(['a'], '--f', '0')
+    await run(['a'], '--f', '1')
+    expect(agent.requests).toHaveLength(2)
+  })
+
+  it('CMP-9 updates the time of a result whose input was touched, and of no other', async () => {
+    const { run, at, agent } = await researcher({ a: '1', b: '2' })
+    await run(['a', 'b'])
+    for (const [name, time] of Object.entries({ 'p.wasm': 1, b: 1, 'out/a.out': 2, 'out/b.out': 2, a: 3 }))
+      utimesSync(at(name), time, time)
+    await run(['a', 'b'])
+    expect(statSync(at('out/a.out')).mtimeMs).toBeGreaterThan(3000)
+    expect([statSync(at('out/b.out')).mtimeMs, agent.requests.length]).toEqual([2000, 1])
+  })
+
+  it('CMP-9 resumes the folder of the first release, and retries only what its low defaults failed', async () => {
+    const texts = { 'x/a': '1', 'y/a': '2', 'y/b': '3', 'y/c': '4' }
+    const { run, write, results, agent } = await researcher(texts)
+    const failures = [null, null, 'out-of-fuel', 'exit code 2']
+    const entries = Object.entries(texts).map(([name, text], index) => {
+      const seed = createHash('sha256').update(text).digest()
+      const input = digestOf(describeInput({ args: ['p'], stdin: utf8(text), seed }))
+      const key = digestOf(utf8(`${digestOf(PROGRAM)},${input},10000000000,1024,256,1,any,strict`))
+      write(`out/${name}.out`, 'old')
+      return [name, { key, campaign: 'gone', index, failure: failures[index] }]
+    })
+    write('out/.askee-run.json', JSON.stringify(Object.fromEntries(entries)))
+    await run(['y/a'])
+    expect(agent.requests).toEqual([])
+    await run(Object.keys(texts))
+    expect(results()).toEqual({
+      'x/a.out': 'old',
+      'y/a.out': 'old',
+      'y/b.out': '3',
+      'y/c.failed/stdout': 'old',
+    })
+  })
+
+  it('CMP-9 resumes an interrupted campaign, and names it once the arguments have changed', async () => {
+    const { run, agent } = await researcher({ a: '1' })
+    agent.isStalled = true
+    await expect(run(['a'])).rejects.toThrow('interrupted')
+    agent.invited = { maxDurationHours: 2 }
+    await expect(run(['a'])).rejects.toThrow('interrupted')
+    expect(agent.requests).toHaveLength(1)
+    agent.isStalled = false
+    const { notes } = await run(['a'], '--', 'other')
+    expect(notes).toMatch(
+      /campaign 0{12} still runs tasks that this command replaces.*askee campaigns cancel 0{12}/,
+    )
+  })
+
+  it('CMP-9 shares its record with another command, and survives a line that was cut short', async () => {
+    const { at } = await researcher()
+    const [first, second] = [new RunRecord(at('out')), new RunRecord(at('out'))]
+    const entry = { key: 'k', campaign: 'c', index: 0 }
+    first.save([['__proto__', entry]])
+    appendFileSync(at('out/.askee-run.jsonl'), '["cut",{"ke')
+    second.save([
+      ['b', entry],
+      ['../outside', entry],
+    ])
+    first.refresh()
+    expect([...first.entries.keys()]).toEqual(['__proto__', 'b'])
+  })
+})
+
+describe('failed tasks of askee run', () => {
+  it('CMP-4 leave no result, not even an earlier one, and keep what they wrote', async () => {
+    const { run, write, results, agent } = await researcher({ a: '1' })
+    await run(['a'])
+    write('a', '2')
+    const output = concat(
+      outputRecord(2, utf8('out of memory')),
+      fileRecord('f', 'F'),
+      programOutput('half', 1),
+    )
+    agent.answer = () => ({ output })
+    const { code, notes } = await run(['a'], '--memory-mb', '1')
+    expect([code, notes]).toEqual([1, expect.stringMatching(/a: exit code 1\n.*--memory-mb 2\./)])
+    expect(results()).toEqual({
+      'a.err': 'out of memory',
+      'a.failed/stdout': 'half',
+      'a.failed/files/f': 'F',
+    })
+  })
+
+  it('CMP-4 are sent again, alone, once a limit is raised', async () => {
+    const { run, results, agent } = await researcher({ a: '1', b: '2' })
+    const succeed = agent.answer
+    agent.answer = (stdin) => (stdin === '1' ? succeed(stdin) : { output: utf8(''), trap: 'out-of-fuel' })
+    expect((await run(['a', 'b'], '--fuel', '1e6')).notes).toMatch(/--fuel 1e7/)
+    expect(await run(['a', 'b'], '--fuel', '1e6')).toMatchObject({ code: 1 })
+    agent.answer = succeed
+    await run(['a', 'b'])
+    expect(agent.requests.map(({ inputs }) => inputs.length)).toEqual([2, 1])
+    expect(results()).toEqual({ 'a.out': '1', 'b.out': '2' })
+  })
+
+  it('CMP-9 include those with malformed output or unwritable files, and cost no other result', async () => {
     const outputs = [
       Uint8Array.of(9, 0, 0, 0, 0),
-      concat(file('a', 'A'), file('a/b', 'B'), ended('one')),
-      concat(file(long, 'A'), file('c', 'C'), ended('two')),
-      concat(file('../../d', 'D'), ended('')),
-      ended('three'),
+      concat(fileRecord('a', 'A'), fileRecord('a/b', 'B'), programOutput('')),
+      concat(fileRecord('n'.repeat(300), 'A'), programOutput('')),
+      concat(fileRecord('../../d', 'D'), programOutput('')),
+      programOutput('good'),
     ]
-    expect(await collect(outputs)).toEqual([
-      expect.stringContaining('something else'),
-      expect.stringContaining('1.files/a/b was not written'),
-      expect.stringContaining('the name is too long'),
-      expect.stringContaining('something else'),
-      null,
-    ])
-    const text = (name: string): string => readFileSync(join(directory, name), 'utf8')
-    expect(['1.out', '2.out', '2.files/c', '4.out'].map(text)).toEqual(['one', 'two', 'C', 'three'])
-  })
-
-  it('CMP-9 are fetched again when they were deleted', async () => {
-    expect(await collect([ended('one')])).toEqual([null])
-    rmSync(join(directory, '0.out'))
-    expect(await collect([ended('one')])).toEqual([null])
-    expect(existsSync(join(directory, '0.out'))).toBe(true)
-  })
-
-  it('CMP-9 take the place of those of an earlier run, whole, and of no other file', async () => {
-    const record = await RunRecord.open(directory)
-    const there = ['0.out', '0.err', '1.out', 'notes.txt']
-    for (const name of there) writeFileSync(join(directory, name), name)
-    mkdirSync(join(directory, '0.files'))
-    record.set('0', { key: 'k', campaign: 'c', index: 0 })
-    await expect(record.makeRoom(['0', '1'])).rejects.toThrow(
-      /1\.out already exists.* Nothing was sent or changed/,
+    const names = outputs.map((_, i) => String(i))
+    const { run, results, agent } = await researcher(Object.fromEntries(names.map((name) => [name, name])))
+    agent.answer = (stdin) => ({ output: outputs[Number(stdin)] as Uint8Array })
+    const { notes } = await run(names)
+    expect(notes).toMatch(
+      /0: .*something else\n1: its file a\/b was not written.*\n2: .*too long.*\n3: .*something else/,
     )
-    expect(readdirSync(directory).sort()).toEqual(['0.files', ...there].sort())
-    await record.makeRoom(['0', '2'])
-    expect(readdirSync(directory)).toEqual(['1.out', 'notes.txt'])
-  })
-
-  it('CMP-10 are of inputs that the agent has room for, each sent once', async () => {
-    const sent: string[] = []
-    const agentOf = (maxBytes: number): ControlClient =>
-      ({
-        ...agentWith([utf8('a'), utf8('b')]),
-        status: async () => ({ storage: { bytes: 0, maxBytes } }),
-        sendBlock: async (digest: string) => void sent.push(digest),
-        putBlock: async () => 'module',
-        submit: async () => ({ id: 'c' }),
-        overview: async () => ({ state: 'finished', tasks: [] }),
-      }) as unknown as ControlClient
-    const inputs = ['one', 'two'].map((name) => {
-      writeFileSync(join(directory, name), name)
-      return { name, path: join(directory, name) }
-    })
-    const task = {
-      module: utf8('module'),
-      source: 's',
-      kind: 'task',
-      admission: { memory: null },
-    } as PreparedTask
-    const start = { program: 'p', args: [], files: [] }
-    const run = { start, task, inputs, work: { purpose: '', kind: 'ml-training' } } as const
-    const options = {
-      outputDir: join(directory, 'out'),
-      f: 0,
-      fuel: 1,
-      memoryMb: 1,
-      outputKb: 1,
-      wallSeconds: 1,
-    }
-    const at = (maxBytes: number) => runOnMesh(agentOf(maxBytes), run, options as RunOptions)
-    await expect(at(5)).rejects.toThrow(/larger --storage-gb.* Nothing was sent/)
-    const nowhere = { ...options, outputDir: join(directory, 'one') }
-    await expect(runOnMesh(agentOf(6), run, nowhere as RunOptions)).rejects.toThrow(/EEXIST|ENOTDIR/)
-    expect(sent).toEqual([])
-    await at(6)
-    await at(6)
-    // Another version of Askee made another module of the same program.
-    const upgraded = { ...run, task: { ...task, module: utf8('module, version 2') } }
-    await runOnMesh(agentOf(6), upgraded, { ...options } as RunOptions)
-    expect(sent).toEqual(['one', 'two'].map((name) => digestOf(utf8(name))))
-    expect(readFileSync(join(directory, 'out/two.out'), 'utf8')).toBe('b')
-    // Another promise is another result.
-    await runOnMesh(agentOf(6), run, { ...options, f: 1 } as RunOptions)
-    expect(sent).toHaveLength(4)
+    expect(Object.keys(results()).filter((name) => name.endsWith('.out'))).toEqual(['4.out'])
   })
 })

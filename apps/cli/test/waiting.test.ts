@@ -1,6 +1,7 @@
+import type { CampaignSummaryView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import { reasonLines } from '../src/commands/results.ts'
-import { missingVolunteers } from '../src/commands/waiting.ts'
+import { missingVolunteers, progressDescriber } from '../src/commands/waiting.ts'
 import { count } from '../src/terminal/count.ts'
 
 const NOBODY = {
@@ -16,8 +17,8 @@ const NOBODY = {
 const any = { f: 1, engines: 'any', assurance: 'strict', purpose: 'folding' } as const
 const diverse = { ...any, engines: 'diverse' } as const
 
-describe('what somebody who waits for a campaign is told', () => {
-  it('CLI-1 says nothing is missing exactly when a full vote is there, with two engines where that is asked for', () => {
+describe('messages while waiting for a campaign', () => {
+  it('CLI-1 reports no missing volunteers once a full vote is possible', () => {
     expect(missingVolunteers(any, { ...NOBODY, ready: 3, engines: { v8: 3 } })).toBeNull()
     expect(missingVolunteers({ ...any, f: 0 }, { ...NOBODY, ready: 1, engines: { v8: 1 } })).toBeNull()
     expect(missingVolunteers({ ...any, assurance: 'adaptive' }, { ...NOBODY, ready: 2 })).toBeNull()
@@ -30,7 +31,7 @@ describe('what somebody who waits for a campaign is told', () => {
     [
       any,
       NOBODY,
-      /^0 volunteers so far; it needs 3 \(f = 1: 2 equal results decide\)\. .*literally: "folding"\. The consent may still be too narrow .*storage or network\./,
+      /^0 volunteers so far; it needs 3 \(f = 1: 2 equal results decide\)\. .*offline, paused or in use.*purpose "folding".*askee why/,
     ],
     [
       any,
@@ -54,8 +55,13 @@ describe('what somebody who waits for a campaign is told', () => {
       { ...NOBODY, unattested: 2, disreputable: 1 },
       /^0 volunteers so far, 1 below --min-reputation, 2 that --attested leaves out .*; it needs 3 .*\. Tasks wait/,
     ],
-    [any, { ...NOBODY, ending: 1 }, /1 whose consent ends before --wall-seconds could pass/],
-  ])('CLI-1 names what is missing and what is there (%#)', (campaign, volunteers, text) => {
+    [any, { ...NOBODY, ending: 1 }, /1 whose consent ends before --time could pass/],
+    [
+      any,
+      { ...NOBODY, gone: 1, paused: 1 },
+      /^0 volunteers so far, 1 paused by [^,]*; .*consent covers the work/,
+    ],
+  ])('CLI-1 counts available and missing volunteers (%#)', (campaign, volunteers, text) => {
     expect(missingVolunteers(campaign, volunteers)).toMatch(text)
   })
 
@@ -72,7 +78,36 @@ describe('what somebody who waits for a campaign is told', () => {
     ])
   })
 
-  it('CLI-1 counts in the right form', () => {
+  it('CMP-4 adds the option that helps to a failure at volunteers', () => {
+    const failure = {
+      cause: 'time',
+      code: 'fault/wall-time',
+      message: 'too slow',
+      cpuTimeMs: 90_000,
+      volunteers: 1,
+    } as const
+    const tasks = [{ index: 0, reason: 'too slow', failure }]
+    expect(reasonLines(tasks)[0]).toMatch(/too slow\. It had 1m30s of CPU time; to allow more: --time 3m\.$/)
+    const atMost = { limits: { wallTime: 3_600_000 }, invited: { memoryBytes: 1, timeMs: 3_600_000 } }
+    expect(reasonLines(tasks, atMost)[0]).toMatch(/all that your invitation asks for.*--task-hours 2/)
+  })
+
+  it('CMP-4 shows the progress of several campaigns and of the longest task', () => {
+    const campaign = {
+      volunteers: { ...NOBODY, ready: 2 },
+      tasks: 5,
+      accepted: 1,
+      undecided: 0,
+      provisional: 0,
+      refused: 0,
+    }
+    const campaigns = [campaign, { ...campaign, undecided: 1, failed: 1, progress: { cpuTimeMs: 5_400_000 } }]
+    expect(progressDescriber()(campaigns as CampaignSummaryView[], 0)).toBe(
+      '2 volunteers, 3 of 10 tasks decided, 1 failed, longest task at 1h30m of CPU time',
+    )
+  })
+
+  it('CLI-1 pluralizes counts', () => {
     expect([0, 1, 2].map((n) => count(n, 'node'))).toEqual(['0 nodes', '1 node', '2 nodes'])
     expect(count(2, 'reply', 'replies')).toBe('2 replies')
   })

@@ -1,23 +1,21 @@
-import type { SubmitRequest } from '@askee/client'
 import type { Assurance, EnginePolicy } from '@askee/compute'
 import { TASK_KINDS } from '@askee/consent/terms'
-import type { PreparedTask } from '@askee/wasi'
 import { type Command, Option } from 'commander'
-import type { InvitedWork, InvitedWorkOptions } from './invited-work.ts'
-import { type LimitOptions, limitOptions, limitsOf } from './limits.ts'
+import type { InvitedWorkOptions } from './invited-work.ts'
+import { type LimitOptions, limitOptions } from './limits.ts'
 import { assuranceOption, decimal, enginesOption, integer, toleratedOption } from './options.ts'
-import { readTask } from './task-module.ts'
 
-const PAGE_BYTES = 65_536
+const MAX_DEADLINE_MINUTES = 90 * 24 * 60
 
-/** What the command line says of a campaign, and of the agent that sends it. */
+/** The options that describe a campaign and select the agent that sends it. */
 export interface CampaignOptions extends LimitOptions, InvitedWorkOptions {
   readonly f: number
   readonly engines: EnginePolicy
   readonly assurance: Assurance
   readonly provisional: number
   readonly minReputation: number
-  readonly deadlineMinutes: number
+  /** Undefined: the campaign lasts as long as it makes progress. */
+  readonly deadlineMinutes?: number | undefined
   readonly check?: string
   readonly prove?: 'factors'
   readonly attested?: boolean
@@ -25,8 +23,15 @@ export interface CampaignOptions extends LimitOptions, InvitedWorkOptions {
   readonly control?: string
 }
 
-/** Adds the options of every command that sends a campaign. */
-export function campaignOptions(command: Command): Command {
+/**
+ * Adds the options of every command that sends a campaign.
+ * @param defaults see {@link limitOptions}
+ */
+export function campaignOptions(command: Command, defaults: 'fixed' | 'invitation'): Command {
+  const deadline = new Option(
+    '--deadline-minutes <minutes>',
+    `deadline for the whole campaign, at most 90 days${defaults === 'fixed' ? '' : '; by default it ends after 7 days without progress'}`,
+  ).argParser(integer(1, MAX_DEADLINE_MINUTES))
   command
     .option('--invitation <id>', 'invitation to take purpose and kind from; not needed if there is only one')
     .option(
@@ -65,56 +70,18 @@ export function campaignOptions(command: Command): Command {
       '--attested',
       'use only computers that attest that they sandbox tasks and run this version of Askee or a newer one (docs/protocol.md)',
     )
-    .option('--deadline-minutes <minutes>', 'deadline for the whole campaign', integer(1, 2880), 60)
+    .addOption(defaults === 'fixed' ? deadline.default(60) : deadline)
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
-  for (const option of limitOptions()) command.addOption(option)
+  for (const option of limitOptions(defaults)) command.addOption(option)
   return command
 }
 
-/** The checker that the command line names, as it is sent. @throws AskeeError `cli/usage`, `wasm/*` */
-export async function readChecker(options: CampaignOptions): Promise<Uint8Array | undefined> {
-  if (options.check === undefined) return undefined
-  const { memoryBytes } = limitsOf(options)
-  return (await readTask(options.check, { memoryBytes, stack: 'usual' })).module
-}
-
-/** How the results come about that these options ask for. */
+/** The assurance that the options ask for; a checker or a proof replaces votes. */
 export function assuranceOf({
   check,
   prove,
   assurance,
 }: Pick<CampaignOptions, 'check' | 'prove' | 'assurance'>): Assurance | 'checked' {
   return check === undefined && prove === undefined ? assurance : 'checked'
-}
-
-/** The campaign as the agent is asked for it. */
-export function requestOf(
-  module: string,
-  inputs: SubmitRequest['inputs'],
-  { purpose, kind }: InvitedWork,
-  options: CampaignOptions,
-  { memory }: Pick<PreparedTask['admission'], 'memory'>,
-): SubmitRequest {
-  const { fuel, memoryBytes: given, outputBytes, wallTime } = limitsOf(options)
-  // It never takes more than it declares, and asking for more would keep out volunteers who allow less.
-  const memoryBytes = Math.min(given, Math.max(1, memory?.max ?? Infinity) * PAGE_BYTES)
-  return {
-    purpose,
-    kind,
-    module,
-    inputs,
-    resources: { fuel: String(fuel), memoryBytes, outputBytes, wallTimeMs: wallTime },
-    f: options.f,
-    engines: options.engines,
-    // An agent that runs on in the version before an upgrade knows none of them, and refuses what it does not know.
-    ...(options.prove !== undefined && { prove: options.prove }),
-    ...(options.assurance === 'adaptive' && {
-      assurance: options.assurance,
-      provisional: options.provisional,
-    }),
-    ...(options.attested === true && { claims: true }),
-    deadlineMs: options.deadlineMinutes * 60_000,
-    minReputation: options.minReputation,
-  }
 }

@@ -1,17 +1,16 @@
 import type { CampaignSummaryView } from '@askee/client'
 import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
+import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
 import { printable, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
+import { failureText } from '../terminal/traps.ts'
 import { type AgentOptions, agentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
 import { printCampaign } from './results.ts'
-import { volunteersText } from './waiting.ts'
+import { shortId, volunteersText } from './waiting.ts'
 
-/** Characters of an id in a table: enough to name one campaign of millions. */
-const SHORT_ID = 12
-
-/** `askee campaigns`: what was asked before, also by a command that is long gone, and the end of it. */
+/** `askee campaigns`: lists or cancels the campaigns of this agent. */
 export function campaignsCommand(): Command {
   return new Command('campaigns')
     .description('list the campaigns of this node (default), or cancel one')
@@ -43,29 +42,34 @@ function cancelCommand(): Command {
         return
       }
       const accepted = view.tasks.filter(({ state }) => state === 'accepted').length
-      const kept = accepted === 0 ? '' : `; ${accepted} accepted: askee results ${view.id.slice(0, SHORT_ID)}`
+      const kept =
+        accepted === 0
+          ? ''
+          : `; ${accepted} accepted: ${asStarted(`askee results ${shortId(view.id)}${agentOptionsOf(process.argv)}`)}`
       printData(
         `cancelled (campaign ${view.id}), ${view.tasks.length - accepted} of ${count(view.tasks.length, 'task')} without a result${kept}`,
       )
     })
 }
 
-/** Of each campaign that nobody works for: who offered themselves, and why they cannot be asked. */
+/** Explains each running campaign that has no available volunteer, or a task that failed at one. */
 export function waitingLines(campaigns: readonly CampaignSummaryView[]): string[] {
   return campaigns
-    .filter(({ state, volunteers }) => state === 'running' && volunteers.ready === 0)
-    .map(({ id, volunteers }) => `${id.slice(0, SHORT_ID)} waits: ${volunteersText(volunteers)}`)
+    .filter(({ state }) => state === 'running')
+    .flatMap(({ id, volunteers, failure }) => [
+      ...(volunteers.ready === 0 ? [`${shortId(id)} waits: ${volunteersText(volunteers)}`] : []),
+      ...(failure === undefined ? [] : [`${shortId(id)} has a failed task: ${failureText(failure)}`]),
+    ])
 }
 
-/** Campaigns in a table. */
 export function campaignTable(campaigns: readonly CampaignSummaryView[]): string {
   const columns = ['campaign', 'state', 'accepted', 'undecided', 'purpose'].map((title) => ({
     title,
     align: 'left' as const,
   }))
   const rows = campaigns.map((c) => [
-    c.id.slice(0, SHORT_ID),
-    // Over, and nothing came of it: that is no finish.
+    shortId(c.id),
+    // A campaign that ended without any result is not shown as finished.
     c.state === 'finished' && c.accepted === 0 ? 'undecided' : c.state,
     `${c.accepted} of ${c.tasks}`,
     String(c.undecided),

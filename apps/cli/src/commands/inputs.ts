@@ -1,148 +1,103 @@
 import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
-import { readFile, stat } from 'node:fs/promises'
+import { createReadStream, readFileSync, type Stats, statSync } from 'node:fs'
+import { buffer } from 'node:stream/consumers'
 import type { ControlClient, SubmitRequest } from '@askee/client'
 import { AskeeError, digestOf } from '@askee/core'
 import { usageError } from '../exit.ts'
+import { count } from '../terminal/count.ts'
+import { printable } from '../terminal/output.ts'
+import { withProgress } from '../terminal/progress-line.ts'
 import { cannotRead } from './files.ts'
+import { MIB } from './limits.ts'
 
-const MIB = 1024 * 1024
-/** The largest input that a task can have. Bytes. */
 export const MAX_INPUT_BYTES = 256 * MIB
-/** Inputs up to this size come along with the request, as long as they are no more than `ALONG_BYTES` together. */
+/** Inputs up to this size travel inside the request, which is far faster than one upload each. */
 export const SMALL_BYTES = 16 * 1024
+/** The most that the small inputs of one request may have together. */
+export const INLINE_BYTES = 32 * MIB
+/** The same limit for agents of earlier versions. */
 export const ALONG_BYTES = 3 * MIB
-/** Sent at once: one waits for the disk while another is read. */
-const AT_ONCE = 4
+/** The agent counts the disk space of each input in whole blocks of at least this size. */
+const DISK_BLOCK_BYTES = 4096
+/** Parallel uploads: some wait for the disk while others are read. */
+const PARALLEL_UPLOADS = 16
 
-/** An input file that was read once, from its beginning to its end. */
+/** The input of a task. */
 export interface Input {
-  readonly path: string
   readonly digest: string
   readonly length: number
-  /** Its content, where it is small or cannot be read twice. */
-  readonly bytes: Uint8Array | null
+  /** The bytes if they are in memory, else a function that reads them again. */
+  readonly content: Uint8Array | (() => AsyncIterable<Uint8Array>)
 }
 
 /**
- * Looks at all files, one open at a time, before anything is sent.
+ * Reads all files, one at a time, before anything is sent.
  * @throws AskeeError `cli/usage` naming the file that cannot be an input, and why
  */
 export async function readInputs(paths: readonly string[]): Promise<Input[]> {
-  const sizes: (number | null)[] = []
-  for (const path of paths) sizes.push(await sizeOf(path))
-  const inputs: Input[] = []
-  let along = 0
-  for (const [i, path] of paths.entries()) {
-    const size = sizes[i] ?? null
-    const isSmall = size !== null && size <= SMALL_BYTES && along + size <= ALONG_BYTES
-    if (isSmall) along += size
-    inputs.push(await readInput(path, size === null || isSmall))
-  }
-  return inputs
+  const sizes = paths.map(sizeOf)
+  return withProgress(async (progress) => {
+    const inputs: Input[] = []
+    let kept = 0
+    for (const [i, path] of paths.entries()) {
+      progress.update(() => `${i} of ${count(paths.length, 'input')} read`)
+      const size = sizes[i] ?? null
+      const isKept = size === null || (size <= SMALL_BYTES && kept + size <= INLINE_BYTES)
+      if (isKept) kept += size ?? 0
+      try {
+        inputs.push(isKept ? readWhole(path) : await readStreaming(path))
+      } catch (error) {
+        throw error instanceof AskeeError ? error : cannotRead(path, error)
+      }
+    }
+    return inputs
+  })
 }
 
 /**
- * Bytes of a file; null for a pipe, which only its end tells.
+ * The size of a file; null for a pipe.
  * @throws AskeeError `cli/usage` for what cannot be an input
  */
-export async function sizeOf(path: string): Promise<number | null> {
-  const found = await stat(path).catch((error: unknown) => {
+export function sizeOf(path: string): number | null {
+  let found: Stats
+  try {
+    found = statSync(path)
+  } catch (error) {
     throw cannotRead(path, error)
-  })
+  }
   if (found.isDirectory()) throw cannotRead(path, { code: 'EISDIR' })
   if (!found.isFile()) return null
-  if (found.size > MAX_INPUT_BYTES) throw tooLarge(path, found.size)
+  assertInputSize(path, found.size)
   return found.size
 }
 
-async function readInput(path: string, isKept: boolean): Promise<Input> {
-  try {
-    if (isKept) {
-      const bytes = new Uint8Array(await readFile(path))
-      if (bytes.byteLength > MAX_INPUT_BYTES) throw tooLarge(path, bytes.byteLength)
-      return { path, digest: digestOf(bytes), length: bytes.byteLength, bytes }
-    }
-    const hash = createHash('sha256')
-    let length = 0
-    for await (const piece of createReadStream(path, { highWaterMark: MIB })) {
-      hash.update(piece)
-      length += piece.byteLength
-      if (length > MAX_INPUT_BYTES) throw tooLarge(path, length)
-    }
-    return { path, digest: hash.digest('hex'), length, bytes: null }
-  } catch (error) {
-    throw error instanceof AskeeError ? error : cannotRead(path, error)
-  }
-}
-
-function tooLarge(path: string, bytes: number): AskeeError {
-  return usageError(
-    `${path} has ${Math.ceil(bytes / MIB)} MiB; the limit for the input of a task is ${MAX_INPUT_BYTES / MIB} MiB. Split it into several inputs. Nothing was sent.`,
-  )
-}
-
-/** Bytes for the agent to keep, made when they are sent. */
-export interface Sendable {
-  readonly digest: string
-  readonly length: number
-  readonly content: () => AsyncIterable<Uint8Array>
-}
-
-/**
- * Sends each content once.
- * @throws AskeeError `cli/usage` before anything is sent, where the agent has no room for all together
- */
-export async function sendBlocks(
-  client: ControlClient,
-  blocks: readonly Sendable[],
-  atOnce: number,
-): Promise<void> {
-  const waiting = [...new Map(blocks.map((block) => [block.digest, block])).values()]
-  await assertRoom(client, waiting)
-  const send = async (): Promise<void> => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
-      await client.sendBlock(next.digest, next.length, next.content())
-  }
-  await Promise.all(Array.from({ length: atOnce }, send))
-}
-
-/** Sends what does not come along with the request; what the request then says of the inputs, in order. */
-export async function sendInputs(
-  client: ControlClient,
-  inputs: readonly Input[],
-): Promise<SubmitRequest['inputs']> {
-  const large = inputs.filter((input) => !comesAlong(input))
-  await sendBlocks(
-    client,
-    large.map((input) => ({ ...input, content: () => contentOf(input) })),
-    AT_ONCE,
-  )
-  return inputs.map((input) =>
-    comesAlong(input) ? { base64: Buffer.from(input.bytes).toString('base64') } : input.digest,
-  )
-}
-
-function comesAlong(input: Input): input is Input & { bytes: Uint8Array } {
-  return input.bytes !== null && input.length <= SMALL_BYTES
-}
-
-async function assertRoom(client: ControlClient, inputs: readonly Sendable[]): Promise<void> {
-  if (inputs.length === 0) return
-  const { maxBytes } = (await client.status()).storage
-  const bytes = inputs.reduce((sum, { length }) => sum + length, 0)
-  if (bytes <= maxBytes) return
+/** @throws AskeeError `cli/usage` if the input is too large for a task */
+export function assertInputSize(path: string, bytes: number): void {
+  if (bytes <= MAX_INPUT_BYTES) return
   throw usageError(
-    `the inputs have ${Math.ceil(bytes / MIB)} MiB together, but the agent stores at most ${Math.floor(maxBytes / MIB)} MiB: start it with a larger --storage-gb, or send them in several campaigns. Nothing was sent.`,
+    `${printable(path)} has ${Math.ceil(bytes / MIB)} MiB; the limit for the input of a task is ${MAX_INPUT_BYTES / MIB} MiB. Split it into several inputs. Nothing was sent.`,
   )
 }
 
-/** As many bytes as were there when the file was looked at. */
-async function* contentOf({ path, length, bytes }: Input): AsyncGenerator<Uint8Array> {
-  if (bytes !== null) {
-    yield bytes
-    return
+function readWhole(path: string): Input {
+  const content = readFileSync(path)
+  assertInputSize(path, content.byteLength)
+  return { digest: digestOf(content), length: content.byteLength, content }
+}
+
+async function readStreaming(path: string): Promise<Input> {
+  const hash = createHash('sha256')
+  let length = 0
+  for await (const piece of createReadStream(path, { highWaterMark: MIB })) {
+    hash.update(piece)
+    length += piece.byteLength
+    assertInputSize(path, length)
   }
+  return { digest: hash.digest('hex'), length, content: () => readAgain(path, length) }
+}
+
+/** Yields as many bytes as the file had when it was first read. */
+async function* readAgain(path: string, length: number): AsyncGenerator<Uint8Array> {
   let sent = 0
   if (length > 0) {
     for await (const piece of createReadStream(path, { highWaterMark: MIB, end: length - 1 })) {
@@ -150,5 +105,73 @@ async function* contentOf({ path, length, bytes }: Input): AsyncGenerator<Uint8A
       yield piece
     }
   }
-  if (sent < length) throw usageError(`${path} was changed while it was sent`)
+  if (sent < length) throw changedError(path)
+}
+
+export function changedError(path: string): AskeeError {
+  return usageError(`${printable(path)} was changed while it was sent`)
+}
+
+/**
+ * Uploads the inputs that do not fit into the request, each content once.
+ * @returns the inputs as the request lists them, in order
+ * @throws AskeeError `cli/usage` before anything is sent, if the agent cannot store them all
+ */
+export async function sendInputs(
+  client: ControlClient,
+  inputs: readonly Input[],
+  inlineBytes = INLINE_BYTES,
+): Promise<SubmitRequest['inputs']> {
+  const listed: SubmitRequest['inputs'] = []
+  const uploads = new Map<string, Input>()
+  let room = inlineBytes
+  for (const input of inputs) {
+    const { digest, length, content } = input
+    if (length <= Math.min(SMALL_BYTES, room)) {
+      room -= length
+      const bytes = typeof content === 'function' ? await buffer(content()) : Buffer.from(content)
+      listed.push({ base64: bytes.toString('base64') })
+    } else {
+      uploads.set(digest, input)
+      listed.push(digest)
+    }
+  }
+  await upload(client, [...uploads.values()])
+  return listed
+}
+
+async function upload(client: ControlClient, inputs: readonly Input[]): Promise<void> {
+  await assertStorage(client, inputs)
+  // Each upload may hold its whole input in memory.
+  const parallel = inputs.some(({ length }) => length > MAX_INPUT_BYTES / PARALLEL_UPLOADS)
+    ? 2
+    : PARALLEL_UPLOADS
+  const queue = inputs.entries()
+  await withProgress(async (progress) => {
+    const drain = async (): Promise<void> => {
+      for (const [i, input] of queue) {
+        progress.update(() => `${i} of ${count(inputs.length, 'input')} sent`)
+        await client.sendBlock(input.digest, input.length, piecesOf(input))
+      }
+    }
+    // After a failure, emptying the queue stops the other uploads.
+    await Promise.all(Array.from({ length: parallel }, drain)).finally(() => Array.from(queue))
+  })
+}
+
+async function* piecesOf({ content }: Input): AsyncGenerator<Uint8Array> {
+  yield* typeof content === 'function' ? content() : [content]
+}
+
+/** @throws AskeeError `cli/usage` if the inputs are larger than the agent's storage */
+export async function assertStorage(client: ControlClient, inputs: readonly Input[]): Promise<void> {
+  if (inputs.length === 0) return
+  const { maxBytes } = (await client.status()).storage
+  let bytes = 0
+  for (const length of new Map(inputs.map(({ digest, length }) => [digest, length])).values())
+    bytes += Math.ceil(length / DISK_BLOCK_BYTES) * DISK_BLOCK_BYTES
+  if (bytes <= maxBytes) return
+  throw usageError(
+    `the inputs have ${Math.ceil(bytes / MIB)} MiB together, but the agent stores at most ${Math.floor(maxBytes / MIB)} MiB: start it with a larger --storage-gb, or send them in several campaigns. Nothing was sent.`,
+  )
 }

@@ -1,56 +1,101 @@
 import type { ControlClient, OwnInvitationView } from '@askee/client'
 import type { TaskKind } from '@askee/consent/terms'
+import type { ExecutionLimits } from '@askee/sandbox'
 import { usageError } from '../exit.ts'
+import { durationText } from '../terminal/duration.ts'
 import { printable } from '../terminal/output.ts'
+import { type Allowance, MIB } from './limits.ts'
 
-/** What a campaign says of itself, in the very words that its volunteers agreed to. */
+/** The purpose and kind of a campaign, exactly as its volunteers agreed to them. */
 export interface InvitedWork {
   readonly purpose: string
   readonly kind: TaskKind
+  /** The most that a valid invitation to this work asks for. Absent without one, and with an older agent. */
+  readonly invited?: Allowance
 }
 
-export interface InvitedWorkOptions extends Partial<InvitedWork> {
-  /** Id of an invitation, or the beginning of it. */
+export interface InvitedWorkOptions extends Partial<Omit<InvitedWork, 'invited'>> {
+  /** The id of an invitation, or a prefix of it. */
   readonly invitation?: string
 }
 
 /**
- * Purpose and kind as the command line names them, or else those of an invitation: the named one, or the only one that stands.
- * @throws AskeeError `cli/usage` when that leaves a choice
+ * Takes purpose and kind from the options, or else from the valid invitations, if they agree on both.
+ * @throws AskeeError `cli/usage` if that leaves a choice
  */
 export async function invitedWork(
   client: Pick<ControlClient, 'invitations'>,
-  said: InvitedWorkOptions,
+  { purpose, kind, invitation: id }: InvitedWorkOptions,
 ): Promise<InvitedWork> {
-  const { purpose, kind, invitation: named } = said
-  if (purpose !== undefined) {
-    if (named !== undefined) throw usageError('give --purpose or --invitation, not both')
-    return { purpose, kind: kind ?? 'scientific-compute' }
-  }
-  const { kinds, purpose: agreed, id } = theOne(await client.invitations(), named)
-  if (kind !== undefined && !kinds.includes(kind)) {
-    throw usageError(`--kind: invitation ${id.slice(0, 8)} asks for ${kinds.join(', ')} only`)
-  }
-  const [only, ...others] = kinds
-  if (kind === undefined && (only === undefined || others.length > 0)) {
-    throw usageError(
-      `invitation ${id.slice(0, 8)} asks for several kinds of work: choose one with --kind ${kinds.join('|')}`,
-    )
-  }
-  return { purpose: agreed, kind: kind ?? (only as TaskKind) }
+  if (purpose !== undefined && id !== undefined) throw usageError('give --purpose or --invitation, not both')
+  const valid = (await client.invitations()).filter((one) => one.id.startsWith(id ?? ''))
+  const work =
+    purpose === undefined
+      ? onlyWork(valid, kind, id)
+      : { purpose, kind: kind ?? defaultKind(valid.filter((one) => one.purpose === purpose)) }
+  const limits = valid
+    .filter((one) => one.purpose === work.purpose && one.kinds.includes(work.kind))
+    .flatMap((one) => one.limits ?? [])
+  if (limits.length === 0) return work
+  const memoryBytes = Math.max(...limits.map(({ ramMbMax }) => ramMbMax)) * MIB
+  const timeMs = Math.floor(Math.max(...limits.map(({ maxDurationHours }) => maxDurationHours)) * 3_600_000)
+  return { ...work, invited: { memoryBytes, timeMs } }
 }
 
-function theOne(standing: readonly OwnInvitationView[], named: string | undefined): OwnInvitationView {
-  const found = standing.filter(({ id }) => id.startsWith(named ?? ''))
-  const [first, ...others] = found
-  if (first !== undefined && others.length === 0) return first
+function kindsOf(invitations: readonly OwnInvitationView[]): TaskKind[] {
+  return [...new Set(invitations.flatMap(({ kinds }) => kinds))]
+}
+
+function defaultKind(invitations: readonly OwnInvitationView[]): TaskKind {
+  const [only, ...others] = kindsOf(invitations)
+  return only !== undefined && others.length === 0 ? only : 'scientific-compute'
+}
+
+function onlyWork(
+  valid: readonly OwnInvitationView[],
+  kind: TaskKind | undefined,
+  id: string | undefined,
+): InvitedWork {
+  const ofKind = valid.filter(({ kinds }) => kind !== undefined && kinds.includes(kind))
+  const found = ofKind.length > 0 ? ofKind : valid
+  const [first] = found
   if (first === undefined) {
     throw usageError(
-      named === undefined
+      id === undefined
         ? 'say what the work is for with --purpose, or invite volunteers first: askee invite create'
-        : `there is no valid invitation ${named}. See them with: askee invite list`,
+        : `there is no valid invitation ${id}. See them with: askee invite list`,
     )
   }
-  const list = found.map(({ id, purpose }) => `${id.slice(0, 8)} ("${printable(purpose)}")`).join(', ')
-  throw usageError(`there are several valid invitations: name one with --invitation. They are ${list}`)
+  if (found.some(({ purpose }) => purpose !== first.purpose)) {
+    const list = found.map((one) => `${one.id.slice(0, 8)} ("${printable(one.purpose)}")`).join(', ')
+    throw usageError(`there are several valid invitations: name one with --invitation. They are ${list}`)
+  }
+  const kinds = kindsOf(found)
+  const name = `invitation ${first.id.slice(0, 8)}`
+  if (kind !== undefined && !kinds.includes(kind))
+    throw usageError(`--kind: ${name} asks for ${kinds.join(', ')} only`)
+  if (kind === undefined && kinds.length !== 1) {
+    const subject = found.length === 1 ? `${name} asks` : 'your invitations ask'
+    throw usageError(`${subject} for several kinds of work: choose one with --kind ${kinds.join('|')}`)
+  }
+  return { purpose: first.purpose, kind: kind ?? (kinds[0] as TaskKind) }
+}
+
+/** @throws AskeeError `cli/usage` for limits that nobody was invited to agree to */
+export function assertInvited({ invited }: InvitedWork, { memoryBytes, wallTime }: ExecutionLimits): void {
+  const refuse = (asked: string, allowed: string, lower: string, higher: string): never => {
+    throw usageError(
+      `a task may take ${asked}, but your invitation asks volunteers for only ${allowed}. Use ${lower}, or invite them again with ${higher}. Nothing was sent.`,
+    )
+  }
+  if (invited === undefined) return
+  if (memoryBytes > invited.memoryBytes) {
+    const [asked, allowed] = [Math.ceil(memoryBytes / MIB), invited.memoryBytes / MIB]
+    refuse(`${asked} MiB of memory`, `${allowed} MiB`, `--memory-mb ${allowed}`, `--ram-mb ${asked}`)
+  }
+  if (wallTime > invited.timeMs) {
+    const allowed = durationText(Math.floor(invited.timeMs / 1000) * 1000)
+    const hours = Math.ceil(wallTime / 36_000) / 100
+    refuse(`${durationText(wallTime)} of CPU time`, allowed, `--time ${allowed}`, `--task-hours ${hours}`)
+  }
 }

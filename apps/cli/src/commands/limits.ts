@@ -1,32 +1,82 @@
-import type { Fuel } from '@askee/core'
+import type { Fuel, Milliseconds } from '@askee/core'
 import type { ExecutionLimits } from '@askee/sandbox'
-import { Option } from 'commander'
+import { InvalidArgumentError, Option } from 'commander'
+import { parseDuration } from '../terminal/duration.ts'
 import { integer } from './options.ts'
 
-const MIB = 1_048_576
+export const MIB = 1_048_576
+export const MAX_MEMORY_MB = 4096
+export const MAX_OUTPUT_KB = 16_384
+export const MAX_TIME: Milliseconds = 172_800_000
+/** Twenty times what a fast machine uses, so that the time limit is reached first. */
+const FUEL_PER_MS = 1_000_000_000n
 
-/** What one task may use, as the command line gives it. */
+/** The defaults of `submit` and `simulate`. */
+export const FIXED_DEFAULTS = {
+  fuel: 10_000_000_000,
+  memoryMb: 256,
+  outputKb: 1024,
+  wallSeconds: 600,
+} as const
+
+/** The limits of one task as the command line gives them. */
 export interface LimitOptions {
-  readonly fuel: number
-  readonly memoryMb: number
-  readonly outputKb: number
-  readonly wallSeconds: number
+  readonly fuel?: number | undefined
+  readonly memoryMb?: number | undefined
+  readonly outputKb?: number | undefined
+  readonly time?: Milliseconds | undefined
+  readonly wallSeconds?: number | undefined
   readonly deepStack?: boolean
 }
 
-/** `--fuel`, `--memory-mb`, `--output-kb`, `--wall-seconds` and `--deep-stack`, the same for every command that runs a module. */
-export function limitOptions(): Option[] {
+/** Memory and CPU time of one task. */
+export interface Allowance {
+  readonly memoryBytes: number
+  readonly timeMs: Milliseconds
+}
+
+/**
+ * The options that limit a task.
+ * @param defaults with `invitation`, an option that is left out stays undefined, and the command chooses its value
+ */
+export function limitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): Option[] {
+  const limit = (option: Option, chosen: string): Option => {
+    const value = FIXED_DEFAULTS[option.attributeName() as keyof typeof FIXED_DEFAULTS]
+    if (defaults === 'fixed') return option.default(value)
+    option.description += ` (default: ${chosen})`
+    return option
+  }
   return [
-    new Option('--fuel <units>', 'work allowed per task')
-      .argParser(integer(1, Number.MAX_SAFE_INTEGER))
-      .default(10_000_000_000),
-    new Option('--memory-mb <MiB>', 'memory allowed per task; less if the module declares less')
-      .argParser(integer(1, 4096))
-      .default(256),
-    new Option('--output-kb <KiB>', 'output allowed per task').argParser(integer(0, 16_384)).default(1024),
-    new Option('--wall-seconds <seconds>', 'time allowed per task on one machine')
-      .argParser(integer(1, 172_800))
-      .default(600),
+    new Option(
+      '--time <time>',
+      `CPU time allowed per task, such as 45s, 90m or 1h30m; ${defaults === 'fixed' ? 'lifts the default fuel and deadline' : 'by default what the invitation asks for'}`,
+    )
+      .argParser(taskTime)
+      .conflicts('wallSeconds')
+      .implies({ fuel: undefined, deadlineMinutes: undefined }),
+    limit(
+      new Option(
+        '--fuel <units>',
+        'work allowed per task, such as 1e13; a CPU second is 1e10 to 5e10',
+      ).argParser(fuelAmount),
+      'more than the time allows',
+    ),
+    limit(
+      new Option('--memory-mb <MiB>', 'memory allowed per task; less if the module declares less').argParser(
+        integer(1, MAX_MEMORY_MB),
+      ),
+      'what the invitation asks for',
+    ),
+    limit(
+      new Option('--output-kb <KiB>', 'output allowed per task').argParser(integer(0, MAX_OUTPUT_KB)),
+      `${MAX_OUTPUT_KB}; ${FIXED_DEFAULTS.outputKb} with --assurance adaptive`,
+    ),
+    limit(
+      new Option('--wall-seconds <seconds>', 'the same as --time, in seconds').argParser(
+        integer(1, MAX_TIME / 1000),
+      ),
+      'see --time',
+    ),
     new Option(
       '--deep-stack',
       'allow a call stack eight times as deep; older nodes do not accept such tasks',
@@ -34,11 +84,40 @@ export function limitOptions(): Option[] {
   ]
 }
 
-export function limitsOf({ fuel, memoryMb, outputKb, wallSeconds }: LimitOptions): ExecutionLimits {
+function taskTime(text: string): Milliseconds {
+  const time = parseDuration(text)
+  if (time >= 1000 && time <= MAX_TIME) return time
+  throw new InvalidArgumentError(
+    'expected a time with its unit, from 1s to 48h, such as 45s, 90m, 2h or 1h30m',
+  )
+}
+
+function fuelAmount(text: string): number {
+  const fuel = /^\d+(\.\d+)?(e\+?\d+)?$/i.test(text) ? Number(text) : Number.NaN
+  if (Number.isInteger(fuel) && fuel >= 1 && fuel <= 9e18) return fuel
+  throw new InvalidArgumentError('expected a whole number from 1 to 9e18, such as 5000000 or 1e13')
+}
+
+/** The memory and time that the options set; undefined where they leave the choice. */
+export function requestedOf({ memoryMb, time, wallSeconds }: LimitOptions): {
+  readonly [Name in keyof Allowance]: number | undefined
+} {
+  return { memoryBytes: memoryMb && memoryMb * MIB, timeMs: time ?? (wallSeconds && wallSeconds * 1000) }
+}
+
+/** The allowance of a consent that was granted with the default limits, for a task of the default length. */
+export const FIXED_ALLOWANCE: Allowance = {
+  memoryBytes: FIXED_DEFAULTS.memoryMb * MIB,
+  timeMs: FIXED_DEFAULTS.wallSeconds * 1000,
+}
+
+/** @param defaults used for memory and time where the options set none */
+export function limitsOf(options: LimitOptions, defaults: Allowance = FIXED_ALLOWANCE): ExecutionLimits {
+  const { memoryBytes = defaults.memoryBytes, timeMs = defaults.timeMs } = requestedOf(options)
   return {
-    fuel: BigInt(fuel) as Fuel,
-    memoryBytes: memoryMb * MIB,
-    outputBytes: outputKb * 1024,
-    wallTime: wallSeconds * 1000,
+    fuel: BigInt(options.fuel ?? BigInt(timeMs) * FUEL_PER_MS) as Fuel,
+    memoryBytes,
+    outputBytes: (options.outputKb ?? MAX_OUTPUT_KB) * 1024,
+    wallTime: timeMs,
   }
 }

@@ -24,7 +24,7 @@ type Language = keyof typeof BUILDS
 const DEBIAN_C = 'sudo apt-get install clang lld wasi-libc libclang-rt-dev-wasm32'
 const WASI_SDK = 'https://github.com/WebAssembly/wasi-sdk'
 
-/** What a machine lacks that cannot build a template. Npm fetches the compiler of AssemblyScript by itself. */
+/** How to install each compiler. npx fetches the AssemblyScript compiler by itself. */
 const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
   c: `${DEBIAN_C} (Debian, Ubuntu), or the clang of ${WASI_SDK}`,
   cpp: `${DEBIAN_C} libc++-dev-wasm32 (Debian, Ubuntu), or the clang of ${WASI_SDK}`,
@@ -32,7 +32,7 @@ const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
   go: 'Go 1.21 or newer, from https://go.dev/dl',
 }
 
-/** `askee new`: a small task to begin with. */
+/** `askee new`: creates an example task. */
 export function newCommand(): Command {
   return new Command('new')
     .description('make a folder with a small example task, and say how to build and run it')
@@ -41,7 +41,7 @@ export function newCommand(): Command {
     .action(create)
 }
 
-/** Leaves the person where they are: `npx askee` is known there, and perhaps not in the new folder. */
+/** Runs the command in a subshell, because `npx askee` may not work in the new folder. */
 export function inside(directory: string, command: string): string {
   return `(cd ${shellWord(directory)} && ${command})`
 }
@@ -55,7 +55,7 @@ async function create(language: Language, directory: string): Promise<void> {
   printData(asStarted(introduction(language, directory)))
 }
 
-/** What to type next. */
+/** The commands that build and try the new task. */
 export function introduction(language: Language, directory: string): string {
   const [task, input] = ['task.wasm', INPUT].map((name) => shellWord(join(directory, name)))
   const compiler = COMPILERS[language]

@@ -15,35 +15,35 @@ import { join } from 'node:path'
 import { AskeeError, hindranceText, type Milliseconds, systemClock } from '@askee/core'
 import { usageError } from '../exit.ts'
 
-/** Says whose results a folder holds. */
+/** Names the campaign whose results a folder holds. */
 const MARK = '.askee-campaign'
-const RESULT = /^(\d+)\.out$/
-/** Of a result that a command writes, or wrote when it was ended. */
+const RESULT = /^(\d+)\.(?:out|failed)$/
+/** The temporary file of a result that is being written, or whose command was killed. */
 const PART = /^\.(\d+)\.out\..*part$/
-/** Nobody writes a part any more that did not change for so long: results come from the agent on this machine. */
+/** A temporary file that has not changed for this long is abandoned: results come from the local agent. */
 const ABANDONED: Milliseconds = 600_000
 
 /**
- * Where the accepted outputs of one campaign go: each file whole or not there, and none of another campaign beside it. Several commands
- * may write the same results at once.
+ * The folder for the accepted outputs of one campaign. Files are written atomically, and never beside those of another
+ * campaign. Several commands may write the same results at once.
  */
 export class OutputFolder {
   readonly path: string
-  readonly #held: Set<number>
-  /** Parts that were there before. */
+  readonly #written: Set<number>
+  /** Temporary files that existed when the folder was opened. */
   readonly #parts: readonly string[]
   #campaign: string
 
-  private constructor(path: string, campaign: string, held: Set<number>, parts: readonly string[]) {
+  private constructor(path: string, campaign: string, written: Set<number>, parts: readonly string[]) {
     this.path = path
     this.#campaign = campaign
-    this.#held = held
+    this.#written = written
     this.#parts = parts
   }
 
   /**
-   * Makes the folder, or looks at what is in it.
-   * @param campaign whose results may be there already; none: a new one's
+   * Creates the folder, or lists the results in it.
+   * @param campaign the campaign whose results may already be there; empty for a new campaign
    * @throws AskeeError `cli/usage` when it holds other results, or cannot be written
    */
   static async open(path: string, campaign = ''): Promise<OutputFolder> {
@@ -53,28 +53,28 @@ export class OutputFolder {
       .catch((error: unknown) => {
         throw usageError(`results cannot be written to ${path}: ${hindranceText(error)}`)
       })
-    const held = new Set(names.flatMap((name) => RESULT.exec(name)?.[1] ?? []).map(Number))
+    const written = new Set(names.flatMap((name) => RESULT.exec(name)?.[1] ?? []).map(Number))
     const owner = await ownerOf(path)
-    if (held.size > 0 && (owner === '' || owner !== campaign)) {
+    if (written.size > 0 && (owner === '' || owner !== campaign)) {
       const whose = owner === '' ? '' : ` of campaign ${owner.slice(0, 12)}`
       throw usageError(
-        `${path} holds results${whose} already (${Math.min(...held)}.out): name a new or empty folder. Nothing was sent or changed.`,
+        `${path} holds results${whose} already (${names.find((name) => RESULT.test(name))}): name a new or empty folder. Nothing was sent or changed.`,
       )
     }
     const parts = names.filter((name) => PART.test(name))
-    const folder = new OutputFolder(path, campaign, held, parts)
-    await folder.#removeParts((index) => owner !== campaign || held.has(index))
+    const folder = new OutputFolder(path, campaign, written, parts)
+    await folder.#removeParts((index) => owner !== campaign || written.has(index))
     if (campaign !== '') await folder.belongTo(campaign)
     return folder
   }
 
-  /** From now on it takes the results of this campaign. */
+  /** Assigns the folder to a campaign. */
   async belongTo(campaign: string): Promise<void> {
     this.#campaign = campaign
     const part = join(this.path, `${MARK}.${randomUUID()}`)
     try {
       await writeFile(part, `${campaign}\n`)
-      // Another command never finds it empty.
+      // Atomic, so that another command never reads an empty marker.
       await rename(part, join(this.path, MARK))
     } catch (cause) {
       await rm(part, { force: true }).catch(() => undefined)
@@ -82,16 +82,23 @@ export class OutputFolder {
     }
   }
 
-  /** Whether the result was written before, by a command that was ended. */
+  /** Whether this or an earlier command has written the result. */
   has(index: number): boolean {
-    return this.#held.has(index)
+    return this.#written.has(index)
   }
 
-  /** @throws AskeeError `cli/output` naming the file, which is then not there */
-  async write(index: number, pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
-    const name = `${index}.out`
+  /**
+   * @param ending `failed` for the partial output of a task that ended in a trap, which must not pass for a result
+   * @throws AskeeError `cli/output` naming the file, which then does not exist
+   */
+  async write(
+    index: number,
+    pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    ending: 'out' | 'failed' = 'out',
+  ): Promise<void> {
+    const name = `${index}.${ending}`
     const path = join(this.path, name)
-    const part = join(this.path, `.${name}.${randomUUID()}.part`)
+    const part = join(this.path, `.${index}.out.${randomUUID()}.part`)
     try {
       const file = await open(part, 'w')
       try {
@@ -112,11 +119,11 @@ export class OutputFolder {
       await rm(part, { force: true }).catch(() => undefined)
       throw cause instanceof AskeeError ? cause : this.#failure(name, hindranceText(cause))
     }
-    this.#held.add(index)
+    this.#written.add(index)
     await this.#removeParts((one) => one === index)
   }
 
-  /** Only abandoned ones, and of results that nobody has to write any more: a command that is still running may have made them. */
+  /** Removes temporary files that are abandoned or no longer needed. The others may belong to a running command. */
   async #removeParts(isOver: (index: number) => boolean): Promise<void> {
     for (const name of this.#parts) {
       const part = join(this.path, name)

@@ -1,23 +1,23 @@
 import type { CampaignOverviewView, ControlClient, ResultView } from '@askee/client'
+import type { Fuel } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT } from '../exit.ts'
 import { count } from '../terminal/count.ts'
 import { printable, printData, printNote, printText } from '../terminal/output.ts'
 import { outputCell } from '../terminal/output-cell.ts'
 import { formatTable } from '../terminal/table.ts'
-import { trapLines } from '../terminal/traps.ts'
+import { type FailureContext, failureAdvice, trapLines } from '../terminal/traps.ts'
 import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
-import { type Awaited, waitTelling } from './waiting.ts'
+import { type Awaited, waitReporting } from './waiting.ts'
 
 type Accepted = ResultView & { type: 'accepted' }
 
-/** Results written at once. */
-const AT_ONCE = 8
-/** What is looked at of a large output, to show it. Bytes. */
+/** Results that are written in parallel. */
+const PARALLEL_WRITES = 8
+/** How much of a large output is read for the table. */
 const HEAD_BYTES = 4096
-/** Nobody reads a longer table. */
-const MOST_ROWS = 1000
+const MAX_ROWS = 1000
 
 export interface ResultOptions {
   readonly data?: string
@@ -26,7 +26,7 @@ export interface ResultOptions {
   readonly outputDir?: string
 }
 
-/** `askee results`: waits for a campaign, also one of a command that is long gone. */
+/** `askee results`: waits for any campaign of this agent, and shows its results. */
 export function resultsCommand(): Command {
   return new Command('results')
     .argument('<campaign>', 'its id as submit printed it, or a prefix of it')
@@ -37,65 +37,83 @@ export function resultsCommand(): Command {
     .option('--json', 'print one object')
     .action(async (given: string, options: ResultOptions) => {
       const client = controlClient(options)
-      const { id, purpose, tasks, f, engines, assurance } = await client.overview(given)
+      const { id, purpose, f, engines, assurance } = await client.overview(given)
       const folder =
         options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir, id)
-      const awaited = { id, purpose, tasks: tasks.length, f, engines, assurance }
+      const awaited = { ids: [id], purpose, f, engines, assurance }
       await showResults(client, awaited, options, folder)
     })
 }
 
-/** Waits for a campaign's end, writing and telling how it goes, and prints its results. */
+/** Waits for a campaign to end while writing its outputs, then prints its results. */
 export async function showResults(
   client: ControlClient,
   campaign: Awaited,
   options: ResultOptions,
   folder?: OutputFolder,
 ): Promise<void> {
-  const { id } = campaign
-  const cells = await waitTelling(client, campaign, () => takeResults(client, id, folder))
+  const [id = ''] = campaign.ids
+  const cells = await waitReporting(client, campaign, () => takeResults(client, id, folder))
   const view = await client.overview(id)
   if (options.json === true) await printCampaign(client, view)
   else printTable(view, cells, folder)
-  for (const line of trappedLines(view.tasks)) printNote(line)
+  const printReason = options.json === true ? printNote : printData
+  for (const line of reasonLines(view.tasks, campaign.context)) printReason(line)
+  for (const line of trappedLines(view.tasks, campaign.context)) printNote(line)
   if (view.tasks.some((task) => task.state !== 'accepted')) process.exitCode = EXIT.failure
 }
 
-/** What failed though its results are accepted: the exit code does not tell. Empty when no task ended in a trap. */
+/** Explains the tasks that ended in a trap. Their results are accepted, so the exit code does not show them. */
 export function trappedLines(
-  tasks: readonly { readonly index: number; readonly result?: { readonly trap: string | null } | null }[],
+  tasks: readonly {
+    readonly index: number
+    readonly result?: { readonly trap: string | null; readonly fuel?: string } | null
+    readonly cpuTimeMs?: number | undefined
+  }[],
+  context: FailureContext = {},
 ): string[] {
   const trapped = tasks.filter(({ result }) => typeof result?.trap === 'string')
   if (trapped.length === 0) return []
   const all = trapped.length === tasks.length ? 'all of ' : ''
+  // A task that ran out of fuel has used exactly its limit.
+  const starved = trapped.find(({ result }) => result?.trap === 'out-of-fuel')
+  const fuel = starved?.result?.fuel
+  const limits = { ...(fuel !== undefined && { fuel: BigInt(fuel) as Fuel }), ...context.limits }
   return [
-    ...trapLines(trapped.map(({ result }) => result?.trap ?? null)),
-    `The program failed in ${all}${count(trapped.length, 'task')} (${firstOf(trapped)}): the result is its output up to the failure.`,
+    ...trapLines(
+      trapped.map(({ result }) => result?.trap ?? null),
+      { ...context, limits, cpuTimeMs: starved?.cpuTimeMs },
+    ),
+    `The program failed in ${all}${count(trapped.length, 'task')} (${firstOf(trapped)}): the result is its output up to the failure, which --output-dir stores as NUMBER.failed.`,
   ]
 }
 
-function firstOf(tasks: readonly { readonly index: number }[]): string {
-  const indices = tasks.map(({ index }) => index)
-  return indices.length > 8 ? `${indices.slice(0, 8).join(', ')} …` : indices.join(', ')
+function firstOf(
+  tasks: readonly { readonly index: number }[],
+  nameOf: (index: number) => string = String,
+): string {
+  const names = tasks.slice(0, 8).map(({ index }) => nameOf(index))
+  return names.join(', ') + (tasks.length > 8 ? ' …' : '')
 }
 
-/** Takes each result as it is accepted, until the campaign is over: into the folder, and into a cell of the table. */
+/** Writes each result to the folder as it is accepted, until the campaign ends. @returns the table's output cells */
 async function takeResults(
   client: ControlClient,
   id: string,
   folder: OutputFolder | undefined,
 ): Promise<ReadonlyMap<number, string>> {
   const cells = new Map<number, string>()
-  const take = async ({ index, digest, output }: Accepted): Promise<void> => {
+  const take = async ({ index, digest, output, trap }: Accepted): Promise<void> => {
     const small = output === null ? undefined : Buffer.from(output, 'base64')
     if (small !== undefined) cells.set(index, outputCell(small))
     const isWanted = folder !== undefined && !folder.has(index)
+    const ending = trap === null ? 'out' : 'failed'
     if (small !== undefined) {
-      if (isWanted) await folder.write(index, [small])
+      if (isWanted) await folder.write(index, [small], ending)
       return
     }
     const pieces = headOf(await client.output(id, digest), (head) => cells.set(index, outputCell(head)))
-    if (isWanted) await folder.write(index, pieces)
+    if (isWanted) await folder.write(index, pieces, ending)
     else for await (const _ of pieces) break
   }
   // Several at once: each waits for the disk.
@@ -105,13 +123,13 @@ async function takeResults(
     const taken = take(result)
     taking.add(taken)
     void taken.then(() => taking.delete(taken)).catch(() => undefined)
-    if (taking.size >= AT_ONCE) await Promise.race(taking)
+    if (taking.size >= PARALLEL_WRITES) await Promise.race(taking)
   }
   await Promise.all(taking)
   return cells
 }
 
-/** Passes an output on; its beginning is shown. */
+/** Passes an output through, and calls `show` with its beginning. */
 async function* headOf(
   pieces: AsyncIterable<Uint8Array>,
   show: (head: Uint8Array) => void,
@@ -170,7 +188,7 @@ function printTable(
     { title: 'votes by engine', align: 'left' },
     { title: 'output', align: 'left' },
   ] as const
-  const rows = view.tasks.slice(0, MOST_ROWS).map((task) => [
+  const rows = view.tasks.slice(0, MAX_ROWS).map((task) => [
     String(task.index),
     task.checked ? 'checked' : task.state,
     task.result?.trap ?? '',
@@ -184,24 +202,27 @@ function printTable(
   if (view.cancelled !== null) printData(`cancelled: ${printable(view.cancelled)}\n`)
   printData(formatTable(columns, rows))
   const { length } = view.tasks
-  if (length > MOST_ROWS) {
+  if (length > MAX_ROWS) {
     const accepted = view.tasks.filter(({ state }) => state === 'accepted').length
-    printData(`… ${length - MOST_ROWS} more; ${accepted} of ${length} accepted`)
+    printData(`… ${length - MAX_ROWS} more; ${accepted} of ${length} accepted`)
   }
   if (folder !== undefined) printNote(`results are in ${printable(folder.path)}`)
-  for (const line of reasonLines(view.tasks)) printData(line)
   for (const { node, offence, task } of view.accused) printData(`accused: ${node} (${offence}, ${task})`)
 }
 
-/** Why tasks have no result: each reason once, however many tasks it stopped. */
+/** Why tasks have no result, and what helps: each reason once, however many tasks it stopped. */
 export function reasonLines(
-  tasks: readonly Pick<CampaignOverviewView['tasks'][number], 'index' | 'reason'>[],
+  tasks: readonly Pick<CampaignOverviewView['tasks'][number], 'index' | 'reason' | 'failure'>[],
+  context?: FailureContext,
+  nameOf?: (index: number) => string,
 ): string[] {
   const byReason = Map.groupBy(
     tasks.filter(({ reason }) => reason !== null),
     ({ reason }) => reason as string,
   )
   return [...byReason].map(([reason, stopped]) => {
-    return `\n${count(stopped.length, 'task')} undecided (${firstOf(stopped)}): ${printable(reason)}`
+    const failure = stopped.find((task) => task.failure !== undefined)?.failure
+    const advice = failure === undefined ? '' : `. ${failureAdvice(failure, context)}`
+    return `\n${count(stopped.length, 'task')} undecided (${firstOf(stopped, nameOf)}): ${printable(reason)}${advice}`
   })
 }

@@ -1,23 +1,29 @@
-import type { ControlClient } from '@askee/client'
+import { digestOf } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { count } from '../terminal/count.ts'
-import { agentOptionsOf } from '../terminal/hints.ts'
+import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
-import {
-  assuranceOf,
-  type CampaignOptions,
-  campaignOptions,
-  readChecker,
-  requestOf,
-} from './campaign-options.ts'
-import { readInputs, sendInputs } from './inputs.ts'
-import { invitedWork } from './invited-work.ts'
+import { type CampaignOptions, campaignOptions } from './campaign-options.ts'
+import { expandInputs } from './input-files.ts'
+import { type Input, readInputs } from './inputs.ts'
+import { assertInvited, invitedWork } from './invited-work.ts'
 import { limitsOf } from './limits.ts'
 import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
 import { showResults } from './results.ts'
+import {
+  awaitedOf,
+  limitsFor,
+  MAX_TASKS,
+  readChecker,
+  reportOtherCampaigns,
+  sendCampaign,
+} from './send-campaign.ts'
 import { readTask } from './task-module.ts'
+import { shortId } from './waiting.ts'
+
+const EMPTY_INPUT: Input = { digest: digestOf(new Uint8Array()), length: 0, content: new Uint8Array() }
 
 interface SubmitOptions extends CampaignOptions {
   input?: string[]
@@ -34,7 +40,10 @@ export function submitCommand(): Command {
       '<module>',
       'WebAssembly module: a program for WASI preview 1, or a task as docs/determinism.md says',
     )
-    .option('--input <file...>', 'one task per input; without any, one task with an empty input')
+    .option(
+      '--input <file...>',
+      'one task per file; quoted patterns work too; without any, one task with an empty input',
+    )
     .option('--wait', 'wait for the results')
     .option(
       '--output-dir <directory>',
@@ -42,51 +51,46 @@ export function submitCommand(): Command {
     )
     .option('--json', 'print one object')
     .action(submit)
-  return campaignOptions(submitting)
+  return campaignOptions(submitting, 'fixed')
 }
 
 async function submit(file: string, options: SubmitOptions): Promise<void> {
   if (options.outputDir !== undefined && options.wait !== true) throw usageError('--output-dir needs --wait')
   const client = controlClient(options)
   const work = await invitedWork(client, options)
-  const { memoryBytes } = limitsOf(options)
+  const given = limitsOf(options)
   const stack = options.deepStack === true ? 'deep' : 'usual'
-  const { module, admission } = await readTask(file, { memoryBytes, stack })
-  const inputs = options.input === undefined ? null : await readInputs(options.input)
+  const task = await readTask(file, { memoryBytes: given.memoryBytes, stack })
+  const limits = limitsFor(task.admission, given)
+  assertInvited(work, limits)
+  const inputs = options.input === undefined ? [EMPTY_INPUT] : await readNamedInputs(options.input)
   const folder = options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir)
+  const plan = { task, checker: await readChecker(options), work, limits, areCeilings: false, options }
 
-  const checker = await readChecker(options)
-
-  const digest = await client.putBlock(module)
-  const tasks = inputs === null ? [{ base64: '' }] : await sendInputs(client, inputs)
-  const check = checker && (await client.putBlock(checker))
-  const request = requestOf(digest, tasks, work, options, admission)
-  const { id } = await client.submit({ ...request, ...(check !== undefined && { check }) })
+  const id = await sendCampaign(client, plan, inputs)
   await folder?.belongTo(id)
-  await tellOfOthers(client, id)
+  await reportOtherCampaigns(client, new Set([id]))
   if (options.wait !== true) {
     if (options.json === true) printJson({ campaign: id })
     else printData(id)
     // Standard output stays the id alone, for scripts.
     printNote(
-      `sent. To see its results, or which volunteers it still needs: askee results ${id.slice(0, 12)}${agentOptionsOf(process.argv)}`,
+      asStarted(
+        `sent. To see its results, or which volunteers it still needs: askee results ${shortId(id)}${agentOptionsOf(process.argv)}`,
+      ),
     )
     return
   }
-  printNote(`campaign ${id}: ${count(tasks.length, 'task')}, f = ${options.f}`)
-  const { f, engines } = options
-  const assurance = assuranceOf(options)
-  const isProven = options.prove !== undefined
-  const awaited = { id, purpose: work.purpose, tasks: tasks.length, f, engines, assurance, isProven }
-  await showResults(client, awaited, options, folder)
+  printNote(`campaign ${id}: ${count(inputs.length, 'task')}, f = ${options.f}`)
+  await showResults(client, awaitedOf([id], plan), options, folder)
 }
 
-/** Work that nobody waits for any more still takes the volunteers' time, and theirs first. */
-async function tellOfOthers(client: ControlClient, id: string): Promise<void> {
-  const others = (await client.campaigns()).filter((one) => one.state === 'running' && one.id !== id)
-  if (others.length === 0) return
-  const options = agentOptionsOf(process.argv)
-  printNote(
-    `${count(others.length, 'older campaign')} of this node ${others.length === 1 ? 'is' : 'are'} still under way; volunteers who agreed to that work too share their time (askee campaigns${options}, askee campaigns cancel ID${options})`,
-  )
+async function readNamedInputs(names: readonly string[]): Promise<Input[]> {
+  const paths = await expandInputs(names)
+  if (paths.length > MAX_TASKS) {
+    throw usageError(
+      `there are ${paths.length} inputs, but a campaign has at most ${MAX_TASKS} tasks. askee run takes any number.`,
+    )
+  }
+  return readInputs(paths)
 }

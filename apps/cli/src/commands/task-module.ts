@@ -3,13 +3,24 @@ import { printable, printNote } from '../terminal/output.ts'
 import { readModule } from './files.ts'
 
 /**
- * A module that the command line names, as it is signed and sent: with a maximum for its memory, and a program for WASI as a
- * task. Prints its warnings.
- * @throws AskeeError `cli/usage`; `wasm/*` with all reasons, and how to build the module instead
+ * Reads a module that the command line names, and prepares it with {@link prepareModule}.
+ * @throws AskeeError `cli/usage`, `wasm/*`
  */
 export async function readTask(path: string, options: PrepareOptions): Promise<PreparedTask> {
+  return prepareModule(path, await readModule(path), options)
+}
+
+/**
+ * Turns a compiler's output into the task that is signed and sent, and prints its warnings.
+ * @throws AskeeError `wasm/*` with all reasons, and how to build the module instead
+ */
+export async function prepareModule(
+  path: string,
+  module: Uint8Array,
+  options: PrepareOptions,
+): Promise<PreparedTask> {
   const { prepareTask } = await import('@askee/wasi')
-  const task = await prepareTask(await readModule(path), options)
+  const task = await prepareTask(module, options)
   for (const text of task.warnings) printNote(`warning: ${printable(path)}: ${text}`)
   return task
 }

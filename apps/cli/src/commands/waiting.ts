@@ -1,124 +1,181 @@
-import { setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { CampaignSummaryView, ControlClient, VolunteersView } from '@askee/client'
 import type { CampaignOverview } from '@askee/compute'
+import { shellWord } from '@askee/core'
 import { count } from '../terminal/count.ts'
-import { agentOptionsOf } from '../terminal/hints.ts'
-import { isFancy, printable, printNote } from '../terminal/output.ts'
+import { durationText } from '../terminal/duration.ts'
+import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
+import { printable, printNote } from '../terminal/output.ts'
+import { type ProgressLine, withProgress } from '../terminal/progress-line.ts'
 import { timeLeft } from '../terminal/time-left.ts'
+import { type FailureContext, failureText } from '../terminal/traps.ts'
 
-/** When the person is told what is missing, first and again: nobody should look at a silent terminal and guess. */
-const TELL_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
-const REDRAW_MS = 1_000
+/** When a lack of volunteers is reported, if the report has changed. */
+const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
+const POLL_MS = 1_000
 
-/** What a person who waits must know of a campaign. */
+/** The campaigns that a command waits for. Several of them differ only in their inputs. */
 export interface Awaited {
-  readonly id: string
+  readonly ids: readonly string[]
   readonly purpose: string
-  readonly tasks: number
   readonly f: number
   readonly engines: CampaignOverview['engines']
   readonly assurance: CampaignOverview['assurance']
   /** Whether volunteers prove that they know the answers; left out where that is not known. */
   readonly isProven?: boolean
-  /** How to come back to it after Ctrl-C; default: `askee results`. */
+  readonly context?: FailureContext
+  /** How to resume after Ctrl-C, as the end of a sentence; default: `askee results`. */
   readonly again?: string
 }
 
-/** Tells how a campaign goes, and what is missing, until `wait` resolves. */
-export async function waitTelling<T>(
+/** A prefix that is long enough to name one campaign of millions. */
+export function shortId(id: string): string {
+  return id.slice(0, 12)
+}
+
+/** Reports progress, failures and missing volunteers on standard error until `wait` resolves. */
+export function waitReporting<T>(
   client: ControlClient,
   awaited: Awaited,
   wait: () => Promise<T>,
 ): Promise<T> {
-  const { id } = awaited
-  const over = new AbortController()
-  const fancy = isFancy(process.stderr)
-  if (fancy) void showProgress(client, awaited, over.signal).catch(() => undefined)
-  let told = ''
-  const tell = async (): Promise<void> => {
-    const campaign = (await client.campaigns()).find((one) => one.id === id)
-    if (campaign === undefined || campaign.state !== 'running' || campaign.accepted > 0) return
-    const text = missingVolunteers(awaited, campaign.volunteers) ?? refusals(campaign)
-    if (text === null || text === told || over.signal.aborted) return
-    told = text
-    const short = id.slice(0, 12)
-    const agent = agentOptionsOf(process.argv)
-    const options = agentOptionsOf(process.argv, ['--data', '--control', '--output-dir'])
-    const again = awaited.again ?? `: askee results ${short}${options}`
-    printNote(`${fancy ? '\r\x1b[K' : ''}${text}`)
-    printNote(
-      `Still waiting. Ctrl-C leaves the campaign running${again}; to end it: askee campaigns cancel ${short}${agent}`,
-    )
-  }
-  const timers = TELL_AFTER_MS.map((after) => setTimeout(() => void tell().catch(() => undefined), after))
-  try {
-    return await wait()
-  } finally {
-    for (const timer of timers) clearTimeout(timer)
-    over.abort()
-    if (fancy) process.stderr.write('\r\x1b[K')
-  }
+  return withProgress(async (progress) => {
+    const done = new AbortController()
+    // `wait` meets the same errors, and reports them.
+    void report(client, awaited, progress, done.signal).catch(() => undefined)
+    try {
+      return await wait()
+    } finally {
+      done.abort()
+    }
+  })
 }
 
-/** One line that is drawn anew every second: how far the campaign is, and how long the rest takes if it goes on so. */
-async function showProgress(
+async function report(
   client: ControlClient,
-  { id, tasks }: Awaited,
+  awaited: Awaited,
+  progress: ProgressLine,
   signal: AbortSignal,
 ): Promise<void> {
-  const begun = performance.now()
-  let early: number | undefined
-  let done = 0
-  let spent = 0
-  while (!signal.aborted) {
-    const campaign = (await client.campaigns()).find((one) => one.id === id)
-    if (campaign === undefined || signal.aborted) return
-    const decided = campaign.accepted + campaign.undecided
-    // Most provisional results need no more work, only the checks of later ones.
-    const found = decided + campaign.provisional
-    // Of an earlier command: how long they took is not known.
-    early ??= found
-    const now = performance.now() - begun
-    if (found - early > done) spent = now
-    done = found - early
-    const left = timeLeft(done, tasks - early, spent, now)
-    const parts = [
-      count(campaign.volunteers.ready, 'volunteer'),
-      `${decided} of ${count(tasks, 'task')} decided`,
-      ...(campaign.provisional === 0 ? [] : [`${campaign.provisional} provisional`]),
-      ...(campaign.refused === 0 ? [] : [`${count(campaign.refused, 'answer')} not right`]),
-      ...(left === '' ? [] : [left]),
-    ]
-    process.stderr.write(`\r${parts.join(', ')} \x1b[K`)
-    await pause(REDRAW_MS, undefined, { signal })
+  const started = performance.now()
+  const describe = progressDescriber()
+  const reportTimes = [...REPORT_AFTER_MS]
+  const reported = new Set<string>()
+  const noteOnce = (key: string, text: string): void => {
+    if (reported.has(key)) return
+    reported.add(key)
+    progress.clear()
+    printNote(asStarted(text))
+  }
+  for (;;) {
+    const campaigns = (await client.campaigns()).filter(({ id }) => awaited.ids.includes(id))
+    signal.throwIfAborted()
+    const elapsed = performance.now() - started
+    const running = campaigns.filter(({ state }) => state === 'running')
+    for (const { failure } of running) {
+      if (failure !== undefined)
+        noteOnce(failure.cause, `A task failed at a volunteer: ${failureText(failure, awaited.context)}`)
+    }
+    const [first] = running
+    if (first !== undefined && elapsed >= (reportTimes[0] ?? Infinity)) {
+      reportTimes.shift()
+      const text =
+        first.accepted > 0 ? null : (missingVolunteers(awaited, first.volunteers) ?? refusals(first))
+      if (text !== null) noteOnce(text, `${text}\n${howToLeave(first.id, awaited)}`)
+    }
+    const line = describe(campaigns, elapsed)
+    progress.update(() => line)
+    await sleep(POLL_MS, undefined, { signal })
   }
 }
 
-/** That the checker has found nothing right so far, or null. */
+function howToLeave(id: string, { again }: Awaited): string {
+  const options = agentOptionsOf(process.argv, ['--data', '--control', '--output-dir'])
+  const resume = again ?? `: askee results ${shortId(id)}${options}`
+  return `Still waiting. Ctrl-C leaves the campaign running${resume}; to end it: askee campaigns cancel ${shortId(id)}${agentOptionsOf(process.argv)}`
+}
+
+/** Returns a function that describes progress. It estimates the time left from the tasks decided since its first call. */
+export function progressDescriber(): (campaigns: readonly CampaignSummaryView[], elapsed: number) => string {
+  let before: number | undefined
+  let done = 0
+  let lastDoneAt = 0
+  return (campaigns, elapsed) => {
+    const sum = (of: (campaign: CampaignSummaryView) => number | undefined): number =>
+      campaigns.reduce((total, campaign) => total + (of(campaign) ?? 0), 0)
+    const most = (of: (campaign: CampaignSummaryView) => number | undefined): number =>
+      Math.max(0, ...campaigns.map((campaign) => of(campaign) ?? 0))
+    const tasks = sum((c) => c.tasks)
+    const decided = sum((c) => c.accepted + c.undecided)
+    const provisional = sum((c) => c.provisional)
+    // Most provisional results need no more work, only the checks of later ones.
+    const found = decided + provisional
+    before ??= found
+    if (found - before > done) lastDoneAt = elapsed
+    done = found - before
+    const ifAny = (amount: number, text: (amount: number) => string): string =>
+      amount > 0 ? text(amount) : ''
+    return [
+      count(
+        most((c) => c.volunteers.ready),
+        'volunteer',
+      ),
+      ifAny(
+        most((c) => c.volunteers.frozen),
+        (n) => `${n} in use by the owner`,
+      ),
+      ifAny(
+        most((c) => c.volunteers.paused),
+        (n) => `${n} more paused`,
+      ),
+      `${decided} of ${count(tasks, 'task')} decided`,
+      ifAny(
+        sum((c) => c.failed),
+        (n) => `${n} failed`,
+      ),
+      ifAny(provisional, (n) => `${n} provisional`),
+      ifAny(
+        sum((c) => c.refused),
+        (n) => `${count(n, 'answer')} not right`,
+      ),
+      ifAny(
+        most((c) => c.progress?.cpuTimeMs),
+        (ms) => `longest task at ${durationText(ms)} of CPU time`,
+      ),
+      timeLeft(done, tasks - before, lastDoneAt, elapsed),
+    ]
+      .filter((part) => part !== '')
+      .join(', ')
+  }
+}
+
+/** A warning if the checker has rejected answers, or null. */
 function refusals({ refused }: Pick<CampaignSummaryView, 'refused'>): string | null {
   if (refused === 0) return null
   return `The checker has rejected ${count(refused, 'answer')} and accepted none. No new task starts until it accepts one. Is the checker correct?`
 }
 
-/** Those who offered themselves and cannot be asked. */
+/** Why volunteers that offered to work get no tasks. */
 const UNABLE = [
+  ['paused', 'paused by the owner or waiting for the computer to be idle'],
   ['gone', 'gone'],
-  ['ending', 'whose consent ends before --wall-seconds could pass'],
+  ['ending', 'whose consent ends before --time could pass'],
   ['cramped', 'whose consent allows too little disk for it'],
   ['disreputable', 'below --min-reputation'],
   ['unattested', 'that --attested leaves out (their Askee is older than yours, or does not sandbox tasks)'],
   ['accused', 'proven wrong'],
 ] as const
 
-/** Who is there for a campaign, and who offered themselves and cannot be asked: `1 volunteer so far (v8 1), 2 gone`. */
-export function volunteersText({ ready, engines, ...others }: VolunteersView): string {
+/** Counts a campaign's available and unavailable volunteers: `1 volunteer so far (v8 1), 2 gone`. */
+export function volunteersText({ ready, engines, paused = 0, ...rest }: VolunteersView): string {
+  const others = { ...rest, paused, gone: rest.gone - paused }
   const names = Object.entries(engines).map(([engine, n]) => `${engine} ${n}`)
   const here = `${count(ready, 'volunteer')} so far${names.length === 0 ? '' : ` (${names.join(', ')})`}`
   const unable = UNABLE.flatMap(([why, text]) => (others[why] === 0 ? [] : [`${others[why]} ${text}`]))
   return [here, ...unable].join(', ')
 }
 
-/** What a campaign still lacks to be decided, in words, or null when it lacks nothing. */
+/** Describes the volunteers that a campaign still needs; null if it has enough. */
 export function missingVolunteers(
   {
     f,
@@ -142,8 +199,10 @@ export function missingVolunteers(
   const other =
     known === undefined ? ' with two different engines' : `, one of them with an engine other than ${known}`
   const hint =
-    ready > 0 || UNABLE.some(([why]) => volunteers[why] > 0)
-      ? 'Tasks wait for volunteers until the deadline.'
-      : `A node volunteers once its owner has granted this node a consent that covers the work and names its purpose literally: "${printable(purpose)}". The consent may still be too narrow in its kinds of work, memory, task duration, storage or network. Only the owner can check that: askee consent show.${proofs}`
+    ready === 0 && (volunteers.paused ?? 0) > 0
+      ? 'Their consent covers the work. It starts when they resume; the owner sees why with: askee why'
+      : ready > 0 || UNABLE.some(([why]) => (volunteers[why] ?? 0) > 0)
+        ? 'Tasks wait for volunteers until the deadline.'
+        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${printable(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} To invite more: askee invite create --purpose ${shellWord(printable(purpose))}${agentOptionsOf(process.argv)}`
   return `${volunteersText(volunteers)}; it needs ${Math.max(full, lacksEngine ? ready + 1 : 0)}${vote}${lacksEngine ? other : ''}. ${hint}`
 }

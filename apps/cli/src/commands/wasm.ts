@@ -19,7 +19,7 @@ function memoryOption(): Option {
     .default(256)
 }
 
-/** The module as it would be sent, and what admission found. */
+/** The module as it would be sent, and the result of its admission check. */
 async function prepared(
   file: string,
   { abi, memoryMb }: WasmOptions,
@@ -30,7 +30,7 @@ async function prepared(
   return { module, admission: check(module, { abi: 'none' }) }
 }
 
-/** `askee wasm`: what a node does with a module before it runs it. */
+/** `askee wasm`: admission and instrumentation, as a node does them before it runs a module. */
 export function wasmCommand(): Command {
   const wasm = new Command('wasm').description(
     'check and instrument WebAssembly modules (docs/determinism.md)',

@@ -3,13 +3,13 @@ const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE
 
 /**
- * How long the rest takes if it goes on as until now, in words; empty while nothing says so.
- * @param done how many of `total` are over, the last of them after `spent` ms
+ * Estimates the remaining time from the rate so far; empty if there is no estimate.
+ * @param done how many of `total` have finished, the last of them after `spent` ms
  * @param now ms since the beginning
  */
 export function timeLeft(done: number, total: number, spent: number, now: number): string {
   if (done === 0 || done >= total) return ''
-  // Once the next one is late, all are slower than was thought.
+  // If the next one is overdue, the estimate of the rate drops.
   const each = Math.max(spent / done, now / (done + 1))
   const left = each * total - now
   if (left >= 2 * HOUR) return `about ${Math.round(left / HOUR)} hours left`

@@ -1,25 +1,94 @@
+import type { TaskFailureView } from '@askee/client'
+import type { ExecutionLimits } from '@askee/sandbox'
 import type { TrapCode } from '@askee/wasm'
+import { type Allowance, MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TIME, MIB } from '../commands/limits.ts'
+import { cpuTimeText, durationText } from './duration.ts'
+import { printable } from './output.ts'
+
+/** What is known of a failed task. Each part makes the advice more specific. */
+export interface FailureContext {
+  readonly limits?: Partial<ExecutionLimits> | undefined
+  /** The most that the researcher's invitation asks for. */
+  readonly invited?: Allowance | undefined
+  readonly cpuTimeMs?: number | undefined
+}
 
 const CRASHED = 'This is a bug in the program, or in how it handles this input.'
 
-/** What a trap means for who wrote the task, and the option that helps. */
-const MEANING: Readonly<Record<TrapCode, string>> = {
-  'out-of-fuel': 'it ran out of fuel before it finished. Allow more work with --fuel.',
-  'output-too-large': 'it exceeded the output limit. Allow more with --output-kb.',
-  'stack-overflow':
-    'its call stack grew too deep. --deep-stack allows eight times the depth, and askee run always does. If that is not enough, use a loop.',
-  unreachable:
-    'it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left (--memory-mb).',
-  'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608.`,
-  'table-out-of-bounds': `it called a function that does not exist. ${CRASHED}`,
-  'indirect-call-mismatch': `it called a function of the wrong type through a pointer. ${CRASHED}`,
-  'divide-by-zero': `it divided an integer by zero. ${CRASHED}`,
-  'integer-overflow': `a division had a result too large for its type. ${CRASHED}`,
-  'invalid-conversion': `it converted NaN or an out-of-range float to an integer. ${CRASHED}`,
+/** What each trap means to the program's author, and the option that helps. */
+function meaningsOf(context: FailureContext): Record<TrapCode, string> {
+  const { limits: { fuel, outputBytes, memoryBytes } = {}, cpuTimeMs } = context
+  const after = cpuTimeMs === undefined ? '' : `, after ${cpuTimeText(cpuTimeMs)} of CPU time`
+  // The next power of ten that is at least ten times as much.
+  const moreFuel = fuel === undefined ? '' : ` 1e${Math.min(18, String(fuel - 1n).length + 1)}`
+  return {
+    'out-of-fuel': `it ran out of fuel before it finished${after}. Allow more work with --fuel${moreFuel}, or limit its time instead: --time 1h.`,
+    'output-too-large':
+      outputBytes === MAX_OUTPUT_KB * 1024
+        ? `it exceeded the output limit. ${MAX_OUTPUT_KB / 1024} MiB is the maximum: split its input.`
+        : `it exceeded the output limit. Allow more with --output-kb ${MAX_OUTPUT_KB}.`,
+    'stack-overflow':
+      'its call stack grew too deep. --deep-stack allows eight times the depth, and askee run always does. If that is not enough, use a loop.',
+    unreachable: `it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? ' (--memory-mb).' : `. ${memoryAdvice(context)}`}`,
+    'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608.`,
+    'table-out-of-bounds': `it called a function that does not exist. ${CRASHED}`,
+    'indirect-call-mismatch': `it called a function of the wrong type through a pointer. ${CRASHED}`,
+    'divide-by-zero': `it divided an integer by zero. ${CRASHED}`,
+    'integer-overflow': `a division had a result too large for its type. ${CRASHED}`,
+    'invalid-conversion': `it converted NaN or an out-of-range float to an integer. ${CRASHED}`,
+  }
 }
 
-/** One line a trap, however many tasks ended in it. */
-export function trapLines(traps: readonly (string | null)[]): string[] {
-  const known = Object.entries(MEANING)
+/** One line for each kind of trap, however many tasks ended in it. */
+export function trapLines(traps: readonly (string | null)[], context: FailureContext = {}): string[] {
+  const known = Object.entries(meaningsOf(context))
   return known.filter(([trap]) => traps.includes(trap)).map(([trap, text]) => `${trap}: ${text}`)
+}
+
+/** How to allow a task more memory. */
+export function memoryAdvice({ limits, invited }: FailureContext): string {
+  if (limits?.memoryBytes === undefined) return 'Allow more memory with --memory-mb.'
+  const had = Math.ceil(limits.memoryBytes / MIB)
+  if (had >= MAX_MEMORY_MB) return `It had ${had} MiB, which is the maximum.`
+  const allowed = invited === undefined ? Infinity : invited.memoryBytes / MIB
+  const more = Math.min(2 * had, MAX_MEMORY_MB)
+  return allowed > had
+    ? `It had ${had} MiB; to allow more: --memory-mb ${Math.min(more, allowed)}.`
+    : `It had ${had} MiB, all that your invitation asks for; to allow more, invite volunteers with --ram-mb ${more}.`
+}
+
+/** How to allow a task more CPU time. */
+export function timeAdvice({ limits, invited, cpuTimeMs }: FailureContext): string {
+  const had = limits?.wallTime ?? cpuTimeMs
+  if (had === undefined) return 'Allow more time with --time.'
+  const text = `It had ${durationText(had)} of CPU time`
+  if (had >= MAX_TIME) return `${text}, which is the maximum: split its input.`
+  const allowed = invited?.timeMs ?? Infinity
+  const more = Math.min(Math.max(2 * had, 60_000), MAX_TIME)
+  return allowed > had
+    ? `${text}; to allow more: --time ${durationText(Math.min(more, allowed))}.`
+    : `${text}, all that your invitation asks for: split its input, or invite volunteers with --task-hours ${Math.ceil(more / 3_600_000)}.`
+}
+
+/** What helps when volunteers could not compute a task. */
+export function failureAdvice({ cause, cpuTimeMs }: TaskFailureView, context: FailureContext = {}): string {
+  switch (cause) {
+    case 'time':
+      return timeAdvice({ ...context, cpuTimeMs })
+    case 'memory':
+      return memoryAdvice(context)
+    case 'volunteer-time':
+      return 'It needs a volunteer who allows longer tasks (--task-hours of the consent), or a smaller input.'
+    case 'volunteer-memory':
+      return 'It needs a volunteer who allows more memory (--ram-mb of the consent), or a smaller input.'
+    case 'module':
+      return 'Check the program with askee wasm check; the volunteers may need a newer version of Askee.'
+    case 'engine':
+      return 'Try the program on this machine with askee run --local.'
+  }
+}
+
+/** The cause of a failure at volunteers, and what helps. */
+export function failureText(failure: TaskFailureView, context?: FailureContext): string {
+  return `${printable(failure.message)}. ${failureAdvice(failure, context)}`
 }

@@ -65,12 +65,17 @@ class _UnixConnection(http.client.HTTPConnection):
 
 
 def control_socket(data: os.PathLike[str] | str | None, control: os.PathLike[str] | str | None) -> Path:
-    """Where the agent listens: as `askee` finds it with --data and --control."""
+    """The agent's socket, found as `askee` does with --data and --control."""
     if not hasattr(socket, "AF_UNIX") or sys.platform == "win32":
         raise AskeeError("client/unreachable", "Python reaches the agent on Linux and macOS only")
     if control is not None:
-        return Path(control)
-    return (Path(data) if data is not None else _default_data()) / "control.sock"
+        return local_path(control)
+    return (local_path(data) if data is not None else _default_data()) / "control.sock"
+
+
+def local_path(path: os.PathLike[str] | str) -> Path:
+    """Expands `~`, unless a file has that very name."""
+    return Path(path if os.path.lexists(path) else os.path.expanduser(path))
 
 
 def _default_data() -> Path:

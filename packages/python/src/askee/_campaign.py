@@ -2,45 +2,38 @@ from __future__ import annotations
 
 import base64
 import logging
-import os
 import threading
+import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Union
+from typing import Any
 
 from ._agent import Agent
 from ._errors import AskeeError, TaskFailed
+from ._inputs import Input
+from ._limits import Limits, duration_text
 from ._program import Ending, read_output
 
-#: Text and bytes are the input themselves; a path is the file there.
-Input = Union[str, bytes, "os.PathLike[str]"]
-
 _LOG = logging.getLogger("askee")
-#: Who waits longer than this for a first result is told who is missing.
-_TELL_AFTER_SECONDS = 5.0
-
-_TRAPS = {
-    "out-of-fuel": "it used all its fuel and was not done: allow more with fuel=",
-    "output-too-large": "it exceeded its output limit: allow more with output_kb=",
-    "stack-overflow": "stack overflow: its calls were nested too deeply",
-    "unreachable": "it aborted: a failed check, abort, a panic, or no memory left (memory_mb=)",
-}
+#: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
+_MIN_REPORT_SECONDS = 5.0
+_MAX_REPORT_SECONDS = 600.0
 
 
 @dataclass(frozen=True)
 class Result:
     """The result for one input that enough volunteers agreed on."""
 
-    #: Of the input, from 0 on.
+    #: The position of the input, from 0.
     index: int
-    #: As it was given to `map`.
+    #: The input as it was passed to `map`.
     input: Input = field(repr=False)
-    #: What the program wrote before its end, whether that was good or not.
+    #: What the program wrote, even if it failed.
     stdout: bytes = b""
     stderr: bytes = b""
-    #: Files that it made, by their paths.
+    #: The files that it created, by path.
     files: Mapping[str, bytes] = field(default_factory=dict, repr=False)
-    #: Why there is no answer, in words; None when there is one.
+    #: Why the run failed; None if it succeeded.
     error: str | None = None
 
     @property
@@ -58,13 +51,16 @@ class Result:
 
 class Campaign(Iterator[Result]):
     """
-    Gives each result as it is accepted. After an interruption the next loop goes on with the missing ones.
-    The work goes on at the volunteers meanwhile; `cancel` ends it.
+    Yields each result as it is accepted. After an interruption, the next loop yields the missing ones.
+    The volunteers keep working meanwhile; `cancel` stops them.
     """
 
-    def __init__(self, agent: Agent, id: str, inputs: Sequence[Input], is_program: bool, f: int) -> None:
+    def __init__(
+        self, agent: Agent, id: str, inputs: Sequence[Input], is_program: bool, needed: int, limits: Limits
+    ) -> None:
         self.id = id
-        self._needed = 2 * f + 1
+        self._needed = needed
+        self._limits = limits
         self._agent = agent
         self._inputs = inputs
         self._is_program = is_program
@@ -96,18 +92,16 @@ class Campaign(Iterator[Result]):
     def _follow(self) -> Iterator[Result]:
         if len(self._given) == len(self):
             return
-        hint = threading.Timer(_TELL_AFTER_SECONDS, self._tell_who_is_missing)
-        hint.daemon = True
-        hint.start()
+        done = threading.Event()
+        threading.Thread(target=self._report, args=(done,), daemon=True).start()
         try:
             for line in self._agent.lines(f"/v1/campaigns/{self.id}/results"):
                 if line["type"] == "over":
                     return
-                hint.cancel()
                 if line["index"] not in self._given:
                     yield self._result(line)
         finally:
-            hint.cancel()
+            done.set()
         raise AskeeError(
             "client/cut", "the agent went away before all results arrived: loop again to continue"
         )
@@ -116,7 +110,8 @@ class Campaign(Iterator[Result]):
         index = line["index"]
         given = self._inputs[index]
         if line["type"] == "undecidable":
-            return Result(index, given, error=f"no result: {line['reason']}")
+            advice = f". {self._limits.advice(line['failure']['cause'])}" if "failure" in line else ""
+            return Result(index, given, error=f"no result: {line['reason']}{advice}")
         inline = line["output"]
         output = (
             base64.b64decode(inline)
@@ -126,26 +121,47 @@ class Campaign(Iterator[Result]):
         trap = line["trap"]
         try:
             ending = read_output(output) if self._is_program else Ending(output, exit_code=0)
-        except AskeeError as error:
-            # With f = 0 a single volunteer can say anything; the other results are none the worse for it.
-            return Result(index, given, error=str(error))
-        return Result(index, given, ending.stdout, ending.stderr, ending.files, _failure(trap, ending))
+        except AskeeError as malformed:
+            # With f = 0 a single volunteer can send anything. That must not cost the other results.
+            return Result(index, given, error=str(malformed))
+        error = _exit_text(ending) if trap is None else self._limits.trap_text(trap, line.get("cpuTimeMs"))
+        return Result(index, given, ending.stdout, ending.stderr, ending.files, error)
 
-    def _tell_who_is_missing(self) -> None:
-        try:
-            campaigns = self._agent.ask("GET", "/v1/campaigns")
-        except AskeeError:
-            return
-        for one in campaigns:
-            ready = one["volunteers"]["ready"]
-            if one["id"] == self.id and ready < self._needed:
-                text = "%d volunteers have agreed to %r so far; %d are needed. Still waiting"
-                _LOG.warning(text, ready, one["purpose"], self._needed)
+    def _report(self, done: threading.Event) -> None:
+        """Logs progress, failures and missing volunteers until `done` is set."""
+        started = time.monotonic()
+        logged: set[str] = set()
+        while not done.wait(min(max(_MIN_REPORT_SECONDS, (time.monotonic() - started) / 4), _MAX_REPORT_SECONDS)):
+            try:
+                campaigns = self._agent.ask("GET", "/v1/campaigns")
+            except AskeeError:
+                return
+            for one in campaigns:
+                if one["id"] != self.id or one["state"] != "running":
+                    continue
+                for text in self._status_lines(one):
+                    if text not in logged:
+                        logged.add(text)
+                        _LOG.warning("%s", text)
+
+    def _status_lines(self, campaign: dict[str, Any]) -> Iterator[str]:
+        volunteers = campaign["volunteers"]
+        if "failure" in campaign:
+            failure = campaign["failure"]
+            yield f"A task failed at a volunteer: {failure['message']}. {self._limits.advice(failure['cause'])}"
+        if volunteers["ready"] < self._needed and campaign["accepted"] == 0:
+            paused = f" {volunteers['paused']} more are paused." if volunteers.get("paused") else ""
+            agreed = f"{volunteers['ready']} volunteers have agreed to {campaign['purpose']!r} so far"
+            yield f"{agreed}; {self._needed} are needed.{paused} Still waiting"
+            if "progress" not in campaign:
+                return
+        text = f"{campaign['accepted'] + campaign['undecided']} of {campaign['tasks']} tasks decided"
+        if "progress" in campaign:
+            text += f", longest task at {duration_text(campaign['progress']['cpuTimeMs'] / 1000)} of CPU time"
+        yield text
 
 
-def _failure(trap: str | None, ending: Ending) -> str | None:
-    if trap is not None:
-        return _TRAPS.get(trap, f"the program crashed ({trap})")
+def _exit_text(ending: Ending) -> str | None:
     if ending.exit_code == 0:
         return None
     said = ending.stderr.decode(errors="replace").strip()[-500:]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import struct
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -19,7 +20,7 @@ class Ending:
     stdout: bytes = b""
     stderr: bytes = b""
     files: dict[str, bytes] = field(default_factory=dict)
-    #: None when the program did not come to its end.
+    #: None if the program ended in a trap.
     exit_code: int | None = None
 
 
@@ -29,10 +30,10 @@ def describe_input(args: Sequence[str], stdin: bytes, files: Mapping[str, bytes]
     :param files: by their names in the program's folder
     :param seed: of its random numbers, 8 bytes
     """
-    words = b"".join(word.encode() + b"\0" for word in args)
+    words = b"".join(_raw(word) + b"\0" for word in args)
     if words.count(b"\0") != len(args):
         raise AskeeError("wasi/input", "expected arguments without a zero character")
-    names = [name.encode() for name in files]
+    names = [_raw(name) for name in files]
     words_at = _HEAD.size + len(files) * _ENTRY.size
     names_at = words_at + len(words)
     stdin_at = names_at + sum(map(len, names))
@@ -46,6 +47,11 @@ def describe_input(args: Sequence[str], stdin: bytes, files: Mapping[str, bytes]
         name_at += len(name)
         content_at += len(content)
     return b"".join((head, *entries, words, *names, stdin, *files.values()))
+
+
+def _raw(text: str) -> bytes:
+    """Restores the bytes of a file name that is not in UTF-8."""
+    return text.encode(errors="surrogateescape")
 
 
 def read_output(output: bytes) -> Ending:
@@ -79,7 +85,9 @@ def _file_of(record: bytes) -> tuple[str, bytes]:
     length = int.from_bytes(record[:4], "little")
     if length > len(record) - 4:
         raise _bad_output()
-    path = record[4 : 4 + length].decode(errors="replace").replace("\\", "%5C").replace("\0", "%00")
+    # Escaped, not replaced: two names that are not in UTF-8 must not become one.
+    name = record[4 : 4 + length].decode(errors="surrogateescape")
+    path = re.sub("[\0\\\\\udc80-\udcff]", lambda found: f"%{ord(found[0]) & 0xFF:02X}", name)
     if any(part in ("", ".", "..") for part in path.split("/")):
         raise _bad_output()
     return path, record[4 + length :]

@@ -1,94 +1,84 @@
+import { buffer } from 'node:stream/consumers'
 import type { ControlClient, ResultView } from '@askee/client'
 import { errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
 import { type Ending, endingOf, failureOf, writeEnding } from './outputs.ts'
 import type { RunRecord } from './record.ts'
 
-/** Results after which the record is saved; it names all inputs. */
-const SAVED_AFTER = 100
+type Accepted = ResultView & { type: 'accepted' }
 
-/** An input and the digest of everything that its result follows from. */
-export interface Wanted {
-  readonly name: string
-  readonly key: string
-}
+/** How runtimes report a failed allocation before they exit. */
+const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|allocation .*failed/i
 
-/** Takes results out of campaigns as they are accepted, and writes each to the output folder once. */
+/** Writes the accepted results of campaigns to the output folder, each once. */
 export class Collector {
-  readonly #wanted: readonly Wanted[]
   readonly #kind: PreparedTask['kind']
   readonly #directory: string | undefined
   readonly #record: RunRecord
-  /** Endings by input, kept where no folder takes them. */
+  /** By result name. Kept only if there is no output folder. */
   readonly endings = new Map<string, Ending>()
+  /** The CPU time of a task that ran out of fuel, if a volunteer reported it. */
+  outOfFuelAfter: number | undefined
+  /** Whether a program that exited with an error said that it lacked memory. */
+  lackedMemory = false
 
-  constructor(
-    wanted: readonly Wanted[],
-    kind: PreparedTask['kind'],
-    directory: string | undefined,
-    record: RunRecord,
-  ) {
-    this.#wanted = wanted
+  constructor(kind: PreparedTask['kind'], directory: string | undefined, record: RunRecord) {
     this.#kind = kind
     this.#directory = directory
     this.#record = record
   }
 
-  /** Goes on until the campaign is over. */
-  async follow(client: ControlClient, campaign: string): Promise<void> {
-    const open = new Map<number, Wanted>()
-    for (const one of this.#wanted) {
-      const sent = this.#record.get(one.name, one.key)
-      if (sent?.campaign === campaign && sent.failure === undefined) open.set(sent.index, one)
+  /**
+   * Resolves when the campaign has ended.
+   * @param names of the wanted results, by task index
+   */
+  async follow(client: ControlClient, campaign: string, names: ReadonlyMap<number, string>): Promise<void> {
+    const awaitedEntry = (name: string) => {
+      const entry = this.#record.entries.get(name)
+      return entry?.campaign === campaign && entry.failure === undefined ? entry : undefined
     }
-    let unsaved = 0
-    try {
-      for await (const result of client.results(campaign)) {
-        const one = result.type === 'accepted' ? open.get(result.index) : undefined
-        if (one === undefined || result.type !== 'accepted') continue
-        await this.#take(one, { output: await outputOf(client, campaign, result), trap: result.trap })
-        if (++unsaved % SAVED_AFTER === 0) await this.#record.save()
-      }
-    } finally {
-      await this.#record.save()
+    for await (const result of client.results(campaign)) {
+      if (result.type !== 'accepted') continue
+      const name = names.get(result.index)
+      if (name === undefined || awaitedEntry(name) === undefined) continue
+      const ending = await this.#decode(client, campaign, result)
+      // Another command may have given the name to another task meanwhile.
+      this.#record.refresh()
+      const entry = awaitedEntry(name)
+      if (entry === undefined) continue
+      const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
+      if (failure === 'out-of-fuel') this.outOfFuelAfter ??= result.cpuTimeMs
+      this.#record.save([[name, { ...entry, failure }]])
     }
   }
 
-  async #take(
-    { name, key }: Wanted,
-    result: { readonly output: Uint8Array; readonly trap: string | null },
-  ): Promise<void> {
-    const failure = await this.#keep(name, result).catch((error: unknown) => {
-      // With f = 0 a single node can say anything; the other results are none the worse for it.
+  /** @returns the ending, or why the output is malformed */
+  async #decode(client: ControlClient, campaign: string, result: Accepted): Promise<Ending | string> {
+    const output =
+      result.output === null
+        ? await buffer(await client.output(campaign, result.digest))
+        : Buffer.from(result.output, 'base64')
+    try {
+      return await endingOf(this.#kind, { output, trap: result.trap })
+    } catch (error) {
+      // With f = 0 a single volunteer can send anything. That must not cost the other results.
       if (errorCode(error) === 'wasi/output') return (error as Error).message
       throw error
-    })
-    const sent = this.#record.get(name, key)
-    if (sent !== undefined) this.#record.set(name, { ...sent, failure })
+    }
   }
 
-  /** Why the program failed, or its files could not be written; null when all is well. */
-  async #keep(
-    name: string,
-    result: { readonly output: Uint8Array; readonly trap: string | null },
-  ): Promise<string | null> {
-    const ending = await endingOf(this.#kind, result)
-    if (this.#directory === undefined) this.endings.set(name, ending)
-    else {
-      const problem = await writeEnding(this.#directory, name, ending)
-      if (problem !== null) return problem
-    }
+  /** @returns why the task failed, or null */
+  #store(name: string, ending: Ending): string | null {
+    this.lackedMemory ||= lacksMemory(ending)
+    if (this.#directory !== undefined) return writeEnding(this.#directory, name, ending)
+    this.endings.set(name, ending)
     return failureOf(ending)
   }
 }
 
-async function outputOf(
-  client: ControlClient,
-  campaign: string,
-  { output, digest }: ResultView & { type: 'accepted' },
-): Promise<Uint8Array> {
-  if (output !== null) return new Uint8Array(Buffer.from(output, 'base64'))
-  const pieces: Uint8Array[] = []
-  for await (const piece of await client.output(campaign, digest)) pieces.push(piece)
-  return new Uint8Array(Buffer.concat(pieces))
+/** Whether the program exited with an error, and its last messages blame memory. */
+export function lacksMemory({ output: { exitCode, stderr } }: Ending): boolean {
+  return (
+    exitCode !== null && exitCode !== 0 && OUT_OF_MEMORY.test(Buffer.from(stderr.subarray(-4096)).toString())
+  )
 }

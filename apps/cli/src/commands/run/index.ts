@@ -1,26 +1,36 @@
+import { INVITATION_LIMITS } from '@askee/consent/terms'
+import { errorText } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
-import type { PreparedTask } from '@askee/wasi'
 import { Command } from 'commander'
-import { EXIT, usageError } from '../../exit.ts'
-import { printNote } from '../../terminal/output.ts'
-import { trapLines } from '../../terminal/traps.ts'
+import { usageError } from '../../exit.ts'
+import { asTyped } from '../../terminal/hints.ts'
+import { printable, printNote } from '../../terminal/output.ts'
 import { assuranceOf, type CampaignOptions, campaignOptions } from '../campaign-options.ts'
-import { invitedWork } from '../invited-work.ts'
-import { limitsOf } from '../limits.ts'
-import { controlClient, executorOption } from '../options.ts'
-import { readTask } from '../task-module.ts'
-import { commonFiles, findInputs, type InputOptions, inputOf, type NamedInput, type Start } from './inputs.ts'
-import { runOnMesh } from './mesh.ts'
-import { writeEnding } from './outputs.ts'
-import { RunRecord } from './record.ts'
+import { readModule } from '../files.ts'
+import { assertInvited, type InvitedWork, invitedWork } from '../invited-work.ts'
+import { type Allowance, FIXED_ALLOWANCE, FIXED_DEFAULTS, limitsOf, MAX_MEMORY_MB, MIB } from '../limits.ts'
+import { controlClient, executorOption, repeated } from '../options.ts'
+import { limitsFor, readChecker } from '../send-campaign.ts'
+import { prepareModule } from '../task-module.ts'
+import { commonFiles, findInputs, type InputOptions, type Invocation } from './inputs.ts'
+import { type RunPlan, runOnMesh } from './mesh.ts'
+
+const HOUR_MS = 3_600_000
+/** What a new invitation asks for. */
+const USUAL_ALLOWANCE: Allowance = {
+  memoryBytes: INVITATION_LIMITS.ramMbMax * MIB,
+  timeMs: INVITATION_LIMITS.maxDurationHours * HOUR_MS,
+}
+/** Agents of earlier versions accept this deadline for every kind of work. */
+const LEGACY_DEADLINE_MINUTES = 480
 
 export interface RunOptions extends CampaignOptions, InputOptions {
-  readonly outputDir?: string
+  readonly placeholder: string
   readonly local?: boolean
   readonly executor: ExecutorPolicy
 }
 
-/** `askee run`: a program as its compiler made it, on the machines of volunteers, as if it ran here. */
+/** `askee run`: runs an unmodified WASI program on the machines of volunteers. */
 export function runCommand(): Command {
   const running = new Command('run')
     .description('run a program for WASI preview 1 on the machines of volunteers, once for each input')
@@ -30,21 +40,90 @@ export function runCommand(): Command {
       'arguments for the program, after --; {} stands for the input file; without {} the input is standard input',
     )
     .option('--each <file...>', 'one task per file; quoted patterns like "data/*.csv" work too')
-    .option('--input-dir <directory>', 'one task for each file in it')
+    .option(
+      '--input-dir <directory>',
+      'one task for each file in it, except hidden ones; can be repeated',
+      repeated,
+    )
     .option('--files <file...>', 'small files that every task finds in its folder: scripts, parameters')
     .option('--output-dir <directory>', 'writes NAME.out for each input as its result is accepted')
+    .option('--placeholder <text>', 'the text in the arguments that stands for the input file', '{}')
     .option('--local', 'run the first input here, in the same sandbox, and send nothing')
     .addOption(executorOption())
     .action(run)
-  return campaignOptions(running)
+  return campaignOptions(running, 'invitation')
 }
 
 async function run(program: string, args: readonly string[], options: RunOptions): Promise<void> {
-  const { memoryBytes } = limitsOf(options)
+  const { placeholder } = options
+  if (placeholder === '') throw usageError('--placeholder is empty')
+  // Node replaces the bytes of other encodings, so the program would get another argument.
+  const damaged = args.find((word) => word.includes('\u{fffd}'))
+  if (damaged !== undefined) throw usageError(`the argument ${printable(damaged)} is not in UTF-8`)
+  const module = await readModule(program)
+  const files = await findInputs(options)
+  const invocation = { program, args, placeholder, files: await commonFiles(options) }
+  if (options.local === true) {
+    const { runFirst } = await import('./local.ts')
+    return runFirst(await prepare(module, invocation, options, USUAL_ALLOWANCE), invocation, files)
+  }
+  const client = controlClient(options)
+  const work = await invitedWork(client, options)
+  const checker = await readChecker(options)
+  const runWith = async (given: RunOptions, defaults: Allowance, areCeilings: boolean): Promise<void> => {
+    const prepared = await prepare(module, invocation, given, defaults)
+    assertInvited(work, prepared.limits)
+    await runOnMesh(client, { ...prepared, work, checker, areCeilings }, invocation, files)
+  }
+  try {
+    await runWith(options, await allowanceOf(work), true)
+  } catch (error) {
+    if (!/unrecognized key/i.test(errorText(error))) throw error
+    printNote(
+      asTyped(
+        'warning: the agent runs an older version, so the default limits are lower. Restart it: askee agent',
+      ),
+    )
+    const deadlineMinutes = options.deadlineMinutes ?? LEGACY_DEADLINE_MINUTES
+    await runWith({ ...options, deadlineMinutes }, FIXED_ALLOWANCE, false)
+  }
+}
+
+/** The default memory and time: what the invitation asks for, as far as a task of this kind can use it. */
+async function allowanceOf({ invited, kind }: InvitedWork): Promise<Allowance> {
+  if (invited === undefined) return USUAL_ALLOWANCE
+  const memoryBytes = Math.min(invited.memoryBytes, MAX_MEMORY_MB * MIB)
+  // Every kind allows the usual time, and loading the package is slow.
+  if (invited.timeMs <= USUAL_ALLOWANCE.timeMs) return { memoryBytes, timeMs: invited.timeMs }
+  const { KIND_DEADLINES } = await import('@askee/compute')
+  return { memoryBytes, timeMs: Math.min(invited.timeMs, KIND_DEADLINES[kind]) }
+}
+
+/** Turns the program into a task, and completes its limits. */
+async function prepare(
+  module: Uint8Array,
+  { program, args }: Invocation,
+  options: RunOptions,
+  defaults: Allowance,
+): Promise<Pick<RunPlan, 'task' | 'limits' | 'options'>> {
+  // Adaptive campaigns rely on a single volunteer only for outputs up to this size.
+  const outputKb =
+    options.outputKb ?? (options.assurance === 'adaptive' ? FIXED_DEFAULTS.outputKb : undefined)
+  const limits = limitsOf({ ...options, outputKb }, defaults)
   const isChecked = assuranceOf(options) === 'checked'
-  const input = isChecked ? 'plain' : 'described'
-  const prepared = await readTask(program, { memoryBytes, input, stack: 'deep' })
-  // A check compares what was read with what was written, and nothing else.
+  const form = { input: isChecked ? 'plain' : 'described', stack: 'deep' } as const
+  let prepared = await prepareModule(program, module, { ...form, memoryBytes: limits.memoryBytes })
+  if (
+    prepared.kind === 'task' &&
+    options.memoryMb === undefined &&
+    limits.memoryBytes > FIXED_ALLOWANCE.memoryBytes
+  ) {
+    // Volunteers of earlier versions must allow all the memory of a module that is no WASI program. It keeps the larger
+    // limit only if it declares that it needs it.
+    const smaller = prepareModule(program, module, { ...form, memoryBytes: FIXED_ALLOWANCE.memoryBytes })
+    prepared = (await smaller.catch(() => undefined)) ?? prepared
+  }
+  // A checker sees only the standard input and output.
   const task = isChecked ? { ...prepared, kind: 'task' as const } : prepared
   if (task.kind === 'task' && (args.length > 0 || options.files !== undefined)) {
     const why =
@@ -58,38 +137,5 @@ async function run(program: string, args: readonly string[], options: RunOptions
       `${program} can use a network (${task.networkFunctions.join(', ')}); as a task it has no network access`,
     )
   }
-  const inputs = await findInputs(options)
-  const start = { program, args, files: await commonFiles(options) }
-  if (options.local === true) await runFirst(start, task, inputs, options)
-  else {
-    const client = controlClient(options)
-    const work = await invitedWork(client, options)
-    await runOnMesh(client, { start, task, inputs, work }, options)
-  }
-}
-
-async function runFirst(
-  start: Start,
-  task: PreparedTask,
-  [first]: readonly NamedInput[],
-  options: RunOptions,
-): Promise<void> {
-  const { name, path } = first as NamedInput
-  const input = await inputOf({ name, path }, task.kind, start)
-  const record = await RunRecord.open(options.outputDir)
-  await record.makeRoom([name])
-  // What is written here makes way for what comes from the mesh.
-  record.set(name, { key: 'local', campaign: '', index: 0 })
-  await record.save()
-  const { runLocally } = await import('./local.ts')
-  const ending = await runLocally(task, input, limitsOf(options), options.executor)
-  process.stdout.write(ending.output.stdout)
-  process.stderr.write(ending.output.stderr)
-  const problem = options.outputDir === undefined ? null : await writeEnding(options.outputDir, name, ending)
-  if (problem !== null) printNote(problem)
-  for (const line of trapLines([ending.trap])) printNote(line)
-  printNote(
-    `${path ?? 'no input (name files with --each, or give one with < FILE)'}: ${ending.fuel} units of fuel`,
-  )
-  process.exitCode = ending.output.exitCode ?? EXIT.failure
+  return { task, limits: limitsFor(task.admission, limits), options }
 }

@@ -1,166 +1,187 @@
 import { createHash } from 'node:crypto'
-import { existsSync, fstatSync, type Stats } from 'node:fs'
-import { glob, readdir, stat } from 'node:fs/promises'
-import { basename, dirname, join, relative, resolve } from 'node:path'
-import type { AskeeError } from '@askee/core'
+import { existsSync, fstatSync, readFileSync, realpathSync, type Stats } from 'node:fs'
+import { basename, dirname, join, resolve, sep } from 'node:path'
 import type { PreparedTask, ProgramFile } from '@askee/wasi'
 import { usageError } from '../../exit.ts'
+import { count } from '../../terminal/count.ts'
+import { printable, printNote } from '../../terminal/output.ts'
 import { cannotRead, readNamedFile } from '../files.ts'
-import { sizeOf } from '../inputs.ts'
+import { entriesOf, expandInputs, statOf } from '../input-files.ts'
+import { assertInputSize, sizeOf } from '../inputs.ts'
+import { SUFFIXES } from './outputs.ts'
 
-/** Stands among the arguments where the input's file is to be named. */
-const PLACE = '{}'
-/** The one task of a program that is given no inputs by name. */
-const ALONE = 'output'
-/** On Windows there is none. */
+/** Absent on Windows. */
 const STANDARD_INPUT = '/dev/stdin'
+const RESULT_PATH = new RegExp(
+  String.raw`(?:${SUFFIXES.map((suffix) => `\\${suffix}`).join('|')})(?:[/\\].*)?$`,
+  's',
+)
 
-/** One task: a file, or nothing. */
-export interface NamedInput {
-  /** Names the results: the file's path from the folder that all inputs have in common. */
-  readonly name: string
+/** The input of one task. */
+export interface InputFile {
+  /** Absolute. Null for the single task of a run that names no inputs. */
   readonly path: string | null
+  /** May be called again: a pipe's content is kept. */
+  readonly read: () => Uint8Array
 }
 
 export interface InputOptions {
   readonly each?: readonly string[]
-  readonly inputDir?: string
+  readonly inputDir?: readonly string[]
   readonly files?: readonly string[]
   readonly outputDir?: string
 }
 
-/** What all tasks of a program have in common. */
-export interface Start {
+/** How each task's program is started. */
+export interface Invocation {
   /** Path of the program. */
   readonly program: string
   readonly args: readonly string[]
-  /** In the folder of each task, beside its input. */
+  /** The text in the arguments that stands for the input's file name. */
+  readonly placeholder: string
+  /** Placed in the folder of each task, beside its input. */
   readonly files: readonly ProgramFile[]
 }
 
-/** The files of `--files`, by their last names. */
-export async function commonFiles({ files: paths = [] }: InputOptions): Promise<ProgramFile[]> {
-  const found: ProgramFile[] = []
-  for (const path of paths) found.push({ path: basename(path), bytes: await readNamedFile(path) })
-  return found
+/** The files of `--files`, by their base names. */
+export async function commonFiles({ files = [] }: InputOptions): Promise<ProgramFile[]> {
+  const found = new Map<string, ProgramFile>()
+  for (const path of new Set((await expandInputs(files)).map((one) => resolve(one)))) {
+    const name = basename(path)
+    if (found.has(name)) throw sameName(name)
+    found.set(name, { path: name, bytes: await readNamedFile(path) })
+  }
+  return [...found.values()]
+}
+
+function sameName(name: string): Error {
+  return usageError(`two files of one task are called ${printable(name)}: rename one`)
 }
 
 /**
- * The files that the command line names, each once, in the order of their names.
- * @throws AskeeError `cli/usage` where there is none
+ * The inputs that the command line names, each once, sorted by path. Folders among them are reported and skipped.
+ * @throws AskeeError `cli/usage` for a name, pattern or folder that gives no input
  */
-export async function findInputs({ each, inputDir, outputDir }: InputOptions): Promise<NamedInput[]> {
+export async function findInputs({ each, inputDir, outputDir }: InputOptions): Promise<InputFile[]> {
   if (each !== undefined && inputDir !== undefined) throw usageError('give --each or --input-dir, not both')
-  if (each === undefined && inputDir === undefined) return [{ name: ALONE, path: redirectedFile() }]
-  const found = inputDir === undefined ? await matches(each ?? []) : await filesIn(inputDir)
-  if (found.length === 0) throw await nothingFound(inputDir ?? '', each ?? [])
-  const named = new Set(found.map((path) => resolve(path)))
-  const paths = [...named].filter((path) => !isResult(path, named, outputDir)).sort()
-  const common = commonFolder(paths)
-  return paths.map((path) => ({ name: relative(common, path), path }))
-}
-
-/** What the shell gives as `< FILE`. A pipe is not read: many programs start this one with a pipe that never ends. */
-function redirectedFile(): string | null {
-  try {
-    return fstatSync(0).isFile() && existsSync(STANDARD_INPUT) ? STANDARD_INPUT : null
-  } catch {
-    return null
+  if (each === undefined && inputDir === undefined) return [standardInput()]
+  const folders: string[] = []
+  const onFolder = (path: string): void => void folders.push(path)
+  const found =
+    each === undefined
+      ? (inputDir ?? []).flatMap((directory) => filesIn(directory, onFolder))
+      : await expandInputs(each, onFolder)
+  if (found.length === 0) {
+    throw usageError(
+      `${printable(folders[0] ?? '')} is a folder: name it with --input-dir, or its files with --each`,
+    )
   }
+  const named = new Set(found.map((path) => resolve(path)))
+  const output = outputDir === undefined ? undefined : realFolder(outputDir)
+  // The same command must not take the results of its earlier run for more inputs.
+  const isResult = (path: string): boolean =>
+    output !== undefined &&
+    RESULT_PATH.test(path) &&
+    named.has(path.replace(RESULT_PATH, '')) &&
+    realFolder(dirname(path)).startsWith(output)
+  reportFolders(folders.filter((path) => realFolder(path) !== output && !isResult(resolve(path))))
+  return [...named]
+    .filter((path) => !isResult(path))
+    .sort()
+    .map((path) => ({ path, read: readerOf(path) }))
 }
 
-/** Whether an earlier run wrote it beside its input: the same command must not take it for another input. */
-function isResult(path: string, inputs: ReadonlySet<string>, outputDir: string | undefined): boolean {
-  const input = path.replace(/\.(out|err)$/, '')
-  return (
-    outputDir !== undefined &&
-    input !== path &&
-    inputs.has(input) &&
-    !relative(resolve(outputDir), path).startsWith('..')
+/** Ends in a separator. */
+function realFolder(path: string): string {
+  return join(existsSync(path) ? realpathSync(path) : resolve(path), sep)
+}
+
+function reportFolders(folders: readonly string[]): void {
+  if (folders.length === 0) return
+  const names = folders.slice(0, 10).map(printable).join(', ') + (folders.length > 10 ? ' …' : '')
+  printNote(
+    `warning: skipped ${count(folders.length, 'folder')}: ${names}. Only files are inputs; --each 'FOLDER/**/*.*' takes the files below a folder.`,
   )
 }
 
-async function nothingFound(inputDir: string, each: readonly string[]): Promise<AskeeError> {
-  if (inputDir !== '') return usageError(`the folder ${inputDir} has no file in it`)
-  for (const path of each)
-    if ((await lookAt(path))?.isDirectory() === true)
-      return usageError(`${path} is a folder: name it with --input-dir, or its files with --each`)
-  return usageError(`no file matches ${each.join(' ')}`)
+/** Hidden files are left out, as in a shell's `*`. */
+function filesIn(directory: string, onFolder: (path: string) => void): string[] {
+  const files: string[] = []
+  for (const name of entriesOf(directory)) {
+    if (name.startsWith('.')) continue
+    const path = join(directory, name)
+    const found = statOf(path)
+    if (found?.isDirectory() === true) onFolder(path)
+    else if (found?.isFile() === false)
+      printNote(`warning: skipped ${printable(path)}: it is not a regular file`)
+    else files.push(path)
+  }
+  if (files.length === 0) throw usageError(`the folder ${printable(directory)} has no file in it`)
+  return files
+}
+
+/** What the shell gives as `< FILE`. A pipe is not read: many programs start this one with a pipe that never ends. */
+function standardInput(): InputFile {
+  let found: Stats | undefined
+  try {
+    found = existsSync(STANDARD_INPUT) ? fstatSync(0) : undefined
+  } catch {
+    // Standard input is closed.
+  }
+  if (found?.isFIFO() === true) {
+    printNote(
+      `warning: standard input is a pipe, and is not read. To use it as the input: --each ${STANDARD_INPUT}`,
+    )
+  }
+  const bytes = found?.isFile() === true ? readerOf(STANDARD_INPUT)() : new Uint8Array()
+  return { path: null, read: () => bytes }
+}
+
+/** Synchronous, because it is several times faster for many small files. */
+function readerOf(path: string): () => Uint8Array {
+  let piped: Uint8Array | undefined
+  return () => {
+    if (piped !== undefined) return piped
+    const isPipe = sizeOf(path) === null || path === STANDARD_INPUT
+    let bytes: Uint8Array
+    try {
+      bytes = readFileSync(path)
+    } catch (error) {
+      throw cannotRead(path, error)
+    }
+    assertInputSize(path, bytes.byteLength)
+    if (isPipe) piped = bytes
+    return bytes
+  }
 }
 
 /**
- * A name that is a file stands for itself, whatever characters it has: the shell may have found it.
- * @throws AskeeError `cli/usage` for a name that is nothing, so that no input is missing unnoticed
+ * Returns the function that builds a task's input. The file is the standard input, or, if the arguments have the
+ * placeholder, a file in the program's folder. A module that is not a WASI program gets the file's bytes.
  */
-async function matches(patterns: readonly string[]): Promise<string[]> {
-  const found: string[] = []
-  for (const pattern of patterns) {
-    const about = await lookAt(pattern)
-    if (about?.isFile() === true) found.push(pattern)
-    else if (about === undefined && !/[*?[{]/.test(pattern)) throw cannotRead(pattern, { code: 'ENOENT' })
-    else for await (const path of glob(pattern)) if (await isInput(path)) found.push(path)
-  }
-  return found
-}
-
-/** Undefined where there is nothing, or a link to nothing. */
-async function lookAt(path: string): Promise<Stats | undefined> {
-  return stat(path).catch(() => undefined)
-}
-
-/** Files, and links to them. Also a link to nothing: reading it says that data is missing. */
-async function isInput(path: string): Promise<boolean> {
-  return (await lookAt(path))?.isFile() !== false
-}
-
-async function filesIn(directory: string): Promise<string[]> {
-  const entries = await readdir(directory, { withFileTypes: true }).catch(() => {
-    throw usageError(`cannot read the folder ${directory}`)
-  })
-  const found: string[] = []
-  for (const entry of entries) {
-    const path = join(directory, entry.name)
-    // Hidden ones are of the system or of other programs, as for the patterns of --each.
-    if (entry.name.startsWith('.')) continue
-    if (entry.isFile() || (entry.isSymbolicLink() && (await isInput(path)))) found.push(path)
-  }
-  return found
-}
-
-function commonFolder(paths: readonly string[]): string {
-  let common = dirname(paths[0] ?? '')
-  while (!paths.every((path) => path.startsWith(common === '/' ? '/' : `${common}/`))) {
-    const above = dirname(common)
-    if (above === common) break
-    common = above
-  }
-  return common
-}
-
-/**
- * What the task is given: the file as standard input, or where `{}` stands among the arguments as a file in the program's folder.
- * A module that is no program for WASI gets the file's bytes.
- */
-export async function inputOf(
-  { path }: NamedInput,
+export async function inputEncoder(
   kind: PreparedTask['kind'],
-  { program, args, files: common }: Start,
-): Promise<Uint8Array> {
-  if (path !== null) await sizeOf(path)
-  const bytes = path === null ? new Uint8Array() : await readNamedFile(path)
-  if (kind === 'task') return bytes
+  { program, args, placeholder, files: common }: Invocation,
+): Promise<(input: InputFile) => Uint8Array> {
+  if (kind === 'task') return ({ read }) => read()
   const { describeInput } = await import('@askee/wasi')
-  const isNamed = args.some((word) => word.includes(PLACE))
-  if (isNamed && path === null)
-    throw usageError('{} stands for an input: name them with --each or --input-dir')
-  const name = basename(path ?? '')
-  const files = isNamed ? [{ path: name, bytes }, ...common] : common
-  const twice = files.find((file, index) => files.findIndex((other) => other.path === file.path) < index)
-  if (twice !== undefined) throw usageError(`two files of one task are called ${twice.path}: rename one`)
-  return describeInput({
-    args: [basename(program, '.wasm'), ...args.map((word) => word.replaceAll(PLACE, name))],
-    files,
-    ...(isNamed ? {} : { stdin: bytes }),
-    seed: createHash('sha256').update(bytes).digest(),
-  })
+  const isNamed = args.some((word) => word.includes(placeholder))
+  const commonNames = new Set(common.map(({ path }) => path))
+  return ({ path, read }) => {
+    const bytes = read()
+    if (isNamed && path === null && bytes.byteLength === 0) {
+      throw usageError(
+        `${placeholder} stands for an input: name them with --each or --input-dir. To pass it on as text, choose another --placeholder`,
+      )
+    }
+    const name = basename(path ?? STANDARD_INPUT)
+    if (isNamed && commonNames.has(name)) throw sameName(name)
+    return describeInput({
+      // `replaceAll` with a string would expand `$$` and `$&` in the name.
+      args: [basename(program, '.wasm'), ...args.map((word) => word.split(placeholder).join(name))],
+      files: isNamed ? [{ path: name, bytes }, ...common] : common,
+      ...(isNamed ? {} : { stdin: bytes }),
+      seed: createHash('sha256').update(bytes).digest(),
+    })
+  }
 }

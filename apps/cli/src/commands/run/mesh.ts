@@ -1,154 +1,218 @@
-import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import type { ControlClient } from '@askee/client'
-import { digestOf, errorCode } from '@askee/core'
-import type { PreparedTask } from '@askee/wasi'
 import { EXIT } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { isFancy, printNote } from '../../terminal/output.ts'
-import { trapLines } from '../../terminal/traps.ts'
-import { assuranceOf, readChecker, requestOf } from '../campaign-options.ts'
-import { type Sendable, sendBlocks } from '../inputs.ts'
-import type { InvitedWork } from '../invited-work.ts'
+import { printable, printNote, printNoteText, printText } from '../../terminal/output.ts'
+import { memoryAdvice, trapLines } from '../../terminal/traps.ts'
+import { expandInputs } from '../input-files.ts'
+import { assertStorage, INLINE_BYTES, SMALL_BYTES } from '../inputs.ts'
 import { reasonLines } from '../results.ts'
-import { waitTelling } from '../waiting.ts'
-import { Collector, type Wanted } from './collect.ts'
+import {
+  awaitedOf,
+  type CampaignPlan,
+  MAX_TASKS,
+  reportOtherCampaigns,
+  sendCampaign,
+} from '../send-campaign.ts'
+import { waitReporting } from '../waiting.ts'
+import { Collector } from './collect.ts'
 import type { RunOptions } from './index.ts'
-import { inputOf, type NamedInput, type Start } from './inputs.ts'
-import { RunRecord } from './record.ts'
+import type { InputFile, Invocation } from './inputs.ts'
+import { hasOutput, markFailed } from './outputs.ts'
+import { type Entry, RunRecord } from './record.ts'
 import { throughRestarts } from './restarts.ts'
+import { hasOtherLimits, type RunTask, readTasks, reserveResults, touchResults } from './tasks.ts'
 
-export interface MeshRun {
-  readonly start: Start
-  readonly task: PreparedTask
-  readonly inputs: readonly NamedInput[]
-  readonly work: InvitedWork
+export interface RunPlan extends CampaignPlan {
+  readonly options: RunOptions
 }
 
-/** Sends what was not sent yet, and waits for all: campaigns of an earlier run of the same command go on. */
-export async function runOnMesh(client: ControlClient, run: MeshRun, options: RunOptions): Promise<void> {
-  const record = await RunRecord.open(options.outputDir)
-  const module = digestOf(run.task.module)
-  const checker = await readChecker(options)
-  const check = checker && digestOf(checker)
-  const wanted: (Wanted & Sendable)[] = []
-  for (const input of run.inputs) {
-    const read = () => inputOf(input, run.task.kind, run.start)
-    const bytes = await read()
-    const digest = digestOf(bytes)
-    const { fuel, outputKb, memoryMb, f, engines, assurance } = options
-    const more = [check, options.prove].filter((part) => part !== undefined)
-    const parts = [run.task.source, digest, fuel, outputKb, memoryMb, f, engines, assurance, ...more]
-    const key = createHash('sha256').update(parts.join()).digest('hex')
-    const content = async function* () {
-      yield await read()
-    }
-    wanted.push({ name: input.name, key, digest, length: bytes.byteLength, content })
-  }
-  const collector = new Collector(wanted, run.task.kind, options.outputDir, record)
-  const campaigns = await campaignsUnderWay(client, wanted, record, collector)
-  const unsent = wanted.filter(({ name, key }) => {
-    const sent = record.get(name, key)
-    return sent === undefined || (sent.failure === undefined && !campaigns.has(sent.campaign))
-  })
-  if (unsent.length > 0) {
-    await record.makeRoom(unsent.map(({ name }) => name))
-    // Where no result can be written, nothing is asked for.
-    await record.save()
-    // One after the other: each is in memory as a whole.
-    await (isFancy(process.stderr) ? sendCounting(client, unsent) : sendBlocks(client, unsent, 1))
-    await client.putBlock(run.task.module)
-    const inputs = unsent.map(({ digest }) => digest)
-    if (checker !== undefined) await client.putBlock(checker)
-    const request = requestOf(module, inputs, run.work, options, run.task.admission)
-    const { id } = await client.submit({ ...request, ...(check !== undefined && { check }) })
-    printNote(`campaign ${id}: ${count(inputs.length, 'task')}, f = ${options.f}`)
-    unsent.forEach(({ name, key }, index) => {
-      record.set(name, { key, campaign: id, index })
-    })
-    await record.save()
-    campaigns.add(id)
-  }
-  if (unsent.length < wanted.length) {
-    printNote(`${wanted.length - unsent.length} of ${count(wanted.length, 'task')} were sent before`)
-  }
-  for (const id of campaigns)
-    await throughRestarts(client, () => waitFor(client, id, collector, run.work, options))
-  if (options.outputDir === undefined) {
-    for (const { name } of wanted) {
-      process.stdout.write(collector.endings.get(name)?.output.stdout ?? '')
-      process.stderr.write(collector.endings.get(name)?.output.stderr ?? '')
-    }
-  }
-  conclude(wanted, record, options)
-}
-
-/** Shows how many were sent: ten thousand take minutes. */
-async function sendCounting(client: ControlClient, inputs: readonly Sendable[]): Promise<void> {
-  const counted = inputs.map((input, index) => ({
-    ...input,
-    content: () => {
-      process.stderr.write(`\r${index} of ${count(inputs.length, 'input')} sent\x1b[K`)
-      return input.content()
-    },
-  }))
-  await sendBlocks(client, counted, 1).finally(() => process.stderr.write('\r\x1b[K'))
-}
-
-/** Takes what earlier campaigns have brought since, and returns those that still run. */
-async function campaignsUnderWay(
+/** Sends the tasks that have no result and are not running yet, and waits for all. */
+export async function runOnMesh(
   client: ControlClient,
-  wanted: readonly Wanted[],
-  record: RunRecord,
-  collector: Collector,
-): Promise<Set<string>> {
-  const open = wanted
-    .map(({ name, key }) => record.get(name, key))
-    .filter((sent) => sent?.failure === undefined)
-  const running = new Set<string>()
-  for (const id of new Set(open.map((sent) => sent?.campaign))) {
-    if (id === undefined) continue
-    const campaign = await client.overview(id).catch((error: unknown) => {
-      // It was sent by another agent, or forgotten.
-      if (errorCode(error) === 'compute/unknown-campaign') return undefined
-      throw error
-    })
-    if (campaign?.state === 'running') running.add(id)
-    else if (campaign !== undefined) await collector.follow(client, id)
-  }
-  return running
-}
-
-async function waitFor(
-  client: ControlClient,
-  id: string,
-  collector: Collector,
-  { purpose }: InvitedWork,
-  options: RunOptions,
+  plan: RunPlan,
+  invocation: Invocation,
+  files: readonly InputFile[],
 ): Promise<void> {
-  const { f, engines, outputDir } = options
-  const { tasks } = await client.overview(id)
-  const again =
-    outputDir === undefined
-      ? ', but only this command receives its results: --output-dir would keep them'
-      : ', and the same command resumes it'
-  const isProven = options.prove !== undefined
-  const assurance = assuranceOf(options)
-  const awaited = { id, purpose, tasks: tasks.length, f, engines, assurance, isProven, again }
-  await waitTelling(client, awaited, () => collector.follow(client, id))
-  for (const line of reasonLines((await client.overview(id)).tasks)) printNote(line.trim())
+  const { outputDir, check, files: common = [] } = plan.options
+  const record = new RunRecord(outputDir)
+  const tasks = await readTasks(files, invocation, plan, record, outputDir)
+  const run = new MeshRun(client, plan, record, tasks)
+  await run.resume()
+  await run.send()
+  await run.wait()
+  if (outputDir !== undefined) {
+    touchResults(
+      tasks,
+      [invocation.program, ...(await expandInputs(common)), ...(check ? [check] : [])],
+      outputDir,
+    )
+  }
+  run.conclude()
 }
 
-function conclude(wanted: readonly Wanted[], record: RunRecord, { outputDir }: RunOptions): void {
-  const ended = wanted.map(({ name, key }) => ({ name, failure: record.get(name, key)?.failure }))
-  const failed = ended.filter(({ failure }) => typeof failure === 'string')
-  const undecided = ended.filter(({ failure }) => failure === undefined)
-  for (const { name, failure } of failed.slice(0, 10)) printNote(`${name}: ${failure}`)
-  if (failed.length > 10) printNote(`… and ${failed.length - 10} more that failed`)
-  for (const line of trapLines(failed.map(({ failure }) => failure ?? null))) printNote(line)
-  const where = outputDir === undefined ? '' : ` in ${outputDir}`
-  const counts = [`${ended.length - undecided.length} of ${count(ended.length, 'result')}${where}`]
-  if (failed.length > 0) counts.push(`${failed.length} of them from a failed program`)
-  if (undecided.length > 0) counts.push('the same command retries the others')
-  printNote(counts.join('; '))
-  if (failed.length + undecided.length > 0) process.exitCode = EXIT.failure
+/** The steps of one `askee run`. */
+class MeshRun {
+  readonly #client: ControlClient
+  readonly #plan: RunPlan
+  readonly #record: RunRecord
+  readonly #tasks: readonly RunTask[]
+  readonly #collector: Collector
+  /** For each running campaign, the names of the awaited results by task index. */
+  readonly #awaited = new Map<string, Map<number, string>>()
+  /** Campaigns that have tasks which this run sends again. */
+  readonly #replaced = new Set<string>()
+  #unsent: RunTask[] = []
+
+  constructor(client: ControlClient, plan: RunPlan, record: RunRecord, tasks: readonly RunTask[]) {
+    this.#client = client
+    this.#plan = plan
+    this.#record = record
+    this.#tasks = tasks
+    this.#collector = new Collector(plan.task.kind, plan.options.outputDir, record)
+  }
+
+  /** Collects what earlier runs' campaigns have finished since, and finds the tasks that must be sent. */
+  async resume(): Promise<void> {
+    const { outputDir } = this.#plan.options
+    if (outputDir !== undefined)
+      this.#record.save(this.#tasks.flatMap((task) => this.#repaired(task, outputDir)))
+    const states = new Map((await this.#client.campaigns()).map(({ id, state }) => [id, state]))
+    for (const task of this.#tasks) {
+      const entry = this.#entryOf(task)
+      if (entry === undefined || entry.failure !== undefined) continue
+      const state = states.get(entry.campaign)
+      if (state === undefined || (state === 'running' && hasOtherLimits(entry, this.#plan))) continue
+      const names = this.#awaited.get(entry.campaign) ?? new Map<number, string>()
+      this.#awaited.set(entry.campaign, names.set(entry.index, task.name))
+    }
+    for (const [id, names] of this.#awaited) {
+      if (states.get(id) === 'running') continue
+      await this.#collector.follow(this.#client, id, names)
+      this.#awaited.delete(id)
+    }
+    this.#unsent = this.#tasks.filter((task) => {
+      const entry = this.#entryOf(task)
+      if (entry?.failure === undefined)
+        return this.#awaited.get(entry?.campaign ?? '')?.has(entry?.index ?? 0) !== true
+      return entry.failure !== null && hasOtherLimits(entry, this.#plan)
+    })
+    for (const { name } of this.#unsent) {
+      const entry = this.#record.entries.get(name)
+      if (entry !== undefined && entry.failure === undefined) this.#replaced.add(entry.campaign)
+    }
+  }
+
+  /** The task's entry, if it must change to match the folder. */
+  #repaired(task: RunTask, outputDir: string): [string, Entry][] {
+    const { name, source } = task
+    const entry = this.#entryOf(task)
+    if (entry === undefined) return []
+    const { failure, ...unfinished } = entry
+    const hasResult = existsSync(join(outputDir, `${name}.out`))
+    // Earlier versions stored the output of a failed task like a result.
+    if (typeof failure === 'string' && hasResult) markFailed(outputDir, name)
+    // A deleted result is fetched again.
+    if (failure !== undefined && !hasOutput(outputDir, name)) return [[name, { ...unfinished, source }]]
+    return entry.source === source ? [] : [[name, { ...entry, source }]]
+  }
+
+  async send(): Promise<void> {
+    const { limits, options } = this.#plan
+    const { memoryBytes, outputBytes, wallTime } = limits
+    const recorded = { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime }
+    await assertStorage(
+      this.#client,
+      this.#unsent.filter(({ length }) => length > SMALL_BYTES),
+    )
+    reserveResults(this.#unsent, this.#record, options.outputDir)
+    for (const batch of batchesOf(this.#unsent)) {
+      const campaign = await sendCampaign(this.#client, this.#plan, batch)
+      this.#record.save(
+        batch.map(({ name, source, key }, index) => [
+          name,
+          { source, key, campaign, index, limits: recorded },
+        ]),
+      )
+      this.#awaited.set(campaign, new Map(batch.map(({ name }, index) => [index, name])))
+      printNote(`campaign ${campaign}: ${count(batch.length, 'task')}, f = ${options.f}`)
+    }
+    const before = this.#tasks.length - this.#unsent.length
+    if (before > 0) printNote(`${before} of ${count(this.#tasks.length, 'task')} were sent before`)
+    await reportOtherCampaigns(this.#client, new Set(this.#awaited.keys()), this.#replaced)
+  }
+
+  async wait(): Promise<void> {
+    if (this.#awaited.size === 0) return
+    const client = this.#client
+    const again =
+      this.#plan.options.outputDir === undefined
+        ? ', but only this command receives its results: --output-dir would keep them'
+        : ', and the same command resumes it'
+    const awaited = { ...awaitedOf([...this.#awaited.keys()], this.#plan), again }
+    const followAll = async (): Promise<void> => {
+      await Promise.all([...this.#awaited].map(([id, names]) => this.#collector.follow(client, id, names)))
+    }
+    await throughRestarts(client, () => waitReporting(client, awaited, followAll))
+    for (const [id, names] of this.#awaited) {
+      if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
+      const own = (await client.overview(id)).tasks.filter(({ index }) => names.has(index))
+      const nameOf = (index: number): string => printable(names.get(index) ?? '')
+      for (const line of reasonLines(own, awaited.context, nameOf)) printNote(line.trim())
+    }
+  }
+
+  /** Prints the outputs that no folder took, the failures and a summary, and sets the exit code. */
+  conclude(): void {
+    const { limits, work, options } = this.#plan
+    const { endings, outOfFuelAfter, lackedMemory } = this.#collector
+    for (const { name } of this.#tasks) {
+      const output = endings.get(name)?.output
+      if (output === undefined) continue
+      printText(output.stdout)
+      printNoteText(output.stderr)
+    }
+    const ended = this.#tasks.map((task) => ({ name: task.name, failure: this.#entryOf(task)?.failure }))
+    const failed = ended.filter(({ failure }) => typeof failure === 'string')
+    const undecided = ended.filter(({ failure }) => failure === undefined).length
+    for (const { name, failure } of failed.slice(0, 10)) printNote(`${printable(name)}: ${failure}`)
+    if (failed.length > 10) printNote(`… and ${failed.length - 10} more that failed`)
+    const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
+    for (const line of trapLines(
+      failed.map(({ failure }) => failure ?? null),
+      context,
+    ))
+      printNote(line)
+    if (lackedMemory) printNote(`The program reports a lack of memory. ${memoryAdvice(context)}`)
+    const where = options.outputDir === undefined ? '' : ` in ${printable(options.outputDir)}`
+    const counts = [`${ended.length - undecided - failed.length} of ${count(ended.length, 'result')}${where}`]
+    if (failed.length > 0) counts.push(`${failed.length} failed${where && ' (see NAME.err and NAME.failed)'}`)
+    if (undecided > 0) counts.push('the same command retries the others')
+    printNote(counts.join('; '))
+    if (failed.length + undecided > 0) process.exitCode = EXIT.failure
+  }
+
+  /** Undefined if the result name has no entry, or that of another program, argument or input. */
+  #entryOf(task: RunTask): Entry | undefined {
+    const entry = this.#record.entries.get(task.name)
+    return entry !== undefined && task.isTaskOf(entry) ? entry : undefined
+  }
+}
+
+/** Splits tasks into campaigns, so that each has an allowed size and all its small inputs fit into its request. */
+function batchesOf(tasks: readonly RunTask[]): RunTask[][] {
+  const batches: RunTask[][] = []
+  let room = 0
+  for (const task of tasks) {
+    const inline = task.length <= SMALL_BYTES ? task.length : 0
+    const last = batches.at(-1)
+    if (last !== undefined && last.length < MAX_TASKS && inline <= room) last.push(task)
+    else {
+      batches.push([task])
+      room = INLINE_BYTES
+    }
+    room -= inline
+  }
+  return batches
 }

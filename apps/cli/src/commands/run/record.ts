@@ -1,96 +1,109 @@
-import { existsSync } from 'node:fs'
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readSync } from 'node:fs'
 import { join } from 'node:path'
+import { hindranceText } from '@askee/core'
 import { z } from 'zod'
 import { usageError } from '../../exit.ts'
 import { printable } from '../../terminal/output.ts'
+import { statOf } from '../input-files.ts'
 
-/** In the output folder: what was sent, so that the same command goes on where it was stopped. */
-const FILE = '.askee-run.json'
-/** What comes after the name of an input (`writeEnding`). */
-const ENDINGS = ['.out', '.err', '.files']
+/** One JSON object a line; the last line of a name counts. Appending is linear, and safe for commands that run at once. */
+const LOG = '.askee-run.jsonl'
+/** Earlier versions wrote all entries as one object. It is read first, and never changed. */
+const LEGACY_FILE = '.askee-run.json'
 
-const sentSchema = z.object({
+const entrySchema = z.object({
+  /** The input's path, relative to the output folder. Earlier versions did not record it. */
+  source: z.string().optional(),
   /** Digest of everything that the result follows from. */
   key: z.string(),
+  /** Empty until the task is sent. */
   campaign: z.string(),
-  /** Of the task in its campaign. */
+  /** The task's index in its campaign. */
   index: z.number().int().nonnegative(),
-  /** Once the result is written: why the program failed, or null. */
+  /** The limits that it was sent with. Earlier versions made them part of the key. */
+  limits: z
+    .object({ fuel: z.number(), memoryBytes: z.number(), outputBytes: z.number(), wallTime: z.number() })
+    .optional(),
+  /** Set once the result is written: why the program failed, or null. */
   failure: z.string().nullable().optional(),
 })
-const recordSchema = z.record(z.string(), sentSchema)
+const lineSchema = z.tuple([z.string(), entrySchema])
 
-/** One task that was sent. */
-export type Sent = z.output<typeof sentSchema>
+/** The task that owns a result name. */
+export type Entry = z.output<typeof entrySchema>
 
-/** Tasks by the names of their inputs, on disk where there is an output folder. */
+/** Tasks by result name, so that the same command resumes. Stored in the output folder, if there is one. */
 export class RunRecord {
-  readonly #directory: string | undefined
-  readonly #tasks: Map<string, Sent>
-
-  private constructor(directory: string | undefined, tasks: Map<string, Sent>) {
-    this.#directory = directory
-    this.#tasks = tasks
-  }
-
-  /** What an earlier run left in the folder; empty when there was none, or its record is damaged. */
-  static async open(directory: string | undefined): Promise<RunRecord> {
-    if (directory === undefined) return new RunRecord(directory, new Map())
-    const text = await readFile(join(directory, FILE), 'utf8').catch(() => '{}')
-    const record = new RunRecord(directory, new Map(Object.entries(parsed(text))))
-    // Results that were deleted are fetched again.
-    for (const [name, { failure, ...sent }] of record.#tasks) {
-      if (failure !== undefined && !existsSync(join(directory, `${name}.out`))) record.set(name, sent)
-    }
-    return record
-  }
-
-  /** The task of an input, unless it was another one: another program, argument, limit or content. */
-  get(name: string, key: string): Sent | undefined {
-    const sent = this.#tasks.get(name)
-    return sent?.key === key ? sent : undefined
-  }
-
-  set(name: string, sent: Sent): void {
-    this.#tasks.set(name, sent)
-  }
+  readonly #log: string | undefined
+  readonly #entries = new Map<string, Entry>()
+  #bytesRead = 0
 
   /**
-   * Removes what earlier tasks of these inputs left, so that nothing of them stays beside what comes now.
-   * @throws AskeeError `cli/usage` where a file would make way that no run has written; then nothing has changed
+   * Creates the folder, and reads what earlier runs recorded. Damaged entries are left out.
+   * @throws AskeeError `cli/usage` if the folder cannot be written
    */
-  async makeRoom(names: readonly string[]): Promise<void> {
-    const directory = this.#directory
+  constructor(directory: string | undefined) {
     if (directory === undefined) return
-    const there = names.flatMap((name) =>
-      ENDINGS.map((ending) => ({ name, path: join(directory, name + ending) })).filter(({ path }) =>
-        existsSync(path),
-      ),
-    )
-    const foreign = there.find(({ name }) => !this.#tasks.has(name))
-    if (foreign !== undefined) {
-      throw usageError(
-        `${printable(foreign.path)} already exists, and askee run did not write it: name another --output-dir. Nothing was sent or changed.`,
-      )
+    this.#log = join(directory, LOG)
+    try {
+      mkdirSync(directory, { recursive: true })
+      appendFileSync(this.#log, '')
+    } catch (error) {
+      throw usageError(`results cannot be written to ${printable(directory)}: ${hindranceText(error)}`)
     }
-    for (const { path } of there) await rm(path, { recursive: true })
+    const legacy = join(directory, LEGACY_FILE)
+    if (existsSync(legacy))
+      for (const pair of Object.entries(parseJson(readFileSync(legacy, 'utf8')) ?? {})) this.#load(pair)
+    this.refresh()
   }
 
-  /** Whole or not at all. */
-  async save(): Promise<void> {
-    if (this.#directory === undefined) return
-    await mkdir(this.#directory, { recursive: true })
-    const path = join(this.#directory, FILE)
-    await writeFile(`${path}.tmp`, JSON.stringify(Object.fromEntries(this.#tasks)))
-    await rename(`${path}.tmp`, path)
+  get entries(): ReadonlyMap<string, Entry> {
+    return this.#entries
+  }
+
+  /** Records the entries in one write. */
+  save(entries: readonly (readonly [name: string, entry: Entry])[]): void {
+    if (entries.length === 0) return
+    if (this.#log === undefined) {
+      for (const [name, entry] of entries) this.#entries.set(name, entry)
+      return
+    }
+    // The first line break ends a line that a crash or a full disk cut short.
+    appendFileSync(this.#log, `\n${entries.map((pair) => `${JSON.stringify(pair)}\n`).join('')}`)
+    this.refresh()
+  }
+
+  /** Reads what was appended since the last call, by this command or another one. */
+  refresh(): void {
+    if (this.#log === undefined) return
+    const added = (statOf(this.#log)?.size ?? 0) - this.#bytesRead
+    if (added <= 0) return
+    const bytes = Buffer.alloc(added)
+    const file = openSync(this.#log, 'r')
+    try {
+      readSync(file, bytes, 0, added, this.#bytesRead)
+    } finally {
+      closeSync(file)
+    }
+    let start = 0
+    for (let end = bytes.indexOf('\n'); end !== -1; end = bytes.indexOf('\n', start)) {
+      if (end > start) this.#load(parseJson(bytes.toString('utf8', start, end)))
+      start = end + 1
+    }
+    this.#bytesRead += start
+  }
+
+  #load(pair: unknown): void {
+    const { data } = lineSchema.safeParse(pair)
+    // A name leads to files that are replaced, so it must stay inside the folder.
+    if (data !== undefined && !data[0].split(/[/\\]/).includes('..')) this.#entries.set(...data)
   }
 }
 
-function parsed(text: string): z.output<typeof recordSchema> {
+function parseJson(text: string): unknown {
   try {
-    return recordSchema.parse(JSON.parse(text))
+    return JSON.parse(text)
   } catch {
-    return {}
+    return undefined
   }
 }

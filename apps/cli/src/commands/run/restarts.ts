@@ -1,16 +1,17 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ControlClient } from '@askee/client'
 import { errorCode } from '@askee/core'
+import { asTyped } from '../../terminal/hints.ts'
 import { printNote } from '../../terminal/output.ts'
 
-/** Longer than an upgrade or a start of the machine's services takes. */
-const PATIENCE_MS = 300_000
-const LOOK_AGAIN_MS = 500
+/** Longer than an upgrade or a reboot takes. */
+const RESTART_TIMEOUT_MS = 300_000
+const POLL_MS = 500
 const GONE = ['client/cut', 'client/unreachable']
 
 /**
- * Goes on with `follow` when the agent was started again: it has kept its campaigns.
- * @throws AskeeError `client/unreachable` when it stays away
+ * Calls `follow` again after each restart of the agent, which keeps its campaigns.
+ * @throws AskeeError `client/unreachable` if the agent does not come back
  */
 export async function throughRestarts(
   client: Pick<ControlClient, 'status'>,
@@ -22,7 +23,9 @@ export async function throughRestarts(
     } catch (error) {
       if (!GONE.includes(errorCode(error) ?? '')) throw error
       printNote(
-        'The agent has stopped. This command continues if you restart it within five minutes: askee agent',
+        asTyped(
+          'The agent has stopped. This command continues if you restart it within five minutes: askee agent',
+        ),
       )
       await untilBack(client)
     }
@@ -30,14 +33,14 @@ export async function throughRestarts(
 }
 
 async function untilBack(client: Pick<ControlClient, 'status'>): Promise<void> {
-  const end = performance.now() + PATIENCE_MS
+  const end = performance.now() + RESTART_TIMEOUT_MS
   for (;;) {
     try {
       await client.status()
       return
     } catch (error) {
       if (!GONE.includes(errorCode(error) ?? '') || performance.now() > end) throw error
-      await pause(LOOK_AGAIN_MS)
+      await pause(POLL_MS)
     }
   }
 }

@@ -1,0 +1,50 @@
+import { randomUUID } from 'node:crypto'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** How a file system treats names. */
+export interface NameRules {
+  readonly ignoresCase: boolean
+  /** Whether composed and decomposed spellings of a letter such as é name the same file. */
+  readonly normalizesUnicode: boolean
+  /** Whether it has the reserved characters and names of Windows, as FAT, exFAT, NTFS and SMB shares do. */
+  readonly hasReservedNames: boolean
+}
+
+/** Finds the rules by trying them: they depend on the disk and the folder, not on the operating system. */
+export function probeNameRules(directory: string): NameRules {
+  const stem = join(directory, `.askee-probe-${randomUUID()}`)
+  const finds = (written: string, read: string): boolean => {
+    try {
+      writeFileSync(stem + written, '')
+    } catch {
+      return false
+    }
+    const isFound = existsSync(stem + read)
+    rmSync(stem + written)
+    return isFound
+  }
+  return {
+    ignoresCase: finds('A', 'a'),
+    normalizesUnicode: finds('\u00e9', 'e\u0301'),
+    hasReservedNames: !finds('?', '?'),
+  }
+}
+
+/** Equal for two names that the file system takes for the same. */
+export function foldName(name: string, { ignoresCase, normalizesUnicode }: NameRules): string {
+  const cased = ignoresCase ? name.toUpperCase().toLowerCase() : name
+  return normalizesUnicode ? cased.normalize('NFC') : cased
+}
+
+/** Characters that Windows refuses, a final dot or space, and the first letter of a device name such as `aux.txt`. */
+const RESERVED = /[<>:"\\|?*\p{Cc}]|[. ]$|^(?=(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$))./giu
+
+/** One path segment with everything that the file system refuses written as `%3A`. */
+export function escapeReserved(segment: string, { hasReservedNames }: NameRules): string {
+  if (!hasReservedNames) return segment
+  return segment.replace(
+    RESERVED,
+    (found) => `%${found.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
+  )
+}

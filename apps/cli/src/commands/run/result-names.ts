@@ -1,0 +1,191 @@
+import { createHash } from 'node:crypto'
+import { basename, dirname, join, relative, resolve, sep } from 'node:path'
+import { statOf } from '../input-files.ts'
+import { escapeReserved, foldName, type NameRules } from './file-system.ts'
+import { hasOutput, SUFFIXES } from './outputs.ts'
+import type { Entry } from './record.ts'
+
+/** File systems allow 255 bytes; the rest is for the suffix. */
+const MAX_SEGMENT_BYTES = 255 - Math.max(...SUFFIXES.map((suffix) => suffix.length))
+
+export interface UnnamedInput {
+  /** Absolute. */
+  readonly path: string
+  /** Whether the entry is for the same program, arguments and content. */
+  readonly isTaskOf: (entry: Entry) => boolean
+}
+
+export interface ResultName {
+  readonly name: string
+  /** Set if the usual name belongs to another input, or is one that the file system refuses. */
+  readonly insteadOf?: string
+}
+
+/**
+ * Names the results of inputs in an output folder, in the order of `inputs`.
+ *
+ * An input keeps the name that it has in the folder, whichever other inputs a run has. A new input is named like its
+ * neighbours in the folder, or else by its path below the folder that all inputs share. No two inputs get names that
+ * the file system takes for the same.
+ * @param directory the real path of the output folder
+ */
+export function nameResults(
+  inputs: readonly UnnamedInput[],
+  directory: string,
+  entries: ReadonlyMap<string, Entry>,
+  rules: NameRules,
+): ResultName[] {
+  const table = new NameTable(directory, entries, rules)
+  const common = commonFolder(inputs.map(({ path }) => path))
+  const names = inputs.map(({ path }) => table.recorded(path))
+  const fill = (find: (input: UnnamedInput) => ResultName | undefined): void => {
+    for (const [i, input] of inputs.entries()) names[i] ??= find(input)
+  }
+  // The same file under another path, or the same task after its file was moved.
+  fill(({ path, isTaskOf }) =>
+    table.adopt(path, (entry, source) => {
+      const [old, now] = [source && statOf(source), statOf(path)]
+      return old ? old.ino === now?.ino && old.dev === now.dev : isTaskOf(entry)
+    }),
+  )
+  // Earlier versions recorded no path: the longest matching name is the best evidence.
+  fill(({ path }) => table.adopt(path, (_, source) => source === undefined))
+  fill(({ path }) => table.create(path, common))
+  return names as ResultName[]
+}
+
+/** The deepest folder that contains all of the absolute paths. */
+export function commonFolder(paths: readonly string[]): string {
+  let common = dirname(paths[0] ?? '')
+  for (const path of paths)
+    while (!path.startsWith(join(common, sep)) && dirname(common) !== common) common = dirname(common)
+  return common
+}
+
+/** The names that are in use in an output folder. */
+class NameTable {
+  readonly #rules: NameRules
+  /** By folded name: entries that no input of this run has taken yet. */
+  readonly #unclaimed = new Map<string, { name: string; entry: Entry; source: string | undefined }>()
+  readonly #bySource = new Map<string, string>()
+  /** Folded paths in the output folder: of results, and of the folders above them. */
+  readonly #results = new Set<string>()
+  readonly #folders = new Set<string>()
+  /** For a folder of inputs, the folder that their names start from. */
+  readonly #bases = new Map<string, string>()
+  /** The bases whose subfolders the output folder mirrors. */
+  readonly #trees = new Set<string>()
+
+  constructor(directory: string, entries: ReadonlyMap<string, Entry>, rules: NameRules) {
+    this.#rules = rules
+    for (const [name, entry] of entries) {
+      const source = entry.source === undefined ? undefined : resolve(directory, entry.source)
+      this.#unclaimed.set(this.#fold(name), { name, entry, source })
+      // Deleting a result frees its name.
+      if (entry.failure === undefined || hasOutput(directory, name)) this.#reserve(name)
+      if (source === undefined) continue
+      this.#bySource.set(source, name)
+      if (!source.endsWith(sep + name)) continue
+      const base = dirname(`${source.slice(0, -name.length)}x`)
+      this.#bases.set(dirname(source), base)
+      if (name.includes(sep)) this.#trees.add(base)
+    }
+  }
+
+  recorded(path: string): ResultName | undefined {
+    const name = this.#bySource.get(path)
+    return name === undefined ? undefined : this.#claim(name)
+  }
+
+  /** Takes over the entry with the longest name that the path ends in and that `isSame` accepts. */
+  adopt(path: string, isSame: (entry: Entry, source: string | undefined) => boolean): ResultName | undefined {
+    if (this.#unclaimed.size === 0) return undefined
+    for (const tail of tailsOf(path).reverse()) {
+      const found =
+        this.#unclaimed.get(this.#fold(tail)) ?? this.#unclaimed.get(this.#fold(this.#legal(tail)))
+      if (found !== undefined && isSame(found.entry, found.source)) return this.#claim(found.name)
+    }
+    return undefined
+  }
+
+  create(path: string, common: string): ResultName {
+    const usual = relative(this.#baseOf(path) ?? common, path)
+    const name = this.#legal(usual)
+    if (this.#isFree(name)) return { ...this.#claim(name), ...(name !== usual && { insteadOf: usual }) }
+    // One more folder of its path tells it from a namesake elsewhere; a digest tells it from any other.
+    const longer = tailsOf(path).find((tail) => tail.length > usual.length)
+    const other = [longer && this.#legal(longer)].find(
+      (one) => one && !usual.includes(sep) && this.#isFree(one),
+    )
+    return {
+      ...this.#claim(other ?? this.#legal(`${basename(path)}~${shortDigest(path)}`)),
+      insteadOf: usual,
+    }
+  }
+
+  #baseOf(path: string): string | undefined {
+    const base = this.#bases.get(dirname(path))
+    if (base !== undefined) return base
+    for (let folder = dirname(path); folder !== dirname(folder); folder = dirname(folder))
+      if (this.#trees.has(folder)) return folder
+    return undefined
+  }
+
+  #claim(name: string): ResultName {
+    this.#unclaimed.delete(this.#fold(name))
+    this.#reserve(name)
+    return { name }
+  }
+
+  #reserve(name: string): void {
+    const folded = this.#fold(name)
+    for (const suffix of SUFFIXES) this.#results.add(folded + suffix)
+    for (const folder of foldersOf(folded)) this.#folders.add(folder)
+  }
+
+  #isFree(name: string): boolean {
+    const folded = this.#fold(name)
+    return (
+      SUFFIXES.every(
+        (suffix) => !this.#results.has(folded + suffix) && !this.#folders.has(folded + suffix),
+      ) && foldersOf(folded).every((folder) => !this.#results.has(folder))
+    )
+  }
+
+  #fold(name: string): string {
+    return foldName(name, this.#rules)
+  }
+
+  #legal(name: string): string {
+    return name
+      .split(sep)
+      .map((segment) => shorten(escapeReserved(segment, this.#rules)))
+      .join(sep)
+  }
+}
+
+/** For `/a/b/c`: `c`, `b/c`, `a/b/c`. */
+function tailsOf(path: string): string[] {
+  const segments = path.split(sep).slice(1)
+  return segments.map((_, i) => segments.slice(-1 - i).join(sep))
+}
+
+/** For `a/b/c`: `a`, `a/b`. */
+function foldersOf(name: string): string[] {
+  const segments = name.split(sep)
+  return segments.slice(1).map((_, i) => segments.slice(0, i + 1).join(sep))
+}
+
+function shorten(segment: string): string {
+  const bytes = Buffer.from(segment)
+  if (bytes.byteLength <= MAX_SEGMENT_BYTES) return segment
+  const digest = `~${shortDigest(segment)}`
+  // Streaming leaves out a character that the cut splits.
+  return (
+    new TextDecoder().decode(bytes.subarray(0, MAX_SEGMENT_BYTES - digest.length), { stream: true }) + digest
+  )
+}
+
+function shortDigest(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 12)
+}

@@ -1,0 +1,166 @@
+import { createHash } from 'node:crypto'
+import { existsSync, realpathSync, utimesSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import { digestOf, systemClock } from '@askee/core'
+import { usageError } from '../../exit.ts'
+import { count } from '../../terminal/count.ts'
+import { printable, printNote } from '../../terminal/output.ts'
+import { withProgress } from '../../terminal/progress-line.ts'
+import { statOf } from '../input-files.ts'
+import { changedError, INLINE_BYTES, type Input, SMALL_BYTES } from '../inputs.ts'
+import { FIXED_DEFAULTS, requestedOf } from '../limits.ts'
+import type { CampaignPlan } from '../send-campaign.ts'
+import { probeNameRules } from './file-system.ts'
+import { type InputFile, type Invocation, inputEncoder } from './inputs.ts'
+import { outputPaths, removeOutput } from './outputs.ts'
+import type { Entry, RunRecord } from './record.ts'
+import { commonFolder, nameResults } from './result-names.ts'
+
+/** The result name of a run that names no inputs. */
+const UNNAMED = 'output'
+
+/** One task of a run. */
+export interface RunTask extends Input {
+  readonly path: string | null
+  readonly name: string
+  /** See {@link Entry}. */
+  readonly source: string
+  readonly key: string
+  /** Whether the entry is for the same program, arguments, input and assurance. */
+  readonly isTaskOf: (entry: Entry) => boolean
+}
+
+/** Reads every input, and names its result. */
+export async function readTasks(
+  files: readonly InputFile[],
+  invocation: Invocation,
+  plan: Pick<CampaignPlan, 'task' | 'checker' | 'options'>,
+  record: RunRecord,
+  outputDir: string | undefined,
+): Promise<RunTask[]> {
+  const encode = await inputEncoder(plan.task.kind, invocation)
+  const keysOf = keyMaker(plan)
+  let kept = 0
+  const tasks = await withProgress(async (progress) =>
+    files.map((file, i) => {
+      progress.update(() => `${i} of ${count(files.length, 'input')} read`)
+      const bytes = encode(file)
+      const [digest, length] = [digestOf(bytes), bytes.byteLength]
+      const readAgain = async function* (): AsyncGenerator<Uint8Array> {
+        const again = encode(file)
+        if (digestOf(again) !== digest) throw changedError(file.path ?? '')
+        yield again
+      }
+      kept += length
+      const content = length <= SMALL_BYTES && kept <= INLINE_BYTES ? bytes : readAgain
+      return { path: file.path, digest, length, content, ...keysOf(digest) }
+    }),
+  )
+  if (outputDir === undefined) {
+    const common = commonFolder(files.flatMap(({ path }) => path ?? []))
+    return tasks.map((task) => ({
+      ...task,
+      source: '',
+      name: task.path === null ? UNNAMED : relative(common, task.path),
+    }))
+  }
+  const directory = realpathSync(outputDir)
+  const unnamed = tasks.map(({ path, isTaskOf }) => ({ path: path ?? join(directory, UNNAMED), isTaskOf }))
+  const names = nameResults(unnamed, directory, record.entries, probeNameRules(directory))
+  const renamed = names.filter(({ insteadOf }) => insteadOf !== undefined)
+  for (const { name, insteadOf } of renamed.slice(0, 10)) {
+    printNote(
+      `warning: ${printable(join(outputDir, `${insteadOf}.out`))} belongs to another input, or the disk refuses that name; this result is ${printable(join(outputDir, `${name}.out`))}`,
+    )
+  }
+  if (renamed.length > 10) printNote(`… and ${renamed.length - 10} more results with another name`)
+  return tasks.map((task, i) => ({
+    ...task,
+    name: names[i]?.name ?? '',
+    source: relative(directory, unnamed[i]?.path ?? ''),
+  }))
+}
+
+/**
+ * Limits are not part of a key: raising one for the tasks that failed must not recompute the others.
+ * Earlier versions included them, with their defaults of the time.
+ */
+function keyMaker({
+  task,
+  checker,
+  options,
+}: Pick<CampaignPlan, 'task' | 'checker' | 'options'>): (
+  digest: string,
+) => Pick<RunTask, 'key' | 'isTaskOf'> {
+  const { f, engines, assurance, prove } = options
+  const assured = [f, engines, assurance, checker && digestOf(checker), prove].filter(
+    (part) => part !== undefined,
+  )
+  const names = ['fuel', 'outputKb', 'memoryMb'] as const
+  const legacyLimits = [
+    names.map((name) => options[name] ?? FIXED_DEFAULTS[name]),
+    names.map((name) => FIXED_DEFAULTS[name]),
+  ]
+  const hash = (...parts: unknown[]): string =>
+    createHash('sha256')
+      .update([task.source, ...parts, ...assured].join())
+      .digest('hex')
+  return (digest) => {
+    const key = hash(digest)
+    return {
+      key,
+      isTaskOf: (entry) =>
+        entry.key === key || legacyLimits.some((limits) => entry.key === hash(digest, ...limits)),
+    }
+  }
+}
+
+/** Whether an unfinished or failed task was sent with limits that the user now wants otherwise. */
+export function hasOtherLimits({ limits: sent, failure }: Entry, { limits, options }: CampaignPlan): boolean {
+  const { memoryBytes, timeMs } = requestedOf(options)
+  // Earlier versions did not record them. Their default fuel and output were far lower than today's.
+  if (sent === undefined) return typeof failure === 'string' && !failure.startsWith('exit code')
+  const given = { fuel: options.fuel, outputBytes: options.outputKb, memoryBytes, wallTime: timeMs }
+  return (Object.keys(given) as (keyof typeof given)[]).some((name) => {
+    if (Number(limits[name]) === sent[name]) return false
+    // A default that changed, with a new invitation for example, restarts no running task.
+    return given[name] !== undefined || (failure !== undefined && limits[name] > sent[name])
+  })
+}
+
+/**
+ * Reserves the tasks' result names, and removes stale results.
+ * @throws AskeeError `cli/usage` if that would remove a file that no run has written; then nothing has changed
+ */
+export function reserveResults(
+  tasks: readonly RunTask[],
+  record: RunRecord,
+  outputDir: string | undefined,
+): void {
+  if (outputDir === undefined) return
+  const known = tasks.filter(({ name }) => record.entries.has(name))
+  for (const { name } of tasks) {
+    const [foreign] = record.entries.has(name) ? [] : outputPaths(outputDir, name)
+    if (foreign === undefined) continue
+    throw usageError(
+      `${printable(foreign)} already exists, and askee run did not write it: name another --output-dir. Nothing was sent or changed.`,
+    )
+  }
+  for (const { name } of known) removeOutput(outputDir, name)
+  record.save(tasks.map(({ name, source }) => [name, { source, key: '', campaign: '', index: 0 }]))
+}
+
+/**
+ * Sets the time of each result that is older than one of its sources, so that make sees it as up to date.
+ * @param shared files that every result follows from
+ */
+export function touchResults(tasks: readonly RunTask[], shared: readonly string[], outputDir: string): void {
+  const modified = (path: string | null): number => (path === null ? Infinity : (statOf(path)?.mtimeMs ?? 0))
+  const newestShared = Math.max(0, ...shared.map(modified))
+  const now = new Date(systemClock.now() + 1)
+  for (const { name, path } of tasks) {
+    const result = join(outputDir, `${name}.out`)
+    if (!existsSync(result) || modified(result) > Math.max(newestShared, modified(path))) continue
+    for (const one of outputPaths(outputDir, name)) utimesSync(one, now, now)
+  }
+}

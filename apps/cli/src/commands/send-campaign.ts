@@ -1,0 +1,133 @@
+import type { ControlClient, SubmitRequest } from '@askee/client'
+import { errorText } from '@askee/core'
+import type { ExecutionLimits } from '@askee/sandbox'
+import type { PreparedTask } from '@askee/wasi'
+import { count } from '../terminal/count.ts'
+import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
+import { printNote } from '../terminal/output.ts'
+import { assuranceOf, type CampaignOptions } from './campaign-options.ts'
+import { ALONG_BYTES, type Input, sendInputs } from './inputs.ts'
+import type { InvitedWork } from './invited-work.ts'
+import { type Allowance, FIXED_ALLOWANCE, MIB, requestedOf } from './limits.ts'
+import { readTask } from './task-module.ts'
+import { type Awaited, shortId } from './waiting.ts'
+
+export const MAX_TASKS = 100_000
+const PAGE_BYTES = 65_536
+const HOUR_MS = 3_600_000
+/** Without a deadline option, a campaign ends after this long without progress. */
+const STALL_MS = 7 * 24 * HOUR_MS
+/** What every consent with the defaults of earlier versions allows. */
+const BASELINE: Allowance = { memoryBytes: FIXED_ALLOWANCE.memoryBytes, timeMs: HOUR_MS }
+
+/** A campaign without its inputs. */
+export interface CampaignPlan {
+  readonly task: PreparedTask
+  readonly checker?: Uint8Array | undefined
+  readonly work: InvitedWork
+  readonly limits: ExecutionLimits
+  /** Whether volunteers who allow less than `limits` get the tasks that fit. */
+  readonly areCeilings: boolean
+  readonly options: CampaignOptions
+}
+
+/** Reads and prepares the checker that the options name. @throws AskeeError `cli/usage`, `wasm/*` */
+export async function readChecker({ check, memoryMb }: CampaignOptions): Promise<Uint8Array | undefined> {
+  if (check === undefined) return undefined
+  const memoryBytes = memoryMb === undefined ? FIXED_ALLOWANCE.memoryBytes : memoryMb * MIB
+  return (await readTask(check, { memoryBytes, stack: 'usual' })).module
+}
+
+/** Lowers the memory to the module's declared maximum: asking for more would exclude volunteers for nothing. */
+export function limitsFor(
+  { memory }: Pick<PreparedTask['admission'], 'memory'>,
+  limits: ExecutionLimits,
+): ExecutionLimits {
+  const declared = Math.max(1, memory?.max ?? Infinity) * PAGE_BYTES
+  return { ...limits, memoryBytes: Math.min(limits.memoryBytes, declared) }
+}
+
+/** Uploads the module, the checker and the inputs, and submits the campaign. @returns its id */
+export async function sendCampaign(
+  client: ControlClient,
+  plan: CampaignPlan,
+  inputs: readonly Input[],
+): Promise<string> {
+  const listed = await sendInputs(client, inputs)
+  const module = await client.putBlock(plan.task.module)
+  const check = plan.checker && (await client.putBlock(plan.checker))
+  const request = { ...requestOf(module, listed, plan), ...(check !== undefined && { check }) }
+  try {
+    return (await client.submit(request)).id
+  } catch (error) {
+    // An agent that was not restarted after an upgrade accepts only smaller requests.
+    if (!/body is too large/i.test(errorText(error))) throw error
+    return (await client.submit({ ...request, inputs: await sendInputs(client, inputs, ALONG_BYTES) })).id
+  }
+}
+
+/** The request for a campaign. Optional fields are sent only when they are needed, because older agents refuse them. */
+export function requestOf(
+  module: string,
+  inputs: SubmitRequest['inputs'],
+  { work, limits, areCeilings, options }: Omit<CampaignPlan, 'task'>,
+): SubmitRequest {
+  const { fuel, memoryBytes, outputBytes, wallTime } = limits
+  const { deadlineMinutes, assurance, provisional } = options
+  // Volunteers of earlier versions take only work whose limits they allow in full, so they are asked for less.
+  const requested = requestedOf(options)
+  const baseline = {
+    memoryBytes: Math.min(memoryBytes, requested.memoryBytes ?? BASELINE.memoryBytes),
+    wallTimeMs: Math.min(wallTime, requested.timeMs ?? BASELINE.timeMs),
+  }
+  return {
+    purpose: work.purpose,
+    kind: work.kind,
+    module,
+    inputs,
+    resources: { fuel: String(fuel), memoryBytes, outputBytes, wallTimeMs: wallTime },
+    f: options.f,
+    engines: options.engines,
+    minReputation: options.minReputation,
+    ...(options.prove !== undefined && { prove: options.prove }),
+    ...(assurance === 'adaptive' && { assurance, provisional }),
+    ...(options.attested === true && { claims: true }),
+    ...(areCeilings && { limits: 'ceilings', baseline }),
+    ...(deadlineMinutes === undefined
+      ? { deadlineMs: STALL_MS, deadlineFrom: 'progress' }
+      : { deadlineMs: deadlineMinutes * 60_000 }),
+  }
+}
+
+/** Describes campaigns that were sent with this plan, for waiting on them. */
+export function awaitedOf(ids: readonly string[], { work, limits, options }: CampaignPlan): Awaited {
+  const { f, engines, prove } = options
+  const isProven = prove !== undefined
+  const context = { limits, invited: work.invited }
+  return { ids, purpose: work.purpose, f, engines, assurance: assuranceOf(options), isProven, context }
+}
+
+/**
+ * Reports running campaigns other than `own`: work that nobody waits for still takes the volunteers' time.
+ * @param replaced campaigns with tasks that this command has sent again
+ */
+export async function reportOtherCampaigns(
+  client: ControlClient,
+  own: ReadonlySet<string>,
+  replaced: ReadonlySet<string> = new Set(),
+): Promise<void> {
+  const running = (await client.campaigns()).filter(({ state }) => state === 'running').map(({ id }) => id)
+  const agent = agentOptionsOf(process.argv)
+  const cancel = (id: string): string => asStarted(`askee campaigns cancel ${shortId(id)}${agent}`)
+  for (const id of running.filter((one) => replaced.has(one))) {
+    const rest = own.has(id) ? 'This command waits for its other tasks.' : `To end it: ${cancel(id)}`
+    printNote(
+      `campaign ${shortId(id)} still runs tasks that this command replaces: their program, input or options have changed. ${rest}`,
+    )
+  }
+  const others = running.filter((id) => !own.has(id) && !replaced.has(id))
+  if (others[0] === undefined) return
+  printNote(
+    `${count(others.length, 'older campaign')} of this node ${others.length === 1 ? 'is' : 'are'} still under way; volunteers who agreed to that work too share their time (${asStarted(`askee campaigns${agent}`)}, ${cancel(others[0])})`,
+  )
+}

@@ -1,0 +1,35 @@
+import type { Milliseconds } from '@askee/core'
+
+const UNITS = [
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['m', 60_000],
+  ['s', 1000],
+] as const
+const AMOUNT = String.raw`(\d+(?:\.\d+)?)\s*`
+const DURATION = new RegExp(
+  String.raw`^(?:${AMOUNT}d\s*)?(?:${AMOUNT}h\s*)?(?:${AMOUNT}m(?:in)?\s*)?(?:${AMOUNT}s)?$`,
+  'i',
+)
+
+/** Reads `45s`, `90m`, `1.5h` or `1h30m`. Anything else, a number without a unit included, gives 0. */
+export function parseDuration(text: string): Milliseconds {
+  const amounts = DURATION.exec(text.trim())?.slice(1) ?? []
+  return Math.round(UNITS.reduce((sum, [, length], i) => sum + Number(amounts[i] ?? 0) * length, 0))
+}
+
+/** Writes a duration, rounded to seconds, in a form that {@link parseDuration} reads: `45s`, `1h30m`, `48h`. */
+export function durationText(duration: Milliseconds): string {
+  let rest = Math.round(duration / 1000) * 1000
+  const parts = UNITS.slice(1).map(([unit, length]) => {
+    const amount = Math.floor(rest / length)
+    rest -= amount * length
+    return amount === 0 ? '' : `${amount}${unit}`
+  })
+  return parts.join('') || '0s'
+}
+
+/** Like {@link durationText}, with two decimals below ten seconds. */
+export function cpuTimeText(duration: Milliseconds): string {
+  return duration < 10_000 ? `${(duration / 1000).toFixed(2)}s` : durationText(duration)
+}

@@ -1,0 +1,46 @@
+import { isFancy, printNote, printNoteText } from './output.ts'
+
+const CLEAR = '\r\x1b[K'
+const REDRAW_MS = 200
+/** In a pipe or a file, the interval between lines grows with the elapsed time, within these bounds. */
+const MIN_INTERVAL_MS = 5000
+const MAX_INTERVAL_MS = 600_000
+
+/** Progress on standard error: one redrawn line on a terminal, and a new line now and then elsewhere. */
+export class ProgressLine {
+  readonly #isRedrawn = isFancy(process.stderr)
+  readonly #started = performance.now()
+  #due = this.#started + (this.#isRedrawn ? REDRAW_MS : MIN_INTERVAL_MS)
+  #shown = ''
+
+  /** Cheap enough to call for every item: `text` is only called when an update is due. */
+  update(text: () => string): void {
+    const now = performance.now()
+    if (now < this.#due) return
+    const line = text()
+    if (line === this.#shown) return
+    this.#shown = line
+    const interval = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, (now - this.#started) / 4))
+    this.#due = now + (this.#isRedrawn ? REDRAW_MS : interval)
+    // A line that wraps cannot be redrawn.
+    if (this.#isRedrawn) printNoteText(CLEAR + line.slice(0, (process.stderr.columns || Infinity) - 1))
+    else printNote(line)
+  }
+
+  /** Removes the line from a terminal, before other output. */
+  clear(): void {
+    if (!this.#isRedrawn || this.#shown === '') return
+    printNoteText(CLEAR)
+    this.#shown = ''
+  }
+}
+
+/** Runs `work` with a progress line, and removes the line afterwards. */
+export async function withProgress<T>(work: (progress: ProgressLine) => Promise<T>): Promise<T> {
+  const progress = new ProgressLine()
+  try {
+    return await work(progress)
+  } finally {
+    progress.clear()
+  }
+}

@@ -1,0 +1,109 @@
+import { once } from 'node:events'
+import { createServer, type IncomingMessage } from 'node:http'
+import { buffer } from 'node:stream/consumers'
+import type { SubmitRequest } from '@askee/client'
+import { INVITATION_LIMITS, type Limits } from '@askee/consent/terms'
+import { concat, digestOf, utf8 } from '@askee/core'
+
+/** One record of a WASI program's output. */
+export function outputRecord(kind: number, content: Uint8Array): Uint8Array {
+  return concat(Uint8Array.of(kind), new Uint8Array(Uint32Array.of(content.byteLength).buffer), content)
+}
+
+/** The output of a WASI program that prints `text` and exits. */
+export function programOutput(text: string, exitCode = 0): Uint8Array {
+  return concat(outputRecord(1, utf8(text)), outputRecord(0, new Uint8Array(Int32Array.of(exitCode).buffer)))
+}
+
+const NO_VOLUNTEERS = { ready: 0, engines: {}, gone: 0, accused: 0, ending: 0, disreputable: 0 }
+
+/** The campaign routes of an agent, on a socket. It computes nothing: `answer` gives each task's result. */
+export class MockAgent {
+  readonly requests: SubmitRequest[] = []
+  invited: Partial<Limits> | null = {}
+  /** Whether it refuses newer fields, as the first releases do. */
+  isOlder = false
+  /** While set, new campaigns stay running, and reading their results fails as if the command were interrupted. */
+  isStalled = false
+  /** By default a task prints its standard input. */
+  answer: (stdin: string) => { output: Uint8Array; trap?: string } = (stdin) => ({
+    output: programOutput(stdin),
+  })
+  readonly #stalled = new Set<number>()
+  readonly #server = createServer((request, response) => {
+    this.#handle(request).then(
+      (body) => response.end(typeof body === 'string' ? body : JSON.stringify(body)),
+      ({ message: detail }: Error) => {
+        response.statusCode = 400
+        response.end(
+          JSON.stringify({ type: 'about:blank', title: '', status: 400, code: 'test/refused', detail }),
+        )
+      },
+    )
+  })
+
+  async listen(socket: string): Promise<void> {
+    await once(this.#server.listen(socket), 'listening')
+  }
+
+  close(): void {
+    this.#server.close().closeAllConnections()
+  }
+
+  async #handle(request: IncomingMessage): Promise<unknown> {
+    const body = await buffer(request)
+    const [, , route, id] = (request.url ?? '').split(/[/?]/)
+    if (route === 'blocks') return { digest: digestOf(body) }
+    if (route === 'programs') return { module: digestOf(body), kind: 'program' }
+    if (route === 'invitations') return this.#invitations()
+    if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()))
+    return id === undefined ? this.requests.map((_, i) => this.#summary(i)) : this.#results(Number(id[0]))
+  }
+
+  #invitations(): unknown[] {
+    const limits = { ...INVITATION_LIMITS, ...this.invited }
+    const links = { link: '', code: '', reach: 'machine', name: null, domain: null, expires: 1, created: 0 }
+    return this.invited === null
+      ? []
+      : [{ id: 'aa', purpose: 'tests', kinds: ['data-processing'], limits, ...links }]
+  }
+
+  #submit(request: SubmitRequest): { id: string } {
+    if (this.isOlder && request.limits !== undefined) throw new Error('Unrecognized key: "limits"')
+    const index = this.requests.push(request) - 1
+    if (this.isStalled) this.#stalled.add(index)
+    return { id: String(index).repeat(64) }
+  }
+
+  #summary(index: number): unknown {
+    const state = this.#stalled.has(index) ? 'running' : 'finished'
+    const counts = { submitted: 0, tasks: 1, accepted: 0, undecided: 0 }
+    return {
+      id: String(index).repeat(64),
+      purpose: 'tests',
+      state,
+      cancelled: null,
+      volunteers: NO_VOLUNTEERS,
+      ...counts,
+    }
+  }
+
+  #results(campaign: number): string {
+    if (this.isStalled) throw new Error('interrupted')
+    const lines = (this.requests[campaign]?.inputs ?? []).map((input, index) => {
+      const bytes = Buffer.from(typeof input === 'string' ? '' : input.base64, 'base64')
+      const start = bytes.readUInt32LE(36)
+      const { output, trap = null } = this.answer(
+        bytes.toString('utf8', start, start + bytes.readUInt32LE(40)),
+      )
+      return {
+        type: 'accepted',
+        index,
+        trap,
+        digest: digestOf(output),
+        output: Buffer.from(output).toString('base64'),
+      }
+    })
+    return [...lines, { type: 'over', state: 'finished' }].map((line) => `${JSON.stringify(line)}\n`).join('')
+  }
+}

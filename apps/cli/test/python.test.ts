@@ -1,0 +1,57 @@
+import { execFile, spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { describe, expect, it, vi } from 'vitest'
+import { researcher, unboundedProgram } from './run-command.ts'
+
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+}))
+
+const PYTHONPATH = fileURLToPath(new URL('../../../packages/python/src', import.meta.url))
+const hasPython = spawnSync('python3', ['-c', 'import sys; assert sys.version_info >= (3, 9)']).status === 0
+
+async function python(cwd: string, code: string): Promise<string[]> {
+  const env = { PATH: process.env.PATH, PYTHONPATH }
+  const { stdout } = await promisify(execFile)('python3', ['-B', '-c', `import askee, pathlib\n${code}`], {
+    cwd,
+    env,
+  })
+  return stdout.trim().split('\n')
+}
+
+describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
+  it.each([
+    ['', []],
+    ['time="1h30m", memory_mb=512, fuel=1e13', ['--time', '90m', '--memory-mb', '512', '--fuel', '1e13']],
+  ])('CMP-1 sends the limits and inputs that askee run sends (%s)', async (options, words) => {
+    const { at, write, run, agent } = await researcher({ a: '1' })
+    write('p.wasm', unboundedProgram())
+    await run(['a'], ...words)
+    const code = `print(next(askee.map("p.wasm", [pathlib.Path("a")], data=".", ${options})).text)`
+    expect(await python(at('.'), code)).toEqual(['1'])
+    const { module: _, ...fromRun } = agent.requests[0] ?? {}
+    expect(agent.requests[1]).toMatchObject(fromRun)
+  })
+
+  it('CMP-4 names the limit or the mistake, and the value to try', async () => {
+    const { at, agent } = await researcher()
+    agent.answer = () => ({ output: new Uint8Array(), trap: 'out-of-fuel' })
+    const code = `
+for options in [{"time": "9h"}, {"time": "soon"}, {"inputs": "abc"}, {"args": "-x"}, {"fuel": 1e6}]:
+    try:
+        next(askee.map("p.wasm", **{"inputs": ["1"], **options}, data=".")).text
+    except askee.AskeeError as error:
+        print(error)`
+    const expected = [
+      /only 8h/,
+      /expected 1s to 48h/,
+      /inputs: expected a list/,
+      /args: expected a list/,
+      /fuel=1e7/,
+    ]
+    expect(await python(at('.'), code)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
+    expect(agent.requests).toHaveLength(1)
+  })
+})

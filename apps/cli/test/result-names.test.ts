@@ -1,0 +1,47 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { type NameRules, probeNameRules } from '../src/commands/run/file-system.ts'
+import { nameResults } from '../src/commands/run/result-names.ts'
+
+const LINUX: NameRules = { ignoresCase: false, normalizesUnicode: false, hasReservedNames: false }
+
+function namesOf(names: readonly string[], rules: Partial<NameRules> = {}): string[] {
+  const inputs = names.map((name) => ({ path: `/in/${name}`, isTaskOf: () => false }))
+  return nameResults(inputs, '/out', new Map(), { ...LINUX, ...rules }).map(({ name }) => name)
+}
+
+it.each([
+  [['A.txt', 'a.txt'], { ignoresCase: true }],
+  [['\u00e9', 'e\u0301'], { normalizesUnicode: true }],
+])('CMP-9 renames the second of %j only where the disk takes them for one', (names, rules) => {
+  expect(namesOf(names)).toEqual(names)
+  expect(namesOf(names, rules)).toEqual([names[0], `in/${names[1]}`])
+})
+
+it('CMP-9 escapes reserved names only where the disk refuses them', () => {
+  const names = ['12:30?.csv', 'aux.txt', 'end./auxiliary']
+  expect(namesOf(names)).toEqual(names)
+  expect(namesOf(names, { hasReservedNames: true })).toEqual([
+    '12%3A30%3F.csv',
+    '%61ux.txt',
+    'end%2E/auxiliary',
+  ])
+})
+
+it('CMP-9 shortens long names, and keeps them distinct', () => {
+  const names = namesOf(['a', 'b'].map((last) => 'ö'.repeat(127) + last))
+  expect(new Set(names).size).toBe(2)
+  for (const name of names) expect(Buffer.byteLength(`${name}.failed`)).toBeLessThanOrEqual(255)
+})
+
+it('CMP-9 puts no result inside the files of another', () => {
+  expect(namesOf(['a', 'a.files/b'])).toEqual(['a', expect.stringMatching(/^b~\w{12}$/)])
+})
+
+it.runIf(process.platform === 'linux')('CMP-9 probes a folder and leaves nothing in it', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'askee-probe-'))
+  expect([probeNameRules(directory), readdirSync(directory)]).toEqual([LINUX, []])
+  rmSync(directory, { recursive: true })
+})

@@ -1,0 +1,56 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative } from 'node:path'
+import type { Command } from 'commander'
+import { onTestFinished, vi } from 'vitest'
+import { runCommand } from '../src/commands/run/index.ts'
+import { printNote } from '../src/terminal/output.ts'
+import { MockAgent } from './mock-agent.ts'
+
+/** A WASI program that prints its arguments. */
+export const PROGRAM = Buffer.from(
+  'AGFzbQEAAAABEgNgAn9/AX9gBH9/f38Bf2AAAAJtAxZ3YXNpX3NuYXBzaG90X3ByZXZpZXcxDmFyZ3Nfc2l6ZXNfZ2V0AAAWd2FzaV9zbmFwc2hvdF9wcmV2aWV3MQhhcmdzX2dldAAAFndhc2lfc25hcHNob3RfcHJldmlldzEIZmRfd3JpdGUAAQMCAQIFBAEBAQEHEwIGbWVtb3J5AgAGX3N0YXJ0AAMKJgEkAEEIQQQQABpBEEGACBABGkEAQYAINgIAQQFBAEEBQQgQAhoL',
+  'base64',
+)
+
+/** The same program without a maximum for its memory. */
+export function unboundedProgram(): Uint8Array {
+  return Buffer.from(PROGRAM.toString('hex').replace('050401010101', '0503010001'), 'hex')
+}
+
+/** A folder with a program and a mock agent, for one test. The test file must mock `terminal/output.ts`. */
+export async function researcher(files: Readonly<Record<string, string>> = {}) {
+  const directory = mkdtempSync(join(tmpdir(), 'askee-run-'))
+  const at = (name: string): string => join(directory, name)
+  const write = (name: string, content: string | Uint8Array): void => {
+    mkdirSync(dirname(at(name)), { recursive: true })
+    writeFileSync(at(name), content)
+  }
+  for (const [name, content] of Object.entries({ 'p.wasm': PROGRAM, ...files })) write(name, content)
+  const agent = new MockAgent()
+  await agent.listen(at('control.sock'))
+  onTestFinished(() => {
+    agent.close()
+    rmSync(directory, { recursive: true })
+  })
+  /** Runs a command in this process. */
+  const call = async (command: Command, ...words: string[]): Promise<{ code: unknown; notes: string }> => {
+    vi.mocked(printNote).mockClear()
+    command.exitOverride().configureOutput({ writeErr: () => undefined })
+    await command.parseAsync([at('p.wasm'), '--data', directory, ...words], { from: 'user' })
+    const code = process.exitCode ?? 0
+    process.exitCode = undefined
+    return { code, notes: vi.mocked(printNote).mock.calls.join('\n') }
+  }
+  const run = (inputs: readonly string[], ...words: string[]) =>
+    call(runCommand(), '--each', ...inputs.map(at), '--output-dir', at('out'), ...words)
+  /** The visible files of the output folder, with their content. */
+  const results = (): Record<string, string> =>
+    Object.fromEntries(
+      readdirSync(at('out'), { recursive: true, withFileTypes: true })
+        .filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
+        .map(({ parentPath, name }) => join(parentPath, name))
+        .map((path) => [relative(at('out'), path), readFileSync(path, 'utf8')]),
+    )
+  return { at, write, agent, call, run, results }
+}

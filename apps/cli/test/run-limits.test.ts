@@ -1,0 +1,97 @@
+import { loadModule } from '@askee/workloads'
+import { describe, expect, it, vi } from 'vitest'
+import { submitCommand } from '../src/commands/submit.ts'
+import { durationText, parseDuration } from '../src/terminal/duration.ts'
+import { researcher, unboundedProgram } from './run-command.ts'
+
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+  printData: vi.fn(),
+}))
+
+const HOUR = 3_600_000
+const MIB = 1_048_576
+
+const unbounded = async () => {
+  const found = await researcher({ a: '1' })
+  found.write('p.wasm', unboundedProgram())
+  return found
+}
+
+describe('limits of askee run', () => {
+  it('CMP-1 default to the invitation’s, as ceilings, in a campaign that lasts while it progresses', async () => {
+    const { run, agent } = await unbounded()
+    agent.invited = { ramMbMax: 1024, maxDurationHours: 4 }
+    await run(['a'])
+    const [request] = agent.requests
+    expect(request).toMatchObject({
+      resources: { memoryBytes: 1024 * MIB, wallTimeMs: 4 * HOUR, outputBytes: 16 * MIB },
+      limits: 'ceilings',
+      baseline: { memoryBytes: 256 * MIB, wallTimeMs: HOUR },
+      deadlineFrom: 'progress',
+    })
+    expect(Number(request?.resources.fuel)).toBeGreaterThan(4 * 3600 * 5e10)
+  })
+
+  it('CMP-1 ask for no more memory than the module declares', async () => {
+    const { run, write, agent } = await researcher({ a: '1' })
+    write('p.wasm', await loadModule('word-histogram'))
+    agent.isStalled = true
+    await expect(run(['a'])).rejects.toThrow('interrupted')
+    expect(agent.requests[0]?.resources.memoryBytes).toBe(4 * MIB)
+  })
+
+  it.each([
+    [['--time', '1h30m'], { wallTimeMs: 1.5 * HOUR }],
+    [['--wall-seconds', '45'], { wallTimeMs: 45_000 }],
+    [['--fuel', '2.5e13'], { fuel: '25000000000000' }],
+    [['--assurance', 'adaptive'], { outputBytes: MIB }],
+  ])('CMP-1 follow %j', async (words, resources) => {
+    const { run, agent } = await researcher({ a: '1' })
+    await run(['a'], ...words)
+    expect(agent.requests).toMatchObject([{ resources }])
+  })
+
+  it.each([
+    [['--time', '9h'], /9h of CPU time, but your invitation .* only 8h\. Use --time 8h/],
+    [['--memory-mb', '4096'], /4096 MiB of memory, but .* only 2048 MiB/],
+    [['--time', '90'], /with its unit/],
+    [['--fuel', '1.5'], /whole number/],
+  ])('CMP-4 refuse %j before anything is sent', async (words, message) => {
+    const { run, agent } = await unbounded()
+    await expect(run(['a'], ...words)).rejects.toThrow(message)
+    expect(agent.requests).toEqual([])
+  })
+
+  it('CMP-1 fall back to what an agent of an earlier version accepts', async () => {
+    const { run, agent } = await unbounded()
+    agent.isOlder = true
+    expect(await run(['a'])).toMatchObject({ code: 0, notes: expect.stringContaining('older version') })
+    expect(agent.requests).toMatchObject([{ resources: { memoryBytes: 256 * MIB }, deadlineMs: 8 * HOUR }])
+  })
+})
+
+it('CMP-1 submit keeps its defaults and sends no optional field; --time lifts its fuel and deadline', async () => {
+  const { call, agent } = await unbounded()
+  await call(submitCommand())
+  await call(submitCommand(), '--time', '2h')
+  const [plain, timed] = agent.requests
+  const resources = { fuel: '10000000000', memoryBytes: 256 * MIB, outputBytes: MIB, wallTimeMs: 600_000 }
+  expect(plain).toMatchObject({ resources, deadlineMs: HOUR })
+  for (const field of ['limits', 'deadlineFrom', 'assurance']) expect(plain).not.toHaveProperty(field)
+  expect(timed).toMatchObject({ resources: { fuel: '7200000000000000' }, deadlineFrom: 'progress' })
+})
+
+it('CLI-1 reads back every duration that it prints', () => {
+  for (let seconds = 1; seconds <= 172_800; seconds += 59)
+    expect(parseDuration(durationText(seconds * 1000))).toBe(seconds * 1000)
+  expect(['1.5h', '90 min', '1h 30m', '', '1m1h', '-1s'].map(parseDuration)).toEqual([
+    1.5 * HOUR,
+    1.5 * HOUR,
+    1.5 * HOUR,
+    0,
+    0,
+    0,
+  ])
+})
