@@ -146,6 +146,8 @@ describe("a fleet's service", () => {
     const code = makeCode(directory, 1, 24)
     for (const text of ['', code.slice(0, -5), `${code}!`, 'askee-fleet-'])
       expect(() => readCode(text)).toThrow(/begins with askee-fleet-/)
-    expect(readCode(` ${code}\n`).at).toBe('fleet.example.org:7443')
+    const folded = `> ${code.slice(0, 60)}\r\n> ${code.slice(60)}`
+    for (const text of [` ${code}\n`, `<${code}>`, folded])
+      expect(readCode(text).at).toBe('fleet.example.org:7443')
   })
 })

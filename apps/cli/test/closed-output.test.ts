@@ -52,21 +52,21 @@ describe.skipIf(!existsSync('/dev/full'))('output that cannot be written', () =>
     await expect(writeNamedFile('/dev/full', 'x')).rejects.toThrow('/dev/full: the disk is full')
   })
 
-  it.each([['full', 'closed']] as const)(
-    'CLI-1 an agent keeps running with its output %s and its log %s',
-    async (stdout, stderr) => {
-      const data = join(folder, stdout)
-      const network = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
-      const agent = start(['agent', '--data', data, '--executor', 'portable', ...network], stdout, stderr)
-      const exited = once(agent, 'exit')
-      try {
-        const client = createControlClient(join(data, 'control.sock'))
-        await expect.poll(() => client.status(), { timeout: 60_000 }).toHaveProperty('node')
-        await client.stop()
-        expect(await exited).toEqual([0, null])
-      } finally {
-        agent.kill()
-      }
-    },
-  )
+  it.each([
+    ['full', 'closed'],
+    ['closed', 'full'],
+  ] as const)('CLI-1 an agent keeps running with its output %s and its log %s', async (stdout, stderr) => {
+    const data = join(folder, stdout)
+    const network = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
+    const agent = start(['agent', '--data', data, '--executor', 'portable', ...network], stdout, stderr)
+    const exited = once(agent, 'exit')
+    try {
+      const client = createControlClient(join(data, 'control.sock'))
+      await expect.poll(() => client.status(), { timeout: 60_000 }).toHaveProperty('node')
+      await client.stop()
+      expect(await exited).toEqual([0, null])
+    } finally {
+      agent.kill()
+    }
+  })
 })

@@ -1,10 +1,10 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { askee } from '../../../test/e2e/askee.ts'
+import { askee, ended, MAIN } from '../../../test/e2e/askee.ts'
 import { writeNew } from '../src/commands/keys/root/share-files.ts'
 import { asStarted } from '../src/terminal/hints.ts'
 
@@ -62,6 +62,14 @@ describe('a command that hits an I/O error', () => {
     expect(code).toBe(1)
     expect(stderr).toContain(`another program uses port ${port}`)
   }, 240_000)
+
+  it('CLI-1 an agent warns about an address that this machine does not have, even with the log off', async () => {
+    const args = ['agent', '--data', join(folder, 'foreign'), '--listen', '/ip4/192.0.2.77/tcp/0', ...AGENT]
+    const agent = spawn(process.execPath, [MAIN, ...args])
+    agent.stdout.once('data', () => agent.kill())
+    const { stderr } = await ended(agent)
+    expect(stderr).toMatch(/^warning: .*this machine has no address 192\.0\.2\.77.* --listen/m)
+  })
 
   it.skipIf(process.platform !== 'linux' || process.geteuid?.() !== 0)(
     'KEY-1 leaves no part of a backup on a full disk (needs root on Linux to make one)',

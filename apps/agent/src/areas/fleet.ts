@@ -14,6 +14,7 @@ import {
 } from '@askee/core'
 import type { Invitations } from '@askee/discovery'
 import { readRules } from '@askee/governor/rules'
+import { decodeTextFile } from '@askee/keys'
 import { type Executor, holdsProcessorShare } from '@askee/sandbox'
 import { z } from 'zod'
 import { askService } from '../fleet/connection.ts'
@@ -293,7 +294,7 @@ export function createMembership(base: AgentBase, parts: MembershipParts): Membe
   }
 
   const codeInFile = async (): Promise<string | null> =>
-    init.fleetCodeFile === undefined ? null : (await readFile(init.fleetCodeFile, 'utf8')).trim()
+    init.fleetCodeFile === undefined ? null : decodeTextFile(await readFile(init.fleetCodeFile)).trim()
 
   const leave = async (fleet: Kept): Promise<void> => {
     for (const { consent } of fleet.given) await end(consent, `left ${fleet.name}`)

@@ -44,9 +44,12 @@ export function writeCode(code: FleetCode): string {
   return `${CODE_PREFIX}${Buffer.from(encode({ v: 1, ...code })).toString('base64url')}`
 }
 
-/** @throws AskeeError `fleet/code` */
+/**
+ * Parses a join code, which may be folded, quoted in a reply or enclosed in brackets.
+ * @throws AskeeError `fleet/code`
+ */
 export function readCode(text: string): FleetCode {
-  const [, body = ''] = /^askee-fleet-([\w-]+)$/.exec(text.trim()) ?? []
+  const [, body = ''] = /^askee-fleet-([\w-]+)$/.exec(text.replace(/[\s<>()[\]`'"]/g, '')) ?? []
   try {
     const { v: _, ...code } = decode(Buffer.from(body, 'base64url'), codeSchema, MAX_CODE_BYTES)
     return { ...code, service: code.service as NodeId }

@@ -65,7 +65,7 @@ export function agentCommand(): Command {
     )
     .option(
       '--slots <count>',
-      'tasks run at once (default: one for each processor that the rules allow)',
+      'tasks run at once (default: one for each processor that the rules allow, as far as half of the memory permits)',
       integer(1, 256),
     )
     .option(

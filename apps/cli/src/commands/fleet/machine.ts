@@ -18,8 +18,9 @@ export function joinCommand(): Command {
     .argument('<code>', 'from its operator: askee-fleet-…, or a file that holds it')
     .option('--yes', 'do not ask')
     .action(async (given: string, options: AgentOptions & { yes?: boolean }) => {
-      const isCode = given.startsWith('askee-fleet-') && !existsSync(given)
-      const code = isCode ? given : Buffer.from(await readNamedFile(given)).toString()
+      const { decodeTextFile } = await import('@askee/keys')
+      const isCode = given.includes('askee-fleet-') && !existsSync(given)
+      const code = isCode ? given : decodeTextFile(await readNamedFile(given))
       const { readCode } = await import('@askee/agent/fleet')
       const { name, at } = readCode(code)
       if (options.yes !== true) await confirmJoin(name, at)

@@ -105,14 +105,14 @@ export function policyCommand(): Command {
         },
       ) => {
         if (options.show === true) return showPolicy(directory, options)
-        const links = options.invitation ?? []
+        const { findLink, readLink } = await import('@askee/discovery')
+        const links = (options.invitation ?? []).map((text) => findLink(text) ?? text)
         if ((links.length === 0) !== (options.nobody === true)) {
           throw usageError(
             'say who the machines work for: --invitation LINK for each requester, or --nobody. To see the current policy: --show',
           )
         }
         const { publishPolicy } = await import('@askee/agent/fleet')
-        const { readLink } = await import('@askee/discovery')
         for (const link of links) readLink(link)
         const { readRules } = await import('@askee/governor/rules')
         const rules = options.rules === undefined ? null : await textIn(options.rules)
