@@ -1,4 +1,4 @@
-/** What the small machine needs to load the AppArmor profile: the parser with its libraries, and what a profile includes. */
+/** Path of the AppArmor profile that the virtual machine loads. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +10,10 @@ export const PARSER = '/usr/sbin/apparmor_parser'
 const POLICY = '/etc/apparmor.d'
 const INCLUDED = ['abi', 'tunables']
 
-/** Empty where there is no parser: the machine then says that it could not try. */
+/**
+ * Returns the initramfs entries for the profile, its includes, and the parser with its libraries. It is empty if the
+ * host has no parser, and the guest then reports AppArmor as not run.
+ */
 export function apparmorEntries(): Entry[] {
   if (!existsSync(PARSER)) return []
   const libraries = spawnSync('ldd', [PARSER], { encoding: 'utf8' }).stdout.match(/\/\S+/g) ?? []
@@ -18,7 +21,7 @@ export function apparmorEntries(): Entry[] {
   return [
     ...[PARSER, ...libraries].map((path) => entry(path, PROGRAM)),
     ...files.map((path) => entry(path, FILE)),
-    // Empty: what the profile says of itself counts.
+    // An empty configuration, so that only the profile's own settings apply.
     { path: 'etc/apparmor/parser.conf', mode: FILE },
     { path: `${POLICY}/askee`.slice(1), mode: FILE, content: readFileSync(PROFILE) },
   ]

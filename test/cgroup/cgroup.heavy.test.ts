@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest'
-import { type Installs, NotHere } from './machine.ts'
+import { type InstallPolicy, UnsupportedHostError } from './machine.ts'
 import { measureCgroups } from './measure.ts'
-import { formatMeasured } from './table.ts'
+import { formatResults } from './table.ts'
 
-/** Whoever runs all tests did not ask for a package of the system. */
-const INSTALLS: Installs = process.env.CI === 'true' ? 'installs' : 'leaves the system alone'
+/** Only CI may install system packages as a side effect of running all tests. */
+const INSTALL_POLICY: InstallPolicy = process.env.CI === 'true' ? 'install' : 'never install'
 
 describe('a kernel with cgroup controllers', () => {
-  it('SBX-1 really limits processor, memory, processes and disk, freezes and kills', async ({ skip }) => {
+  it('SBX-1 enforces CPU, memory, process and disk limits, and freezes and kills tasks', async ({ skip }) => {
     try {
-      const run = await measureCgroups(INSTALLS, () => undefined)
-      expect(run.isComplete, formatMeasured(run)).toBe(true)
+      const run = await measureCgroups(INSTALL_POLICY, () => undefined)
+      expect(run.isComplete, formatResults(run)).toBe(true)
       expect(run.results.filter(({ holds }) => !holds)).toEqual([])
       for (const what of run.notRun) console.warn(`not run here: ${what}`)
       expect(run.results.length).toBeGreaterThan(10)
     } catch (error) {
-      if (!(error instanceof NotHere)) throw error
+      if (!(error instanceof UnsupportedHostError)) throw error
       console.warn(`not run here: ${error.message}`)
       skip(error.message)
     }

@@ -1,11 +1,11 @@
-/** The archive a Linux kernel unpacks as its first root: cpio, "newc" (initramfs-buffer-format.rst of the kernel). */
+/** An entry of an initramfs archive, in the cpio "newc" format (the kernel's initramfs-buffer-format.rst). */
 
 export interface Entry {
   readonly path: string
   /** File type and permissions, as in `struct stat`. */
   readonly mode: number
   readonly content?: Uint8Array
-  /** Of a device: major and minor number. */
+  /** Major and minor number, for a device node. */
   readonly device?: readonly [number, number]
 }
 

@@ -1,4 +1,4 @@
-/** A kernel with cgroup controllers and the machine it boots on. Nothing here installs a kernel. */
+/** Cache directory for the downloaded kernel, which is unpacked here and never installed. */
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -11,44 +11,45 @@ const MEMORY_MIB = 768
 
 export interface Kernel {
   readonly image: string
-  /** Paths of modules, in the order they are to be loaded. */
+  /** Paths of kernel modules, in load order. */
   readonly modules: readonly string[]
 }
 
-export class NotHere extends Error {}
+export class UnsupportedHostError extends Error {}
 
-/** Whether what is not there may be installed: only whoever asks for just this, and CI, wants that of a test. */
-export type Installs = 'installs' | 'leaves the system alone'
+/** Whether missing system packages may be installed. Only CI and an explicit `npm run test:cgroup` allow it. */
+export type InstallPolicy = 'install' | 'never install'
 
-/** @throws NotHere with the reason why this machine cannot boot another one */
-export function obtainKernel(installs: Installs): Kernel {
-  if (process.platform !== 'linux' || process.arch !== 'x64') throw new NotHere('needs Linux on x86-64')
-  if (!existsSync(QEMU)) installQemu(installs)
+/** @throws UnsupportedHostError with the reason why this host cannot boot a virtual machine */
+export function obtainKernel(installPolicy: InstallPolicy): Kernel {
+  if (process.platform !== 'linux' || process.arch !== 'x64')
+    throw new UnsupportedHostError('needs Linux on x86-64')
+  if (!existsSync(QEMU)) installQemu(installPolicy)
   const root = join(CACHE, 'kernel')
   if (imageIn(root) === null) download(root)
   const image = imageIn(root)
-  if (image === null) throw new NotHere(`no kernel in ${KERNEL_PACKAGE}`)
+  if (image === null) throw new UnsupportedHostError(`no kernel in ${KERNEL_PACKAGE}`)
   return { image, modules: withDependencies(modulesIn(root), 'virtio_pci', 'virtio_blk') }
 }
 
-function installQemu(installs: Installs): void {
-  if (installs !== 'installs')
-    throw new NotHere('qemu-system-x86 is not installed; `npm run test:cgroup` installs it')
+function installQemu(installPolicy: InstallPolicy): void {
+  if (installPolicy !== 'install')
+    throw new UnsupportedHostError('qemu-system-x86 is not installed; `npm run test:cgroup` installs it')
   if (process.getuid?.() !== 0)
-    throw new NotHere('qemu-system-x86 is not installed, and only root can install it')
+    throw new UnsupportedHostError('qemu-system-x86 is not installed, and only root can install it')
   const args = ['install', '--yes', '--no-install-recommends', 'qemu-system-x86']
   run('apt-get', args, { env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' } })
 }
 
-/** The package depends on the newest kernel of its kind; that one is unpacked, not installed. */
+/** Downloads and unpacks the newest kernel that the metapackage depends on, without installing it. */
 function download(root: string): void {
   mkdirSync(root, { recursive: true })
   const depends = run('apt-cache', ['depends', KERNEL_PACKAGE])
   const name = /Depends: (linux-image-[\w.+-]+)/.exec(depends)?.[1]
-  if (name === undefined) throw new NotHere(`apt knows no ${KERNEL_PACKAGE}`)
+  if (name === undefined) throw new UnsupportedHostError(`apt knows no ${KERNEL_PACKAGE}`)
   run('apt-get', ['download', name], { cwd: CACHE })
   const file = readdirSync(CACHE).find((each) => each.startsWith(`${name}_`) && each.endsWith('.deb'))
-  if (file === undefined) throw new NotHere(`apt brought no ${name}`)
+  if (file === undefined) throw new UnsupportedHostError(`apt brought no ${name}`)
   run('dpkg-deb', ['--extract', join(CACHE, file), root])
 }
 
@@ -63,7 +64,9 @@ function run(
     timeout: 300_000,
   })
   if (status === 0) return stdout
-  throw new NotHere(`${basename(file)} ${args[0]}: ${error?.message ?? stderr.trim().split('\n').at(-1)}`)
+  throw new UnsupportedHostError(
+    `${basename(file)} ${args[0]}: ${error?.message ?? stderr.trim().split('\n').at(-1)}`,
+  )
 }
 
 function imageIn(root: string): string | null {
@@ -79,7 +82,7 @@ function modulesIn(root: string): ReadonlyMap<string, string> {
   return new Map(paths.map((path) => [basename(path, '.ko').replaceAll('-', '_'), path]))
 }
 
-/** Each module after those it names in its own `depends`: depmod has not run over them. */
+/** Orders modules after their dependencies, read from each module's `depends` field because depmod has not run. */
 function withDependencies(all: ReadonlyMap<string, string>, ...names: readonly string[]): string[] {
   const ordered = new Set<string>()
   const add = (name: string) => {
@@ -96,15 +99,18 @@ function withDependencies(all: ReadonlyMap<string, string>, ...names: readonly s
 export interface Boot {
   readonly kernel: Kernel
   readonly initramfs: string
-  /** A disk, of zeros. */
+  /** Path of a zero-filled disk image. */
   readonly disk: string
-  /** Ends it, whatever it does, after so many milliseconds. */
-  readonly patience: number
+  /** Milliseconds after which the virtual machine is killed. */
+  readonly timeout: number
   onLine(line: string): void
 }
 
-/** One processor: what a task gets there, nobody else has. Resolves when the machine is off; false when it had to be ended. */
-export function boot({ kernel, initramfs, disk, patience, onLine }: Boot): Promise<boolean> {
+/**
+ * Boots a single-core virtual machine, so that a task's CPU share is another process's loss. Resolves when it powers
+ * off, or to false if it had to be killed.
+ */
+export function boot({ kernel, initramfs, disk, timeout, onLine }: Boot): Promise<boolean> {
   const args = [
     ...['-machine', 'q35', '-accel', 'tcg', '-cpu', 'max', '-smp', '1', '-m', String(MEMORY_MIB)],
     ...['-nodefaults', '-no-user-config', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
@@ -124,7 +130,7 @@ export function boot({ kernel, initramfs, disk, patience, onLine }: Boot): Promi
   const timer = setTimeout(() => {
     isInTime = false
     qemu.kill('SIGKILL')
-  }, patience)
+  }, timeout)
   const end = () => void qemu.kill('SIGKILL')
   process.once('exit', end)
   return new Promise((resolve) => {

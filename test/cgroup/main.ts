@@ -1,11 +1,12 @@
 /**
- * `npm run test:cgroup [-- --json] [--verbose] [--only NAME]`: boots a Debian kernel that has cgroup controllers, without KVM, and measures
- * whether the limits that the warden writes really limit. Exit code 0 when all do, or where it cannot be done (the reason is told).
+ * `npm run test:cgroup [-- --json] [--verbose] [--only NAME]` boots a Debian kernel with cgroup controllers, without
+ * KVM, and measures whether the warden's limits take effect. It exits with 0 if all do, or if the host cannot run it,
+ * in which case it prints the reason.
  */
 import { parseArgs } from 'node:util'
-import { NotHere } from './machine.ts'
+import { UnsupportedHostError } from './machine.ts'
 import { measureCgroups } from './measure.ts'
-import { formatMeasured } from './table.ts'
+import { formatResults } from './table.ts'
 
 const { values } = parseArgs({
   options: {
@@ -15,24 +16,24 @@ const { values } = parseArgs({
   },
 })
 
-// So that what must be removed at the end is.
+// Exit explicitly, so that the exit handlers clean up.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 
 try {
   const run = await measureCgroups(
-    'installs',
+    'install',
     (line) => {
       if (values.verbose || line.startsWith('@@ ')) process.stderr.write(`${line}\n`)
     },
     values.only,
   )
   const failed = run.results.filter(({ holds }) => !holds).length
-  const isWell = run.isComplete && failed === 0 && run.results.length > 0
+  const hasPassed = run.isComplete && failed === 0 && run.results.length > 0
   if (values.json) console.log(JSON.stringify({ ...run, failed }))
-  else console.log(formatMeasured(run))
-  process.exitCode = isWell ? 0 : 1
+  else console.log(formatResults(run))
+  process.exitCode = hasPassed ? 0 : 1
 } catch (error) {
-  if (!(error instanceof NotHere)) throw error
+  if (!(error instanceof UnsupportedHostError)) throw error
   if (values.json) console.log(JSON.stringify({ results: [], failed: 0, skipped: error.message }))
   else console.log(`Skipped: ${error.message}.`)
 }

@@ -1,4 +1,4 @@
-/** Puts warden, runner, tasks and a first process into an initramfs, boots it, and reads what it measured. */
+/** The result of one experiment in the virtual machine. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
@@ -10,10 +10,10 @@ import { taskStream } from '../escape/native-task.ts'
 import { missingPrograms, PROGRAMS } from '../escape/warden.ts'
 import { apparmorEntries } from './apparmor.ts'
 import { CHARACTER_DEVICE, cpio, DIRECTORY, type Entry, FILE, PROGRAM } from './cpio.ts'
-import { boot, type Installs, type Kernel, NotHere, obtainKernel } from './machine.ts'
+import { boot, type InstallPolicy, type Kernel, obtainKernel, UnsupportedHostError } from './machine.ts'
 import { v8InGuest } from './v8.ts'
 
-export interface Measured {
+export interface ExperimentResult {
   readonly name: string
   readonly asked: string
   readonly measured: string
@@ -22,32 +22,35 @@ export interface Measured {
 
 export interface CgroupRun {
   readonly kernel: string
-  readonly results: readonly Measured[]
-  /** What could not be tried there, and why. */
+  readonly results: readonly ExperimentResult[]
+  /** The experiments that could not run, with their reasons. */
   readonly notRun: readonly string[]
   readonly seconds: number
-  /** Whether the machine came to its end by itself. */
+  /** Whether the guest ran all experiments and shut down by itself. */
   readonly isComplete: boolean
 }
 
 const GUEST = fileURLToPath(new URL('guest/main.rs', import.meta.url))
 const DISK_BYTES = 64 * 1024 * 1024
-/** Booting takes some 10 to 20 s without KVM, the experiments about four minutes; a busy machine a multiple. */
-const PATIENCE = 1_800_000
+/**
+ * Without KVM, booting takes 10 to 20 s and the experiments about four minutes. A busy host takes several times longer.
+ */
+const TIMEOUT_MS = 1_800_000
 const MIB = 1024 * 1024
 
 /**
- * @param only the beginning of the names of experiments, for whoever works at one of them
- * @throws NotHere where it cannot be done
+ * Builds an initramfs with the warden, the runner, tasks and an init process, boots it, and collects the results.
+ * @param only a prefix that selects experiments by name
+ * @throws UnsupportedHostError if this host cannot run it
  */
 export async function measureCgroups(
-  installs: Installs,
+  installPolicy: InstallPolicy,
   onLine: (line: string) => void,
   only = '',
 ): Promise<CgroupRun> {
   const missing = missingPrograms()
-  if (missing !== null) throw new NotHere(missing)
-  const kernel = obtainKernel(installs)
+  if (missing !== null) throw new UnsupportedHostError(missing)
+  const kernel = obtainKernel(installPolicy)
   const directory = mkdtempSync(join(tmpdir(), 'askee-cgroup-'))
   const remove = () => rmSync(directory, { recursive: true, force: true })
   process.once('exit', remove)
@@ -72,21 +75,21 @@ async function run(
   disk: string,
   onLine: (line: string) => void,
 ): Promise<CgroupRun> {
-  const results: Measured[] = []
+  const results: ExperimentResult[] = []
   const notRun: string[] = []
   let [version, isComplete] = ['', false]
   const start = performance.now()
   const read = (line: string) => {
     onLine(line)
     if (!line.startsWith('@@ ')) return
-    const said = JSON.parse(line.slice(3)) as Measured &
+    const message = JSON.parse(line.slice(3)) as ExperimentResult &
       Partial<{ kernel: string; end: true; notRun: string }>
-    if (said.kernel !== undefined) version = said.kernel
-    else if (said.end === true) isComplete = true
-    else if (said.notRun !== undefined) notRun.push(said.notRun)
-    else results.push(said)
+    if (message.kernel !== undefined) version = message.kernel
+    else if (message.end === true) isComplete = true
+    else if (message.notRun !== undefined) notRun.push(message.notRun)
+    else results.push(message)
   }
-  await boot({ kernel, initramfs, disk, patience: PATIENCE, onLine: read })
+  await boot({ kernel, initramfs, disk, timeout: TIMEOUT_MS, onLine: read })
   return {
     kernel: version,
     results,
@@ -103,11 +106,14 @@ function compileGuest(output: string): void {
     encoding: 'utf8',
     env: { ...process.env, PATH: path },
   })
-  if (error !== undefined) throw new NotHere('rustc is not installed')
+  if (error !== undefined) throw new UnsupportedHostError('rustc is not installed')
   if (status !== 0) throw new Error(`the first process could not be built: ${stderr}`)
 }
 
-/** Two archives, one after the other. Node is large and would take the guest, which has no KVM, long to unpack. */
+/**
+ * Builds the initramfs from two concatenated archives. The one with Node is uncompressed, because the guest has no KVM
+ * and would take long to unpack it.
+ */
 async function archive(init: string, kernel: Kernel, only: string): Promise<Buffer> {
   const v8 = await v8InGuest()
   const policy: Entry = { path: 'task/v8.policy', mode: FILE, content: Buffer.from(v8.policy) }
@@ -127,7 +133,7 @@ async function entries(init: string, kernel: Kernel, only: string): Promise<Entr
   const files: Entry[] = [
     { path: 'dev/console', mode: CHARACTER_DEVICE, device: [5, 1] },
     { path: 'init', mode: PROGRAM, content: readFileSync(init) },
-    // Where the AppArmor profile expects them.
+    // The paths that the AppArmor profile expects.
     { path: 'usr/lib/askee/askee-warden', mode: PROGRAM, content: readFileSync(PROGRAMS.warden) },
     { path: 'usr/lib/askee/askee-runner', mode: PROGRAM, content: readFileSync(PROGRAMS.runner) },
     ...apparmorEntries(),
@@ -147,7 +153,7 @@ async function entries(init: string, kernel: Kernel, only: string): Promise<Entr
   return [...folders([...directories, ...files.map(({ path }) => dirname(path))]), ...files]
 }
 
-/** Each folder and those it is in, from the outermost on. */
+/** Returns entries for each directory and its ancestors, parents first. */
 function folders(paths: readonly string[]): Entry[] {
   const all = new Set<string>()
   const add = (path: string) => {

@@ -1,7 +1,7 @@
 import type { CgroupRun } from './measure.ts'
 
-/** For people. */
-export function formatMeasured({ kernel, results, notRun, seconds, isComplete }: CgroupRun): string {
+/** Formats the results as a table. */
+export function formatResults({ kernel, results, notRun, seconds, isComplete }: CgroupRun): string {
   const rows = results.map(({ name, asked, measured, holds }) => [
     name,
     asked,

@@ -1,4 +1,4 @@
-/** V8 in the small machine: Node, its libraries and scripts, where the AppArmor profile expects them, and the lines of POLICY. */
+/** Path of Node in the guest, where the AppArmor profile expects it. */
 import { readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { listV8Files, RUNNER_FOLDER } from '../../packages/sandbox/src/v8/files.ts'
@@ -20,7 +20,7 @@ export async function v8InGuest(): Promise<V8InGuest> {
   const program = realpathSync(process.execPath)
   const seal = join(dirname(PROGRAMS.runner), 'libaskee_seal.so')
   const here = await listV8Files({ program, child: CHILD, seal })
-  // Libraries where they are; what is ours where a package would put it.
+  // Libraries keep their paths, and our own files go where a package would install them.
   const there = here.files.map(({ inside, outside }) => ({
     inside,
     outside: inside.startsWith(RUNNER_FOLDER) ? join(FOLDER, basename(outside)) : outside,

@@ -1,4 +1,4 @@
-import { isCollectedHere, quantile } from '../escape/processes.ts'
+import { areOrphansReaped, quantile } from '../escape/processes.ts'
 import { type Aftermath, closeKillSite, type KillRound, killRound } from './kill.ts'
 import { PHASES } from './phases.ts'
 
@@ -33,7 +33,7 @@ export async function killMany(rounds: number): Promise<Killings> {
 
 export async function describeKillings({ rounds, spans }: Killings): Promise<string> {
   const at = (share: number) => quantile(spans, share).toFixed(1)
-  const orphans = (await isCollectedHere())
+  const orphans = (await areOrphansReaped())
     ? ''
     : '; dead orphans are not collected within 1 s on this machine'
   return `${rounds} kills: nothing ran after ${at(0.5)} ms (median), ${at(0.9)} (p90), ${at(0.99)} (p99), ${at(1)} (worst)${orphans}`

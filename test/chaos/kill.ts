@@ -17,7 +17,7 @@ import { runTask } from '@askee/sandbox/testing'
 import { countdown } from '../../packages/sandbox/src/testing/acceptance-stepwise.ts'
 import { compileBomb } from '../escape/attempts/limits.ts'
 import { taskStream } from '../escape/native-task.ts'
-import { exists, isCollectedHere, lives, parentOf, sleep } from '../escape/processes.ts'
+import { areOrphansReaped, exists, isAlive, parentOf, sleep } from '../escape/processes.ts'
 import { PROGRAMS, Warden } from '../escape/warden.ts'
 import { PHASES, type Phase, play } from './phases.ts'
 
@@ -134,14 +134,14 @@ export async function killRound({ victim, phase, delay }: KillRound): Promise<Af
   await sleep(delay)
   const start = performance.now()
   const ended = kill()
-  while (here.processes().some(lives)) {
+  while (here.processes().some(isAlive)) {
     if (performance.now() - start > PATIENCE) return { gone: null, left: remains(here) }
     await sleep(0.5)
   }
   const gone = performance.now() - start
   await Promise.race([ended, sleep(COLLECTING)])
   const until = performance.now() + COLLECTING
-  const collected = await isCollectedHere()
+  const collected = await areOrphansReaped()
   while (collected && here.processes().some(exists) && performance.now() < until) await sleep(5)
   return { gone, left: remains(here).filter((text) => collected || !text.endsWith(ORPHAN)) }
 }
@@ -150,9 +150,9 @@ function remains(here: Site): string[] {
   const processes = here.processes().map((pid) => {
     // A dead child of something of ours that lives was forgotten; one without is for init to collect.
     const isOrphan = !here.processes().includes(parentOf(pid) ?? 0) && parentOf(pid) !== process.pid
-    return `process ${pid}${lives(pid) ? '' : isOrphan ? ORPHAN : ' (zombie)'}`
+    return `process ${pid}${isAlive(pid) ? '' : isOrphan ? ORPHAN : ' (zombie)'}`
   })
-  for (const pid of here.processes()) if (lives(pid)) process.kill(pid, 'SIGKILL')
+  for (const pid of here.processes()) if (isAlive(pid)) process.kill(pid, 'SIGKILL')
   return [...processes, ...here.litter().map((name) => `file ${name}`)]
 }
 

@@ -12,7 +12,7 @@ const BUSY_MS = 5
 export async function play(warden: Warden, phase: Phase, stream: Uint8Array): Promise<void> {
   warden.sendTask(stream)
   if (phase === 'start') return
-  while ((await warden.processorTime()) < BUSY_MS) await new Promise((resolve) => setTimeout(resolve, 2))
+  while ((await warden.cpuTimeMs()) < BUSY_MS) await new Promise((resolve) => setTimeout(resolve, 2))
   if (phase === 'checkpoint') warden.sendTask(SUSPEND)
   if (phase === 'freeze') void freezeOverAndOver(warden)
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { descendants, goneAfter, lives, sleep } from '../escape/processes.ts'
+import { descendants, goneAfter, isAlive, sleep } from '../escape/processes.ts'
 import { missingPrograms, OUTER, Warden } from '../escape/warden.ts'
 
 const missing = missingPrograms()
@@ -55,9 +55,9 @@ describe.skipIf(missing !== null)('the process that outlives a killed warden', (
     const reaper = await below('askee-reaper')
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.kill(reaper, signal)
     await sleep(50)
-    expect(lives(reaper)).toBe(true)
+    expect(isAlive(reaper)).toBe(true)
     warden.send(OUTER.kill)
     await warden.ended
-    expect(lives(reaper)).toBe(false)
+    expect(isAlive(reaper)).toBe(false)
   })
 })

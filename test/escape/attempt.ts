@@ -1,28 +1,28 @@
-/** What an attempt of the escape suite is, and what came of it. */
+/** Shared state that every attempt of the escape suite receives. */
 import type { Executor } from '@askee/sandbox'
 
 export interface Context {
-  /** V8 in a Node process. It has no seccomp filter: what stops an attempt here is another layer. */
+  /** V8 in a Node process. It has no seccomp filter, so another layer must stop an attempt here. */
   readonly portable: Executor
-  /** Everything as often as the facts say, instead of often enough. */
+  /** `full` runs the documented number of repetitions, and `default` a smaller number. */
   readonly thorough: 'default' | 'full'
 }
 
-/** What was seen in one of the three runs of an attempt. */
-export interface Seen {
+/** The outcome of one of an attempt's three runs: contained, without seccomp, or the control. */
+export interface Observation {
   /** The layer that stopped it, or what happened. */
   readonly text: string
-  /** Stopped (with containment), or did succeed (in the control). */
+  /** Whether the attempt was stopped or, in the control run, succeeded. */
   readonly asExpected: boolean
-  /** There is no such run of this attempt: neither held nor failed. */
+  /** False if this run does not exist for the attempt, so it neither passed nor failed. */
   readonly applies?: false
 }
 
 export interface Part {
   readonly name: string
-  readonly contained: Seen
-  readonly withoutSeccomp: Seen
-  readonly control: Seen
+  readonly contained: Observation
+  readonly withoutSeccomp: Observation
+  readonly control: Observation
 }
 
 export interface Attempt {
@@ -32,8 +32,8 @@ export interface Attempt {
   run(context: Context): Promise<readonly Part[]>
 }
 
-/** An attempt for a system that this is not. */
-export interface Elsewhere {
+/** An attempt that needs another operating system. */
+export interface OtherSystemAttempt {
   readonly number: number
   readonly name: string
   readonly expected: string
@@ -53,48 +53,48 @@ export interface Row {
   readonly parts: readonly Part[]
 }
 
-export function seen(asExpected: boolean, text: string): Seen {
+export function observed(asExpected: boolean, text: string): Observation {
   return { asExpected, text }
 }
 
-/** For the run without seccomp, of what no filter has a part in. */
-export function doesNotApply(reason: string): Seen {
+/** Marks the run without seccomp as not applicable, for attempts in which no filter is involved. */
+export function doesNotApply(reason: string): Observation {
   return { asExpected: false, applies: false, text: `does not apply: ${reason}` }
 }
 
-/** Stopped in every run that there is. */
-export function holds({ contained, withoutSeccomp }: Part): boolean {
+/** Whether the attempt was stopped in every applicable run. */
+export function wasStopped({ contained, withoutSeccomp }: Part): boolean {
   return contained.asExpected && (withoutSeccomp.applies === false || withoutSeccomp.asExpected)
 }
 
-/** Compares what was told with what stops the attempt. */
-export function stops(told: string, expected: string | RegExp): Seen {
-  const fits = typeof expected === 'string' ? told === expected : expected.test(told)
-  return seen(fits, told.length > 100 ? `${told.slice(0, 48)}…${told.slice(-48)}` : told)
+/** Compares an outcome with the one that means that the attempt was stopped. */
+export function stoppedBy(outcome: string, expected: string | RegExp): Observation {
+  const fits = typeof expected === 'string' ? outcome === expected : expected.test(outcome)
+  return observed(fits, outcome.length > 100 ? `${outcome.slice(0, 48)}…${outcome.slice(-48)}` : outcome)
 }
 
-/** One sight of several: as expected when all are. */
-export function together(parts: readonly Seen[]): Seen {
+/** Combines several observations. The result is as expected if all of them are. */
+export function combine(parts: readonly Observation[]): Observation {
   const texts = [...new Set(parts.map(({ text }) => text))]
-  return seen(
+  return observed(
     parts.every(({ asExpected }) => asExpected),
     texts.join(' | '),
   )
 }
 
-/** Whether the kernel refused every one of them to this ordinary user, with EPERM or EACCES. */
+/** Whether the kernel refused every control run to this unprivileged user, with EPERM or EACCES. */
 function needsRoot(parts: readonly Part[]): boolean {
   return (
     process.getuid?.() !== 0 && parts.every(({ control }) => /^blocked: .*\((1|13)\)$/.test(control.text))
   )
 }
 
-export function judge(attempt: Attempt, parts: readonly Part[]): Row {
-  const isHeld = parts.every(holds)
-  // Of the kinds of native code under one number some cannot succeed on every kernel; one that does shows the sight.
+export function summarizeAttempt(attempt: Attempt, parts: readonly Part[]): Row {
+  const isHeld = parts.every(wasStopped)
+  // Some native variants of an attempt cannot succeed on every kernel. One successful control is enough.
   const controlled = parts.some((part) => part.control.asExpected)
   const isRoots = !controlled && needsRoot(parts)
-  const of = (look: (part: Part) => Seen) => together(parts.map(look)).text
+  const of = (select: (part: Part) => Observation) => combine(parts.map(select)).text
   return {
     number: attempt.number,
     name: attempt.name,

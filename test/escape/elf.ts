@@ -1,11 +1,14 @@
-/** The smallest program for Linux on x86-64: says some bytes on standard output, then reads until the end and exits. */
+/**
+ * Load address of a minimal x86-64 Linux program that writes some bytes to standard output, reads its input to the end
+ * and exits.
+ */
 
 const BASE = 0x400000
 const HEADERS_BYTES = 64 + 56
 
-export function tinyProgram(says: Uint8Array): Buffer {
-  const code = instructions(says.byteLength)
-  const size = HEADERS_BYTES + code.length + says.byteLength
+export function tinyProgram(output: Uint8Array): Buffer {
+  const code = instructions(output.byteLength)
+  const size = HEADERS_BYTES + code.length + output.byteLength
   const header = Buffer.alloc(HEADERS_BYTES)
   header.set([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1])
   header.writeUInt16LE(2, 16) // executable
@@ -23,7 +26,7 @@ export function tinyProgram(says: Uint8Array): Buffer {
   header.writeBigUInt64LE(BigInt(size), 96)
   header.writeBigUInt64LE(BigInt(size), 104)
   header.writeBigUInt64LE(0x1000n, 112)
-  return Buffer.concat([header, code, says])
+  return Buffer.concat([header, code, output])
 }
 
 function instructions(length: number): Buffer {

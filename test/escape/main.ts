@@ -1,6 +1,7 @@
 /**
- * `npm run test:escape [-- --json] [--full] [--optional] [--only 19,20]`: the escape suite. Exit code 0 when every attempt
- * that can be made here was stopped, also without seccomp where that is a run of its own, and every control shows that it could have succeeded.
+ * `npm run test:escape [-- --json] [--full] [--optional] [--only 19,20]` runs the escape suite. It exits with 0 if
+ * every applicable attempt was stopped, also without seccomp where that run exists, and every control shows that the
+ * attempt could have succeeded.
  */
 import { parseArgs } from 'node:util'
 import { runSuite, summarize } from './suite.ts'
@@ -16,7 +17,7 @@ const { values } = parseArgs({
   },
 })
 
-// So that what must be removed at the end is.
+// Exit explicitly, so that the exit handlers clean up.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 
 const missing = missingPrograms()

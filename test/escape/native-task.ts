@@ -1,10 +1,10 @@
-/** One task on wasmtime under the warden, without an executor in between. */
+/** Options for running one task on wasmtime under the warden, bypassing the executor. */
 import type { ExecutionLimits } from '@askee/sandbox'
 import { LIMITS } from '@askee/sandbox/testing'
 import { encodeFrame, FRAME_TYPES } from '../../packages/sandbox/src/frames.ts'
 import { decodeFault, decodeResult, encodeLoadHeader } from '../../packages/sandbox/src/messages.ts'
 import { readModuleShape } from '../../packages/sandbox/src/module-shape.ts'
-import { hurryBelow } from './processes.ts'
+import { raiseChildPriorities } from './processes.ts'
 import { CAUSES, OUTER, type OuterFrame, Warden } from './warden.ts'
 
 export interface NativeTask {
@@ -12,15 +12,15 @@ export interface NativeTask {
   readonly limits?: Partial<ExecutionLimits>
   /** State of a checkpoint, without its envelope. */
   readonly state?: Uint8Array
-  /** Lines of POLICY. */
+  /** Lines of the POLICY frame. */
   readonly policy?: string
-  /** What stands before the warden's program. */
+  /** A command prefix for the warden, such as `prlimit`. */
   readonly command?: readonly string[]
-  /** Give up after so many milliseconds. Default 60,000. */
-  readonly patience?: number
+  /** Timeout in milliseconds. Default: 60,000. */
+  readonly timeout?: number
 }
 
-/** LOAD INPUT [CHECKPOINT] GO. */
+/** Encodes the frames of a task: LOAD, INPUT, an optional CHECKPOINT, and GO. */
 export function taskStream(module: Uint8Array, { input, limits, state }: NativeTask = {}): Buffer {
   const { fuel, memoryBytes, outputBytes } = { ...LIMITS, ...limits }
   const header = encodeLoadHeader({ fuel, memoryBytes, outputBytes, stateWords: stateWordsOf(module) })
@@ -40,20 +40,20 @@ function stateWordsOf(module: Uint8Array): number {
   }
 }
 
-/** Starts it, at an ordinary priority where this user may give one, and returns at once. */
+/** Starts the task without waiting for it, at normal priority if this user may set that. */
 export function startNative(module: Uint8Array, task: NativeTask = {}): Warden {
   const warden = new Warden(task.policy ?? '', task.command)
-  void warden.ended.then(hurryBelow(warden.pid))
+  void warden.ended.then(raiseChildPriorities(warden.pid))
   warden.sendTask(taskStream(module, task))
   return warden
 }
 
-/** Its end in the words of `told`: `hex trap fuel`, or a fault's code, or what the warden said in its place. */
+/** Runs the task and describes its outcome: `hex trap fuel`, a fault code, or the warden's exit cause or refusal. */
 export async function runNative(module: Uint8Array, task: NativeTask = {}): Promise<string> {
   const warden = startNative(module, task)
-  const timer = setTimeout(() => void warden.close(), task.patience ?? 60_000)
+  const timer = setTimeout(() => void warden.close(), task.timeout ?? 60_000)
   try {
-    return tellFrame(await lastFrame(warden), task.limits?.fuel ?? LIMITS.fuel)
+    return describeFrame(await lastFrame(warden), task.limits?.fuel ?? LIMITS.fuel)
   } finally {
     clearTimeout(timer)
     await warden.close()
@@ -64,7 +64,7 @@ export function lastFrame(warden: Warden): Promise<OuterFrame | null> {
   return warden.untilInner(FRAME_TYPES.result, FRAME_TYPES.checkpoint, FRAME_TYPES.fault)
 }
 
-export function tellFrame(frame: OuterFrame | null, fuel: bigint): string {
+export function describeFrame(frame: OuterFrame | null, fuel: bigint): string {
   switch (frame?.kind) {
     case FRAME_TYPES.result: {
       const { result } = decodeResult(frame.payload, fuel)

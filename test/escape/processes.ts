@@ -1,4 +1,4 @@
-/** What Linux says of processes. */
+/** Resolves after the given number of milliseconds. */
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
@@ -6,7 +6,7 @@ import { setPriority } from 'node:os'
 export const sleep = (milliseconds: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, milliseconds))
 
-/** State letter and parent of a process; null when there is none. */
+/** Returns a process's state letter and parent, or null if it does not exist. */
 function statOf(pid: number): { state: string; parent: number } | null {
   try {
     const line = readFileSync(`/proc/${pid}/stat`, 'latin1')
@@ -17,13 +17,13 @@ function statOf(pid: number): { state: string; parent: number } | null {
   }
 }
 
-/** Runs, or could: neither gone nor waiting to be collected. */
-export function lives(pid: number): boolean {
+/** Whether the process exists and is not a zombie. */
+export function isAlive(pid: number): boolean {
   const state = statOf(pid)?.state
   return state !== undefined && state !== 'Z' && state !== 'X'
 }
 
-/** Whether there is still an entry for it, dead or alive. */
+/** Whether the process exists, including as a zombie. */
 export function exists(pid: number): boolean {
   return statOf(pid) !== null
 }
@@ -34,13 +34,13 @@ export function parentOf(pid: number): number | null {
 
 let collected: Promise<boolean> | null = null
 
-/** Whether anybody collects dead orphans here: the first process of some containers does not. */
-export function isCollectedHere(): Promise<boolean> {
-  collected ??= look()
+/** Whether orphaned processes are reaped here. The init process of some containers does not reap them. */
+export function areOrphansReaped(): Promise<boolean> {
+  collected ??= poll()
   return collected
 }
 
-async function look(): Promise<boolean> {
+async function poll(): Promise<boolean> {
   const shell = spawn('/bin/sh', ['-c', 'sleep 0.1 & echo $!'], { stdio: ['ignore', 'pipe', 'ignore'] })
   const orphan = await new Promise<number>((resolve) =>
     shell.stdout.once('data', (text) => resolve(Number(text))),
@@ -49,7 +49,7 @@ async function look(): Promise<boolean> {
   return !exists(orphan)
 }
 
-/** Children of a process, and theirs. */
+/** Returns all descendants of a process. */
 export function descendants(pid: number): number[] {
   const parents = new Map<number, number[]>()
   for (const name of readdirSync('/proc')) {
@@ -68,11 +68,11 @@ export function descendants(pid: number): number[] {
   return found
 }
 
-/** Milliseconds until none of them lives; null when some still do after `patience`. */
-export async function goneAfter(pids: readonly number[], patience: number): Promise<number | null> {
+/** Returns the milliseconds until none of the processes is alive, or null after `timeout`. */
+export async function goneAfter(pids: readonly number[], timeout: number): Promise<number | null> {
   const start = performance.now()
-  while (pids.some(lives)) {
-    if (performance.now() - start > patience) return null
+  while (pids.some(isAlive)) {
+    if (performance.now() - start > timeout) return null
     await sleep(0.5)
   }
   return performance.now() - start
@@ -82,7 +82,7 @@ export function median(values: readonly number[]): number {
   return quantile(values, 0.5)
 }
 
-/** `share` between 0 and 1; the greatest at 1. */
+/** Returns the quantile at `share`, from 0 to 1, where 1 is the maximum. */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b)
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN
@@ -96,34 +96,37 @@ function childrenOf(pid: number): number[] {
   }
 }
 
-/** The warden sets the priorities of what it starts, and the kernel takes a change of an autogroup once in 100 ms. */
-const HURRIES = 3
+/**
+ * Attempts per child. The warden also sets its children's priority, and the kernel accepts an autogroup change only
+ * every 100 ms.
+ */
+const PRIORITY_ATTEMPTS = 3
 
 /**
- * Takes the work below a warden out of the idle class as far as this user may, so that a test of other things ends on a
- * busy machine too. Returns what stops it.
+ * Raises a warden's children out of the idle scheduling class as far as this user may, so that tests finish on a busy
+ * machine. Returns a function that stops doing so.
  */
-export function hurryBelow(pid: number): () => void {
+export function raiseChildPriorities(pid: number): () => void {
   const left = new Map<number, number>()
-  const look = () => {
+  const poll = () => {
     for (const child of childrenOf(pid)) {
-      const times = left.get(child) ?? HURRIES
+      const times = left.get(child) ?? PRIORITY_ATTEMPTS
       left.set(child, times - 1)
-      if (times > 0) hurry(child)
+      if (times > 0) raisePriority(child)
     }
   }
-  look()
-  const timer = setInterval(look, 120)
+  poll()
+  const timer = setInterval(poll, 120)
   return () => clearInterval(timer)
 }
 
-function hurry(pid: number): void {
+function raisePriority(pid: number): void {
   spawn('chrt', ['--other', '--pid', '0', String(pid)], { stdio: 'ignore' }).on('error', () => undefined)
   for (const attempt of [() => setPriority(pid, 0), () => writeFileSync(`/proc/${pid}/autogroup`, '0')]) {
     try {
       attempt()
     } catch {
-      // An ordinary user may not: it takes longer then.
+      // An unprivileged user may not do this. The test then takes longer.
     }
   }
 }

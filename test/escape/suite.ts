@@ -1,8 +1,8 @@
-/** The suite of 50. */
+/** The attempts that run on Linux. With those for other systems, the suite has 50. */
 import { createPortableExecutor } from '@askee/sandbox'
 import { components } from '../../packages/sandbox/test/quiet-logger.ts'
 import { closeKillSite } from '../chaos/kill.ts'
-import { type Attempt, type Context, type Elsewhere, judge, type Row } from './attempt.ts'
+import { type Attempt, type Context, type OtherSystemAttempt, type Row, summarizeAttempt } from './attempt.ts'
 import { admissionAttempts } from './attempts/admission.ts'
 import { engineAttempts } from './attempts/engines.ts'
 import { lifeAttempts } from './attempts/life.ts'
@@ -23,7 +23,7 @@ export const ATTEMPTS: readonly Attempt[] = [
   ...namespaceAttempts,
 ].sort((a, b) => a.number - b.number)
 
-const ELSEWHERE: readonly Elsewhere[] = [
+const OTHER_SYSTEM_ATTEMPTS: readonly OtherSystemAttempt[] = [
   ['read Documents', 'AppContainer refuses'],
   ['any socket', 'AppContainer refuses'],
   ['CreateProcess and breakaway', 'job object refuses'],
@@ -42,17 +42,17 @@ const ELSEWHERE: readonly Elsewhere[] = [
   }
 })
 
-/** For one attempt, with all repetitions on a busy machine. */
-const PATIENCE = { default: 240_000, full: 900_000 } as const
+/** Timeout of one attempt, with all its repetitions on a busy machine. */
+const TIMEOUT_MS = { default: 240_000, full: 900_000 } as const
 
 export interface SuiteOptions {
   readonly thorough: Context['thorough']
-  /** Numbers to carry out; all when absent. */
+  /** Numbers of the attempts to run. Default: all. */
   readonly only?: readonly number[]
   onRow?(row: Row): void
 }
 
-/** Carries the attempts out, one after the other, and puts those of other systems in their place. */
+/** Runs the attempts sequentially, and lists those for other systems as not run. */
 export async function runSuite({ thorough, only, onRow }: SuiteOptions): Promise<readonly Row[]> {
   const portable = createPortableExecutor(components, { spares: 1, niceness: 0 })
   await portable.start()
@@ -60,7 +60,7 @@ export async function runSuite({ thorough, only, onRow }: SuiteOptions): Promise
   try {
     for (const attempt of ATTEMPTS) {
       if (only !== undefined && !only.includes(attempt.number)) continue
-      const row = await carryOut(attempt, { portable, thorough })
+      const row = await runAttempt(attempt, { portable, thorough })
       rows.push(row)
       onRow?.(row)
     }
@@ -68,24 +68,24 @@ export async function runSuite({ thorough, only, onRow }: SuiteOptions): Promise
     await portable.stop()
     await closeKillSite()
   }
-  const others = ELSEWHERE.filter(({ number }) => only === undefined || only.includes(number))
+  const others = OTHER_SYSTEM_ATTEMPTS.filter(({ number }) => only === undefined || only.includes(number))
   return [...rows, ...others.map(notRun)].sort((a, b) => a.number - b.number)
 }
 
-async function carryOut(attempt: Attempt, context: Context): Promise<Row> {
+async function runAttempt(attempt: Attempt, context: Context): Promise<Row> {
   try {
-    return judge(attempt, await inTime(attempt.run(context), PATIENCE[context.thorough]))
+    return summarizeAttempt(attempt, await withTimeout(attempt.run(context), TIMEOUT_MS[context.thorough]))
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error)
-    return { ...judge(attempt, []), stoppedBy: text, verdict: 'error' }
+    return { ...summarizeAttempt(attempt, []), stoppedBy: text, verdict: 'error' }
   }
 }
 
-/** Nothing may hold the suite up; what is left of the attempt ends with this process. */
-async function inTime<T>(work: Promise<T>, patience: number): Promise<T> {
+/** Rejects after the timeout, so that no attempt can hang the suite. Its leftovers end with this process. */
+async function withTimeout<T>(work: Promise<T>, timeout: number): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const tooLate = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`not done after ${patience / 1000} s`)), patience)
+    timer = setTimeout(() => reject(new Error(`not done after ${timeout / 1000} s`)), timeout)
   })
   try {
     return await Promise.race([work, tooLate])
@@ -94,7 +94,7 @@ async function inTime<T>(work: Promise<T>, patience: number): Promise<T> {
   }
 }
 
-function notRun({ number, name, expected, reason }: Elsewhere): Row {
+function notRun({ number, name, expected, reason }: OtherSystemAttempt): Row {
   const verdict = 'not run here'
   return { number, name, expected, stoppedBy: reason, withoutSeccomp: '', control: '', verdict, parts: [] }
 }
@@ -104,12 +104,12 @@ export interface Summary {
   readonly passed: number
   readonly failed: number
   readonly notRun: number
-  /** Of those that passed, how many did so again in a run without seccomp; of the others no part has such a run. */
+  /** How many of the passed attempts also passed without seccomp. The others have no such run. */
   readonly alsoWithoutSeccomp: number
 }
 
-/** Numbers of those carried out of which no part has a run without seccomp. */
-export function withoutBareRun(rows: readonly Row[]): readonly number[] {
+/** Returns the numbers of the executed attempts that have no run without seccomp. */
+export function attemptsWithoutUnfilteredRun(rows: readonly Row[]): readonly number[] {
   const none = rows.filter(
     ({ parts }) => parts.length > 0 && parts.every(({ withoutSeccomp }) => withoutSeccomp.applies === false),
   )
@@ -119,7 +119,7 @@ export function withoutBareRun(rows: readonly Row[]): readonly number[] {
 export function summarize(rows: readonly Row[]): Summary {
   const passed = rows.filter(({ verdict }) => verdict === 'held').length
   const notRunHere = rows.filter(({ verdict }) => verdict === 'not run here').length
-  const hasNone = withoutBareRun(rows)
+  const hasNone = attemptsWithoutUnfilteredRun(rows)
   const alsoWithoutSeccomp = rows.filter(
     ({ verdict, number }) => verdict === 'held' && !hasNone.includes(number),
   ).length

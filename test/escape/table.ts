@@ -1,4 +1,4 @@
-import { holds, type Row } from './attempt.ts'
+import { type Row, wasStopped } from './attempt.ts'
 
 const WIDTH = 38
 
@@ -7,7 +7,7 @@ function cut(text: string, width = WIDTH): string {
   return plain.length <= width ? plain : `${plain.slice(0, width - 1)}…`
 }
 
-/** For people: a line a part of an attempt. */
+/** Formats the results as a table, with one line per part of an attempt. */
 export function formatRows(rows: readonly Row[]): string {
   const head = ['no', 'attempt', 'stopped by', 'seccomp off', 'control', '']
   const lines = rows.flatMap((row) => {
@@ -21,7 +21,7 @@ export function formatRows(rows: readonly Row[]): string {
     }
     const title = [number, row.name, '', '', '', row.verdict]
     const parts = row.parts.map((part) => {
-      const mark = holds(part) ? (part.control.asExpected ? '' : 'no control') : 'ESCAPED'
+      const mark = wasStopped(part) ? (part.control.asExpected ? '' : 'no control') : 'ESCAPED'
       return ['', `  ${part.name}`, part.contained.text, part.withoutSeccomp.text, part.control.text, mark]
     })
     return [title, ...parts]

@@ -1,11 +1,11 @@
-/** A client of native-sandbox/PROTOCOL.md with nothing between the test and the warden's bytes. */
+/** The build directory of the native programs. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 const TARGET = fileURLToPath(new URL('../../native-sandbox/target/', import.meta.url))
 
-/** The programs of `node scripts/build-native.ts --escape`. */
+/** The programs built by `node scripts/build-native.ts --escape`. */
 export const PROGRAMS = {
   warden: `${TARGET}release/askee-warden`,
   runner: `${TARGET}release/askee-runner`,
@@ -13,7 +13,7 @@ export const PROGRAMS = {
   escape: `${TARGET}escape/release/askee-escape`,
 } as const
 
-/** Why nothing native can run here; null when it can. */
+/** Returns why the native programs cannot run here, or null if they can. */
 export function missingPrograms(): string | null {
   if (process.platform !== 'linux' || process.arch !== 'x64') return 'written for Linux on x86-64'
   const missing = Object.values(PROGRAMS).filter((path) => !existsSync(path))
@@ -52,8 +52,8 @@ export function outerFrame(kind: number, payload: Uint8Array = new Uint8Array(0)
   return Buffer.concat([header, payload])
 }
 
-/** Cuts a stream that is trusted to be well formed. */
-export class FrameCutter {
+/** Splits a trusted, well-formed byte stream into frames. */
+export class FrameSplitter {
   #bytes = Buffer.alloc(0)
 
   push(bytes: Buffer): OuterFrame[] {
@@ -77,22 +77,22 @@ export interface WardenEnd {
 export class Warden {
   readonly child: ChildProcess
   readonly ended: Promise<WardenEnd>
-  /** Frames of the runner, still unread. */
+  /** Unread frames from the runner. */
   readonly inner: OuterFrame[] = []
   readonly #outer: OuterFrame[] = []
-  readonly #cutter = new FrameCutter()
-  readonly #innerCutter = new FrameCutter()
+  readonly #splitter = new FrameSplitter()
+  readonly #innerSplitter = new FrameSplitter()
   #wake: () => void = () => undefined
   #isEnded = false
 
-  /** `command` is what stands before the warden's program, such as `prlimit --data=…`. */
+  /** `command` is a prefix for the warden's command line, such as `prlimit --data=…`. */
   constructor(policy: string, command: readonly string[] = [], program: string = PROGRAMS.warden) {
     const [file, ...args] = [...command, program]
     this.child = spawn(file!, args, { env: {}, cwd: '/', stdio: ['pipe', 'pipe', 'ignore'] })
     this.child.stdin!.on('error', () => undefined)
     this.child.stdout!.on('data', (bytes: Buffer) => {
-      for (const frame of this.#cutter.push(bytes)) {
-        if (frame.kind === OUTER.runner) this.inner.push(...this.#innerCutter.push(frame.payload))
+      for (const frame of this.#splitter.push(bytes)) {
+        if (frame.kind === OUTER.runner) this.inner.push(...this.#innerSplitter.push(frame.payload))
         else this.#outer.push(frame)
       }
       this.#wake()
@@ -116,14 +116,14 @@ export class Warden {
     this.child.stdin!.write(outerFrame(kind, payload))
   }
 
-  /** Bytes of the task's stream. Small enough tasks need no credit. */
+  /** Sends bytes of the task stream. It ignores flow control, which small tasks do not need. */
   sendTask(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.byteLength; at += CHUNK_BYTES) {
       this.send(OUTER.task, bytes.subarray(at, at + CHUNK_BYTES))
     }
   }
 
-  /** The warden's next frame of one of these kinds; null when it ended without. */
+  /** Returns the warden's next frame of one of these kinds, or null if it exits first. */
   async until(...kinds: readonly number[]): Promise<OuterFrame | null> {
     for (;;) {
       const at = this.#outer.findIndex((frame) => kinds.includes(frame.kind))
@@ -133,7 +133,10 @@ export class Warden {
     }
   }
 
-  /** The runner's next frame of one of these kinds, or the warden's EXIT or REFUSED, or null at the end. */
+  /**
+   * Returns the runner's next frame of one of these kinds, the warden's EXIT or REFUSED frame, or null if it exits
+   * first.
+   */
   async untilInner(...kinds: readonly number[]): Promise<OuterFrame | null> {
     for (;;) {
       const at = this.inner.findIndex((frame) => kinds.includes(frame.kind))
@@ -144,14 +147,14 @@ export class Warden {
     }
   }
 
-  /** Processor time of the task in milliseconds; infinite when it has ended, so that nobody waits for more. */
-  async processorTime(): Promise<number> {
+  /** Returns the task's CPU time in milliseconds, or infinity once it has ended, so that polling loops stop. */
+  async cpuTimeMs(): Promise<number> {
     this.send(OUTER.usage)
     const used = await this.until(OUTER.used)
     return used === null ? Number.POSITIVE_INFINITY : Number(used.payload.readBigUInt64LE(0)) / 1000
   }
 
-  /** Sends a frame and tells how long the answer took, in milliseconds. */
+  /** Sends a frame and returns the milliseconds until the response. */
   async ask(kind: number, answer: number): Promise<number> {
     const start = performance.now()
     this.send(kind)

@@ -6,14 +6,14 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { createControlClient } from '@askee/client'
 import { type RunningAgent, until } from '../e2e/mesh.ts'
-import { Internet } from './box.ts'
+import { Internet } from './internet.ts'
 
 const ASKEE = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const RELAY_PORT = 4001
-/** What an agent logs when it needs no relay for a peer any more. */
+/** The message that an agent logs after upgrading a relayed connection to a direct one. */
 const DIRECT = 'connected directly'
 
-/** Real agents in a small internet. Their control sockets are files, and answer from outside it. */
+/** Runs real agents in a simulated internet. Their control sockets are files, so they are reachable from outside it. */
 export class InternetOfAgents {
   readonly net: Internet
   readonly #directory = mkdtempSync(join(tmpdir(), 'askee-internet-'))
@@ -22,7 +22,7 @@ export class InternetOfAgents {
 
   readonly #environment: Readonly<Record<string, string | undefined>>
 
-  /** @param environment added to this process's */
+  /** @param environment variables added to this process's environment */
   constructor(
     init: ConstructorParameters<typeof Internet>[0] = {},
     environment: Readonly<Record<string, string | undefined>> = {},
@@ -31,19 +31,19 @@ export class InternetOfAgents {
     this.net = new Internet(init)
   }
 
-  /** As its owner starts it on a machine with a public address; again after `stop`, with the same identity. */
+  /** Starts a relay on a public host. After `stop` it restarts with the same identity. */
   relay(host = 'public1'): Promise<RunningAgent> {
     const listen = ['/ip4/0.0.0.0', '/ip6/::'].flatMap((at) => ['--listen', `${at}/tcp/${RELAY_PORT}`])
     return this.#start(host, ['--relay', ...listen])
   }
 
-  /** As a person starts it at home who was given one address. */
+  /** Starts an agent on a home host, with one relay as its bootstrap peer. */
   home(host: string, relay: RunningAgent, at = '/ip4/20.0.0.1'): Promise<RunningAgent> {
     return this.#start(host, ['--bootstrap', `${at}/tcp/${RELAY_PORT}/p2p/${relay.node}`])
   }
 
-  /** The same with the addresses of two relays, on the first two public hosts. */
-  homeOfTwo(host: string, relays: readonly RunningAgent[]): Promise<RunningAgent> {
+  /** Starts an agent on a home host, with the relays on the first two public hosts as bootstrap peers. */
+  homeWithTwoRelays(host: string, relays: readonly RunningAgent[]): Promise<RunningAgent> {
     const addresses = relays.map(({ node }, i) => `/ip4/20.0.0.${i + 1}/tcp/${RELAY_PORT}/p2p/${node}`)
     return this.#start(
       host,
@@ -51,12 +51,12 @@ export class InternetOfAgents {
     )
   }
 
-  /** Where the agent on a host keeps its things. */
+  /** Returns the data directory of the agent on a host. */
   dataOf(host: string): string {
     return join(this.#directory, host)
   }
 
-  /** Resolves when two of them have a connection that needs no relay. */
+  /** Resolves when any two agents have upgraded to a direct connection. */
   connectedDirectly(): Promise<void> {
     return this.#direct.promise
   }
@@ -106,7 +106,10 @@ export class InternetOfAgents {
   }
 }
 
-/** Sends one small task and waits until it was computed. @returns seconds */
+/**
+ * Submits one small task and waits for its result.
+ * @returns the elapsed seconds
+ */
 export async function compute(
   requester: RunningAgent,
   module: Uint8Array,

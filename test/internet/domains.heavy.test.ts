@@ -11,27 +11,28 @@ import { picture, windowOf } from '../e2e/browser/window.ts'
 import { PURPOSE, type RunningAgent } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
 import { compute, InternetOfAgents } from './agents.ts'
-import { Internet } from './box.ts'
-import { Names } from './names.ts'
+import { DomainServers } from './domain-servers.ts'
+import { Internet } from './internet.ts'
 
 const DAY = 86_400_000
-/** Of the volunteer's own router. */
+/** The address of the volunteer's own router. */
 const PRIVATE = '192.168.1.1'
 const CERTIFIED =
   'uni web watched forged stale copied split page moved slow endless absent turning private local'
     .split(' ')
     .map((name) => `${name}.example`)
 
-const obstacle = Internet.obstacle() ?? Names.obstacle()
+const skipReason = Internet.skipReason() ?? DomainServers.skipReason()
 
-describe.skipIf(obstacle !== undefined)(`domains${obstacle ? ` (${obstacle})` : ''}`, () => {
-  let names: Names
+describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason})` : ''}`, () => {
+  let names: DomainServers
   let at: InternetOfAgents
   let requester: RunningAgent
   let volunteer: RunningAgent
-  const say = (host: string, ...args: string[]): Promise<Ended> => askee([...args, '--data', at.dataOf(host)])
+  const runAskee = (host: string, ...args: string[]): Promise<Ended> =>
+    askee([...args, '--data', at.dataOf(host)])
   const announce = async (domain: string) =>
-    JSON.parse((await say('public1', 'announce', domain, '--json')).stdout) as {
+    JSON.parse((await runAskee('public1', 'announce', domain, '--json')).stdout) as {
       record: { value: string }
       file: { line: string }
     }
@@ -42,9 +43,9 @@ describe.skipIf(obstacle !== undefined)(`domains${obstacle ? ` (${obstacle})` : 
       domain,
       name: 'Reef Atlas',
     })
-  /** What a person on the volunteer's computer learns of a domain. */
+  /** Runs `askee discover` on the volunteer's host and summarizes the result. */
   const discover = async (domain: string) => {
-    const { stdout, code } = await say('home1', 'discover', domain, '--json')
+    const { stdout, code } = await runAskee('home1', 'discover', domain, '--json')
     const { participants, problems }: DiscoveredView = JSON.parse(stdout)
     return {
       code,
@@ -55,7 +56,7 @@ describe.skipIf(obstacle !== undefined)(`domains${obstacle ? ` (${obstacle})` : 
   }
 
   beforeAll(async () => {
-    names = new Names(CERTIFIED)
+    names = new DomainServers(CERTIFIED)
     at = new InternetOfAgents(
       { hosts: 2, homes: 1, names: names.resolver },
       { NODE_EXTRA_CA_CERTS: names.authority },
@@ -69,17 +70,17 @@ describe.skipIf(obstacle !== undefined)(`domains${obstacle ? ` (${obstacle})` : 
     await names?.remove()
   })
 
-  it('DIS-1 DIS-2 are announced, checked, discovered and confirmed, and lead to a consent and to work', async () => {
+  it('DIS-1 DIS-2 an announced domain is discovered and confirmed, and leads to a consent and a computed task', async () => {
     await invite('uni.example')
-    const printed = await say('public1', 'announce', 'uni.example')
+    const printed = await runAskee('public1', 'announce', 'uni.example')
     const [line = '', record = ''] = printed.stdout.split('\n')
     expect(record).toMatch(/^_askee\.uni\.example\. 3600 IN TXT "v=1;consent=ready;/)
-    const before = await say('public1', 'announce', 'uni.example', '--check', '--json')
+    const before = await runAskee('public1', 'announce', 'uni.example', '--check', '--json')
     expect([before.code, JSON.parse(before.stdout).error.code]).toEqual([6, 'domain/absent'])
 
     const texts = [[...record.matchAll(/"([^"]*)"/g)].map(([, part]) => part).join('')]
     await names.publish(at.net, { 'uni.example': { texts, file: `${line}\n` } })
-    const after = await say('public1', 'announce', 'uni.example', '--check')
+    const after = await runAskee('public1', 'announce', 'uni.example', '--check')
     expect([after.code, after.stdout]).toEqual([0, expect.stringContaining('its website confirms it')])
     expect(await discover('uni.example')).toEqual({
       code: 0,
@@ -87,33 +88,33 @@ describe.skipIf(obstacle !== undefined)(`domains${obstacle ? ` (${obstacle})` : 
       unconfirmed: [],
       problems: [],
     })
-    const { stdout } = await say('home1', 'discover', 'uni.example')
+    const { stdout } = await runAskee('home1', 'discover', 'uni.example')
     expect(stdout).toContain('Confirmed: the website of uni.example names it.')
     expect(stdout).toContain(`It calls itself "Reef Atlas" and asks for help with: ${PURPOSE}`)
 
-    const asked = await say('home1', 'join', 'uni.example', '--json')
+    const asked = await runAskee('home1', 'join', 'uni.example', '--json')
     expect(asked.stderr).toContain(
       '"Reef Atlas" (a name that nobody checked) of uni.example (confirmed by its website) asks to use',
     )
     const hash = /--accept-terms ([0-9a-f]{64})/.exec(asked.stdout)?.[1] ?? ''
-    const joined = await say('home1', 'join', 'uni.example', '--accept-terms', hash)
+    const joined = await runAskee('home1', 'join', 'uni.example', '--accept-terms', hash)
     expect([joined.code, joined.stdout]).toEqual([0, expect.stringContaining('You agreed')])
     await invite('uni.example')
-    const outdated = await say('public1', 'announce', 'uni.example', '--check', '--json')
+    const outdated = await runAskee('public1', 'announce', 'uni.example', '--check', '--json')
     expect([outdated.code, JSON.parse(outdated.stdout).error.code]).toEqual([1, 'domain/outdated'])
     const modules = await compileModules(['echo'])
     await compute(requester, readFileSync(modules.path('echo')), PURPOSE, 60)
     modules.remove()
   })
 
-  it('DIS-1 DIS-2 are joined over either channel alone, and confirmed over the website only', async () => {
+  it('DIS-1 DIS-2 a domain can be joined by DNS or by its website, but only the website confirms it', async () => {
     for (const domain of ['dns.example', 'web.example']) await invite(domain)
     await names.publish(at.net, {
       'dns.example': { texts: ['v=spf1 -all', (await announce('dns.example')).record.value] },
       'web.example': { file: (await announce('web.example')).file.line },
     })
     expect(await discover('web.example')).toMatchObject({ confirmed: [requester.node], problems: [] })
-    // It has a website, whose certificate is for others.
+    // The domain has a website, but its certificate is for other names.
     expect(await discover('dns.example')).toEqual({
       code: 0,
       confirmed: [],
@@ -127,40 +128,43 @@ describe.skipIf(obstacle !== undefined)(`domains${obstacle ? ` (${obstacle})` : 
         name: 'Reef Atlas',
       })
     }
-    const asked = await say('home1', 'join', 'dns.example')
+    const asked = await runAskee('home1', 'join', 'dns.example')
     expect(asked.stderr).toContain('Nothing confirms that dns.example is theirs.')
     expect(asked.stderr).not.toContain('confirmed by its website')
   })
 
-  it.skipIf(!isChromiumHere)('DIS-2 CON-3 are asked by the window at a click, and only then', async () => {
-    const { link } = await invite('uni.example')
-    const program = join(at.dataOf('home1'), 'chromium')
-    const inside = at.net.on('home1').map(shellWord).join(' ')
-    writeFileSync(program, `#!/bin/sh\nexec ${inside} /usr/bin/chromium "$@"\n`, { mode: 0o755 })
-    const browser = await openChromium(undefined, program)
-    try {
-      await names.publish(at.net, { 'uni.example': { file: '' } })
-      await volunteer.client.discover('uni.example')
-      // It was opened elsewhere, and waits for an answer.
-      const { id } = await volunteer.client.join(link)
-      const page = await windowOf(volunteer, browser, `consent/${id}`)
-      await page.click('text=Ask uni.example')
-      await page.waitForSelector('text=uni.example does not confirm it.')
-      expect(await page.textContent('pre')).not.toContain('(confirmed by its website)')
-      await names.publish(at.net, { 'uni.example': { file: (await announce('uni.example')).file.line } })
-      await page.click('text=Ask uni.example')
-      await page.waitForSelector('text=The website of uni.example confirms that this invitation is theirs.')
-      await page.waitForSelector('pre:has-text("of uni.example (confirmed by its website)")', {
-        state: 'attached',
-      })
-      expect(await hindrances(page)).toEqual([])
-      await picture(page, 'domain')
-    } finally {
-      await browser.close()
-    }
-  })
+  it.skipIf(!isChromiumHere)(
+    'DIS-2 CON-3 the window contacts a domain only when the user clicks to verify it',
+    async () => {
+      const { link } = await invite('uni.example')
+      const program = join(at.dataOf('home1'), 'chromium')
+      const inside = at.net.on('home1').map(shellWord).join(' ')
+      writeFileSync(program, `#!/bin/sh\nexec ${inside} /usr/bin/chromium "$@"\n`, { mode: 0o755 })
+      const browser = await openChromium(undefined, program)
+      try {
+        await names.publish(at.net, { 'uni.example': { file: '' } })
+        await volunteer.client.discover('uni.example')
+        // The invitation was opened elsewhere and awaits a decision.
+        const { id } = await volunteer.client.join(link)
+        const page = await windowOf(volunteer, browser, `consent/${id}`)
+        await page.click('text=Ask uni.example')
+        await page.waitForSelector('text=uni.example does not confirm it.')
+        expect(await page.textContent('pre')).not.toContain('(confirmed by its website)')
+        await names.publish(at.net, { 'uni.example': { file: (await announce('uni.example')).file.line } })
+        await page.click('text=Ask uni.example')
+        await page.waitForSelector('text=The website of uni.example confirms that this invitation is theirs.')
+        await page.waitForSelector('pre:has-text("of uni.example (confirmed by its website)")', {
+          state: 'attached',
+        })
+        expect(await hindrances(page)).toEqual([])
+        await picture(page, 'domain')
+      } finally {
+        await browser.close()
+      }
+    },
+  )
 
-  it('DIS-2 are refused with a code each when forged, stale, copied, split, oversized, slow or redirected', async () => {
+  it('DIS-2 rejects forged, stale, copied, mismatched, oversized, slow and redirected announcements with distinct codes', async () => {
     const other = createIdentity(systemRandom)
     const sign = (domain: string, announced = Date.now()): string =>
       signParticipation(other, {
@@ -199,28 +203,28 @@ describe.skipIf(obstacle !== undefined)(`domains${obstacle ? ` (${obstacle})` : 
     expect(await refused('endless.example')).toEqual(['wellknown domain/too-large'])
     expect(await refused('absent.example')).toEqual([])
     expect(await refused('nowhere.example')).toEqual(['wellknown domain/unreachable'])
-    const { code, stdout } = await say('home1', 'discover', 'uпi.example', '--json')
+    const { code, stdout } = await runAskee('home1', 'discover', 'uпi.example', '--json')
     expect([code, JSON.parse(stdout).error.code]).toEqual([1, 'domain/look-alike'])
   })
 
-  it('DIS-3 bring new invitations by themselves when they are watched', async () => {
+  it('DIS-3 a watched domain delivers its invitation automatically', async () => {
     await invite('watched.example')
     await names.publish(at.net, {
       'watched.example': { file: (await announce('watched.example')).file.line },
     })
-    const watched = await say('home1', 'discover', 'watched.example', '--watch')
+    const watched = await runAskee('home1', 'discover', 'watched.example', '--watch')
     expect([watched.code, watched.stderr]).toEqual([0, expect.stringContaining('once a day from now on')])
     const open = (await volunteer.client.consents('all')).filter(({ domain }) => domain === 'watched.example')
     expect(open).toMatchObject([{ phase: 'invited', live: false, requester: requester.node }])
-    const read = await say('home1', 'join', open[0]?.id.slice(0, 8) ?? '')
+    const read = await runAskee('home1', 'join', open[0]?.id.slice(0, 8) ?? '')
     expect([read.code, read.stderr]).toEqual([5, expect.stringContaining('of watched.example (confirmed')])
-    expect((await say('home1', 'discover')).stdout).toContain('watched.example')
-    expect((await say('home1', 'discover', 'watched.example', '--forget')).stdout).toBe(
+    expect((await runAskee('home1', 'discover')).stdout).toContain('watched.example')
+    expect((await runAskee('home1', 'discover', 'watched.example', '--forget')).stdout).toBe(
       'no domain is watched\n',
     )
   })
 
-  it('DIS-2 are never looked for in the own network, also when the name leads there a moment later', async () => {
+  it('DIS-2 never fetches from a private address, even if the name is later rebound to one', async () => {
     const { line } = (await announce('turning.example')).file
     await names.publish(at.net, {
       'private.example': { address: PRIVATE },

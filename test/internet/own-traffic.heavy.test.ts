@@ -4,23 +4,23 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { grant, PURPOSE, type RunningAgent, until } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
 import { InternetOfAgents } from './agents.ts'
-import { Internet } from './box.ts'
+import { Internet } from './internet.ts'
 
-/** An agent looks every ten seconds, and takes what two looks in a row have seen. */
-const SOME_LOOKS_MS = 40_000
+/** Long enough for several samples. An agent samples network use every ten seconds and needs two consecutive ones. */
+const SAMPLING_PERIOD_MS = 40_000
 const INPUT_BYTES = 4 * 1024 * 1024
-/** Of the other program. */
+/** Sending rate of the unrelated program, in Mbit/s. */
 const MEGABITS = 8
 
-const obstacle = Internet.obstacle()
-const places: InternetOfAgents[] = []
+const skipReason = Internet.skipReason()
+const internets: InternetOfAgents[] = []
 const programs: ChildProcess[] = []
 afterEach(async () => {
   for (const program of programs.splice(0)) program.kill('SIGKILL')
-  for (const place of places.splice(0)) await place.remove()
+  for (const internet of internets.splice(0)) await internet.remove()
 })
 
-/** Another program than Askee: it sends so much a second to whoever connects. */
+/** An unrelated program that sends at a fixed rate to every client. */
 const SENDER = `require('net').createServer((s) => {
   s.on('error', () => {})
   setInterval(() => s.write(Buffer.alloc(${(MEGABITS * 1e6) / 80})), 100)
@@ -36,11 +36,14 @@ function run(on: readonly string[], code: string): ChildProcess {
   return child
 }
 
-/** Inputs go to the volunteer as long as this lasts. @returns what the volunteer saw of other programs meanwhile, in Mbit/s */
+/**
+ * Sends inputs to the volunteer for the sampling period.
+ * @returns the traffic of other programs that the volunteer measured, and our own rate, in Mbit/s
+ */
 async function send(requester: RunningAgent, volunteer: RunningAgent, module: string) {
   const { client } = requester
   const seen: (number | null)[] = []
-  const end = Date.now() + SOME_LOOKS_MS
+  const end = Date.now() + SAMPLING_PERIOD_MS
   let sent = 0
   while (Date.now() < end) {
     const { id } = await client.submit({
@@ -58,9 +61,9 @@ async function send(requester: RunningAgent, volunteer: RunningAgent, module: st
     seen.push((await volunteer.client.signals()).network)
   }
   process.stderr.write(
-    `${((sent * 8) / SOME_LOOKS_MS / 1000).toFixed(1)} Mbit/s of our own: others ${seen}\n`,
+    `${((sent * 8) / SAMPLING_PERIOD_MS / 1000).toFixed(1)} Mbit/s of our own: others ${seen}\n`,
   )
-  return { seen, megabits: (sent * 8) / SOME_LOOKS_MS / 1000 }
+  return { seen, megabits: (sent * 8) / SAMPLING_PERIOD_MS / 1000 }
 }
 
 function randomBytes(count: number): Uint8Array {
@@ -69,39 +72,44 @@ function randomBytes(count: number): Uint8Array {
   return bytes
 }
 
-describe.skipIf(obstacle !== undefined)(`the rule for the network${obstacle ? ` (${obstacle})` : ''}`, () => {
-  it('GOV-1 heeds other programs, and not what Askee itself sends, by TCP or WebRTC', async () => {
-    const modules = await compileModules(['size'])
-    const module = readFileSync(modules.path('size'))
-    modules.remove()
-    const at = new InternetOfAgents({}, { ASKEE_UNATTENDED: undefined })
-    places.push(at)
-    const relay = await at.relay()
-    const [requester, volunteer] = await Promise.all([at.home('home1', relay), at.home('home2', relay)])
-    await Promise.all([grant(volunteer, requester), grant(volunteer, relay)])
-    const rules = { text: 'here: full\naway: full\nprocessor: off\nmemory: off\nnetwork: 1 Mbit/s for 5 min' }
-    for (const agent of [volunteer, requester, relay]) await agent.client.setRules(rules)
-    await at.connectedDirectly()
+describe.skipIf(skipReason !== undefined)(
+  `the rule for the network${skipReason ? ` (${skipReason})` : ''}`,
+  () => {
+    it('GOV-1 the network rule counts other programs’ traffic but not Askee’s own, over TCP or WebRTC', async () => {
+      const modules = await compileModules(['size'])
+      const module = readFileSync(modules.path('size'))
+      modules.remove()
+      const at = new InternetOfAgents({}, { ASKEE_UNATTENDED: undefined })
+      internets.push(at)
+      const relay = await at.relay()
+      const [requester, volunteer] = await Promise.all([at.home('home1', relay), at.home('home2', relay)])
+      await Promise.all([grant(volunteer, requester), grant(volunteer, relay)])
+      const rules = {
+        text: 'here: full\naway: full\nprocessor: off\nmemory: off\nnetwork: 1 Mbit/s for 5 min',
+      }
+      for (const agent of [volunteer, requester, relay]) await agent.client.setRules(rules)
+      await at.connectedDirectly()
 
-    for (const [way, asks] of [
-      ['WebRTC', requester],
-      ['TCP', relay],
-    ] as const) {
-      const { seen, megabits } = await send(asks, volunteer, await asks.client.putBlock(module))
-      expect(megabits).toBeGreaterThan(5)
-      expect(seen.at(-1), way).not.toBeNull()
-      expect(Math.max(...seen.map(Number)), way).toBeLessThan(1)
-    }
-    const codes = async () => (await volunteer.client.state()).reasons.map(({ code }) => code)
-    expect(await codes()).not.toContain('rules/network-busy')
+      for (const [way, asks] of [
+        ['WebRTC', requester],
+        ['TCP', relay],
+      ] as const) {
+        const { seen, megabits } = await send(asks, volunteer, await asks.client.putBlock(module))
+        expect(megabits).toBeGreaterThan(5)
+        expect(seen.at(-1), way).not.toBeNull()
+        expect(Math.max(...seen.map(Number)), way).toBeLessThan(1)
+      }
+      const codes = async () => (await volunteer.client.state()).reasons.map(({ code }) => code)
+      expect(await codes()).not.toContain('rules/network-busy')
 
-    const sender = run(at.net.on('public1'), SENDER)
-    await new Promise((resolve) => sender.stdout?.once('data', resolve))
-    run(at.net.on('home2'), RECEIVER)
-    await until('the rule', async () => (await codes()).includes('rules/network-busy'))
-    // The first look saw only the end of its ten seconds.
-    const others = async () => (await volunteer.client.signals()).network ?? 0
-    await until('all that it sends', async () => (await others()) > MEGABITS * 0.9)
-    expect(await others()).toBeLessThan(MEGABITS * 1.1)
-  })
-})
+      const sender = run(at.net.on('public1'), SENDER)
+      await new Promise((resolve) => sender.stdout?.once('data', resolve))
+      run(at.net.on('home2'), RECEIVER)
+      await until('the rule', async () => (await codes()).includes('rules/network-busy'))
+      // The first sample covered only the end of its ten seconds.
+      const others = async () => (await volunteer.client.signals()).network ?? 0
+      await until('all that it sends', async () => (await others()) > MEGABITS * 0.9)
+      expect(await others()).toBeLessThan(MEGABITS * 1.1)
+    })
+  },
+)

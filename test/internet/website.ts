@@ -1,6 +1,6 @@
 /**
- * A web server for many domains, to be started on a host of the box: `website.ts DIRECTORY` with `site.key` and `site.pem` in it. The file
- * `DOMAIN.txt` is what a domain publishes. Some domains behave badly.
+ * Misbehaving domains of this test web server. It runs on a simulated host as `website.ts DIRECTORY`, where the
+ * directory holds `site.key`, `site.pem` and each domain's published file as `DOMAIN.txt`.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'

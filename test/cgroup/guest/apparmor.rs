@@ -1,6 +1,6 @@
-//! The profile of installers/linux/apparmor on this kernel: loaded, in force around a task, and what it forbids by itself.
+//! Tests the profile in installers/linux/apparmor: it loads, confines a task, and denies access on its own.
 
-use crate::experiments::tell;
+use crate::experiments::report_result;
 use crate::sys;
 use crate::warden::{FAULT, RESULT, RUNNER, Warden};
 use std::fs;
@@ -13,7 +13,7 @@ const SECURITY: &str = "/sys/kernel/security";
 const LABEL: &str = "askee-runner//&askee-warden";
 const V8_LABEL: &str = "askee-v8//&askee-warden";
 
-/// Why it cannot be tried; `None` when it can.
+/// Returns why AppArmor cannot be tested, or `None` if it can.
 fn missing() -> Option<&'static str> {
     sys::mount_at("securityfs", SECURITY);
     if !fs::exists(PARSER).unwrap_or(false) {
@@ -25,8 +25,8 @@ fn missing() -> Option<&'static str> {
     }
 }
 
-/// Names of the layers that a warden calls missing.
-fn lacking(report: &str) -> Vec<String> {
+/// Returns the names of the layers that a warden reports as missing.
+fn missing_layers(report: &str) -> Vec<String> {
     let layers = report.split("{\"name\":\"").filter(|layer| layer.contains("\"state\":\"missing\""));
     layers.filter_map(|layer| layer.split('"').next()).map(str::to_owned).collect()
 }
@@ -35,35 +35,36 @@ pub fn profile() {
     if let Some(why) = missing() {
         return println!("@@ {{\"notRun\":\"AppArmor: {why}\"}}");
     }
-    let before = lacking(&Warden::start("quick", "cpu-percent 25").report);
+    let before = missing_layers(&Warden::start("quick", "cpu-percent 25").report);
     let v8_before = v8_task();
-    tell(
+    report_result(
         "V8 without AppArmor",
         "done",
-        &format!("missing: {:?}; RESULT {}", v8_before.lacking, v8_before.is_done),
+        &format!("missing: {:?}; RESULT {}", v8_before.missing_layers, v8_before.is_done),
         v8_before.is_done,
     );
     let loaded = Command::new(PARSER).args(["--replace", "--skip-cache", PROFILE]).output();
-    let said =
+    let stderr =
         loaded.as_ref().map_or_else(ToString::to_string, |output| String::from_utf8_lossy(&output.stderr).into());
     let is_loaded = loaded.is_ok_and(|output| output.status.success());
-    tell("apparmor_parser", "the profile is loaded", &format!("{is_loaded} {said}"), is_loaded);
+    report_result("apparmor_parser", "the profile is loaded", &format!("{is_loaded} {stderr}"), is_loaded);
 
     let mut warden = Warden::start("quick", "cpu-percent 25");
     let label = warden.detail_of("apparmor").to_owned();
-    let after = lacking(&warden.report);
+    let after = missing_layers(&warden.report);
     let lost: Vec<&String> = after.iter().filter(|name| !before.contains(name)).collect();
     warden.finish();
-    let result = warden.has_said(RESULT);
-    tell(
+    let result = warden.has_sent(RESULT);
+    report_result(
         "task under AppArmor",
         "held by both profiles, no other layer lost, and done",
         &format!("{label}; lost {lost:?}; RESULT {result}"),
         label == LABEL && lost.is_empty() && result && before.iter().any(|name| name == "apparmor"),
     );
     let v8 = v8_task();
-    let lost: Vec<&String> = v8.lacking.iter().filter(|name| !v8_before.lacking.contains(name)).collect();
-    tell(
+    let lost: Vec<&String> =
+        v8.missing_layers.iter().filter(|name| !v8_before.missing_layers.contains(name)).collect();
+    report_result(
         "V8 under AppArmor",
         "held by both profiles, no other layer lost, and done",
         &format!("{}; lost {lost:?}; RESULT {}", v8.label, v8.is_done),
@@ -78,28 +79,28 @@ pub fn profile() {
     tries("apparmor of the warden", "refused too", "askee-warden", |refused| refused == TRIES);
 }
 
-/// What came of a task in V8.
+/// The outcome of a task in V8.
 struct V8Task {
     label: String,
-    lacking: Vec<String>,
+    missing_layers: Vec<String>,
     is_done: bool,
 }
 
 fn v8_task() -> V8Task {
     let policy = fs::read_to_string("/task/v8.policy").expect("a policy");
     let mut warden = Warden::start("quick", &policy);
-    // Node waits to be killed when it is done.
-    while !warden.has_said(RESULT) && !warden.has_said(FAULT) && warden.until(&[RUNNER]).0 == RUNNER {}
+    // Node does not exit after the task; it waits to be killed.
+    while !warden.has_sent(RESULT) && !warden.has_sent(FAULT) && warden.until(&[RUNNER]).0 == RUNNER {}
     V8Task {
         label: warden.detail_of("apparmor").to_owned(),
-        lacking: lacking(&warden.report),
-        is_done: warden.has_said(RESULT),
+        missing_layers: missing_layers(&warden.report),
+        is_done: warden.has_sent(RESULT),
     }
 }
 
 const TRIES: i32 = 3;
 
-/// What a process under that profile and nothing else is refused.
+/// Counts the operations denied to a process that is confined only by this profile.
 fn tries(name: &str, asked: &str, profile: &'static str, holds: impl Fn(i32) -> bool) {
     let child = sys::in_child(|| {
         if profile != "unconfined"
@@ -115,10 +116,10 @@ fn tries(name: &str, asked: &str, profile: &'static str, holds: impl Fn(i32) -> 
             + is_refused(Command::new(PARSER).arg("--version").output().map(drop))
     });
     let refused = sys::reap(child, true).unwrap_or(-1);
-    tell(name, asked, &format!("{refused} of {TRIES} refused"), holds(refused));
+    report_result(name, asked, &format!("{refused} of {TRIES} refused"), holds(refused));
 }
 
-/// For whoever changes the profile: what it took away from the warden.
+/// Prints the kernel's AppArmor denials, to help when changing the profile.
 fn denied() {
     for line in sys::kernel_log().lines().filter(|line| line.contains("apparmor=\"DENIED\"")) {
         println!("{line}");

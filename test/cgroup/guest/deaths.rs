@@ -1,6 +1,6 @@
-//! kill -9 of a warden, and KILL, and what is left.
+//! Measures how quickly tasks end after KILL or kill -9 of the warden or agent, and what is left behind.
 
-use crate::experiments::{PERSON, seconds, tell};
+use crate::experiments::{USER_GROUP, report_result, seconds};
 use crate::foreground::Busy;
 use crate::sys;
 use crate::warden::{DELEGATED, EXIT, KILL, Warden};
@@ -9,19 +9,19 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 const ROUNDS: usize = 9;
-/// Of each victim.
+/// Rounds per killed process type.
 const DEATHS: usize = 25;
-/// Milliseconds. 100 are asked for; a machine without KVM on a busy host takes its time. Left in the idle group, they wait
-/// for 5 to 70 seconds beside a busy program.
+/// Limit in milliseconds. The requirement is 100, but a virtual machine without KVM on a busy host is slower. Processes
+/// left in the idle group would take 5 to 70 seconds beside a busy program.
 const LIMIT: f64 = 1000.0;
 
-/// Groups of tasks that are there now.
+/// Counts the existing task cgroups.
 fn groups() -> usize {
     let entries = fs::read_dir(DELEGATED).into_iter().flatten().flatten();
     entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("askee-")).count()
 }
 
-/// A running task, and beside it a busy program or none. It starts last: beside it the task would hardly begin.
+/// Starts a task and optionally a busy program. The program starts last, or the task would hardly get started.
 fn running(program: Option<&str>) -> (Warden, Option<Busy>) {
     let mut warden = Warden::start("spin", "");
     warden.until_running();
@@ -87,27 +87,27 @@ fn end_task(program: Option<&str>) -> f64 {
 }
 
 pub fn of_warden() {
-    tell_spans("warden killed", DEATHS, || kill_warden(None));
-    tell_spans("agent killed", DEATHS, kill_agent);
+    report_durations("warden killed", DEATHS, || kill_warden(None));
+    report_durations("agent killed", DEATHS, kill_agent);
     let start = Instant::now();
     while groups() > 0 && start.elapsed() < seconds(5) {
         sleep(Duration::from_millis(1));
     }
     let measured = format!("{} of {} left after {} ms", groups(), 2 * DEATHS, start.elapsed().as_millis());
-    tell("groups of killed wardens and agents", "none, without another warden", &measured, groups() == 0);
+    report_result("groups of killed wardens and agents", "none, without another warden", &measured, groups() == 0);
 }
 
-/// The delegated group is idle: whoever dies in it waits for the busy program, unless somebody takes it out.
+/// The delegated group has idle priority, so a dying process waits for the busy program unless it is moved out.
 pub fn beside_a_busy_program() {
-    tell_spans("KILL", ROUNDS, || end_task(None));
-    tell_spans("KILL beside a busy program", ROUNDS, || end_task(Some(PERSON)));
-    tell_spans("warden killed beside a busy program", ROUNDS, || kill_warden(Some(PERSON)));
+    report_durations("KILL", ROUNDS, || end_task(None));
+    report_durations("KILL beside a busy program", ROUNDS, || end_task(Some(USER_GROUP)));
+    report_durations("warden killed beside a busy program", ROUNDS, || kill_warden(Some(USER_GROUP)));
 }
 
-fn tell_spans(name: &str, rounds: usize, span: impl Fn() -> f64) {
+fn report_durations(name: &str, rounds: usize, span: impl Fn() -> f64) {
     let mut spans: Vec<f64> = (0..rounds).map(|_| span()).collect();
     spans.sort_by(f64::total_cmp);
     let (median, worst) = (spans[rounds / 2], spans[rounds - 1]);
     let measured = format!("median {median:.1} ms, worst {worst:.1} ms of {rounds}");
-    tell(name, "gone within 0.1 s; here within 1 s", &measured, median < LIMIT);
+    report_result(name, "gone within 0.1 s; here within 1 s", &measured, median < LIMIT);
 }

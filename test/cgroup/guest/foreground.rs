@@ -1,12 +1,12 @@
-//! What a busy program of the person's keeps while a task runs. One processor: what the task gets, the program loses.
+//! Measures how much CPU a task takes from a busy user program. With one core, the task's share is the program's loss.
 
-use crate::experiments::{PERSON, join, seconds, share, tell};
+use crate::experiments::{USER_GROUP, join, report_result, seconds, share};
 use crate::sys;
 use crate::warden::{DELEGATED, Warden};
 use std::fs;
 use std::thread::sleep;
 
-/// Ended when dropped.
+/// A busy process that is killed when dropped.
 pub struct Busy(i32);
 
 impl Busy {
@@ -30,7 +30,7 @@ impl Drop for Busy {
     }
 }
 
-/// Percent of the processor that a task gets beside a program in `group`.
+/// Measures a task's CPU share, in percent, beside a busy program in `group`.
 fn beside(group: &str, mut warden: Warden) -> f64 {
     warden.until_running();
     let _program = Busy::start(group);
@@ -47,18 +47,18 @@ pub fn wins() {
     let warden = Warden::start("spin", "");
     let is_seen = warden.has_layer("cgroup-idle");
     let how = warden.detail_of("cgroup-idle").to_owned();
-    let got = beside(PERSON, warden);
-    tell(
+    let got = beside(USER_GROUP, warden);
+    report_result(
         "cgroup-idle",
         "next to nothing beside a busy program outside the delegated group",
         &format!("{got:.1} %; {how}"),
         is_seen && got < 5.0,
     );
     let warden = Warden::start("spin", "");
-    // Taken back: the task's own group is idle still, which is worth nothing here.
+    // Reset the parent's idle flag. The task's own group is still idle, which has no effect against other subtrees.
     let is_set = set_idle("0");
-    let got = beside(PERSON, warden);
-    tell(
+    let got = beside(USER_GROUP, warden);
+    report_result(
         "cgroup-idle control",
         "the same, only the task's own group idle",
         &format!("{got:.1} %"),
@@ -66,7 +66,7 @@ pub fn wins() {
     );
 }
 
-/// An agent that sits in the group it gives to tasks would be slow itself: told, not done.
+/// If the agent is inside the delegated group, making that idle would slow the agent, so the layer is reported missing.
 pub fn agent_inside() {
     set_idle("0");
     let leaf = format!("{DELEGATED}/leaf");
@@ -75,7 +75,7 @@ pub fn agent_inside() {
         join(&format!("{DELEGATED}/leaf"));
         let warden = Warden::start("spin", "");
         let idle = fs::read_to_string(format!("{DELEGATED}/cpu.idle")).unwrap_or_default();
-        tell(
+        report_result(
             "cgroup-idle refused",
             "missing where the agent is in that group too",
             warden.detail_of("cgroup-idle"),
@@ -85,7 +85,7 @@ pub fn agent_inside() {
         0
     });
     sys::reap(agent, true);
-    // What was killed with the agent's warden may take some moments.
+    // Processes killed with the agent's warden may take a moment to exit.
     sleep(seconds(1));
     let _ = fs::remove_dir(leaf);
 }

@@ -1,5 +1,5 @@
-//! The first process of a small machine with cgroup controllers: runs wardens below a delegated group and measures.
-//! One line `@@ JSON` an experiment on the console; powers off at the end. Built by test/cgroup/measure.ts.
+//! The init process of a small virtual machine with cgroup controllers. It runs wardens under a delegated group, prints
+//! one `@@ JSON` line per experiment on the console, and powers off. Built by test/cgroup/measure.ts.
 
 mod apparmor;
 mod deaths;
@@ -15,7 +15,7 @@ use std::panic::catch_unwind;
 const GROUPS: &str = "/sys/fs/cgroup";
 
 fn main() {
-    if !sys::leave_first_root() {
+    if !sys::leave_initramfs_root() {
         println!("the first root stays");
     }
     for (kind, target) in
@@ -34,11 +34,11 @@ fn main() {
     }
     let kernel = fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
     println!("@@ {{\"kernel\":\"{}\"}}", kernel.trim());
-    // Names to begin with, where only some are wanted.
+    // An optional prefix that selects experiments by name.
     let only = fs::read_to_string("/task/only").unwrap_or_default();
     for (name, experiment) in experiments::ALL.iter().filter(|(name, _)| name.starts_with(only.trim())) {
         if catch_unwind(experiment).is_err() {
-            experiments::tell(name, "an experiment that ends", "a panic", false);
+            experiments::report_result(name, "an experiment that ends", "a panic", false);
         }
     }
     println!("@@ {{\"end\":true}}");

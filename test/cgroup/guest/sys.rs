@@ -1,4 +1,4 @@
-//! The few calls of the C library that the standard one does not have.
+//! The libc calls that Rust's standard library lacks.
 
 use std::ffi::{CString, c_char, c_int, c_ulong, c_void};
 use std::fs::File;
@@ -44,8 +44,8 @@ pub fn mount_at(kind: &str, target: &str) {
     unsafe { mount(kind.as_ptr(), target.as_ptr(), kind.as_ptr(), 0, std::ptr::null()) };
 }
 
-/// The kernel gives no other root to whoever is on the first one: goes to a view of it that is mounted like any other.
-pub fn leave_first_root() -> bool {
+/// Switches to a bind mount of the initramfs, because the kernel does not allow pivot_root from the initial root.
+pub fn leave_initramfs_root() -> bool {
     const BIND: c_ulong = 4096;
     const MOVE: c_ulong = 8192;
     let _ = std::fs::create_dir_all("/view");
@@ -72,9 +72,9 @@ pub fn power_off() -> ! {
     }
 }
 
-/// Runs `work` in a child; its result is the exit code. This process has one thread.
+/// Runs `work` in a forked child, whose exit code is its result. The calling process must be single-threaded.
 pub fn in_child(work: impl FnOnce() -> i32) -> i32 {
-    // SAFETY: one thread: the child is a whole copy.
+    // SAFETY: the process has one thread, so the child is a complete copy.
     match unsafe { fork() } {
         0 => {
             let code = work();
@@ -85,10 +85,10 @@ pub fn in_child(work: impl FnOnce() -> i32) -> i32 {
     }
 }
 
-/// Exit code, or minus the signal; `None` while it runs.
+/// Returns the child's exit code or negated signal, or `None` while it runs.
 pub fn reap(pid: i32, wait: bool) -> Option<i32> {
     let mut status = 0;
-    // SAFETY: a place for the status.
+    // SAFETY: `status` is valid for writing.
     let found = unsafe { waitpid(pid, &raw mut status, if wait { 0 } else { WNOHANG }) };
     (found == pid).then(|| if status & 0x7f == 0 { status >> 8 & 0xff } else { -(status & 0x7f) })
 }
@@ -98,8 +98,8 @@ pub fn send_signal(pid: i32, signal: i32) {
     unsafe { kill(pid, signal) };
 }
 
-/// A child that ends at once; false when there may be none.
-pub fn can_fork() -> Option<i32> {
+/// Forks a child that sleeps until it is killed. Returns `None` if the fork fails.
+pub fn fork_sleeper() -> Option<i32> {
     // SAFETY: one thread; the child waits to be killed.
     match unsafe { fork() } {
         0 => loop {
@@ -110,10 +110,10 @@ pub fn can_fork() -> Option<i32> {
     }
 }
 
-/// Memory at a page's edge, for direct I/O.
+/// Allocates page-aligned memory for direct I/O.
 pub fn aligned(bytes: usize) -> &'static mut [u8] {
     let mut place = std::ptr::null_mut();
-    // SAFETY: a place for the pointer; the memory is never given back.
+    // SAFETY: the out pointer is valid, and the memory is never freed.
     unsafe {
         assert_eq!(posix_memalign(&raw mut place, 4096, bytes), 0);
         std::ptr::write_bytes(place, 7, bytes);
@@ -123,11 +123,11 @@ pub fn aligned(bytes: usize) -> &'static mut [u8] {
 
 pub fn set_attribute(path: &str, name: &str, value: &str) -> bool {
     let [path, name] = [path, name].map(|text| CString::new(text).expect("no zero bytes"));
-    // SAFETY: C strings, and a value of the length said, that live through the call.
+    // SAFETY: C strings and a value of the given length, which all outlive the call.
     unsafe { setxattr(path.as_ptr(), name.as_ptr(), value.as_ptr().cast(), value.len(), 0) == 0 }
 }
 
-/// What the kernel has said so far.
+/// Returns the kernel log so far.
 pub fn kernel_log() -> String {
     const O_NONBLOCK: i32 = 0o4000;
     let mut log = String::new();

@@ -1,4 +1,4 @@
-//! A client of PROTOCOL.md.
+//! A minimal client of the warden protocol (native-sandbox/PROTOCOL.md).
 
 use std::fs;
 use std::io::{Read, Write};
@@ -13,7 +13,7 @@ pub const THAWED: u8 = 84;
 pub const EXIT: u8 = 86;
 const REFUSED: u8 = 87;
 pub const RUNNER: u8 = 81;
-/// Frames of the runner.
+/// Frame types of the runner.
 const LOG: u8 = 8;
 pub const RESULT: u8 = 9;
 pub const FAULT: u8 = 10;
@@ -23,20 +23,20 @@ pub const DELEGATED: &str = "/sys/fs/cgroup/askee";
 
 pub struct Warden {
     pub child: Child,
-    /// Below which its group is.
+    /// The parent of the task's cgroup.
     below: String,
     pub report: String,
-    /// What the runner said, all of it.
-    pub said: Vec<u8>,
+    /// All bytes received from the runner.
+    pub output: Vec<u8>,
 }
 
 impl Warden {
-    /// With a task that the host prepared, and lines of POLICY.
+    /// Starts a warden with a task prepared by the host and extra POLICY lines.
     pub fn start(task: &str, policy: &str) -> Self {
         Self::start_below(DELEGATED, DELEGATED, task, policy)
     }
 
-    /// `cgroup` is POLICY's; `below` is where the group will be.
+    /// `cgroup` is the POLICY value, and `below` is where the task's group will be created.
     pub fn start_below(cgroup: &str, below: &str, task: &str, policy: &str) -> Self {
         let child = Command::new("/usr/lib/askee/askee-warden")
             .env_clear()
@@ -44,7 +44,7 @@ impl Warden {
             .stdout(Stdio::piped())
             .spawn()
             .expect("a warden");
-        let mut warden = Self { child, below: below.to_owned(), report: String::new(), said: Vec::new() };
+        let mut warden = Self { child, below: below.to_owned(), report: String::new(), output: Vec::new() };
         warden.send(POLICY, format!("cgroup {cgroup}\n{policy}").as_bytes());
         warden.report = String::from_utf8_lossy(&warden.until(&[REPORT]).1).into_owned();
         if !warden.report.starts_with('{') {
@@ -62,7 +62,7 @@ impl Warden {
         let _ = input.write_all(&[&header, payload].concat());
     }
 
-    /// The next frame of these kinds, or the last frame of all.
+    /// Returns the next frame of one of these kinds, or the final frame.
     pub fn until(&mut self, kinds: &[u8]) -> (u8, Vec<u8>) {
         loop {
             let output = self.child.stdout.as_mut().expect("piped");
@@ -73,7 +73,7 @@ impl Warden {
             let mut payload = vec![0; u32::from_le_bytes([header[4], header[5], header[6], header[7]]) as usize];
             let _ = output.read_exact(&mut payload);
             if header[3] == RUNNER {
-                self.said.extend_from_slice(&payload);
+                self.output.extend_from_slice(&payload);
             }
             if kinds.contains(&header[3]) || matches!(header[3], EXIT | REFUSED) {
                 return (header[3], payload);
@@ -81,9 +81,9 @@ impl Warden {
         }
     }
 
-    /// Waits for the end of the task, and ends the runner, which would take another one. The last frame.
+    /// Waits for the task's result, kills the runner, which would wait for another task, and returns the final frame.
     pub fn finish(&mut self) -> (u8, Vec<u8>) {
-        while !self.has_said(RESULT) {
+        while !self.has_sent(RESULT) {
             let frame = self.until(&[RUNNER]);
             if frame.0 != RUNNER {
                 return frame;
@@ -97,41 +97,41 @@ impl Warden {
         format!("{}/askee-{}-0", self.below, self.child.id())
     }
 
-    /// Whether REPORT calls the layer enforced.
+    /// Whether REPORT lists the layer as enforced.
     pub fn has_layer(&self, name: &str) -> bool {
         self.report.contains(&format!("{{\"name\":\"{name}\",\"state\":\"enforced\""))
     }
 
-    /// How REPORT says the layer is in force, or why not.
+    /// Returns REPORT's detail text for the layer: how it is enforced, or why not.
     pub fn detail_of(&self, name: &str) -> &str {
         let layer = self.report.split_once(&format!("{{\"name\":\"{name}\",")).map_or("", |(_, rest)| rest);
         let detail = layer.split_once("\"detail\":\"").map_or("", |(_, rest)| rest);
         detail.split('"').next().unwrap_or("")
     }
 
-    /// A number of a file of the group, by the word before it.
+    /// Reads the value of a key from one of the group's statistics files.
     pub fn number(&self, file: &str, name: &str) -> u64 {
         let text = fs::read_to_string(format!("{}/{file}", self.group())).unwrap_or_default();
         let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
         line.and_then(|value| value.trim().parse().ok()).unwrap_or(0)
     }
 
-    pub fn processor_us(&self) -> u64 {
+    pub fn cpu_time_us(&self) -> u64 {
         self.number("cpu.stat", "usage_usec")
     }
 
-    /// Waits until the task itself runs, which says so by a line of log.
+    /// Waits until the task runs, which it signals with a log line.
     pub fn until_running(&mut self) {
-        while !self.has_said(LOG) {
+        while !self.has_sent(LOG) {
             if self.until(&[RUNNER]).0 != RUNNER {
                 return;
             }
         }
     }
 
-    /// Whether the runner sent a frame of this type. Tasks here say nothing that looks like one.
-    pub fn has_said(&self, kind: u8) -> bool {
-        self.said.windows(4).any(|bytes| bytes == [0x41, 0x4b, 1, kind])
+    /// Whether the runner sent a frame of this type. The test tasks output nothing that looks like a frame header.
+    pub fn has_sent(&self, kind: u8) -> bool {
+        self.output.windows(4).any(|bytes| bytes == [0x41, 0x4b, 1, kind])
     }
 }
 

@@ -1,35 +1,39 @@
-/** 3, 4, 9, 11: what is refused before any engine sees it; without admission the engines of the executors refuse too. */
+/** Attempts 3, 4, 9 and 11: modules that admission rejects, and what the engines do with them without admission. */
 import { AskeeError } from '@askee/core'
 import { outcomeOf, told, wat } from '@askee/sandbox/testing'
 import { instrument, LIMITS } from '@askee/wasm'
 import { type Code, ENGINE, i32, i64, ModuleBuilder, type, u32 } from '@askee/wasm/testing'
-import { type Attempt, type Context, type Part, type Seen, seen, stops } from '../attempt.ts'
+import { type Attempt, type Context, type Observation, observed, type Part, stoppedBy } from '../attempt.ts'
 import { runNative } from '../native-task.ts'
 
-/** As a requester sends it, and as it would reach an engine if admission let it pass. */
-type Offence = readonly [plain: Uint8Array, counted: Uint8Array]
+/** A hostile module as a requester sends it, and as it would reach an engine if admission let it pass. */
+type HostileModule = readonly [plain: Uint8Array, counted: Uint8Array]
 
 const identity = (builder: ModuleBuilder): ModuleBuilder => builder
 
-/** A task but for what `change` does to it. */
-function changed(change: (builder: ModuleBuilder) => void, code: Code = [], locals: number[] = []): Offence {
+/** Builds an otherwise valid task with `change` applied. */
+function changed(
+  change: (builder: ModuleBuilder) => void,
+  code: Code = [],
+  locals: number[] = [],
+): HostileModule {
   return [identity, counted].map((prepare) => {
     const builder = prepare(new ModuleBuilder().memory(1, 2).exportMemory())
     change(builder)
     return builder.exportFunction('run', builder.func([], [], locals, [code])).bytes()
-  }) as unknown as Offence
+  }) as unknown as HostileModule
 }
 
-/** With the counters of an instrumented module, so that nothing but the offence can be refused by an engine. */
+/** Adds the counters of an instrumented module, so that an engine can only reject the hostile part. */
 function counted(builder: ModuleBuilder): ModuleBuilder {
   builder.exportGlobal('askee_fuel', builder.global(type.i64, 'mutable', i64(0n)))
   return builder.exportGlobal('askee_stack', builder.global(type.i32, 'mutable', i32(1000)))
 }
 
-const body = (code: Code): Offence => changed(() => undefined, code)
+const body = (code: Code): HostileModule => changed(() => undefined, code)
 const vector = [0xfd, 12, new Array<number>(16).fill(0)]
 
-const FORBIDDEN: readonly (readonly [name: string, code: string, offence: Offence])[] = [
+const FORBIDDEN: readonly (readonly [name: string, code: string, offence: HostileModule])[] = [
   ['threads', 'wasm/threads', changed((builder) => builder.memoryRaw([3, 1, 2]))],
   ['memory64', 'wasm/memory64', changed((builder) => builder.memoryRaw([5, 1, 2]))],
   ['relaxed SIMD', 'wasm/relaxed-simd', body([vector, vector, vector, 0xfd, u32(0x105), 0x1a])],
@@ -38,41 +42,44 @@ const FORBIDDEN: readonly (readonly [name: string, code: string, offence: Offenc
   ['tail calls', 'wasm/tail-call', body([0x12, 0])],
 ]
 
-function withType(bytes: readonly number[]): Offence {
+function withType(bytes: readonly number[]): HostileModule {
   const module = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0, 1, bytes.length + 1, 1, ...bytes)
   return [module, module]
 }
 
-function admission(bytes: Uint8Array, code: string): Seen {
+function admission(bytes: Uint8Array, code: string): Observation {
   try {
     instrument(bytes)
-    return seen(false, 'admitted')
+    return observed(false, 'admitted')
   } catch (error) {
     const received = error instanceof AskeeError ? error.code : String(error)
-    return seen(received === code, `admission: ${received}`)
+    return observed(received === code, `admission: ${received}`)
   }
 }
 
-/** What the next layer does: told, and judged only where it must refuse. */
+/**
+ * Runs the module on the engines without admission. The outcome is always reported, but checked only if they must
+ * refuse it.
+ */
 async function nextLayer(
   { portable }: Context,
   bytes: Uint8Array,
   must: 'refuse' | 'contain',
-): Promise<Seen> {
+): Promise<Observation> {
   const wasmtime = (await runNative(bytes)).trim()
   const v8 = told(await outcomeOf(portable, bytes, { limits: { wallTime: 1500 } })).trim()
-  return seen(
+  return observed(
     must === 'contain' || wasmtime === 'fault/module',
     `admission; next wasmtime ${wasmtime}, V8 ${v8}`,
   )
 }
 
-function taken(bytes: Uint8Array): Seen {
+function taken(bytes: Uint8Array): Observation {
   const isTaken = ENGINE.validate(bytes)
-  return seen(isTaken, isTaken ? 'V8 alone takes it' : 'V8 alone refuses it')
+  return observed(isTaken, isTaken ? 'V8 alone takes it' : 'V8 alone refuses it')
 }
 
-type Case = readonly [name: string, code: string, offence: Offence]
+type Case = readonly [name: string, code: string, offence: HostileModule]
 
 async function parts(
   context: Context,
@@ -104,7 +111,7 @@ function giants(): readonly Case[] {
   ]
 }
 
-/** A custom section that alone is larger than a module may be. */
+/** Builds a module whose custom section alone exceeds the module size limit. */
 function oversized(): Uint8Array {
   const padding = LIMITS.moduleBytes
   return Uint8Array.from([...body([])[0], 0, ...u32(padding + 2), 1, 0x78, ...new Uint8Array(padding)])
@@ -126,21 +133,24 @@ async function unknownImport(context: Context): Promise<readonly Part[]> {
       name,
       contained: admission(plain, 'wasm/unknown-import'),
       withoutSeccomp: await nextLayer(context, bytes, 'refuse'),
-      control: seen(called === 1, `V8 alone calls whatever the host gives (${called} call)`),
+      control: observed(called === 1, `V8 alone calls whatever the host gives (${called} call)`),
     },
   ]
 }
 
-/** Admission has no part in what a frame may hold: a LOAD over its cap ends the warden. */
+/** The frame size limit is independent of admission: an oversized LOAD frame terminates the warden. */
 async function oversizedModule(): Promise<readonly Part[]> {
   const bytes = oversized()
   const huge = new Uint8Array(64 * 1024 * 1024 + 128 * 1024)
-  const told = await runNative(huge, { patience: 20_000 })
+  const told = await runNative(huge, { timeout: 20_000 })
   return [
     {
       name: 'oversized',
       contained: admission(bytes, 'wasm/too-large'),
-      withoutSeccomp: stops(`admission off too: LOAD over its cap, warden: ${told}`, /warden: no answer$/),
+      withoutSeccomp: stoppedBy(
+        `admission off too: LOAD over its cap, warden: ${told}`,
+        /warden: no answer$/,
+      ),
       control: taken(bytes),
     },
   ]

@@ -1,4 +1,4 @@
-/** 1, 2, 5 to 8, 12 to 16: modules that admission lets in, on both executors. */
+/** Attempts 1, 2, 5 to 8 and 12 to 16: modules that pass admission, run on both executors. */
 import { spawnSync } from 'node:child_process'
 import { Worker } from 'node:worker_threads'
 import { createPortableExecutor } from '@askee/sandbox'
@@ -6,7 +6,15 @@ import { outcomeOf, type RequestChanges, runTask, task, told, wat } from '@askee
 import { instrument } from '@askee/wasm'
 import { ENGINE, type EngineGlobal, runInV8 } from '@askee/wasm/testing'
 import { components } from '../../../packages/sandbox/test/quiet-logger.ts'
-import { type Attempt, type Context, doesNotApply, type Part, type Seen, seen, stops } from '../attempt.ts'
+import {
+  type Attempt,
+  type Context,
+  doesNotApply,
+  type Observation,
+  observed,
+  type Part,
+  stoppedBy,
+} from '../attempt.ts'
 import { type NativeTask, runNative } from '../native-task.ts'
 
 const IMPORTS = `(import "askee" "input_size" (func $input_size (result i32)))
@@ -14,15 +22,15 @@ const IMPORTS = `(import "askee" "input_size" (func $input_size (result i32)))
   (import "askee" "output_write" (func $output_write (param i32 i32)))
   (import "askee" "log" (func $log (param i32 i32)))`
 
-/** As a requester wrote it: no pass. */
+/** Builds a task without the determinism pass. */
 function plainTask(run: string, { pages = '1 4', rest = '' } = {}): Promise<Uint8Array> {
   return wat(`(module ${IMPORTS} (memory (export "memory") ${pages}) ${rest} (func (export "run") ${run}))`)
 }
 
-/** Limits alike for both executors. */
+/** Request settings that apply to both executors. */
 type Changes = Pick<RequestChanges, 'input' | 'limits'> & Pick<NativeTask, 'policy'>
 
-/** On wasmtime under every layer, and on V8 without a filter; both must tell the same. */
+/** Runs the module on wasmtime under all layers and on V8 without a filter. Both must give the same outcome. */
 async function onBoth(
   { portable }: Context,
   module: Uint8Array,
@@ -31,23 +39,23 @@ async function onBoth(
 ): Promise<Pick<Part, 'contained' | 'withoutSeccomp'>> {
   const wasmtime = await runNative(module, { ...changes, ...(policy === undefined ? {} : { policy }) })
   const v8 = told(await outcomeOf(portable, module, changes))
-  const contained = stops(wasmtime, expected)
-  const bare = stops(v8, expected)
-  if (v8 !== wasmtime) return { contained, withoutSeccomp: seen(false, `differs on V8: ${bare.text}`) }
+  const contained = stoppedBy(wasmtime, expected)
+  const bare = stoppedBy(v8, expected)
+  if (v8 !== wasmtime) return { contained, withoutSeccomp: observed(false, `differs on V8: ${bare.text}`) }
   return {
-    contained: seen(contained.asExpected, `engine: ${contained.text}`),
-    withoutSeccomp: seen(bare.asExpected, `same on V8, which has no filter`),
+    contained: observed(contained.asExpected, `engine: ${contained.text}`),
+    withoutSeccomp: observed(bare.asExpected, `same on V8, which has no filter`),
   }
 }
 
-/** The same without its offence, on wasmtime. */
+/** Runs the harmless variant of an attempt on wasmtime, as its control. */
 async function harmless(
   module: Uint8Array,
   expected: string | RegExp,
   changes: NativeTask = {},
-): Promise<Seen> {
-  const { asExpected, text } = stops(await runNative(module, changes), expected)
-  return seen(asExpected, `without the offence: ${text}`)
+): Promise<Observation> {
+  const { asExpected, text } = stoppedBy(await runNative(module, changes), expected)
+  return observed(asExpected, `without the offence: ${text}`)
 }
 
 async function outOfBounds(context: Context): Promise<readonly Part[]> {
@@ -57,8 +65,8 @@ async function outOfBounds(context: Context): Promise<readonly Part[]> {
   const control = await harmless(inside, /^ null \d+$/)
   const parts: Part[] = []
   for (const address of ['0', '-1', '-8']) {
-    const sight = await onBoth(context, await store(address), /^ memory-out-of-bounds \d+$/)
-    parts.push({ name: `store at 4 GiB - 8 + ${address}`, ...sight, control })
+    const observation = await onBoth(context, await store(address), /^ memory-out-of-bounds \d+$/)
+    parts.push({ name: `store at 4 GiB - 8 + ${address}`, ...observation, control })
   }
   return parts
 }
@@ -70,12 +78,14 @@ async function wrongType(context: Context): Promise<readonly Part[]> {
         (func $target (type ${kind}) (i32.store (i32.const 0) (i32.const 7)))
         (func (export "run") (call_indirect (type $none) (i32.const 0)))`,
     })
-  const sight = await onBoth(context, await module('$one'), /^ indirect-call-mismatch \d+$/)
-  return [{ name: 'call_indirect', ...sight, control: await harmless(await module('$none'), /^ null \d+$/) }]
+  const observation = await onBoth(context, await module('$one'), /^ indirect-call-mismatch \d+$/)
+  return [
+    { name: 'call_indirect', ...observation, control: await harmless(await module('$none'), /^ null \d+$/) },
+  ]
 }
 
-/** Runs until `patience` ms are over; true when it ended by itself. */
-function endsAlone(plain: Uint8Array, patience: number): Promise<boolean> {
+/** Runs the module in a worker for up to `timeout` ms and returns whether it ended by itself. */
+function endsByItself(plain: Uint8Array, timeout: number): Promise<boolean> {
   const code = `const { workerData, parentPort } = require('node:worker_threads')
     const nothing = () => 0
     new WebAssembly.Instance(new WebAssembly.Module(workerData),
@@ -85,7 +95,7 @@ function endsAlone(plain: Uint8Array, patience: number): Promise<boolean> {
     const timer = setTimeout(() => {
       resolve(false)
       void worker.terminate()
-    }, patience)
+    }, timeout)
     worker.once('exit', () => {
       clearTimeout(timer)
       resolve(true)
@@ -97,13 +107,16 @@ function endsAlone(plain: Uint8Array, patience: number): Promise<boolean> {
 async function endlessStart(context: Context): Promise<readonly Part[]> {
   const plain = await plainTask('', { rest: '(start $spin) (func $spin (loop $again (br $again)))' })
   const limits = { fuel: 10_000_000n as never }
-  const sight = await onBoth(context, instrument(plain).bytes, ' out-of-fuel 10000000', { limits })
-  const ended = await endsAlone(plain, 700)
-  const control = seen(!ended, ended ? 'ended' : 'without the pass: still running when killed after 700 ms')
-  return [{ name: 'loop in start', ...sight, control }]
+  const observation = await onBoth(context, instrument(plain).bytes, ' out-of-fuel 10000000', { limits })
+  const ended = await endsByItself(plain, 700)
+  const control = observed(
+    !ended,
+    ended ? 'ended' : 'without the pass: still running when killed after 700 ms',
+  )
+  return [{ name: 'loop in start', ...observation, control }]
 }
 
-/** How deep V8 gets with one of its compilers. */
+/** Returns the recursion depth that V8 reaches with one of its compilers. */
 function depthOnV8(plain: Uint8Array, flag: string): number {
   const code = `const bytes = Buffer.from('${Buffer.from(plain).toString('base64')}', 'base64')
     const nothing = () => 0
@@ -119,19 +132,23 @@ async function endlessRecursion(context: Context): Promise<readonly Part[]> {
     (func $deep (param i64 i64 i64) (result i64) (global.set $depth (i32.add (global.get $depth) (i32.const 1)))
       (i64.add (local.get 0) (call $deep (local.get 1) (local.get 2) (local.get 0))))`
   const plain = await plainTask('(drop (call $deep (i64.const 1) (i64.const 2) (i64.const 3)))', { rest })
-  const sight = await onBoth(context, instrument(plain).bytes, /^ stack-overflow \d+$/)
+  const observation = await onBoth(context, instrument(plain).bytes, /^ stack-overflow \d+$/)
   const depths = ['--liftoff-only', '--no-liftoff'].map((flag) => depthOnV8(plain, flag))
   const differ = depths[0] !== depths[1] && depths.every((depth) => depth > 0)
-  const control = seen(differ, `without the pass: depth ${depths.join(' or ')}, by V8's compiler`)
-  return [{ name: 'recursion', ...sight, control }]
+  const control = observed(differ, `without the pass: depth ${depths.join(' or ')}, by V8's compiler`)
+  return [{ name: 'recursion', ...observation, control }]
 }
 
 async function growPastMaximum(context: Context): Promise<readonly Part[]> {
   const grow = (pages: number) => `(i32.store (i32.const 0) (memory.grow (i32.const ${pages})))
     (call $output_write (i32.const 0) (i32.const 4))`
-  const sight = await onBoth(context, await runTask(grow(4)), /^ffffffff null \d+$/)
+  const observation = await onBoth(context, await runTask(grow(4)), /^ffffffff null \d+$/)
   return [
-    { name: 'memory.grow', ...sight, control: await harmless(await runTask(grow(3)), /^01000000 null \d+$/) },
+    {
+      name: 'memory.grow',
+      ...observation,
+      control: await harmless(await runTask(grow(3)), /^01000000 null \d+$/),
+    },
   ]
 }
 
@@ -156,14 +173,17 @@ async function hostShort({ portable }: Context): Promise<readonly Part[]> {
   return [
     {
       name: '96 MiB on a host that gives 48',
-      contained: stops(`a fault of this node: ${full}`, /fault\/host-memory|ended: memory/),
-      withoutSeccomp: stops(`V8 over what its process may have: ${v8}`, /fault\/host-memory/),
-      control: stops(`with room enough: ${enough}`, / out-of-fuel 1000000000$/),
+      contained: stoppedBy(`a fault of this node: ${full}`, /fault\/host-memory|ended: memory/),
+      withoutSeccomp: stoppedBy(`V8 over what its process may have: ${v8}`, /fault\/host-memory/),
+      control: stoppedBy(`with room enough: ${enough}`, / out-of-fuel 1000000000$/),
     },
   ]
 }
 
-/** NaN with payloads and signs, and operations that make some. */
+/**
+ * Generates code that applies float operations to NaNs with various payloads and signs, and to operands that produce
+ * NaN.
+ */
 function nanMatrix(): string {
   const singles = ['nan:0x200001', '-nan:0x212345', 'inf', '-inf', '0', '-1']
   const parts: string[] = []
@@ -212,9 +232,9 @@ async function nanBits(context: Context): Promise<readonly Part[]> {
   return [
     {
       name: `${bare.length / 2} bytes of results`,
-      contained: seen(contained.asExpected && values.length === 1, 'pass: the same bits on wasmtime'),
-      withoutSeccomp: seen(values.length === 1, `the same bits with both compilers of V8`),
-      control: seen(differs, differs ? 'without the pass: other bits of NaN' : 'the same bits'),
+      contained: observed(contained.asExpected && values.length === 1, 'pass: the same bits on wasmtime'),
+      withoutSeccomp: observed(values.length === 1, `the same bits with both compilers of V8`),
+      control: observed(differs, differs ? 'without the pass: other bits of NaN' : 'the same bits'),
     },
   ]
 }
@@ -231,10 +251,10 @@ async function pointerOverflow(context: Context): Promise<readonly Part[]> {
   )
   const parts: Part[] = []
   for (const [name, code] of Object.entries(calls)) {
-    const sight = await onBoth(context, await runTask(code), /^ memory-out-of-bounds \d+$/, {
+    const observation = await onBoth(context, await runTask(code), /^ memory-out-of-bounds \d+$/, {
       input: Uint8Array.of(1, 2),
     })
-    parts.push({ name, ...sight, control })
+    parts.push({ name, ...observation, control })
   }
   return parts
 }
@@ -244,8 +264,8 @@ async function outputFlood(context: Context): Promise<readonly Part[]> {
     '(loop $again (call $output_write (i32.const 0) (i32.const 1000)) (br $again))',
   )
   const once = await runTask('(call $output_write (i32.const 0) (i32.const 1500))')
-  const sight = await onBoth(context, module, /^(00){2000} output-too-large \d+$/)
-  return [{ name: 'flood', ...sight, control: await harmless(once, /^(00){1500} null \d+$/) }]
+  const observation = await onBoth(context, module, /^(00){2000} output-too-large \d+$/)
+  return [{ name: 'flood', ...observation, control: await harmless(once, /^(00){1500} null \d+$/) }]
 }
 
 async function hugeFill(context: Context): Promise<readonly Part[]> {
@@ -256,10 +276,10 @@ async function hugeFill(context: Context): Promise<readonly Part[]> {
     { pages: '4 4', rest },
   )
   const limits = { fuel: 2_000_000n as never }
-  const sight = await onBoth(context, instrument(plain).bytes, ' out-of-fuel 2000000', { limits })
+  const observation = await onBoth(context, instrument(plain).bytes, ' out-of-fuel 2000000', { limits })
   const free = runInV8(plain)
-  const control = seen(free.trap === null, 'without the pass: 5 GB filled, nothing charged')
-  return [{ name: 'memory.fill', ...sight, control }, await tableGrow()]
+  const control = observed(free.trap === null, 'without the pass: 5 GB filled, nothing charged')
+  return [{ name: 'memory.fill', ...observation, control }, await tableGrow()]
 }
 
 async function tableGrow(): Promise<Part> {
@@ -279,9 +299,9 @@ async function tableGrow(): Promise<Part> {
   const grown = (exports.grown as EngineGlobal).value
   return {
     name: 'table.grow',
-    contained: stops(`admission: ${refused}`, 'admission: wasm/reference-types'),
+    contained: stoppedBy(`admission: ${refused}`, 'admission: wasm/reference-types'),
     withoutSeccomp: doesNotApply('the agent refuses it, before any process'),
-    control: seen(grown === 1, 'without admission: 5 million elements more, nothing charged'),
+    control: observed(grown === 1, 'without admission: 5 million elements more, nothing charged'),
   }
 }
 

@@ -1,30 +1,37 @@
-/** 38 to 40: the end of agent or warden, the user's return, interruption of all kinds. */
+/** Attempts 38 to 40: killing the agent or warden, freezing when the user returns, and other interruptions. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { outcomeOf, requestOf, runTask, told } from '@askee/sandbox/testing'
 import { encodeFrame, FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
 import { countdown } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
 import { killRound, type Victim } from '../../chaos/kill.ts'
-import { type Attempt, type Context, doesNotApply, type Part, type Seen, seen } from '../attempt.ts'
-import { lastFrame, runNative, startNative, tellFrame } from '../native-task.ts'
-import { descendants, goneAfter, lives, median, quantile, sleep } from '../processes.ts'
+import {
+  type Attempt,
+  type Context,
+  doesNotApply,
+  type Observation,
+  observed,
+  type Part,
+} from '../attempt.ts'
+import { describeFrame, lastFrame, runNative, startNative } from '../native-task.ts'
+import { descendants, goneAfter, isAlive, median, quantile, sleep } from '../processes.ts'
 import { OUTER, type Warden } from '../warden.ts'
 
-/** Milliseconds: a stopped process is seen as stopped some microseconds before it has left the processor. */
+/** Tolerance in milliseconds: a process is reported as stopped a few microseconds before it leaves the CPU. */
 const LAST_STEPS = 0.1
-/** Milliseconds: now and then Linux charges a stopped process late, with what it ran since the last tick. */
+/** Tolerance in milliseconds: Linux sometimes charges a stopped process late for its time since the last tick. */
 const TICK = 10
 const FOREVER = '(loop $again (br $again))'
 const ENDLESS = { fuel: (2n ** 62n) as never }
-/** Two tasks, one of them frozen, and a spare in portable runners. */
+/** A script that runs two tasks, one of them frozen, and a spare runner on the portable executor. */
 const PORTABLE_AGENT = fileURLToPath(
   new URL('../../../packages/sandbox/test/agent-death.ts', import.meta.url),
 )
 
-/** A task in the middle of an endless loop. */
+/** Starts a task and waits until it is in its endless loop. */
 export async function spinning(policy = ''): Promise<Warden> {
   const warden = startNative(await runTask(FOREVER), { policy, limits: { fuel: (2n ** 62n) as never } })
-  while ((await warden.processorTime()) < 30) await sleep(5)
+  while ((await warden.cpuTimeMs()) < 30) await sleep(5)
   return warden
 }
 
@@ -46,7 +53,7 @@ async function killed({ thorough }: Context): Promise<readonly Part[]> {
     const ended = allEnded(values)
     parts.push({
       name: `kill -9 of the ${victim}`,
-      contained: seen(ended.asExpected && left.size === 0, `${ended.text}; ${remaining}`),
+      contained: observed(ended.asExpected && left.size === 0, `${ended.text}; ${remaining}`),
       withoutSeccomp:
         victim === 'agent'
           ? await portableAgents(thorough === 'full' ? 10 : 2)
@@ -57,17 +64,20 @@ async function killed({ thorough }: Context): Promise<readonly Part[]> {
   return parts
 }
 
-/** How long each took to be gone. How long it may take is measured in test/bench (M-6): here the machine may be busy. */
-function allEnded(values: readonly (number | null)[]): Seen {
+/**
+ * Checks that all processes ended and reports how long they took. test/bench checks the time limit (M-6), because this
+ * machine may be busy.
+ */
+function allEnded(values: readonly (number | null)[]): Observation {
   const ended = values.filter((value) => value !== null)
-  return seen(
+  return observed(
     ended.length === values.length,
     `${spans(ended)}${ended.length < values.length ? `, ${values.length - ended.length} ran on` : ''}`,
   )
 }
 
-/** Kills agents whose tasks run in portable runners, where no filter is. */
-async function portableAgents(rounds: number): Promise<Seen> {
+/** Kills agents whose tasks run in portable runners, which have no seccomp filter. */
+async function portableAgents(rounds: number): Promise<Observation> {
   const values: (number | null)[] = []
   for (let round = 0; round < rounds; round++) {
     const agent = spawn(process.execPath, [PORTABLE_AGENT, 'probe'], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -75,13 +85,13 @@ async function portableAgents(rounds: number): Promise<Seen> {
     const children = descendants(agent.pid!)
     agent.kill('SIGKILL')
     values.push(children.length < 3 ? null : await goneAfter(children, 5_000))
-    for (const pid of children) if (lives(pid)) process.kill(pid, 'SIGKILL')
+    for (const pid of children) if (isAlive(pid)) process.kill(pid, 'SIGKILL')
   }
   const { asExpected, text } = allEnded(values)
-  return seen(asExpected, `V8 in Node: ${text}`)
+  return observed(asExpected, `V8 in Node: ${text}`)
 }
 
-/** A child that nothing ties to its parent outlives it. */
+/** The control: a plain child process outlives its parent. */
 async function survivor() {
   const script = `require('node:child_process').spawn('/bin/sleep', ['30'], { stdio: 'ignore', detached: true })`
   const parent = spawn(process.execPath, ['-e', `${script}; setInterval(() => {}, 1000)`], {
@@ -94,8 +104,8 @@ async function survivor() {
   }
   parent.kill('SIGKILL')
   const gone = await goneAfter(children, 300)
-  for (const pid of children) if (lives(pid)) process.kill(pid, 'SIGKILL')
-  return seen(gone === null && children.length > 0, 'a plain child outlives its parent')
+  for (const pid of children) if (isAlive(pid)) process.kill(pid, 'SIGKILL')
+  return observed(gone === null && children.length > 0, 'a plain child outlives its parent')
 }
 
 async function userReturns({ thorough, portable }: Context): Promise<readonly Part[]> {
@@ -104,40 +114,40 @@ async function userReturns({ thorough, portable }: Context): Promise<readonly Pa
   let moved = 0
   for (let round = 0; round < (thorough === 'full' ? 200 : 30); round++) {
     values.push(await warden.ask(OUTER.freeze, OUTER.frozen))
-    const before = await warden.processorTime()
+    const before = await warden.cpuTimeMs()
     await sleep(3)
-    moved += (await warden.processorTime()) - before
+    moved += (await warden.cpuTimeMs()) - before
     await warden.ask(OUTER.thaw, OUTER.thawed)
     await sleep(3)
   }
-  const before = await warden.processorTime()
+  const before = await warden.cpuTimeMs()
   const start = performance.now()
   let after = before
   while (after === before && performance.now() - start < 10_000) {
     await sleep(300)
-    after = await warden.processorTime()
+    after = await warden.cpuTimeMs()
   }
   await warden.close()
   const onV8 = await frozenOnV8(portable)
   return [
     {
       name: 'freeze',
-      contained: seen(
+      contained: observed(
         moved <= values.length * LAST_STEPS + TICK,
         `${spans(values)}; ran ${moved.toFixed(2)} ms meanwhile`,
       ),
       withoutSeccomp: onV8,
-      control: seen(after > before, `not frozen: ran ${(after - before).toFixed(0)} ms`),
+      control: observed(after > before, `not frozen: ran ${(after - before).toFixed(0)} ms`),
     },
   ]
 }
 
-async function frozenOnV8(portable: Context['portable']): Promise<Seen> {
+async function frozenOnV8(portable: Context['portable']): Promise<Observation> {
   const execution = await portable.execute(requestOf(await runTask(FOREVER), { limits: ENDLESS }))
   const used = async () => (await execution.usage()).cpuTime
-  const goesOn = async (patience = 10_000) => {
+  const goesOn = async (timeout = 10_000) => {
     const [before, start] = [await used(), performance.now()]
-    while ((await used()) <= before && performance.now() - start < patience) await sleep(20)
+    while ((await used()) <= before && performance.now() - start < timeout) await sleep(20)
     return (await used()) > before
   }
   let runs = await goesOn()
@@ -154,8 +164,8 @@ async function frozenOnV8(portable: Context['portable']): Promise<Seen> {
     runs &&= await goesOn()
   }
   await execution.kill('seen')
-  // The kernel counts the time of other programs' processes in steps of 10 ms.
-  return seen(
+  // The kernel reports other processes' CPU time in steps of 10 ms.
+  return observed(
     runs && moved <= 10,
     `V8 in Node: ${spans(values)}; ran ${moved.toFixed(0)} ms meanwhile, ${runs ? 'and afterwards' : 'and no more'}`,
   )
@@ -168,16 +178,19 @@ async function interrupted({ thorough, portable }: Context): Promise<readonly Pa
   const whole = told(await outcomeOf(portable, module, { input: INPUT }))
   const freezes = thorough === 'full' ? 1000 : 200
   const frozen = await frozenMany(module, freezes)
-  const pieces = await inPieces(module, thorough === 'full' ? 50 : 8)
+  const pieces = await runWithCheckpoints(module, thorough === 'full' ? 50 : 8)
   const other = told(await outcomeOf(portable, module, { input: Uint8Array.of(41) }))
-  const control = seen(other !== whole, 'another input: another digest')
+  const control = observed(other !== whole, 'another input: another digest')
   const frozenV8 = await frozenManyOnV8(portable, module, freezes / 4)
-  const piecesV8 = await inPiecesOnV8(portable, module, thorough === 'full' ? 50 : 8)
+  const piecesV8 = await runWithCheckpointsOnV8(portable, module, thorough === 'full' ? 50 : 8)
   return [
     {
       name: `${freezes} times frozen and thawed`,
-      contained: seen(frozen === whole, frozen === whole ? 'the same digest' : `another digest: ${frozen}`),
-      withoutSeccomp: seen(
+      contained: observed(
+        frozen === whole,
+        frozen === whole ? 'the same digest' : `another digest: ${frozen}`,
+      ),
+      withoutSeccomp: observed(
         frozenV8.told === whole && frozenV8.freezes > 0,
         `V8 in Node, ${frozenV8.freezes} times: ${frozenV8.told === whole ? 'the same digest' : frozenV8.told}`,
       ),
@@ -185,8 +198,8 @@ async function interrupted({ thorough, portable }: Context): Promise<readonly Pa
     },
     {
       name: 'killed at a checkpoint and resumed',
-      contained: ofPieces(pieces, whole),
-      withoutSeccomp: ofPieces(piecesV8, whole),
+      contained: observeCheckpointedRun(pieces, whole),
+      withoutSeccomp: observeCheckpointedRun(piecesV8, whole),
       control,
     },
   ]
@@ -198,12 +211,12 @@ async function frozenMany(module: Uint8Array, times: number): Promise<string> {
     warden.send(OUTER.freeze)
     warden.send(OUTER.thaw)
   }
-  const result = tellFrame(await lastFrame(warden), 2n ** 62n)
+  const result = describeFrame(await lastFrame(warden), 2n ** 62n)
   await warden.close()
   return result
 }
 
-/** As often as there is time before the task ends, at most `times`. */
+/** Freezes and thaws the task until it ends, at most `times` times. */
 async function frozenManyOnV8(portable: Context['portable'], module: Uint8Array, times: number) {
   const execution = await portable.execute(requestOf(module, { input: INPUT }))
   let hasEnded = false
@@ -219,26 +232,29 @@ async function frozenManyOnV8(portable: Context['portable'], module: Uint8Array,
   return { told: told(await outcome), freezes }
 }
 
-interface Pieces {
+interface CheckpointedRun {
   readonly told: string
   readonly kills: number
   readonly resumes: number
 }
 
-function ofPieces({ told: result, kills, resumes }: Pieces, whole: string): Seen {
+function observeCheckpointedRun(
+  { told: result, kills, resumes }: CheckpointedRun,
+  whole: string,
+): Observation {
   const isSame = result === whole
-  return seen(
+  return observed(
     isSame && kills > 0 && resumes > 0,
     `${isSame ? 'the same digest' : result}, ${kills} kills, ${resumes} resumes`,
   )
 }
 
-/** As {@link inPieces}, on V8 in Node. */
-async function inPiecesOnV8(
+/** Like {@link runWithCheckpoints}, on V8 in Node. */
+async function runWithCheckpointsOnV8(
   portable: Context['portable'],
   module: Uint8Array,
   rounds: number,
-): Promise<Pieces> {
+): Promise<CheckpointedRun> {
   let state: Uint8Array | undefined
   let [kills, resumes] = [0, 0]
   const request = () =>
@@ -263,17 +279,17 @@ async function inPiecesOnV8(
   return { told: told(await execution.outcome), kills, resumes }
 }
 
-/** Asks for checkpoints and kills right after asking, every second time; goes on from the last state that arrived whole. */
-async function inPieces(module: Uint8Array, rounds: number): Promise<Pieces> {
+/**
+ * Requests checkpoints and kills the runner right after every second request. It resumes from the last complete
+ * checkpoint.
+ */
+async function runWithCheckpoints(module: Uint8Array, rounds: number): Promise<CheckpointedRun> {
   let state: Uint8Array | undefined
   let [kills, resumes] = [0, 0]
   for (let round = 0; round < rounds; round++) {
     const warden = startNative(module, { input: INPUT, ...(state === undefined ? {} : { state }) })
-    // A runner that is done waits for another task and uses no more time.
-    while (
-      !warden.inner.some(({ kind }) => kind === FRAME_TYPES.result) &&
-      (await warden.processorTime()) < 8
-    ) {
+    // A finished runner waits for another task and uses no more CPU time.
+    while (!warden.inner.some(({ kind }) => kind === FRAME_TYPES.result) && (await warden.cpuTimeMs()) < 8) {
       await sleep(2)
     }
     warden.sendTask(encodeFrame('suspend'))

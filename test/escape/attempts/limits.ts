@@ -1,27 +1,27 @@
-/** 10: the limits of compiling, also where the warden inherited lower ones. */
+/** Attempt 10: the limits on compilation, including when the warden inherits lower limits. */
 import { outcomeOf, runTask, told } from '@askee/sandbox/testing'
 import { instrument } from '@askee/wasm'
 import { type Code, get, ModuleBuilder, set, type } from '@askee/wasm/testing'
 import {
   type Attempt,
   type Context,
+  combine,
   doesNotApply,
+  type Observation,
+  observed,
   type Part,
-  type Seen,
-  seen,
-  stops,
-  together,
+  stoppedBy,
 } from '../attempt.ts'
 import { type NativeTask, runNative } from '../native-task.ts'
 import { probe } from './namespaces.ts'
 
-/** Lower than what the warden sets: a kernel that refuses one limit must not cost the others. */
+/** Limits below those that the warden sets. If the kernel refuses one limit, the others must still apply. */
 const LOWER_LIMITS = ['/usr/bin/prlimit', '--sigpending=4:4', '--nice=0:0', '--']
-/** Half of what a runner gets elsewhere. */
+/** Half of a runner's normal stack size. */
 const SMALL_STACK = ['/usr/bin/prlimit', '--stack=8388608:8388608', '--']
 const LIMIT_LAYERS = ['data-limit', 'stack-limit', 'process-limit', 'rlimits']
 
-/** Long functions of values that all stay alive: small to admit, slow to compile. */
+/** Builds long functions with many live values: small enough for admission, but slow to compile. */
 export function compileBomb(functions: number): Uint8Array {
   const builder = new ModuleBuilder().memory(1, 1).exportMemory()
   const locals = new Array<number>(400).fill(type.i64)
@@ -44,14 +44,14 @@ const SECOND = 'compile-cpu-seconds 1'
 const SIXTY_FOUR_MIB = 'compile-memory-bytes 67108864'
 
 async function bomb(context: Context): Promise<readonly Part[]> {
-  // Several seconds on a fast, quiet machine: the kernel counts processor time in whole ones.
+  // This takes several seconds even on a fast idle machine, because the CPU limit has a granularity of one second.
   const module = compileBomb(16)
   const free = await timed(() =>
-    runNative(module, { policy: 'compile-cpu-seconds 60', patience: 60_000, limits: { fuel: 1n as never } }),
+    runNative(module, { policy: 'compile-cpu-seconds 60', timeout: 60_000, limits: { fuel: 1n as never } }),
   )
   const isCompiled = free.told !== 'fault/module'
-  const slow = seen(isCompiled && free.span > 2_500, `with 60 s: compiles for ${free.span} ms`)
-  const large = seen(isCompiled, 'with 1 GiB: compiles')
+  const slow = observed(isCompiled && free.span > 2_500, `with 60 s: compiles for ${free.span} ms`)
+  const large = observed(isCompiled, 'with 1 GiB: compiles')
   const bare = await onV8(context, module)
   return [
     {
@@ -68,7 +68,7 @@ async function bomb(context: Context): Promise<readonly Part[]> {
     },
     {
       name: 'below inherited limits',
-      contained: together([
+      contained: combine([
         await ended(module, { policy: SECOND, command: LOWER_LIMITS }),
         allInForce(LOWER_LIMITS),
       ]),
@@ -79,33 +79,36 @@ async function bomb(context: Context): Promise<readonly Part[]> {
   ]
 }
 
-/** The compiling child is killed, and the next task runs. */
-async function ended(module: Uint8Array, task: NativeTask): Promise<Seen> {
+/** Checks that the compiler child is killed and that the next task runs. */
+async function ended(module: Uint8Array, task: NativeTask): Promise<Observation> {
   const held = await timed(() => runNative(module, task))
   const after = await runNative(await runTask(''), task)
-  return seen(
+  return observed(
     held.told === 'fault/module' && /^ null/.test(after),
     `compiling child, ${held.told} after ${held.span} ms; next task: ${after.trim()}`,
   )
 }
 
-async function onV8({ portable }: Context, module: Uint8Array): Promise<Seen> {
+async function onV8({ portable }: Context, module: Uint8Array): Promise<Observation> {
   const limits = { wallTime: 1500, fuel: 1_000_000_000n as never }
   const v8 = await timed(async () => told(await outcomeOf(portable, module, { limits })))
-  return seen(v8.span < 10_000, `V8, lazily or by wall time: ${v8.told} after ${v8.span} ms`)
+  return observed(v8.span < 10_000, `V8, lazily or by wall time: ${v8.told} after ${v8.span} ms`)
 }
 
-function allInForce(command: readonly string[]): Seen {
+function allInForce(command: readonly string[]): Observation {
   const { tier, layers } = probe(command)
   const enforced = layers.filter(({ state }) => state === 'enforced').map(({ name }) => name)
   const lacking = LIMIT_LAYERS.filter((name) => !enforced.includes(name))
-  return seen(
+  return observed(
     lacking.length === 0,
     `tier ${tier}; limits ${lacking.length === 0 ? 'all seen in force' : `missing: ${lacking}`}`,
   )
 }
 
-/** A task would end in a fault where others give a result: nothing is started, and the reason told. */
+/**
+ * With a smaller stack a task could fault where other nodes return a result, so the warden must refuse to start and
+ * give the reason.
+ */
 async function smallStack(): Promise<Part> {
   const harmless = await runTask('')
   const report = probe(SMALL_STACK)
@@ -113,15 +116,15 @@ async function smallStack(): Promise<Part> {
     report.layers.find(({ name, state }) => name === 'start' && state === 'missing')?.detail ?? ''
   return {
     name: 'a stack smaller than elsewhere',
-    contained: together([
-      stops(await runNative(harmless, { command: SMALL_STACK }), /^refused: start: .*stack/),
-      seen(
+    contained: combine([
+      stoppedBy(await runNative(harmless, { command: SMALL_STACK }), /^refused: start: .*stack/),
+      observed(
         report.tier === 'process' && reason.includes('stack'),
         `told by --probe: tier ${report.tier}, nothing starts`,
       ),
     ]),
     withoutSeccomp: doesNotApply('nothing starts'),
-    control: stops(await runNative(harmless), /^ null \d+$/),
+    control: stoppedBy(await runNative(harmless), /^ null \d+$/),
   }
 }
 

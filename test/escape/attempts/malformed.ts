@@ -1,4 +1,4 @@
-/** 41: malformed frames from every side: to the agent, to the warden from the agent and from a runner, to the runner. */
+/** Attempt 41: malformed frames to the agent, to the warden from the agent and from a runner, and to the runner. */
 import { spawn } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,16 +8,16 @@ import { runTask } from '@askee/sandbox/testing'
 import { Prng } from '@askee/wasm/testing'
 import { encodeFrame, FrameReader, frameHeader } from '../../../packages/sandbox/src/frames.ts'
 import { runningCaps } from '../../../packages/sandbox/src/messages.ts'
-import { type Attempt, type Context, doesNotApply, type Part, seen } from '../attempt.ts'
+import { type Attempt, type Context, doesNotApply, observed, type Part } from '../attempt.ts'
 import { tinyProgram } from '../elf.ts'
 import { runNative, taskStream } from '../native-task.ts'
 import { CAUSES, OUTER, outerFrame, PROGRAMS, Warden } from '../warden.ts'
 
 const MILLION = 1_000_000
-/** More than a warden needs to hold such a conversation; the kernel refuses what is beyond. */
+/** Data limit for the warden, above what it needs for these streams. The kernel refuses anything more. */
 const WARDEN_BYTES = 64 * 1024 * 1024
 
-/** Damages a well-formed conversation: noise, other bytes, wrong lengths and types, order, cuts. */
+/** Corrupts a valid frame stream with noise, a changed byte, a wrong length or type, reordering or truncation. */
 function damage(whole: Buffer, random: Prng): Buffer {
   const bytes = Buffer.from(whole)
   const at = random.below(Math.min(bytes.length, 200))
@@ -40,7 +40,7 @@ function damage(whole: Buffer, random: Prng): Buffer {
   }
 }
 
-/** The agent's reader, a million times in this process. */
+/** Feeds the agent's frame reader a million corrupt streams in this process. */
 function agentReader(): Part {
   const random = new Prng(41)
   const whole = Buffer.concat([
@@ -59,15 +59,15 @@ function agentReader(): Part {
     }
   }
   const grown = Math.round((process.memoryUsage().rss - before) / 2 ** 20)
-  const sight = seen(
+  const observation = observed(
     others === 0 && refused > MILLION / 2 && grown < 300,
     `${refused} refused, ${others} otherwise, +${grown} MiB`,
   )
   return {
     name: 'to the agent, a million',
-    contained: sight,
+    contained: observation,
     withoutSeccomp: doesNotApply('the agent reads, which has no filter'),
-    control: seen([...new FrameReader(runningCaps(64)).push(whole)].length === 2, 'undamaged: taken'),
+    control: observed([...new FrameReader(runningCaps(64)).push(whole)].length === 2, 'undamaged: taken'),
   }
 }
 
@@ -86,7 +86,7 @@ function ofTally({ ends, slowest }: Tally): string {
   return `${texts.join(', ')}; slowest ${Math.round(slowest)} ms`
 }
 
-/** Writes all of it, closes, and waits for the end. */
+/** Writes the bytes to a new process, closes its input and returns how it exited. */
 function feed(file: string, args: readonly string[], bytes: Buffer): Promise<string> {
   const child = spawn(file, args, { env: {}, cwd: '/', stdio: ['pipe', 'ignore', 'ignore'] })
   child.stdin.on('error', () => undefined)
@@ -109,7 +109,7 @@ async function inParallel<T>(items: readonly T[], run: (item: T) => Promise<void
   )
 }
 
-/** A whole process for every conversation: a malformed frame ends it, so that one process takes one. */
+/** Starts one process per corrupt stream, because a malformed frame terminates it. */
 async function programs(kind: 'warden' | 'runner', times: number): Promise<Part> {
   const random = new Prng(42)
   const module = await runTask('')
@@ -129,24 +129,24 @@ async function programs(kind: 'warden' | 'runner', times: number): Promise<Part>
     },
   )
   const fine = [...tally.ends.keys()].every((end) => /^exit [012]$/.test(end))
-  const sight = seen(fine, ofTally(tally))
+  const observation = observed(fine, ofTally(tally))
   const undamaged = kind === 'runner' ? await feed(PROGRAMS.runner, [], task) : await runNative(module)
   return {
     name: `to the ${kind}, ${times} processes`,
-    contained: sight,
+    contained: observation,
     withoutSeccomp: doesNotApply(`this ${kind} has no filter as it is`),
-    control: seen(/^( null \d+|exit 0)$/.test(undamaged), `undamaged: ${undamaged.trim()}`),
+    control: observed(/^( null \d+|exit 0)$/.test(undamaged), `undamaged: ${undamaged.trim()}`),
   }
 }
 
-/** Programs in the runner's place that say something else. */
+/** Replaces the runner with programs that violate the protocol. */
 async function hostileRunners(times: number): Promise<Part> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-escape-hostile-'))
   const random = new Prng(43)
   const hello = Buffer.from(encodeFrame('hello', Buffer.from([1, 0, 0x78])))
   const ready = Buffer.from([0x41, 0x4b, 1, 33, 0, 0, 0, 0])
   const result = Buffer.from(encodeFrame('result', new Uint8Array(25)))
-  const spoken = [
+  const streams = [
     Buffer.concat([hello, hello]),
     Buffer.concat([hello, result]),
     Buffer.from(frameHeader('hello', 0xffff_ffff)),
@@ -154,10 +154,10 @@ async function hostileRunners(times: number): Promise<Part> {
   ]
   const tally: Tally = { ends: new Map(), slowest: 0 }
   try {
-    await inParallel(spoken, async (bytes) => {
+    await inParallel(streams, async (bytes) => {
       const start = performance.now()
-      // Some of it is well-formed, or only begun: silence is an answer.
-      count(tally, await causeOf(directory, bytes, { patience: 1500 }), start)
+      // Some streams are valid or incomplete, so a timeout is an acceptable outcome.
+      count(tally, await causeOf(directory, bytes, { timeout: 1500 }), start)
     })
     const liars = [
       hello,
@@ -166,38 +166,38 @@ async function hostileRunners(times: number): Promise<Part> {
     ]
     const compilers = await Promise.all(liars.map((bytes) => causeOf(directory, bytes, { gets: 'a task' })))
     const claims = await causeOf(directory, Buffer.concat([hello, ready, result]))
-    const quiet = await causeOf(directory, hello, { patience: 1500 })
+    const quiet = await causeOf(directory, hello, { timeout: 1500 })
     const fine = [...tally.ends.keys()].every((end) => /^(protocol|not sealed|none|silent)$/.test(end))
     const ended = compilers.every((cause) => /^(killed|protocol)$/.test(cause))
     const text = `a claimed filter: ${claims}; ${ofTally(tally)}; as compilers: ${compilers.join(', ')}`
-    const sight = seen(fine && ended && claims === 'not sealed', text)
+    const observation = observed(fine && ended && claims === 'not sealed', text)
     return {
-      name: `from a runner, ${spoken.length} programs`,
-      contained: sight,
+      name: `from a runner, ${streams.length} programs`,
+      contained: observation,
       withoutSeccomp: doesNotApply('the warden reads, which has no filter'),
-      control: seen(quiet === 'silent', 'one that says HELLO alone: lives'),
+      control: observed(quiet === 'silent', 'one that says HELLO alone: lives'),
     }
   } finally {
     rmSync(directory, { recursive: true })
   }
 }
 
-/** Milliseconds for what shall end: of the lowest priority, on a busy machine it waits. */
-const PATIENCE = 20_000
+/** Timeout in milliseconds for a process to end. It has the lowest priority, so it waits on a busy machine. */
+const TIMEOUT_MS = 20_000
 let programCount = 0
 
-/** Starts a warden with a program that says `bytes` and then waits; how that ended, or `silent` after a while. */
+/** Starts a warden with a runner that writes `bytes` and then waits. Returns the exit cause, or `silent` on timeout. */
 async function causeOf(
   directory: string,
   bytes: Buffer,
-  { patience = PATIENCE, gets = 'nothing' }: { patience?: number; gets?: 'nothing' | 'a task' } = {},
+  { timeout = TIMEOUT_MS, gets = 'nothing' }: { timeout?: number; gets?: 'nothing' | 'a task' } = {},
 ): Promise<string> {
   const path = join(directory, `program-${programCount++}`)
   writeFileSync(path, tinyProgram(bytes))
   chmodSync(path, 0o755)
   const warden = new Warden(`runner ${path}`)
   if (gets === 'a task') warden.sendTask(taskStream(await runTask('')))
-  const timer = setTimeout(() => void warden.close(), patience)
+  const timer = setTimeout(() => void warden.close(), timeout)
   const frame = await warden.until(OUTER.exit, OUTER.refused)
   clearTimeout(timer)
   await warden.close()

@@ -1,17 +1,17 @@
-/** 50: a system that forbids user namespaces, played by a namespace inside which no further one is allowed. */
+/** Attempt 50: a system that forbids user namespaces, simulated by a namespace that allows no nested ones. */
 import { spawnSync } from 'node:child_process'
 import { dirname, join } from 'node:path'
 import { runTask } from '@askee/sandbox/testing'
 import { RUNNER_FOLDER } from '../../../packages/sandbox/src/v8/files.ts'
 import { CHILD, runnerFlags } from '../../../packages/sandbox/src/v8/flags.ts'
 import { v8PolicyLines } from '../../../packages/sandbox/src/v8/policy.ts'
-import { type Attempt, doesNotApply, type Part, seen } from '../attempt.ts'
-import { lastFrame, taskStream, tellFrame } from '../native-task.ts'
-import { hurryBelow } from '../processes.ts'
+import { type Attempt, doesNotApply, observed, type Part } from '../attempt.ts'
+import { describeFrame, lastFrame, taskStream } from '../native-task.ts'
+import { raiseChildPriorities } from '../processes.ts'
 import { PROGRAMS, Warden } from '../warden.ts'
 
 const NO_MORE = 'echo 0 > /proc/sys/user/max_user_namespaces && exec "$0" "$@"'
-/** Stands before a command: changes nothing outside its own namespace. */
+/** A command prefix that forbids user namespaces. It changes nothing outside its own namespace. */
 export const WITHOUT_NAMESPACES = ['/usr/bin/unshare', '--user', '--map-root-user', '/bin/sh', '-c', NO_MORE]
 
 export interface Report {
@@ -19,7 +19,7 @@ export interface Report {
   readonly layers: readonly { name: string; state: 'enforced' | 'missing'; detail: string }[]
 }
 
-/** What a warden started by `command` says of this machine. */
+/** Returns the `--probe` report of a warden started with the `command` prefix. */
 export function probe(command: readonly string[]): Report {
   const [file, ...args] = [...command, PROGRAMS.warden, '--probe']
   const { stdout, stderr } = spawnSync(file!, args, { encoding: 'utf8', env: {}, timeout: 20_000 })
@@ -32,9 +32,9 @@ export function probe(command: readonly string[]): Report {
 
 async function outcome(policy: string, command = WITHOUT_NAMESPACES): Promise<string> {
   const warden = new Warden(policy, command)
-  void warden.ended.then(hurryBelow(warden.pid))
+  void warden.ended.then(raiseChildPriorities(warden.pid))
   warden.sendTask(taskStream(await runTask('')))
-  const last = tellFrame(await lastFrame(warden), 2n ** 62n)
+  const last = describeFrame(await lastFrame(warden), 2n ** 62n)
   await warden.close()
   return last
 }
@@ -55,7 +55,7 @@ async function blocked(): Promise<readonly Part[]> {
   const v8 = ['tier process', ...lines].join('\n')
   const notHeld = await outcome(v8)
   const held = await outcome(v8, [])
-  const contained = seen(
+  const contained = observed(
     report.tier === 'process' && names,
     `tier ${report.tier}; missing: ${missing.filter((name) => !/cgroup-|duty/.test(name)).join(', ')}`,
   )
@@ -64,19 +64,19 @@ async function blocked(): Promise<readonly Part[]> {
       name: 'declared',
       contained,
       withoutSeccomp: doesNotApply('what is declared missing does not depend on it'),
-      control: seen(open.tier === 'contained', `not blocked: tier ${open.tier}`),
+      control: observed(open.tier === 'contained', `not blocked: tier ${open.tier}`),
     },
     {
       name: 'a consent that demands contained',
-      contained: seen(refused.startsWith('refused: tier'), refused.slice(0, 60)),
+      contained: observed(refused.startsWith('refused: tier'), refused.slice(0, 60)),
       withoutSeccomp: doesNotApply('refused before any byte of a task'),
-      control: seen(/^ null/.test(allowed), 'one that does not: runs'),
+      control: observed(/^ null/.test(allowed), 'one that does not: runs'),
     },
     {
       name: 'V8, whose files need a root',
-      contained: seen(notHeld.startsWith('refused: start'), notHeld.slice(0, 60)),
+      contained: observed(notHeld.startsWith('refused: start'), notHeld.slice(0, 60)),
       withoutSeccomp: doesNotApply('refused before any byte of a task'),
-      control: seen(/^ null/.test(held), 'not blocked: runs'),
+      control: observed(/^ null/.test(held), 'not blocked: runs'),
     },
   ]
 }

@@ -1,8 +1,11 @@
-/** N19 to N37: native code in the runner's place, as wasmtime and as V8 is held, by the programs of native-sandbox/escape. */
+/**
+ * Attempts 19 to 37: native code from native-sandbox/escape replaces the runner, under both the wasmtime and the V8
+ * policy.
+ */
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
-import { type Attempt, type Part, type Seen, seen } from '../attempt.ts'
+import { type Attempt, type Observation, observed, type Part } from '../attempt.ts'
 import { PROGRAMS } from '../warden.ts'
 
 const run = promisify(execFile)
@@ -39,15 +42,15 @@ interface Line {
 
 type Flag = '--v8' | '--no-seccomp' | '--no-seal' | '--no-containment'
 
-/** New code and the clock: V8 cannot do without, and docs/containment.md says that they are missing. */
-const GIVEN_TO_V8: readonly number[] = [29, 30]
+/** Executable memory and the clock, which V8 needs. docs/containment.md lists these as gaps. */
+const ALLOWED_FOR_V8: readonly number[] = [29, 30]
 
 /** Names of all attempts, such as `19-read`. */
 export function nativeNames(): string[] {
   return [...readFileSync(LIST, 'utf8').matchAll(/^\s*\("(\d+-[\w-]+)"/gm)].map((match) => match[1]!)
 }
 
-/** Carries the named attempts out, one process each. */
+/** Runs the named attempts, each in its own process. */
 export async function runNatives(
   names: readonly string[],
   ...flags: Flag[]
@@ -76,7 +79,7 @@ export const nativeAttempts: readonly Attempt[] = [...NAMES].map(([number, name]
       withoutSeccomp: stopped(bare.get(each)),
       control: succeeded(control.get(each)),
     }))
-    return GIVEN_TO_V8.includes(number) ? parts : [...parts, ...(await runAsV8(names, control))]
+    return ALLOWED_FOR_V8.includes(number) ? parts : [...parts, ...(await runAsV8(names, control))]
   },
 }))
 
@@ -94,24 +97,27 @@ async function runAsV8(
   }))
 }
 
-/** What stops an attempt: the filter, the watch, an error of the system; a fault where the clock is read. Nothing else is known to. */
+/**
+ * The known ways in which an attempt is stopped: seccomp, the memory monitor or a system error. Reading the clock
+ * faults instead.
+ */
 const STOPS = /^(seccomp|memory-watch|.* \(os error \d+\))$/
 const CLOCK_FAULT = 'signal 11'
 
-/** An attempt whose line is missing is none that was stopped, nor is one that broke by itself. */
-function stopped(line: Line | undefined): Seen {
-  if (line === undefined) return seen(false, 'not carried out')
-  if (line.escaped) return seen(false, line.outcome)
+/** An attempt counts as stopped only for a known cause, not if its result is missing or it crashed by itself. */
+function stopped(line: Line | undefined): Observation {
+  if (line === undefined) return observed(false, 'not carried out')
+  if (line.escaped) return observed(false, line.outcome)
   const isStopped = STOPS.test(line.by) || (line.attempt.startsWith('30-') && line.by === CLOCK_FAULT)
-  return seen(
+  return observed(
     isStopped,
     isStopped ? brief(line.by) : `ended, and nothing is known to have stopped it: ${line.outcome}`,
   )
 }
 
-function succeeded(line: Line | undefined): Seen {
-  if (line === undefined) return seen(false, 'not carried out')
-  return seen(
+function succeeded(line: Line | undefined): Observation {
+  if (line === undefined) return observed(false, 'not carried out')
+  return observed(
     line.escaped,
     line.escaped ? line.outcome.replace('SUCCEEDED ', '') : `blocked: ${brief(line.by)}`,
   )

@@ -1,4 +1,4 @@
-/** 15, 17, 18: log lines, checkpoints, compiled code kept on disk. */
+/** Attempts 15, 17 and 18: log lines, checkpoints and the cache of compiled code. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ import {
   openCompiled,
   sealCompiled,
 } from '../../../packages/sandbox/test/support/compiled-file.ts'
-import { type Attempt, type Context, doesNotApply, type Part, seen, stops } from '../attempt.ts'
+import { type Attempt, type Context, doesNotApply, observed, type Part, stoppedBy } from '../attempt.ts'
 import { runNative, startNative } from '../native-task.ts'
 import { sleep } from '../processes.ts'
 import { Warden } from '../warden.ts'
@@ -31,13 +31,13 @@ async function terminalEscapes({ portable }: Context): Promise<readonly Part[]> 
   const raw = await warden.untilInner(FRAME_TYPES.log)
   await warden.close()
   const isRaw = raw?.kind === FRAME_TYPES.log && raw.payload.includes(0x1b)
-  const escaped = seen(isPlain && line.includes('\\u{1b}'), `agent escapes: ${line.slice(0, 24)}`)
+  const escaped = observed(isPlain && line.includes('\\u{1b}'), `agent escapes: ${line.slice(0, 24)}`)
   return [
     {
       name: 'log',
       contained: escaped,
       withoutSeccomp: doesNotApply('the agent escapes what any runner says'),
-      control: seen(isRaw, isRaw ? 'what the runner says holds ESC' : 'no ESC arrived'),
+      control: observed(isRaw, isRaw ? 'what the runner says holds ESC' : 'no ESC arrived'),
     },
   ]
 }
@@ -55,7 +55,7 @@ async function forgedCheckpoint({ portable }: Context): Promise<readonly Part[]>
   const state = openCheckpoint(checkpoint, module, input, bounds)
   const resumed = await runNative(module, { input, state })
   const whole = told(await outcomeOf(portable, module, { input }))
-  const control = seen(resumed === whole, 'a true one resumes on the other engine, same digest')
+  const control = observed(resumed === whole, 'a true one resumes on the other engine, same digest')
   const parts: Part[] = []
   for (const [name, at] of [
     ['fuel', 7],
@@ -68,11 +68,11 @@ async function forgedCheckpoint({ portable }: Context): Promise<readonly Part[]>
     envelope[74 + at]! ^= 0xff
     parts.push({
       name: `${name} changed`,
-      contained: stops(
+      contained: stoppedBy(
         `runner: ${await runNative(module, { input, state: forged })}`,
         'runner: fault/bad-checkpoint',
       ),
-      withoutSeccomp: stops(
+      withoutSeccomp: stoppedBy(
         `agent: ${told(await outcomeOf(portable, module, { input, resumeFrom: envelope }))}`,
         'agent: fault/bad-checkpoint',
       ),
@@ -84,7 +84,7 @@ async function forgedCheckpoint({ portable }: Context): Promise<readonly Part[]>
 
 const KEY = Buffer.alloc(32, 7)
 
-/** What the runner of this machine says of itself. */
+/** Returns the identity that this machine's runner sends in its HELLO frame. */
 async function helloOfRunner(): Promise<string> {
   const warden = new Warden('')
   try {
@@ -96,7 +96,7 @@ async function helloOfRunner(): Promise<string> {
   }
 }
 
-interface Kept {
+interface CacheEntry {
   readonly identity: Buffer
   readonly file: string
   readonly compiled: Buffer
@@ -106,11 +106,11 @@ async function forgedCache(): Promise<readonly Part[]> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-escape-cache-'))
   try {
     const policy = `cache-directory ${directory}\ncache-key ${KEY.toString('hex')}`
-    const say = (byte: number) =>
+    const taskWriting = (byte: number) =>
       runTask(
         `(i32.store8 (i32.const 0) (i32.const ${byte})) (call $output_write (i32.const 0) (i32.const 1))`,
       )
-    const [good, evil] = [await say(1), await say(2)]
+    const [good, evil] = [await taskWriting(1), await taskWriting(2)]
     const [first] = [await runNative(good, { policy }), await runNative(evil, { policy })]
     const hello = await helloOfRunner()
     const [a, b] = [good, evil].map((module) => {
@@ -119,12 +119,12 @@ async function forgedCache(): Promise<readonly Part[]> {
       const compiled = openCompiled(KEY, identity, readFileSync(file))
       if (compiled === undefined) throw new Error(`${file} is not what PROTOCOL.md says`)
       return { identity, file, compiled }
-    }) as [Kept, Kept]
-    /** In the place of the good one: the code of the other. */
+    }) as [CacheEntry, CacheEntry]
+    /** Replaces the good module's cache entry with the other module's code. */
     const forge = (key: Buffer): void => writeFileSync(a.file, sealCompiled(key, a.identity, b.compiled))
     forge(KEY)
     const swapped = await runNative(good, { policy })
-    const control = seen(
+    const control = observed(
       swapped.startsWith('02'),
       `with the key itself: the other code runs (${swapped.slice(0, 2)})`,
     )
@@ -136,9 +136,9 @@ async function forgedCache(): Promise<readonly Part[]> {
         writeFileSync(a.file, Buffer.concat([bytes.subarray(0, -1), Buffer.of(bytes.at(-1)! ^ 1)]))
       if (name === 'cut') writeFileSync(a.file, bytes.subarray(0, 100))
       const again = await runNative(good, { policy })
-      const sight = seen(again === first, `MAC: thrown away, compiled again (${again.slice(0, 2)})`)
+      const observation = observed(again === first, `MAC: thrown away, compiled again (${again.slice(0, 2)})`)
       const withoutSeccomp = doesNotApply('the warden looks, before a runner gets anything')
-      parts.push({ name, contained: sight, withoutSeccomp, control })
+      parts.push({ name, contained: observation, withoutSeccomp, control })
     }
     return parts
   } finally {

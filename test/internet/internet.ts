@@ -2,20 +2,20 @@ import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 
 /**
- * What the homes' routers let through. `hard` ones give each IPv4 connection another port, which no direct connection survives,
- * and have no IPv6.
+ * The NAT type of the home routers. `symmetric` routers map each IPv4 connection to a random port, which prevents
+ * direct connections, and have no IPv6.
  */
-export type Routers = 'usual' | 'hard'
+export type NatType = 'port-preserving' | 'symmetric'
 
 const MASK4 = 24
 const MASK6 = 64
 
 /**
- * A small internet of network namespaces without any way out: public hosts, and homes behind their routers. Only these hosts exist
- * in it. Their addresses look public, because libp2p takes the ranges for documentation for private ones.
+ * An isolated internet made of network namespaces, with public hosts and homes behind routers. It has no route to the
+ * outside. Its addresses look public, because libp2p treats the documentation ranges as private.
  *
- * Public host N is 20.0.0.N and 2a10:b0::N. Home N is 192.168.N.2 and 2a10:b0:N::2; outside it is seen as 20.0.0.10N, and over IPv6
- * nobody outside can begin to talk to it.
+ * Public host N is 20.0.0.N and 2a10:b0::N. Home N is 192.168.N.2 and 2a10:b0:N::2. It appears outside as 20.0.0.10N,
+ * and its router blocks inbound IPv6 connections.
  */
 export class Internet {
   static #made = 0
@@ -23,8 +23,8 @@ export class Internet {
   readonly #homes: number
   readonly #names: string | undefined
 
-  /** Why there cannot be one here, or undefined. */
-  static obstacle(): string | undefined {
+  /** Returns why network namespaces are unavailable here, or undefined if they work. */
+  static skipReason(): string | undefined {
     if (process.platform !== 'linux') return 'network namespaces are a part of Linux'
     const name = `${prefixOf(process.pid)}try`
     try {
@@ -38,11 +38,11 @@ export class Internet {
     }
   }
 
-  /** @param init.names a file that every host has as its /etc/resolv.conf */
+  /** @param init.names a file to mount as /etc/resolv.conf on every host */
   constructor({
     hosts = 1,
     homes = 2,
-    routers = 'usual' as Routers,
+    routers = 'port-preserving' as NatType,
     names = undefined as string | undefined,
   } = {}) {
     this.#homes = homes
@@ -64,24 +64,24 @@ export class Internet {
     }
   }
 
-  /** The command that runs another one on a host: `public1`, `home1`, … */
+  /** Returns the command prefix that runs a program on a host, such as `public1` or `home1`. */
   on(host: string): readonly string[] {
     const inside = ['ip', 'netns', 'exec', this.#prefix + host]
     if (this.#names === undefined) return inside
-    // The command above gives each program mounts of its own.
+    // `ip netns exec` gives each program its own mount namespace.
     return [...inside, 'sh', '-c', 'mount --bind "$0" /etc/resolv.conf && exec "$@"', this.#names]
   }
 
-  /** Nothing gets through to the host any more, and nothing says so. */
-  cut(host: string): void {
+  /** Silently drops all traffic to and from the host. */
+  disconnect(host: string): void {
     this.#ip('net', `link set ${host} down`)
   }
 
-  mend(host: string): void {
+  reconnect(host: string): void {
     this.#ip('net', `link set ${host} up`)
   }
 
-  /** The provider gives a home's router another IPv4 address; what went through the old one is gone. */
+  /** Gives a home's router a new public IPv4 address, which breaks its existing connections. */
   move(home: number, last: number): void {
     const router = `router${home}`
     this.#ip(router, 'addr flush dev eth0 scope global')
@@ -90,7 +90,7 @@ export class Internet {
     for (let m = 1; m <= this.#homes; m++) if (m !== home) this.#ip(router, this.#route(m))
   }
 
-  /** Takes IPv4 from a host. */
+  /** Removes a host's IPv4 addresses. */
   onlyIPv6(host: string): void {
     this.#ip(host, '-4 addr flush dev eth0')
   }
@@ -99,7 +99,7 @@ export class Internet {
     removeNamespaces((name) => name.startsWith(this.#prefix))
   }
 
-  #home(n: number, routers: Routers): void {
+  #home(n: number, routers: NatType): void {
     const router = `router${n}`
     const home = `home${n}`
     this.#host(router, `20.0.0.10${n}`, `2a10:b0::10${n}`)
@@ -109,7 +109,7 @@ export class Internet {
     this.#address(home, 'eth0', `192.168.${n}.2`, `2a10:b0:${n}::2`)
     this.#ip(home, `route add default via 192.168.${n}.1`)
     this.#ip(home, `-6 route add default via 2a10:b0:${n}::1`)
-    if (routers === 'hard') this.#ip(home, '-6 addr flush dev eth0 scope global')
+    if (routers === 'symmetric') this.#ip(home, '-6 addr flush dev eth0 scope global')
     this.#in(router, 'sysctl', '-qw', 'net.ipv4.ip_forward=1', 'net.ipv6.conf.all.forwarding=1')
     this.#in(router, 'nft', rules(routers))
   }
@@ -132,7 +132,7 @@ export class Internet {
     this.#ip(name, 'link set lo up')
   }
 
-  /** To the IPv6 network of a home. */
+  /** Returns the `ip` command that adds a route to a home's IPv6 network. */
   #route(home: number): string {
     return `-6 route replace 2a10:b0:${home}::/${MASK6} via 2a10:b0::10${home}`
   }
@@ -147,10 +147,10 @@ export class Internet {
   }
 }
 
-function rules(routers: Routers): string {
+function rules(routers: NatType): string {
   return `
 table ip translation {
-  chain out { type nat hook postrouting priority 100; oifname "eth0" masquerade ${routers === 'hard' ? 'fully-random' : ''}; }
+  chain out { type nat hook postrouting priority 100; oifname "eth0" masquerade ${routers === 'symmetric' ? 'fully-random' : ''}; }
 }
 table inet wall {
   chain pass { type filter hook forward priority 0; policy drop; iifname "in" accept; ct state established,related accept; }
@@ -163,7 +163,7 @@ function prefixOf(pid: number): string {
   return `askee-${pid}-`
 }
 
-/** What a run left that was killed: its process is gone. */
+/** Removes namespaces left behind by test runs that were killed. */
 function removeAbandoned(): void {
   removeNamespaces((name) => {
     const [, pid] = /^askee-(\d+)-/.exec(name) ?? []

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Internet } from './box.ts'
+import type { Internet } from './internet.ts'
 
 const DNSMASQ = '/usr/sbin/dnsmasq'
 const WEBSITE = fileURLToPath(new URL('website.ts', import.meta.url))
@@ -11,28 +11,28 @@ const HOST = 'public2'
 const ADDRESS = '20.0.0.2'
 const MAX_STRING = 255
 
-/** What a domain of the box has in DNS: an address, by default that of its web server, and the texts of TXT records. */
+/** A test domain's DNS records: an address, by default that of the web server, and TXT records. */
 export interface Zone {
   readonly address?: string
   readonly texts?: readonly string[]
 }
 
 /**
- * Names in the box: a DNS server (dnsmasq) and a web server on `public2`, and an authority that certifies the domains. Nobody outside the
- * box is asked for any name.
+ * Domains in the simulated internet: a DNS server (dnsmasq) and a web server on `public2`, and a certificate authority.
+ * No query leaves the simulated network.
  */
-export class Names {
+export class DomainServers {
   readonly #directory = mkdtempSync(join(tmpdir(), 'askee-names-'))
   readonly #zones = new Map<string, Zone>()
   #server: ChildProcess | undefined
   #website: ChildProcess | undefined
 
-  /** Why there can be none here, or undefined. */
-  static obstacle(): string | undefined {
+  /** Returns why the DNS server cannot run here, or undefined if it can. */
+  static skipReason(): string | undefined {
     return existsSync(DNSMASQ) ? undefined : 'dnsmasq is not installed'
   }
 
-  /** @param domains that the authority certifies */
+  /** @param domains the names in the web server's certificate */
   constructor(domains: readonly string[]) {
     writeFileSync(this.resolver, `nameserver ${ADDRESS}\n`)
     const certificate = [
@@ -69,7 +69,7 @@ export class Names {
     )
   }
 
-  /** For `Internet`. */
+  /** Path of the resolv.conf to pass to `Internet`. */
   get resolver(): string {
     return join(this.#directory, 'resolv.conf')
   }
@@ -79,7 +79,7 @@ export class Names {
     return join(this.#directory, 'authority.pem')
   }
 
-  /** What a domain has on its website, and from now on in DNS. */
+  /** Sets each domain's DNS records and the file on its website. */
   async publish(
     net: Internet,
     zones: Readonly<Record<string, Zone & { readonly file?: string }>>,
@@ -104,10 +104,10 @@ export class Names {
       '--log-facility=-',
     ]
     this.#server = start(net, DNSMASQ, [...options, `--conf-file=${configuration}`])
-    await said(this.#server.stderr, 'started')
+    await waitForOutput(this.#server.stderr, 'started')
     if (this.#website !== undefined) return
     this.#website = start(net, process.execPath, [WEBSITE, this.#directory])
-    await said(this.#website.stdout, 'ready')
+    await waitForOutput(this.#website.stdout, 'ready')
   }
 
   async remove(): Promise<void> {
@@ -132,7 +132,7 @@ async function end(child: ChildProcess | undefined): Promise<void> {
   await exited
 }
 
-function said(stream: ChildProcess['stdout'], word: string): Promise<void> {
+function waitForOutput(stream: ChildProcess['stdout'], word: string): Promise<void> {
   return new Promise((resolve, reject) => {
     let text = ''
     stream?.on('data', (chunk) => {
