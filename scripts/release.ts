@@ -1,13 +1,21 @@
 /**
  * For maintainers: keys, the folder that `askee update` reads, and what is published there (docs/updates.md).
- * `npm run release -- keys|root|publish|sign …`
+ * `npm run release -- keys|passphrase|root|publish|sign …`
  */
 import { parseArgs } from 'node:util'
-import { readSecretFile } from '@askee/agent'
+import { readSecretFile, unlockWithPassphraseFile } from '@askee/agent'
 import { errorText, systemClock, systemRandom } from '@askee/core'
-import { makeKeys, openKeys, proposeRelease, proposeRoot, sign } from '@askee/updates/maintain'
+import {
+  changeKeysPassphrase,
+  makeKeys,
+  openKeys,
+  proposeRelease,
+  proposeRoot,
+  sign,
+} from '@askee/updates/maintain'
 
 const USAGE = `npm run release -- keys FOLDER --passphrase-file FILE
+npm run release -- passphrase FOLDER --passphrase-file FILE --new-passphrase-file FILE
 npm run release -- root REPOSITORY --keys FOLDER [--keys FOLDER-OF-BEFORE] --passphrase-file FILE [--place ADDRESS]
 npm run release -- publish REPOSITORY PACKAGE… --notes TEXT --keys FOLDER --passphrase-file FILE
 npm run release -- sign REPOSITORY --keys FOLDER --passphrase-file FILE
@@ -28,20 +36,33 @@ async function main(): Promise<void> {
       notes: { type: 'string', default: '' },
       place: { type: 'string' },
       'passphrase-file': { type: 'string' },
+      'new-passphrase-file': { type: 'string' },
     },
   })
   const [command, folder, ...files] = positionals
   const passphraseFile = values['passphrase-file']
   if (folder === undefined || passphraseFile === undefined) return usage()
-  const passphrase = await readSecretFile(passphraseFile)
+  const next = values['new-passphrase-file']
+  if (command === 'passphrase' && next !== undefined) {
+    const passphrase = await readSecretFile(next)
+    const change = (current: string) => changeKeysPassphrase(folder, current, passphrase, systemRandom)
+    process.stdout.write(`${(await unlockWithPassphraseFile(passphraseFile, change, () => {})).join('\n')}\n`)
+    return
+  }
   if (command === 'keys') {
-    const paths = await makeKeys(folder, passphrase, systemRandom)
+    const paths = await makeKeys(folder, await readSecretFile(passphraseFile), systemRandom)
     process.stdout.write(
       `${paths.join('\n')}\nGive the root and targets keys to different people. Two of three have to sign.\n`,
     )
     return
   }
-  const rings = await Promise.all(values.keys.map((path) => openKeys(path, passphrase, systemRandom)))
+  const open = (path: string) =>
+    unlockWithPassphraseFile(
+      passphraseFile,
+      (passphrase) => openKeys(path, passphrase, systemRandom),
+      (warning) => process.stderr.write(`warning: ${warning} Change it: npm run release -- passphrase\n`),
+    )
+  const rings = await Promise.all(values.keys.map(open))
   const [first] = rings
   if (first === undefined) return usage()
   const workshop = { folder, keys: rings.flatMap(({ keys }) => keys), now: systemClock.now() }

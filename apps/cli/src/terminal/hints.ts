@@ -25,7 +25,7 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
   ['personality(?: (?:fragments|partners|place|restore|shares|show))?', AGENT_OPTIONS],
   ['recovery (?:appoint|backup|dismiss|drill|forget|key|status|use)', AGENT_OPTIONS],
   ['rules (?:set|show|test)|trust (?:history|list|proof|show)', AGENT_OPTIONS],
-  ['keys restore', ['--data']],
+  ['keys (?:restore|passphrase(?! --backup))', ['--data']],
   ['data accept-restored', ['--data', ...TOKEN_OPTIONS, '--passphrase-file']],
   ['authority (?:init|issue|lists|recover|renew-intermediate|revoke)', AUTHORITY_OPTIONS],
 ]

@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises'
-import { AskeeError, errorCode } from '@askee/core'
+import { AskeeError, errorCode, shellWord } from '@askee/core'
 import { Command } from 'commander'
+import { asStarted } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from '../device-key.ts'
@@ -59,14 +60,14 @@ export function restoreCommand(): Command {
       const device = { option: '--device-passphrase-file', file: options.devicePassphraseFile }
       const deviceKey = deviceKeyChoice(options, device)
       const backup = await readBackup(file)
-      const { readSecretFile, restoreBackup } = await import('@askee/agent')
-      const passphrase = await readSecretFile(options.passphraseFile)
-      const init = { dataDirectory: options.data, deviceKey, backup, passphrase }
-      const node = await restoreBackup(init).catch((error: unknown) => {
-        if (errorCode(error) !== 'keys/locked-file') throw error
-        throw new AskeeError('keys/locked-file', `${file} is damaged, or is not a key backup`, {
-          path: file,
-        })
+      const { restoreBackup, unlockWithPassphraseFile } = await import('@askee/agent')
+      const change = `askee keys passphrase --backup ${shellWord(file)} --passphrase-file ${shellWord(options.passphraseFile)} --new-passphrase-file FILE`
+      const node = await unlockWithPassphraseFile(
+        options.passphraseFile,
+        (passphrase) => restoreBackup({ dataDirectory: options.data, deviceKey, backup, passphrase }),
+        (warning) => printNote(asStarted(`warning: ${warning} Change it: ${change}`)),
+      ).catch((error: unknown) => {
+        throw errorCode(error) === 'keys/locked-file' ? notABackup(file) : error
       })
       if (options.json === true) return printJson({ node, data: options.data })
       printData(`keys of ${node} restored into ${options.data}`)
@@ -76,7 +77,11 @@ export function restoreCommand(): Command {
     })
 }
 
-async function readBackup(file: string): Promise<Uint8Array> {
+export function notABackup(file: string): AskeeError {
+  return new AskeeError('keys/locked-file', `${file} is damaged, or is not a key backup`, { path: file })
+}
+
+export async function readBackup(file: string): Promise<Uint8Array> {
   const size = (await stat(file).catch(() => undefined))?.size ?? 0
   if (size <= MAX_BACKUP_BYTES) return readNamedFile(file)
   throw new AskeeError('keys/locked-file', `${file} has ${size} bytes and is not a key backup`)

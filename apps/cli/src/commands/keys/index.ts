@@ -3,6 +3,7 @@ import { backupCommand, restoreCommand } from './backup.ts'
 import { emergencyCommand, rotateCommand } from './change.ts'
 import { listCommand } from './list.ts'
 import { paranoidCommand } from './paranoid.ts'
+import { passphraseCommand } from './passphrase.ts'
 import { requestCommand } from './request.ts'
 import { rootCommand } from './root/index.ts'
 
@@ -16,6 +17,7 @@ export function keysCommand(): Command {
     paranoidCommand(),
     backupCommand(),
     restoreCommand(),
+    passphraseCommand(),
     requestCommand(),
     rootCommand(),
   ]) {

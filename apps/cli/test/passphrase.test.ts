@@ -1,0 +1,64 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { systemRandom } from '@askee/core'
+import { lockWithPassphrase, openPassphraseDeviceKey, unlockWithPassphrase } from '@askee/keys'
+import { afterAll, describe, expect, it } from 'vitest'
+import { changePassphraseOf } from '../src/commands/keys/passphrase.ts'
+import { readShareFile } from '../src/commands/keys/root/share-files.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'askee-passphrase-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+function fileOf(name: string, contents: string | Uint8Array): string {
+  writeFileSync(join(folder, name), contents, { mode: 0o600 })
+  return join(folder, name)
+}
+
+const latin1 = fileOf('latin1', Buffer.from('caf\u00e9\n', 'latin1'))
+const decomposed = fileOf('utf16', Buffer.from('\ufeffcafe\u0301\r\n', 'utf16le'))
+/** What earlier versions made of the Latin-1 file. */
+const LOSSY = 'caf\ufffd'
+
+const change = (
+  passphraseFile: string,
+  newPassphraseFile: string,
+  target: { data?: string; backup?: string },
+) => changePassphraseOf({ passphraseFile, newPassphraseFile, data: folder, ...target })
+
+describe('askee keys passphrase', () => {
+  it('KEY-2 replaces the lossy passphrase of a data directory and keeps its device key', async () => {
+    const data = join(folder, 'data')
+    const path = join(data, 'keys', 'device.passphrase')
+    const open = (text: string) =>
+      openPassphraseDeviceKey({ path, passphrase: async () => text, random: systemRandom })
+    const wrapped = await (await open(LOSSY)).wrap(Uint8Array.of(1), 'test')
+    writeFileSync(`${path}.0123456789abcdef.partial`, 'left by a killed change')
+    await change(latin1, decomposed, { data })
+    expect(await (await open('caf\u00e9')).unwrap(wrapped, 'test')).toEqual(Uint8Array.of(1))
+    await expect(open(LOSSY)).rejects.toMatchObject({ code: 'keys/wrong-passphrase' })
+    expect(readdirSync(join(data, 'keys'))).toEqual(['device.passphrase'])
+  })
+
+  it('KEY-2 replaces the passphrase of the backup behind a symbolic link', async () => {
+    const context = 'askee/key-backup/1'
+    const backup = fileOf('backup', await lockWithPassphrase(Uint8Array.of(2), LOSSY, context, systemRandom))
+    symlinkSync(backup, join(folder, 'link'))
+    await change(latin1, decomposed, { backup: join(folder, 'link') })
+    const opened = await unlockWithPassphrase(readFileSync(backup), 'caf\u00e9', context, systemRandom)
+    expect(opened).toEqual(Uint8Array.of(2))
+  })
+
+  it('KEY-2 refuses a new passphrase that is not Unicode', async () => {
+    await expect(change(decomposed, latin1, { backup: latin1 })).rejects.toThrow('Save it as UTF-8')
+  })
+
+  it('KEY-2 reports a directory that has no passphrase', async () => {
+    await expect(change(latin1, decomposed, { data: folder })).rejects.toThrow('has no passphrase')
+  })
+})
+
+it('REC-1 reads a share file that was saved as UTF-16', async () => {
+  const file = fileOf('share', Buffer.from('\ufeffshare ABC-DEF\r\nadoption AQI=\r\n', 'utf16le'))
+  expect(await readShareFile(file)).toEqual({ share: 'ABC-DEF', adoptions: [Uint8Array.of(1, 2)] })
+})
