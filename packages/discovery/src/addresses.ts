@@ -1,7 +1,7 @@
 import { mayBePrivate } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 
-/** From where a node can be reached at an address. */
+/** Where an address is reachable from. */
 export type Reach = 'internet' | 'network' | 'machine'
 
 const ORDER: readonly Reach[] = ['internet', 'network', 'machine']
@@ -12,8 +12,8 @@ export function reachOf(address: string): Reach {
   return LOOPBACK.test(address) ? 'machine' : 'network'
 }
 
-/** Those that most can reach first, and of these the shortest. */
-export function bestFirst(addresses: readonly string[]): string[] {
+/** Sorts addresses by widest reach, then by shortest text. */
+export function sortByReach(addresses: readonly string[]): string[] {
   const rank = (address: string): number => ORDER.indexOf(reachOf(address))
   return addresses.toSorted((a, b) => rank(a) - rank(b) || a.length - b.length)
 }

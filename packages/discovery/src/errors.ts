@@ -1,28 +1,28 @@
 import { AskeeError } from '@askee/core'
 
-/** Why an invitation cannot be opened. Stable; the text beside it says what happened and the way on. */
+/** Stable codes for why an invitation cannot be opened. */
 export type InvitationErrorCode =
-  /** A file that is no picture that can be read. */
+  /** The file is neither a supported image nor text with a link. */
   | 'invitation/not-a-picture'
   | 'invitation/too-large'
-  /** A picture without a code that can be read. */
+  /** The image contains no readable QR code. */
   | 'invitation/no-code'
-  /** A link or code of another program. */
+  /** The link or QR code is not an Askee invitation. */
   | 'invitation/not-askee'
   | 'invitation/damaged'
-  /** Made by a later version. */
+  /** The link has an unsupported format version. */
   | 'invitation/version'
-  /** Not signed by whom it names. */
+  /** The manifest does not match its signer or the digest in the link. */
   | 'invitation/forged'
   | 'invitation/expired'
-  /** The computer that made it does not answer. */
+  /** The inviting node does not respond. */
   | 'invitation/unreachable'
-  /** It answers, and does not know the invitation (any more). */
+  /** The inviting node does not know the invitation, or it has expired there. */
   | 'invitation/unknown'
   /** This node has no address that others could reach. */
   | 'invitation/no-address'
 
-/** An error of this package. */
+/** Creates an invitation error. */
 export function refuse(
   code: InvitationErrorCode,
   text: string,

@@ -1,12 +1,13 @@
 /**
- * Floor 3: how volunteers and requesters find each other. By invitation: a signed manifest behind a link or a QR code, with the first
- * peers to meet. By the name of a domain, which says in DNS and on its website which computers are its own. Pictures of codes are made
- * and read by `@askee/discovery/pictures`.
+ * How volunteers and requesters find each other: by an invitation, which is a link or QR code with a signed manifest
+ * and bootstrap peers, or by a domain that lists its nodes in DNS and on its website. `@askee/discovery/pictures`
+ * draws and reads QR codes.
  */
 export type { Reach } from './addresses.ts'
+export * from './deprecated.ts'
 export { createDomains, type Domains } from './domains/domains.ts'
 export type { DomainFindings } from './domains/findings.ts'
-export { isDomainLike, ownLetters, readDomain } from './domains/name.ts'
+export { isDomainLike, readDomain, unicodeDomain } from './domains/name.ts'
 export { signParticipation } from './domains/participation.ts'
 export { createDomainWatch, type DomainWatch, watchedDomainsSchema } from './domains/watch.ts'
 export { WELL_KNOWN_PATH } from './domains/website.ts'
@@ -16,8 +17,8 @@ export {
   createInvitations,
   type Invitations,
   type InvitationsComponents,
+  type InvitationsState,
+  invitationsStateSchema,
   type OwnInvitation,
-  type RememberedInvitations,
-  rememberedSchema,
 } from './invitations.ts'
-export { isPeer, readLink } from './link.ts'
+export { isPeerAddress, readLink } from './link.ts'

@@ -17,12 +17,12 @@ import {
   utf8,
 } from '@askee/core'
 import { z } from 'zod'
-import { bestFirst, type Reach, reachOf } from './addresses.ts'
+import { type Reach, reachOf, sortByReach } from './addresses.ts'
 import { refuse } from './errors.ts'
 import { findLink } from './find-link.ts'
-import { DIGEST_BYTES, MAX_PEERS, readLink, shortLink, wholeLink } from './link.ts'
+import { DIGEST_BYTES, fullLink, MAX_PEERS, readLink, shortLink } from './link.ts'
 
-/** Asked with the beginning of a manifest's digest, answered with the manifest. */
+/** The request is a prefix of a manifest's digest; the response is the manifest. */
 const INVITATION_PROTOCOL: ProtocolName = '/askee/discovery/invitation/1'
 const MAX_MANIFEST_BYTES = 6144
 const LIMITS: ProtocolLimits = {
@@ -32,10 +32,10 @@ const LIMITS: ProtocolLimits = {
   burst: 10,
   concurrency: 2,
 }
-/** Own invitations kept; the oldest gives way. */
+/** Maximum number of this node's own invitations. The oldest is evicted. */
 const MAX_OWN = 256
-/** Addresses of other people's invitations that were not reached yet. */
-const MAX_AWAITED = 64
+/** Maximum number of bootstrap addresses from other nodes' invitations that are still to be dialed. */
+const MAX_PENDING_PEERS = 64
 const REDIAL_PERIOD_MS = 60_000
 
 const ownSchema = z.strictObject({
@@ -44,32 +44,32 @@ const ownSchema = z.strictObject({
   created: z.number(),
   until: z.number(),
 })
-const awaitedSchema = z.strictObject({
+const pendingPeerSchema = z.strictObject({
   address: z.string().max(512),
   until: z.number(),
-  /** The invitation that named it. */
+  /** ID of the invitation that listed the address. */
   invitation: z.string().max(64),
 })
 const sha256 = (bytes: Uint8Array): Uint8Array => digestBytes(digestOf(bytes))
 
-/** What this package remembers beyond the process. */
-export const rememberedSchema = z.strictObject({
+/** The persistent state of `Invitations`. */
+export const invitationsStateSchema = z.strictObject({
   own: z.array(ownSchema).max(MAX_OWN),
-  awaited: z.array(awaitedSchema).max(MAX_AWAITED),
+  awaited: z.array(pendingPeerSchema).max(MAX_PENDING_PEERS),
 })
-export type RememberedInvitations = z.output<typeof rememberedSchema>
+export type InvitationsState = z.output<typeof invitationsStateSchema>
 
 export interface InvitationsComponents {
   readonly mesh: Pick<Mesh, 'self' | 'addresses' | 'peers' | 'dial' | 'request' | 'handle'>
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  readonly memory: { read(): RememberedInvitations | undefined; write(all: RememberedInvitations): void }
-  /** What the person said to an invitation: its first peers are met from a yes until that ends. */
+  readonly memory: { read(): InvitationsState | undefined; write(all: InvitationsState): void }
+  /** The user's decision on an invitation. Its bootstrap peers are dialed only while the decision is `yes`. */
   readonly answerTo: (invitation: string) => 'none' | 'yes' | 'no'
 }
 
-/** An invitation of this node, with links for the addresses that it has now. */
+/** An invitation issued by this node, with links for its current addresses. */
 export interface OwnInvitation {
   readonly id: string
   readonly manifest: string
@@ -77,31 +77,34 @@ export interface OwnInvitation {
   readonly until: Timestamp
   readonly link: string
   readonly code: string
-  /** From where the address in the code can be reached. */
+  /** Where the address in the short link is reachable from. */
   readonly reach: Reach
 }
 
-/** Invitations that this node hands out, and the way into those of others. */
+/** Issues this node's invitations and opens those of other nodes. */
 export interface Invitations extends Startable {
-  /** Keeps a signed manifest and gives it to whoever shows its code. @throws AskeeError `invitation/no-address` */
+  /**
+   * Stores a signed manifest and serves it to peers that present its digest.
+   * @throws AskeeError `invitation/no-address`
+   */
   add(invitation: {
     readonly id: string
     readonly manifest: string
     readonly until: Timestamp
   }): OwnInvitation
-  /** Those that stand, the newest first. */
+  /** This node's unexpired invitations, newest first. */
   own(): readonly OwnInvitation[]
   /**
-   * The manifest that a link leads to, as it came: whose it is and whether it is signed is for the reader to check.
+   * Resolves a pasted or scanned link to its manifest. The caller must verify the manifest's signature and author.
    * @throws AskeeError with an InvitationErrorCode
    */
   open(
     link: string,
     signal?: AbortSignal,
   ): Promise<{ readonly manifest: string; readonly peers: readonly string[] }>
-  /** Keeps the first peers of an invitation, to be met once the person has agreed to it. */
+  /** Stores the bootstrap peers of an invitation, to be dialed once the user has accepted it. */
   remember(invitation: string, peers: readonly string[], until: Timestamp): void
-  /** Meets those of whom the person agreed; whoever is not there is tried again each minute. */
+  /** Dials the bootstrap peers of accepted invitations. Unreachable peers are retried every minute. */
   meet(): Promise<void>
 }
 
@@ -113,11 +116,11 @@ class NodeInvitations implements Invitations {
   readonly #components: InvitationsComponents
   readonly #cleanup: (() => void)[] = []
   #abort = new AbortController()
-  #all: RememberedInvitations
+  #state: InvitationsState
 
   constructor(components: InvitationsComponents) {
     this.#components = components
-    this.#all = components.memory.read() ?? { own: [], awaited: [] }
+    this.#state = components.memory.read() ?? { own: [], awaited: [] }
   }
 
   async start(): Promise<void> {
@@ -137,14 +140,14 @@ class NodeInvitations implements Invitations {
 
   add({ id, manifest, until }: { id: string; manifest: string; until: Timestamp }): OwnInvitation {
     const one = { id, manifest, until, created: this.#components.clock.now() }
-    // Before it is kept: one that cannot be handed out is none.
+    // Build the links first, so that an invitation without a usable address is not stored.
     const shown = this.#withLinks(one)
-    this.#keep({ ...this.#all, own: [...this.#standing(), one].slice(-MAX_OWN) })
+    this.#persist({ ...this.#state, own: [...this.#unexpired(), one].slice(-MAX_OWN) })
     return shown
   }
 
   own(): readonly OwnInvitation[] {
-    return this.#standing()
+    return this.#unexpired()
       .toReversed()
       .map((one) => this.#withLinks(one))
   }
@@ -176,22 +179,22 @@ class NodeInvitations implements Invitations {
 
   remember(invitation: string, peers: readonly string[], until: Timestamp): void {
     const { mesh } = this.#components
-    const own = this.#all.awaited.filter((one) => one.invitation === invitation)
+    const own = this.#state.awaited.filter((one) => one.invitation === invitation)
     const fresh = peers
       .slice(0, MAX_PEERS)
       .filter((address) => !own.some((one) => one.address === address) && !address.endsWith(mesh.self))
       .map((address) => ({ address, until, invitation }))
     if (fresh.length > 0) {
-      this.#keep({ ...this.#all, awaited: [...this.#all.awaited, ...fresh].slice(-MAX_AWAITED) })
+      this.#persist({ ...this.#state, awaited: [...this.#state.awaited, ...fresh].slice(-MAX_PENDING_PEERS) })
     }
   }
 
-  /** Whoever is reached is remembered by the mesh itself. */
+  /** A peer that was reached leaves the list, because the mesh persists its address from then on. */
   async meet(): Promise<void> {
     const { mesh, clock, logger, answerTo } = this.#components
     const { signal } = this.#abort
-    const over = new Set<RememberedInvitations['awaited'][number]>()
-    for (const one of this.#all.awaited) {
+    const over = new Set<InvitationsState['awaited'][number]>()
+    for (const one of this.#state.awaited) {
       if (signal.aborted) return
       const answer = clock.now() < one.until ? answerTo(one.invitation) : 'no'
       if (answer === 'no') over.add(one)
@@ -206,7 +209,7 @@ class NodeInvitations implements Invitations {
     }
     if (over.size === 0 || signal.aborted) return
     try {
-      this.#keep({ ...this.#all, awaited: this.#all.awaited.filter((one) => !over.has(one)) })
+      this.#persist({ ...this.#state, awaited: this.#state.awaited.filter((one) => !over.has(one)) })
     } catch (error) {
       logger.warn(
         { error: errorText(error) },
@@ -216,7 +219,7 @@ class NodeInvitations implements Invitations {
   }
 
   #answer(digest: Uint8Array): Uint8Array {
-    const found = this.#standing().find(({ manifest }) =>
+    const found = this.#unexpired().find(({ manifest }) =>
       bytesEqual(sha256(utf8(manifest)).subarray(0, DIGEST_BYTES), digest),
     )
     if (found === undefined)
@@ -224,18 +227,18 @@ class NodeInvitations implements Invitations {
     return utf8(found.manifest)
   }
 
-  #standing(): RememberedInvitations['own'] {
+  #unexpired(): InvitationsState['own'] {
     const now = this.#components.clock.now()
-    return this.#all.own.filter(({ until }) => now < until)
+    return this.#state.own.filter(({ until }) => now < until)
   }
 
-  #withLinks(one: RememberedInvitations['own'][number]): OwnInvitation {
-    const addresses = bestFirst(this.#components.mesh.addresses())
+  #withLinks(one: InvitationsState['own'][number]): OwnInvitation {
+    const addresses = sortByReach(this.#components.mesh.addresses())
     const digest = sha256(utf8(one.manifest))
     for (const address of addresses) {
       const code = shortLink(digest, address)
       if (code === undefined) continue
-      return { ...one, link: wholeLink(one.manifest, addresses), code, reach: reachOf(address) }
+      return { ...one, link: fullLink(one.manifest, addresses), code, reach: reachOf(address) }
     }
     throw refuse(
       'invitation/no-address',
@@ -243,8 +246,8 @@ class NodeInvitations implements Invitations {
     )
   }
 
-  #keep(all: RememberedInvitations): void {
-    this.#all = all
+  #persist(all: InvitationsState): void {
+    this.#state = all
     this.#components.memory.write(all)
   }
 }

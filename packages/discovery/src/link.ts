@@ -4,28 +4,32 @@ import { base32upper } from 'multiformats/bases/base32'
 import { refuse } from './errors.ts'
 
 /**
- * An invitation as text, in two forms of one link:
- * - whole: `askee://join/1/MANIFEST?peer=ADDRESS&peer=…`, the signed manifest (a compact JWS) and first peers;
- * - short, for a QR code: `ASKEE://JOIN/1/CODE`, in base32 the first 16 bytes of the manifest's SHA-256 and one address to fetch
- *   it from. Capitals and digits alone make the code a quarter smaller, and a small code is read from farther away.
+ * Format version of invitation links, which have two forms:
+ * - full: `askee://join/1/MANIFEST?peer=ADDRESS&peer=…`, with the signed manifest (a compact JWS) and bootstrap
+ * peers;
+ * - short, for a QR code: `ASKEE://JOIN/1/CODE`, the base32 of the first 16 bytes of the manifest's SHA-256 and one
+ * address to fetch it from. QR's alphanumeric mode makes the code a quarter smaller, so it scans from farther away.
  */
 
 const VERSION = '1'
 const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
 export const DIGEST_BYTES = 16
-/** Longest short link: a code of more is hard to read from a photograph. */
+/** Maximum length of a short link. A larger QR code is hard to scan from a photograph. */
 export const MAX_CODE_LENGTH = 200
-/** Longest text that is looked at. */
+/** Maximum length of the text that `readLink` parses. */
 export const MAX_LINK_LENGTH = 16_384
-/** First peers that a link names, and that are taken from one. */
+/** Maximum number of bootstrap peers that are written to or read from a link. */
 export const MAX_PEERS = 4
 
 export type InvitationLink =
   | { readonly form: 'whole'; readonly manifest: string; readonly peers: readonly string[] }
   | { readonly form: 'short'; readonly digest: Uint8Array; readonly peer: string }
 
-/** @param peers addresses, each with the id of its node */
-export function wholeLink(manifest: string, peers: readonly string[]): string {
+/**
+ * Builds a link that contains the manifest.
+ * @param peers multiaddrs that end with a peer ID
+ */
+export function fullLink(manifest: string, peers: readonly string[]): string {
   const query = peers
     .slice(0, MAX_PEERS)
     .map((peer) => `peer=${encodeURIComponent(peer).replaceAll('%2F', '/')}`)
@@ -33,8 +37,9 @@ export function wholeLink(manifest: string, peers: readonly string[]): string {
 }
 
 /**
+ * Builds the link for a QR code.
  * @param digest SHA-256 of the manifest
- * @returns undefined when the address is too long for a code
+ * @returns undefined if the address is too long
  */
 export function shortLink(digest: Uint8Array, peer: string): string | undefined {
   const bytes = concat(digest.subarray(0, DIGEST_BYTES), multiaddr(peer).bytes)
@@ -43,7 +48,7 @@ export function shortLink(digest: Uint8Array, peer: string): string | undefined 
 }
 
 /**
- * Takes a link apart as it was pasted or scanned: spaces and line breaks that a mail program put into it do not matter.
+ * Parses a link, ignoring white space in it. Use `findLink` first for text that may contain more than the link.
  * @throws AskeeError `invitation/not-askee`, `invitation/version`, `invitation/damaged`
  */
 export function readLink(text: string): InvitationLink {
@@ -77,8 +82,8 @@ function readShort(body: string): InvitationLink {
     const bytes = base32upper.baseDecode(body.toUpperCase())
     const address = bytes.subarray(DIGEST_BYTES)
     const peer = multiaddr(address).toString()
-    // The library reads addresses that were cut short, too.
-    if (isPeer(peer) && bytesEqual(multiaddr(peer).bytes, address)) {
+    // The multiaddr library also accepts truncated addresses, so check the round trip.
+    if (isPeerAddress(peer) && bytesEqual(multiaddr(peer).bytes, address)) {
       return { form: 'short', digest: bytes.subarray(0, DIGEST_BYTES), peer }
     }
   } catch (cause) {
@@ -87,13 +92,13 @@ function readShort(body: string): InvitationLink {
   throw damaged()
 }
 
-/** What is no address is left out: the manifest is what counts. */
+/** Invalid addresses are skipped, because the manifest is usable without them. */
 function peersOf(query: string): string[] {
-  return new URLSearchParams(query).getAll('peer').filter(isPeer).slice(0, MAX_PEERS)
+  return new URLSearchParams(query).getAll('peer').filter(isPeerAddress).slice(0, MAX_PEERS)
 }
 
-/** Whether a text is an address that names its node, and can stand in a link and in a record. */
-export function isPeer(address: string): boolean {
+/** Whether the text is a multiaddr that ends with a peer ID and is safe to embed in a link or DNS record. */
+export function isPeerAddress(address: string): boolean {
   try {
     return (
       address.length <= 512 && !/[\s;"]/.test(address) && /\/p2p\/[^/]+$/.test(multiaddr(address).toString())

@@ -24,8 +24,8 @@ const inviting = (domain: string, manifest: string, confirmed = true): DomainFin
 })
 const silent = (domain: string): DomainFindings => ({ domain, participants: [], problems: [] })
 
-/** One agent with a memory; `answer` is what every domain says. */
-function house() {
+/** A domain watch with persistent state. Every domain returns `answer`. */
+function setUp() {
   const time = new VirtualTime()
   const asked: (readonly [domain: string, at: Timestamp])[] = []
   const offered: string[] = []
@@ -67,9 +67,9 @@ function house() {
   return here
 }
 
-describe('domains that are watched', () => {
-  it('DIS-3 are asked once a day, also after a restart, and bring confirmed invitations', async () => {
-    const here = house()
+describe('domain watch', () => {
+  it('DIS-3 polls once a day, also after a restart, and offers confirmed invitations', async () => {
+    const here = setUp()
     const first = await here.open()
     await first.watch('uni.example')
     await first.stop()
@@ -86,8 +86,8 @@ describe('domains that are watched', () => {
     expect([here.asked.length, second.list()]).toEqual([3, []])
   })
 
-  it('DIS-3 are asked one a minute at most, however many are due', async () => {
-    const here = house()
+  it('DIS-3 polls at most one domain a minute, however many are due', async () => {
+    const here = setUp()
     const watch = await here.open()
     for (const name of ['a', 'b', 'c']) await watch.watch(`${name}.example`)
     here.asked.length = 0
@@ -97,8 +97,8 @@ describe('domains that are watched', () => {
     expect(times.slice(1).every((at, i) => at - (times[i] ?? 0) >= 60_000)).toBe(true)
   })
 
-  it('DIS-3 are asked ever more seldom when they answer nothing, and no more after eight times', async () => {
-    const here = house()
+  it('DIS-3 backs off from a domain that publishes nothing and drops it after eight polls', async () => {
+    const here = setUp()
     const watch = await here.open()
     await watch.watch('uni.example')
     here.asked.length = 0
@@ -109,8 +109,8 @@ describe('domains that are watched', () => {
     expect([waits, watch.list()]).toEqual([[1, 2, 4, 8, 16, 32, 64], []])
   })
 
-  it('DIS-3 are left alone when they opted out, or never asked for visits', async () => {
-    const here = house()
+  it('DIS-3 does not poll a domain that opted out or never listed a node', async () => {
+    const here = setUp()
     const watch = await here.open()
     await watch.watch('uni.example')
     here.answer = (domain) => ({

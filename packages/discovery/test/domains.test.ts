@@ -1,8 +1,8 @@
 import { AskeeError, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
-import { judge, linesOf } from '../src/domains/findings.ts'
-import { isDomainLike, ownLetters, readDomain } from '../src/domains/name.ts'
+import { mergeSources, participationLines } from '../src/domains/findings.ts'
+import { isDomainLike, readDomain, unicodeDomain } from '../src/domains/name.ts'
 import { readParticipation, signParticipation } from '../src/domains/participation.ts'
 import { codeOf } from './support.ts'
 
@@ -12,29 +12,29 @@ const DOMAIN = 'uni.example'
 const lab = createIdentity(systemRandom)
 const other = createIdentity(systemRandom)
 const PEER = `/ip4/9.9.9.9/tcp/4001/p2p/${other.id}`
-const said = {
+const lines = {
   domain: DOMAIN,
   capabilities: ['requester'],
   announced: NOW,
   peers: [PEER],
   invitation: `askee://join/1/head.body.signature?peer=${PEER}`,
 } as const
-const line = signParticipation(lab, said)
+const line = signParticipation(lab, lines)
 const read = (text: string, now = NOW) => codeOf(() => readParticipation(text, DOMAIN, now)).code
 
-describe('names of domains', () => {
+describe('domain names', () => {
   it.each([
     ['Uni.Example.', 'uni.example', undefined],
     ['münchen.example', 'xn--mnchen-3ya.example', 'münchen.example'],
     ['日本語ab.example', 'xn--ab-5t7du0ck91h.example', '日本語ab.example'],
-    // Cyrillic alone, and looks like Latin: its true name is what is shown.
+    // Entirely Cyrillic but resembles Latin, so it is shown in Punycode.
     ['аррӏе.example', 'xn--80ak6aa92e.example', 'аррӏе.example'],
-  ])('DIS-2 are read as the internet writes them: %s', (text, ascii, own) => {
-    expect([isDomainLike(text), readDomain(text), ownLetters(ascii)]).toEqual([true, ascii, own])
+  ])('DIS-2 normalizes to lowercase ASCII: %s', (text, ascii, own) => {
+    expect([isDomainLike(text), readDomain(text), unicodeDomain(ascii)]).toEqual([true, ascii, own])
   })
 
   it.each(['pаypal.example', 'xn--pypal-4ve.example', 'ไทยa.example', 'аβ.example'])(
-    'DIS-2 with letters of several alphabets in one word are refused: %s',
+    'DIS-2 rejects a label that mixes scripts: %s',
     (text) => {
       const { code, text: message } = codeOf(() => readDomain(text))
       expect([code, /xn--/.test(message)]).toEqual(['domain/look-alike', true])
@@ -42,27 +42,27 @@ describe('names of domains', () => {
   )
 
   it.each(['10.0.0.1', '127.1', '0x7f.1', '[::1]', 'localhost', 'https://uni.example/', 'a b.example', ''])(
-    'DIS-2 are none of this: %s',
+    'DIS-2 rejects an invalid name: %s',
     (text) => expect(codeOf(() => readDomain(text)).code).toBe('domain/name'),
   )
 })
 
-describe('what a computer says of itself for a domain', () => {
-  it('DIS-1 DIS-2 is read as it was signed, from a line that begins as the format says', () => {
+describe('participation lines', () => {
+  it('DIS-1 DIS-2 parses a signed line back to its fields', () => {
     expect(line).toMatch(
       /^v=1;consent=ready;domain=uni\.example;pubkey=12D3KooW\w+;can=requester;time=1800000000;/,
     )
     expect(readParticipation(line, DOMAIN, NOW)).toEqual({
-      ...said,
+      ...lines,
       node: lab.id,
-      invitation: { link: said.invitation, manifest: 'head.body.signature' },
+      invitation: { link: lines.invitation, manifest: 'head.body.signature' },
     })
   })
 
-  it('DIS-2 is refused with any character changed, cut off or added', () => {
+  it('DIS-2 rejects a line with any character changed, removed or added', () => {
     const refused = ['domain/forged', 'domain/malformed', 'domain/other-domain', 'domain/version']
     for (let at = 0; at < line.length; at++) {
-      // The last character of a signature has bits that mean nothing.
+      // The last base64 character of a signature has unused bits.
       if (at === line.length - 1) continue
       const changed = `${line.slice(0, at)}${line[at] === 'a' ? 'b' : 'a'}${line.slice(at + 1)}`
       expect([at, refused.includes(read(changed))]).toEqual([at, true])
@@ -74,31 +74,35 @@ describe('what a computer says of itself for a domain', () => {
   it.each([
     [
       'for another domain',
-      signParticipation(lab, { ...said, domain: 'other.example' }),
+      signParticipation(lab, { ...lines, domain: 'other.example' }),
       'domain/other-domain',
     ],
-    ['more than a year ago', signParticipation(lab, { ...said, announced: NOW - 367 * DAY }), 'domain/stale'],
-    ['in the future', signParticipation(lab, { ...said, announced: NOW + DAY }), 'domain/stale'],
+    [
+      'more than a year ago',
+      signParticipation(lab, { ...lines, announced: NOW - 367 * DAY }),
+      'domain/stale',
+    ],
+    ['in the future', signParticipation(lab, { ...lines, announced: NOW + DAY }), 'domain/stale'],
     ['by another key', line.replace(lab.id, other.id), 'domain/forged'],
     ['by a later version', line.replace('v=1', 'v=2'), 'domain/version'],
     [
       'with an invitation that is none',
-      signParticipation(lab, { ...said, invitation: 'https://x' }),
+      signParticipation(lab, { ...lines, invitation: 'https://x' }),
       'domain/malformed',
     ],
-    ['with five peers', signParticipation(lab, { ...said, peers: Array(5).fill(PEER) }), 'domain/malformed'],
+    ['with five peers', signParticipation(lab, { ...lines, peers: Array(5).fill(PEER) }), 'domain/malformed'],
     ['at endless length', `${line}${'A'.repeat(20_000)}`, 'domain/too-large'],
-  ])('DIS-2 is refused when it was signed %s', (_, text, code) => {
+  ])('DIS-2 rejects a line that was signed %s', (_, text, code) => {
     expect(read(text)).toBe(code)
   })
 })
 
-describe('what the answers of a domain are worth', () => {
-  const volunteer = { ...said, capabilities: ['volunteer'], invitation: null } as const
+describe('merging DNS and website results', () => {
+  const volunteer = { ...lines, capabilities: ['volunteer'], invitation: null } as const
   const mine = signParticipation(lab, volunteer)
   const theirs = signParticipation(other, volunteer)
   const found = (dns: readonly string[] | AskeeError, wellknown: readonly string[] | AskeeError) => {
-    const { participants, problems } = judge(DOMAIN, { dns, wellknown }, NOW)
+    const { participants, problems } = mergeSources(DOMAIN, { dns, wellknown }, NOW)
     return [
       participants.map(({ node, confirmed, sources }) => [
         node === lab.id ? 'lab' : 'other',
@@ -109,13 +113,13 @@ describe('what the answers of a domain are worth', () => {
     ]
   }
 
-  it('DIS-2 confirms a key over the website alone, never over DNS alone', () => {
+  it('DIS-2 confirms a key by the website alone, but never by DNS alone', () => {
     expect(found([], [mine])).toEqual([[['lab', true, 'wellknown']], []])
     expect(found([mine], [])).toEqual([[['lab', false, 'dns']], []])
     expect(found([mine], [mine])).toEqual([[['lab', true, 'dns', 'wellknown']], []])
   })
 
-  it('DIS-2 confirms nobody whom the other channel leaves out', () => {
+  it('DIS-2 does not confirm a node that the other source omits', () => {
     expect(found([mine], [theirs])).toEqual([
       [
         ['lab', false, 'dns'],
@@ -132,7 +136,7 @@ describe('what the answers of a domain are worth', () => {
     ])
   })
 
-  it('DIS-2 says what it refused, and goes on with the rest', () => {
+  it('DIS-2 reports rejected lines and still uses the valid ones', () => {
     const slow = new AskeeError('domain/too-slow', 'no answer')
     expect(found(slow, [mine, mine.replace(lab.id, other.id)])).toEqual([
       [['lab', true, 'wellknown']],
@@ -140,25 +144,25 @@ describe('what the answers of a domain are worth', () => {
     ])
   })
 
-  it('DIS-3 leaves a domain alone that does not want to be asked', () => {
+  it('DIS-3 returns no participants for a domain that opted out', () => {
     expect(found([mine], [theirs, 'v=1;consent=none'])).toEqual([[], ['wellknown domain/opted-out']])
     expect(found(['v=1;consent=none'], [mine])).toEqual([[], ['dns domain/opted-out']])
   })
 
-  it('DIS-2 takes the newest word of a computer', () => {
-    const old = signParticipation(lab, { ...said, announced: NOW - DAY })
+  it('DIS-2 uses the most recently signed line of a node', () => {
+    const old = signParticipation(lab, { ...lines, announced: NOW - DAY })
     for (const lines of [
       [old, mine],
       [mine, old],
     ]) {
-      const { participants } = judge(DOMAIN, { dns: [], wellknown: lines }, NOW)
+      const { participants } = mergeSources(DOMAIN, { dns: [], wellknown: lines }, NOW)
       expect(participants).toMatchObject([{ announced: NOW, invitation: null }])
     }
   })
 
-  it('DIS-2 finds its lines between others, and says when a page stands where the file should be', () => {
-    expect(linesOf(`# our computers\r\n${mine}\r\n\r\n${theirs}\n`)).toEqual([mine, theirs])
-    expect(linesOf('\n')).toEqual([])
-    expect(codeOf(() => linesOf('<!doctype html>')).code).toBe('domain/malformed')
+  it('DIS-2 ignores unrelated lines and reports an HTML page served instead of the file', () => {
+    expect(participationLines(`# our computers\r\n${mine}\r\n\r\n${theirs}\n`)).toEqual([mine, theirs])
+    expect(participationLines('\n')).toEqual([])
+    expect(codeOf(() => participationLines('<!doctype html>')).code).toBe('domain/malformed')
   })
 })

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { findLink } from '../src/find-link.ts'
-import { shortLink, wholeLink } from '../src/link.ts'
+import { fullLink, shortLink } from '../src/link.ts'
 import { readPicture } from '../src/pictures/index.ts'
 
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
@@ -17,7 +17,7 @@ const manifests = fc
   .tuple(bytes(15), bytes(50, 400), bytes(64))
   .map((parts) => parts.map((part) => Buffer.from(part).toString('base64url')).join('.'))
 const links = fc.oneof(
-  fc.tuple(manifests, fc.subarray(PEERS)).map(([manifest, peers]) => wholeLink(manifest, peers)),
+  fc.tuple(manifests, fc.subarray(PEERS)).map(([manifest, peers]) => fullLink(manifest, peers)),
   fc.tuple(bytes(32), fc.constantFrom(...PEERS)).map(([digest, peer]) => shortLink(digest, peer) as string),
 )
 const mails = fc
@@ -68,7 +68,7 @@ describe('findLink', () => {
   })
 
   it('DIS-4 undoes HTML escaping and quoted-printable encoding', () => {
-    const link = wholeLink(`a.b.${'c'.repeat(86)}`, PEERS)
+    const link = fullLink(`a.b.${'c'.repeat(86)}`, PEERS)
     expect(findLink(`<a href="${link.replaceAll('&', '&amp;')}">join</a>`)).toBe(link)
     expect(findLink(link.replaceAll('=', '=3D').replace(/.{75}/g, '$&=\r\n'))).toBe(link)
   })

@@ -2,7 +2,7 @@ import { errorCode, type Mesh, silentLogger } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, describe, expect, it } from 'vitest'
-import { createInvitations, type Invitations, type RememberedInvitations } from '../src/index.ts'
+import { createInvitations, type Invitations, type InvitationsState } from '../src/index.ts'
 
 const IDS = [
   '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN',
@@ -16,8 +16,8 @@ afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-/** A requester and a volunteer over the memory mesh, whose addresses look like real ones. */
-async function house() {
+/** A requester and a volunteer on an in-memory mesh with realistic addresses. */
+async function setUp() {
   const time = new VirtualTime()
   const network = createMemoryMeshNetwork()
   const dialled: string[] = []
@@ -25,7 +25,7 @@ async function house() {
   const make = async (id: string) => {
     const mesh = network.node(id as Mesh['self'], { topics: new Map() })
     await mesh.start()
-    let kept: RememberedInvitations | undefined
+    let kept: InvitationsState | undefined
     const facade = {
       self: mesh.self,
       peers: () => mesh.peers(),
@@ -69,8 +69,8 @@ const codeOf = (promise: Promise<unknown>): Promise<string | undefined> =>
   )
 
 describe('invitations', () => {
-  it('DIS-4 lead from a code to the manifest, also after a restart, until they end', async () => {
-    const { time, requester, volunteer } = await house()
+  it('DIS-4 resolves a short link to its manifest until it expires, also after a restart', async () => {
+    const { time, requester, volunteer } = await setUp()
     const first = await requester.open()
     const { code, link } = first.add({ id: 'a', manifest: MANIFEST, until: time.now() + DAY })
     const reader = await volunteer.open()
@@ -87,15 +87,15 @@ describe('invitations', () => {
     expect(await codeOf(reader.open(code))).toBe('invitation/unreachable')
   })
 
-  it('DIS-4 CON-1 have their first peers met when the person has agreed, as soon as these are there', async () => {
-    const { time, dialled, answers, requester, volunteer } = await house()
+  it('DIS-4 CON-1 dials bootstrap peers only after the user agrees, and retries until they are online', async () => {
+    const { time, dialled, answers, requester, volunteer } = await setUp()
     const { link } = (await requester.open()).add({ id: 'a', manifest: MANIFEST, until: time.now() + DAY })
     await requester.mesh.stop()
     const reader = await volunteer.open()
     const { peers } = await reader.open(link)
     reader.remember('a', peers, time.now() + DAY)
     await time.advance(600_000)
-    // Whoever made the link learns nothing, and cannot have any address tried.
+    // Before consent nothing is dialed, so the link's author learns nothing and cannot probe addresses.
     expect(dialled).toEqual([])
     answers.set('a', 'yes')
     await reader.meet()
@@ -108,8 +108,8 @@ describe('invitations', () => {
     expect(dialled.length).toBe(before)
   })
 
-  it('DIS-4 CON-1 have nobody looked for once the consent ended, and at most four at all', async () => {
-    const { time, dialled, answers, requester, volunteer } = await house()
+  it('DIS-4 CON-1 dials at most four bootstrap peers, and none after the consent has ended', async () => {
+    const { time, dialled, answers, requester, volunteer } = await setUp()
     await requester.mesh.stop()
     const reader = await volunteer.open()
     const peers = [1, 2, 3, 4, 5].map((host) => `/ip4/192.168.1.${host}/tcp/80/p2p/${IDS[0]}`)

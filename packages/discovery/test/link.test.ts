@@ -1,8 +1,8 @@
 import { digestBytes, digestOf, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { bestFirst, reachOf } from '../src/addresses.ts'
-import { readLink, shortLink, wholeLink } from '../src/link.ts'
+import { reachOf, sortByReach } from '../src/addresses.ts'
+import { fullLink, readLink, shortLink } from '../src/link.ts'
 import { codeOf } from './support.ts'
 
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
@@ -11,10 +11,10 @@ const PEER = `/ip4/9.9.9.9/tcp/41234/p2p/${ID}`
 const MANIFEST = 'eyJhbGciOiJFZERTQSJ9.eyJ2ZXIiOjF9.c2lnbmF0dXJl'
 const DIGEST = digestBytes(digestOf(utf8(MANIFEST)))
 
-describe('links of invitations', () => {
-  it('DIS-4 hold the whole manifest and first peers, however they were copied', () => {
+describe('invitation links', () => {
+  it('DIS-4 round-trips the manifest and bootstrap peers, ignoring white space', () => {
     const dns = `/dns4/node.example/tcp/443/tls/ws/p2p/${ID}`
-    const link = wholeLink(MANIFEST, [PEER, dns])
+    const link = fullLink(MANIFEST, [PEER, dns])
     expect(link).toBe(`askee://join/1/${MANIFEST}?peer=${PEER}&peer=${dns}`)
     const opened = { form: 'whole', manifest: MANIFEST, peers: [PEER, dns] }
     expect(readLink(link)).toEqual(opened)
@@ -22,7 +22,7 @@ describe('links of invitations', () => {
     expect(readLink(`${link}&peer=nonsense&peer=/ip4/9.9.9.9/tcp/1`)).toEqual(opened)
   })
 
-  it('DIS-4 are under 200 bytes for a code, also through a relay, and read in small letters too', () => {
+  it('DIS-4 keeps short links under 200 bytes, even with a relay address, and parses them in lowercase', () => {
     for (const peer of [PEER, `/ip4/9.9.9.9/tcp/4001/p2p/${RELAY}/p2p-circuit/p2p/${ID}`]) {
       const code = shortLink(DIGEST, peer) as string
       expect(code).toMatch(/^[A-Z0-9:/]{100,200}$/)
@@ -34,7 +34,7 @@ describe('links of invitations', () => {
     ).toBeUndefined()
   })
 
-  it('DIS-4 say what is wrong with them, each in its own words', () => {
+  it('DIS-4 gives each kind of invalid link its own error code', () => {
     const code = shortLink(DIGEST, PEER) as string
     const wrong: readonly [string, string][] = [
       ['https://example.org/join', 'invitation/not-askee'],
@@ -51,9 +51,9 @@ describe('links of invitations', () => {
     expect(wrong.map(([text]) => codeOf(() => readLink(text)).code)).toEqual(wrong.map(([, code]) => code))
   })
 
-  it('DIS-4 throw nothing but their own errors, whatever is read', () => {
+  it('DIS-4 throws only invitation errors for arbitrary input', () => {
     const text = fc.oneof(
-      // Any code points. The unit `binary` takes the library a second to make.
+      // Arbitrary code points. fast-check's `binary` unit takes a second to build.
       fc.string({ unit: fc.nat(0x10ffff).map((point) => String.fromCodePoint(point)) }),
       fc
         .tuple(fc.constantFrom('askee://join/1/', 'ASKEE://JOIN/', 'askee://join/1/a.b.c?'), fc.string())
@@ -70,12 +70,12 @@ describe('links of invitations', () => {
     )
   })
 
-  it('DIS-4 lead to the address that most can reach', () => {
+  it('DIS-4 prefers the address with the widest reach', () => {
     const [local, home, short] = ['127.0.0.1', '192.168.1.5', '9.9.9.9'].map(
       (ip) => `/ip4/${ip}/tcp/1/p2p/${ID}`,
     )
     const all = [local, home, `/ip6/2606:4700::1/tcp/1/p2p/${ID}`, short] as string[]
-    expect(bestFirst(all)).toEqual([short, all[2], home, local])
-    expect(bestFirst(all).map(reachOf)).toEqual(['internet', 'internet', 'network', 'machine'])
+    expect(sortByReach(all)).toEqual([short, all[2], home, local])
+    expect(sortByReach(all).map(reachOf)).toEqual(['internet', 'internet', 'network', 'machine'])
   })
 })

@@ -11,7 +11,7 @@ import { codeOf } from './support.ts'
 const PEER = '/ip4/192.0.2.1/tcp/41234/p2p/12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
 const LINK = shortLink(new Uint8Array(32).fill(7), PEER) as string
 
-/** The code on a grey table, smaller, turned a little and noisy, as a telephone would have it. */
+/** Simulates a phone photograph: the code is scaled down, slightly rotated and noisy, on a gray background. */
 function photograph(link: string): Uint8Array {
   const code = PNG.sync.read(Buffer.from(codePng(link)))
   const [width, height] = [1200, 900]
@@ -34,7 +34,7 @@ function photograph(link: string): Uint8Array {
 
 const PHOTOGRAPH = photograph(LINK)
 
-/** Each character as a terminal draws it: 10 pixels wide, 20 high, in two halves. */
+/** Simulates a terminal screenshot with character cells of 10 × 20 pixels. */
 function screenshot(text: string): Uint8Array {
   const lines = text.split('\n')
   const png = new PNG({ width: 10 * (lines[0]?.length ?? 0), height: 20 * lines.length })
@@ -47,15 +47,15 @@ function screenshot(text: string): Uint8Array {
   return new Uint8Array(PNG.sync.write(png))
 }
 
-describe('pictures of codes', () => {
-  it('DIS-4 are read as they were drawn: PNG, SVG, a photograph, a text file', () => {
+describe('QR code images', () => {
+  it('DIS-4 reads the link from a PNG, an SVG, a photograph and a text file', () => {
     expect(readPicture(codePng(LINK))).toBe(LINK)
     expect(readPicture(utf8(codeSvg(LINK)))).toBe(LINK)
     expect(readPicture(PHOTOGRAPH)).toBe(LINK)
     expect(readPicture(utf8(`\ufeffJoin us:\r\n${LINK}\r\nThanks!`))).toBe(LINK)
   })
 
-  it('DIS-4 are drawn for a terminal with their own colours, or without any', () => {
+  it('DIS-4 draws a scannable code for a terminal, with or without colors', () => {
     const [plain, coloured] = [codeText(LINK, 'plain'), codeText(LINK, 'colours')]
     expect(plain).toMatch(/^[█▀▄ \n]+$/)
     expect(coloured.split('\n').every((line) => line.startsWith('\u001b[97;40m'))).toBe(true)
@@ -63,7 +63,7 @@ describe('pictures of codes', () => {
     expect(readPicture(screenshot(plain))).toBe(LINK)
   })
 
-  it('DIS-4 say what is wrong with a file, each in its own words', () => {
+  it('DIS-4 gives each kind of unreadable file its own error message', () => {
     const png = codePng(LINK)
     const empty = new PNG({ width: 300, height: 300 })
     const huge = Uint8Array.from(png)
@@ -85,7 +85,7 @@ describe('pictures of codes', () => {
     }
   })
 
-  it('DIS-4 NET-5 refuse a small file that stands for a huge picture', () => {
+  it('DIS-4 NET-5 rejects a PNG decompression bomb', () => {
     const chunk = (type: string, content: Uint8Array): Uint8Array => {
       const numbers = Buffer.alloc(8)
       numbers.writeUInt32BE(content.byteLength, 0)
@@ -103,13 +103,13 @@ describe('pictures of codes', () => {
     }
   })
 
-  it('DIS-4 NET-5 refuse a small photograph that takes hours, and read one with a film behind it', () => {
+  it('DIS-4 NET-5 rejects a JPEG with too many scans, and reads one with an appended video', () => {
     const segment = (marker: number, ...content: number[]): number[] => {
       const length = content.length + 2
       return [0xff, marker, length >> 8, length & 255, ...content]
     }
     const none = (count: number): number[] => Array(count).fill(0)
-    // 4000 × 4000 pixels, of which each scan says in a few bytes that nothing changes.
+    // 4000 × 4000 pixels, with scans of a few bytes each that change nothing.
     const scan = [...segment(0xda, 1, 1, 0, 1, 63, 0), ...none(32)]
     const slow = Uint8Array.from([
       ...[0xff, 0xd8, ...segment(0xdb, 0, ...Array(64).fill(1))],
@@ -123,7 +123,7 @@ describe('pictures of codes', () => {
     expect(readPicture(concat(PHOTOGRAPH, film))).toBe(LINK)
   })
 
-  it('DIS-4 read a code that was saved interlaced', () => {
+  it('DIS-4 reads a QR code from an interlaced PNG', () => {
     const path = new URL('fixtures/interlaced.png', import.meta.url)
     expect(readPicture(new Uint8Array(readFileSync(path)))).toBe('ASKEE://JOIN/1/INTERLACED')
   })

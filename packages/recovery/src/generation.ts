@@ -1,15 +1,15 @@
 import { AskeeError, decode, encode, fromHex, type NodeId, type Timestamp, toHex } from '@askee/core'
 import { z } from 'zod'
-import { generationName, generationTime, type Place } from './place.ts'
 import { type BackupSealing, MAX_OBJECT_BYTES, PIECE_BYTES } from './sealing.ts'
+import { type BackupTarget, generationName, generationTime } from './target.ts'
 
 const NAME_BYTES = 32
-/** 100,000 campaigns' worth of results and some databases; each piece takes 32 bytes. */
+/** Enough for the results of 100,000 campaigns and the databases, at 32 bytes per piece. */
 const MAX_CONTENTS_BYTES = 64 * 1024 * 1024
 const MAX_ENTRIES = 1_000_000
 
 const names = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength % NAME_BYTES === 0)
-/** Small enough for one object: what it speaks of stands in pieces itself. */
+/** The header of a generation. It fits in one object, because the table of contents is stored in pieces of its own. */
 const HEAD = z.strictObject({
   v: z.literal(1),
   node: z.string().max(128),
@@ -24,28 +24,28 @@ const ENTRY = z.strictObject({
 })
 const CONTENTS = z.array(ENTRY).max(MAX_ENTRIES)
 
-/** One data directory of a node. Each restore makes a new one; the newest is the node. */
+/** Identifies one data directory of a node. Each restore creates a new one, and only the newest may run. */
 export interface Machine {
   readonly id: string
   readonly since: Timestamp
 }
 
-/** Something that was backed up, and the pieces that it was cut into. */
-export interface Entry {
+/** One backed-up file, with the pieces that it was split into. */
+export interface BackupEntry {
   readonly name: string
   readonly bytes: number
-  /** Their names, 32 bytes each. */
+  /** The concatenated names of the pieces, 32 bytes each. */
   readonly pieces: Uint8Array
 }
 
-/** All that was backed up at one time. */
+/** One complete backup, taken at one time. */
 export interface Generation {
   readonly node: NodeId
-  /** Where it was made. */
+  /** The data directory that was backed up. */
   readonly machine: Machine
   readonly at: Timestamp
-  readonly entries: readonly Entry[]
-  /** Every piece that it needs, its own contents included. */
+  readonly entries: readonly BackupEntry[]
+  /** Every piece that the generation references, including those of its table of contents. */
   readonly pieces: ReadonlySet<string>
 }
 
@@ -57,7 +57,7 @@ export function packNames(all: readonly string[]): Uint8Array {
   return fromHex(all.join(''))
 }
 
-export function encodeContents(entries: readonly Entry[]): Uint8Array {
+export function encodeContents(entries: readonly BackupEntry[]): Uint8Array {
   return encode(entries)
 }
 
@@ -72,26 +72,36 @@ export function encodeHead(
   throw new AskeeError('recovery/too-large', 'there is more to back up than one backup can hold')
 }
 
-/** When the generations of a place were made, the newest first. */
+/** The creation times of the generations among `names`, newest first. */
 export function generationTimes(names: Iterable<string>): Timestamp[] {
   return [...names].flatMap((name) => generationTime(name) ?? []).sort((a, b) => b - a)
 }
 
-/** A piece as it was backed up. @throws AskeeError `recovery/damaged`, `recovery/place` */
-export async function readPiece(place: Place, sealing: BackupSealing, name: string): Promise<Uint8Array> {
+/**
+ * Fetches and decrypts one piece.
+ * @throws AskeeError `recovery/damaged`, `recovery/place`
+ */
+export async function readPiece(
+  place: BackupTarget,
+  sealing: BackupSealing,
+  name: string,
+): Promise<Uint8Array> {
   const object = await place.get(name)
-  if (object === undefined) throw damaged(place, `${name} is missing`)
-  if (object.byteLength > MAX_OBJECT_BYTES) throw damaged(place, `${name} is too large`)
+  if (object === undefined) throw damagedError(place, `${name} is missing`)
+  if (object.byteLength > MAX_OBJECT_BYTES) throw damagedError(place, `${name} is too large`)
   try {
     return await sealing.open(name, object)
   } catch (cause) {
-    throw damaged(place, `${name} was changed`, cause)
+    throw damagedError(place, `${name} was changed`, cause)
   }
 }
 
-/** What a generation says of itself. @throws AskeeError `recovery/damaged`, `recovery/place` */
+/**
+ * Reads the header of a generation.
+ * @throws AskeeError `recovery/damaged`, `recovery/place`
+ */
 export async function readHead(
-  place: Place,
+  place: BackupTarget,
   sealing: BackupSealing,
   at: Timestamp,
 ): Promise<z.output<typeof HEAD>> {
@@ -104,9 +114,12 @@ export async function readHead(
   }
 }
 
-/** @throws AskeeError `recovery/damaged`, `recovery/place` */
+/**
+ * Reads a generation with its table of contents.
+ * @throws AskeeError `recovery/damaged`, `recovery/place`
+ */
 export async function readGeneration(
-  place: Place,
+  place: BackupTarget,
   sealing: BackupSealing,
   at: Timestamp,
 ): Promise<Generation> {
@@ -124,11 +137,15 @@ export async function readGeneration(
   }
 }
 
-function notUnderstood(place: Place, name: string, cause: unknown): AskeeError {
-  return damaged(place, `${name} cannot be understood: a newer version of Askee may have written it`, cause)
+function notUnderstood(place: BackupTarget, name: string, cause: unknown): AskeeError {
+  return damagedError(
+    place,
+    `${name} cannot be understood: a newer version of Askee may have written it`,
+    cause,
+  )
 }
 
-export function damaged(place: Place, what: string, cause?: unknown): AskeeError {
+export function damagedError(place: BackupTarget, what: string, cause?: unknown): AskeeError {
   const text = `${place.name} does not return the backup intact: ${what}`
   return new AskeeError('recovery/damaged', text, { place: place.name }, { cause })
 }

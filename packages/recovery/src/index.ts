@@ -1,30 +1,37 @@
 /**
- * Floor 7: backups of an agent, and the way back. `writeGeneration` cuts what it is given into pieces, seals them with the recovery key and
- * puts them into a `Place`, which can read none of it. `findNewest` and `readEntry` bring them back from any of several places.
- * `becomeNode` has one of several machines be the node.
+ * Encrypted backups of an agent, restore, and failover. `writeGeneration` splits data into pieces, encrypts them
+ * with the recovery key and stores them on a `BackupTarget`. `findNewestBackup` and `readEntry` restore from any of
+ * several targets. `acquireLease` makes one of several machines the primary.
  */
+
 export {
-  awaitSilence,
-  becomeNode,
-  findAppointment,
-} from './contest.ts'
-export { folderPlace } from './folder-place.ts'
-export type { Entry, Generation, Machine } from './generation.ts'
-export { createKeeper, type Keeper, type KeeperErrorCode, type Kept } from './keeper.ts'
-export { isMajority, prolonged, type Terms } from './lease.ts'
-export { locateBackupFolder } from './locate.ts'
-export { nodeOfPlace, type PeerPlaceComponents, peerPlace } from './peer-place.ts'
-export type { Place } from './place.ts'
-export { type Found, findDamage, findNewest, readEntry } from './read.ts'
-export { type BackupSealing, backupSealing } from './sealing.ts'
+  type BackupHost,
+  type BackupHostErrorCode,
+  createBackupHost,
+  type HostedUsage,
+} from './backup-host.ts'
 export {
   type Appointment,
   appointmentSchema,
-  findPresence,
-  findWord,
-  leaveDismissal,
-  leavePresence,
-  leaveWord,
-  type Presence,
-} from './words.ts'
-export { checkMachine, type Source, type Written, writeGeneration } from './write.ts'
+  readHeartbeat,
+  readLeaseRecord,
+  type StandbyHeartbeat,
+  writeDismissal,
+  writeHeartbeat,
+  writeLeaseRecord,
+} from './control-records.ts'
+export * from './deprecated.ts'
+export {
+  acquireLease,
+  awaitLeaseExpiry,
+  findAppointment,
+} from './election.ts'
+export { folderTarget } from './folder-target.ts'
+export type { BackupEntry, Generation, Machine } from './generation.ts'
+export { isMajority, type LeaseTerms, renewedLeaseExpiry } from './lease.ts'
+export { locateBackupFolder } from './locate.ts'
+export { nodeOfTarget, type PeerTargetComponents, peerTarget } from './peer-target.ts'
+export { type FoundBackup, findDamage, findNewestBackup, readEntry } from './read.ts'
+export { type BackupSealing, backupSealing } from './sealing.ts'
+export type { BackupTarget } from './target.ts'
+export { assertNotSuperseded, type BackupSource, type BackupStats, writeGeneration } from './write.ts'

@@ -1,79 +1,91 @@
 import type { Milliseconds } from '@askee/core'
 
 /**
- * Which of several machines is the node: decided by words that each leaves at places, of which none needs to be trusted with more than to
- * keep the newest. All functions are pure; times are those of a machine's own clock, which need not agree with any other.
+ * Parameters of the lease that decides which of several machines is the primary. Machines write lease records to the
+ * backup targets, which are trusted only to return the latest record. All functions here are pure, and all times are
+ * local: clocks need not agree.
  *
- * The node renews its word within `lease`, counted from before it was sent, or is the node no more. Another machine takes over
- * when at a majority of places its own word stood untouched for longer than that. Any word that it finds there makes it wait anew, so it does
- * not matter how late a message comes.
+ * The primary must renew its record within `lease`, counted from before it sent the write, or step down. Another
+ * machine takes over when its own record has stayed unchanged on a majority of the targets for longer than that. Any
+ * other record restarts its wait, so delayed messages are harmless.
  */
-export interface Terms {
+export interface LeaseTerms {
   readonly places: number
   readonly lease: Milliseconds
 }
 
-/** What stood at a place, and when it was first seen there. No two writings look alike. */
-export interface Sight {
+/**
+ * The fingerprint of a target's lease record, and when it was first observed. Every write has a different
+ * fingerprint.
+ */
+export interface Observation {
   readonly mark: string
   readonly since: Milliseconds
 }
 
-/** By number of the place. */
-export type Sights = ReadonlyMap<number, Sight>
+/** Observations by target index. */
+export type Observations = ReadonlyMap<number, Observation>
 
-/** Clocks may run at rates that differ by 1 %, and tell time in steps. */
-export function patience({ lease }: Terms): Milliseconds {
+/** The lease plus a safety margin for 1 % clock drift and for clock granularity. */
+export function expiryTimeout({ lease }: LeaseTerms): Milliseconds {
   return lease * 1.05
 }
 
-export function isMajority(count: number, { places }: Terms): boolean {
+export function isMajority(count: number, { places }: LeaseTerms): boolean {
   return 2 * count > places
 }
 
-export interface Look {
-  /** Before the first place was asked. */
+export interface Poll {
+  /** The time before the first target was queried. */
   readonly began: Milliseconds
-  /** Those that answered, and when. */
-  readonly found: Sights
+  /** The responses, each with its arrival time. */
+  readonly found: Observations
 }
 
 /**
- * What a machine that is not the node does next: waits, knows that the node is silent, leaves its own word, or is the node from `began` for
- * one lease.
+ * The next step of a machine that is not primary: `wait`; `silent`, when the lease has expired but it is too early
+ * to claim it; `ask`, to write its own record; or `live`, when it is primary for one lease from `began`.
  */
-export type Step = 'wait' | 'silent' | 'ask' | 'live'
-
-/** Longer than whoever left its word last needs to become the node: else two that both want it keep each other from it for ever. */
-const BEFORE_ASKING = 1.4
+export type ElectionStep = 'wait' | 'silent' | 'ask' | 'live'
 
 /**
- * @param own marks of the last word that this machine left
- * @returns also what is known from now on
+ * Leases to wait before claiming. It exceeds the time that the last claimant needs to win, or two claimants would
+ * block each other for ever.
  */
-export function judge(
-  terms: Terms,
-  known: Sights,
-  { began, found }: Look,
+const CLAIM_DELAY_LEASES = 1.4
+
+/**
+ * Decides the next step after a poll.
+ * @param own the fingerprints of the last record that this machine wrote
+ * @returns the step and the updated observations
+ */
+export function nextElectionStep(
+  terms: LeaseTerms,
+  known: Observations,
+  { began, found }: Poll,
   own: ReadonlyMap<number, string>,
-): { readonly sights: Sights; readonly step: Step } {
-  // A place that did not answer begins anew: when it comes back, the node gets as much time to come back to it.
-  const sights = new Map<number, Sight>()
-  for (const [at, sight] of found) {
+): { readonly observations: Observations; readonly step: ElectionStep } {
+  // The timer restarts for a target that did not respond, so that the primary has a full lease to renew there after
+  // an outage.
+  const observations = new Map<number, Observation>()
+  for (const [at, observation] of found) {
     const before = known.get(at)
-    sights.set(at, before?.mark === sight.mark ? before : sight)
+    observations.set(at, before?.mark === observation.mark ? before : observation)
   }
-  const quietFor = (span: Milliseconds) => [...sights].filter(([, { since }]) => began - since >= span)
-  const quiet = quietFor(patience(terms))
-  const isOwn = ([at, { mark }]: readonly [number, Sight]): boolean => own.get(at) === mark
-  if (!isMajority(quiet.length, terms)) return { sights, step: 'wait' }
-  if (isMajority(quiet.filter(isOwn).length, terms)) return { sights, step: 'live' }
-  return { sights, step: isMajority(quietFor(terms.lease * BEFORE_ASKING).length, terms) ? 'ask' : 'silent' }
+  const quietFor = (span: Milliseconds) => [...observations].filter(([, { since }]) => began - since >= span)
+  const quiet = quietFor(expiryTimeout(terms))
+  const isOwn = ([at, { mark }]: readonly [number, Observation]): boolean => own.get(at) === mark
+  if (!isMajority(quiet.length, terms)) return { observations, step: 'wait' }
+  if (isMajority(quiet.filter(isOwn).length, terms)) return { observations, step: 'live' }
+  return {
+    observations,
+    step: isMajority(quietFor(terms.lease * CLAIM_DELAY_LEASES).length, terms) ? 'ask' : 'silent',
+  }
 }
 
-/** Until when the node is the node, after some places took the word that was sent at `sent`. */
-export function prolonged(
-  terms: Terms,
+/** The new expiry of the primary's lease, after `taken` targets accepted the record that was sent at `sent`. */
+export function renewedLeaseExpiry(
+  terms: LeaseTerms,
   until: Milliseconds,
   { sent, taken, now }: { readonly sent: Milliseconds; readonly taken: number; readonly now: Milliseconds },
 ): Milliseconds {

@@ -1,8 +1,8 @@
 import { readdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { shellWord } from '@askee/core'
-import { ownFolderName } from './folder-place.ts'
-import { generationTime, placeError } from './place.ts'
+import { ownFolderName } from './folder-target.ts'
+import { generationTime, targetError } from './target.ts'
 
 /**
  * The backup target that a user means by a folder. Backups are stored in `TARGET/askee-KEY`, and users also name that inner
@@ -21,7 +21,7 @@ export async function locateBackupFolder(folder: string, owner: string): Promise
   }
   if (names.some((name) => generationTime(name) !== undefined)) {
     const rename = `mv ${shellWord(folder)} ${shellWord(join(dirname(folder), own))}`
-    throw placeError(
+    throw targetError(
       folder,
       `holds backups of another recovery key, or was renamed. If it was renamed: ${rename}`,
     )
@@ -30,7 +30,7 @@ export async function locateBackupFolder(folder: string, owner: string): Promise
   for (const name of names)
     if ((await namesIn(join(folder, name))).includes(own)) below.push(join(folder, name))
   if (below.length > 1)
-    throw placeError(folder, `has backups in several folders. Name them: ${below.map(shellWord).join(' ')}`)
+    throw targetError(folder, `has backups in several folders. Name them: ${below.map(shellWord).join(' ')}`)
   return below[0] ?? folder
 }
 

@@ -1,20 +1,20 @@
 import type { NodeId, ProtocolLimits, ProtocolName } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { generationTime, NOTES, PIECE_NAME } from './place.ts'
 import { MAX_OBJECT_BYTES } from './sealing.ts'
+import { CONTROL_RECORDS, generationTime, PIECE_NAME } from './target.ts'
 
-/** What the owner of backups asks of a peer that keeps them. */
-export const KEEPING: ProtocolName = '/askee/recovery/objects/1'
+/** The protocol for storing backups on a peer. */
+export const HOSTING_PROTOCOL: ProtocolName = '/askee/recovery/objects/1'
 
-/** Names of pieces come before it, and those of generations after it. */
-export const GENERATIONS = 'g'
-/** Names in one message: 128 KiB. */
+/** A list cursor that sorts after all piece names and before all generation names. */
+export const GENERATIONS_CURSOR = 'g'
+/** Maximum number of names in one message, about 128 KiB. */
 export const MAX_NAMES = 1900
 const MAX_TICKET_BYTES = 512
 
-/** One after the other, each waits for a disk; only the way back is quicker. */
-export const KEEPING_LIMITS: ProtocolLimits = {
+/** The rate limit is generous: writes are sequential and wait for the disk, and restores should be fast. */
+export const HOSTING_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_OBJECT_BYTES + 2 * MAX_TICKET_BYTES,
   maxResponseBytes: MAX_OBJECT_BYTES,
   ratePerSecond: 2000,
@@ -29,39 +29,42 @@ const name = z
     (text) => PIECE_NAME.test(text) || generationTime(text) !== undefined,
     'expected the name of an object',
   )
-const nameOrNote = z.union([name, z.enum(NOTES)])
+const objectName = z.union([name, z.enum(CONTROL_RECORDS)])
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array)
 
 export const requestSchema = z.strictObject({
-  /** Shows that whoever asks has the recovery key. */
+  /** Proves that the sender has the recovery key. */
   ticket: bytes,
   act: z.discriminatedUnion('do', [
-    /** Names after this one, in order. */
+    /** Lists the names that sort after this one. */
     z.strictObject({ do: z.literal('list'), after: z.string().max(64) }),
-    z.strictObject({ do: z.literal('get'), name: nameOrNote }),
+    z.strictObject({ do: z.literal('get'), name: objectName }),
     z.strictObject({
       do: z.literal('put'),
-      name: nameOrNote,
+      name: objectName,
       bytes: bytes.refine((b) => b.byteLength <= MAX_OBJECT_BYTES),
     }),
     z.strictObject({ do: z.literal('remove'), names: z.array(name).max(MAX_NAMES) }),
-    /** Whether the node whose backups these are is connected now. */
+    /** Asks whether the backed-up node is connected to the host. */
     z.strictObject({ do: z.literal('sees-owner') }),
   ]),
 })
-export type KeepingAct = z.input<typeof requestSchema>['act']
+export type HostingOperation = z.input<typeof requestSchema>['act']
 
 export const namesSchema = z.array(name).max(MAX_NAMES)
 
 const TICKET = 'askee/backup-access/1'
 const ticketSchema = z.strictObject({ from: z.string().max(64), to: z.string().max(64) })
 
-/** For `from` alone, at `to` alone: whoever sees it can do nothing with it. */
+/** Signs an access ticket. It is bound to the sender `from` and the host `to`, so nobody else can use it. */
 export function signTicket(key: Identity, from: NodeId, to: NodeId): Uint8Array {
   return signDocument(key, TICKET, { from, to })
 }
 
-/** Whether whoever signed it let `from` in at `to`. @throws AskeeError for what is no ticket */
+/**
+ * Whether the ticket's signer authorized `from` at `to`.
+ * @throws AskeeError if the ticket is malformed or its signature is invalid
+ */
 export function isTicket(ticket: Uint8Array, from: NodeId, to: NodeId): boolean {
   const { value } = verifyDocument(ticket, TICKET, ticketSchema, { maxBytes: MAX_TICKET_BYTES })
   return value.from === from && value.to === to

@@ -1,7 +1,7 @@
 import { AskeeError, errorCode, type Timestamp } from '@askee/core'
 import {
-  damaged,
-  type Entry,
+  type BackupEntry,
+  damagedError,
   type Generation,
   generationTimes,
   pieceNames,
@@ -9,25 +9,31 @@ import {
   readHead,
   readPiece,
 } from './generation.ts'
-import type { Place } from './place.ts'
 import type { BackupSealing } from './sealing.ts'
+import type { BackupTarget } from './target.ts'
 
-/** The newest backup of several places, and what was wrong with them. */
-export interface Found {
+/** The newest backup among several targets, with the problems found on the way. */
+export interface FoundBackup {
   readonly generation: Generation
-  /** First the one that it was read from, then all others that answered: what one lost or changed may come from them. */
-  readonly places: readonly Place[]
-  /** In words: a place that cannot be reached, is older than another, or gives back other than it was given. */
+  /**
+   * The target that the backup was read from, then all other reachable ones, which can supply missing or damaged
+   * pieces.
+   */
+  readonly places: readonly BackupTarget[]
+  /** Messages about targets that are unreachable, out of date or damaged. */
   readonly problems: readonly string[]
 }
 
 /**
- * Looks through all places for the newest backup that can be read.
- * @throws AskeeError `recovery/nothing` when no place has one, with what was wrong with each
+ * Searches all targets for the newest readable backup.
+ * @throws AskeeError `recovery/nothing` if there is none, with the problem of each target
  */
-export async function findNewest(places: readonly Place[], sealing: BackupSealing): Promise<Found> {
+export async function findNewestBackup(
+  places: readonly BackupTarget[],
+  sealing: BackupSealing,
+): Promise<FoundBackup> {
   const problems: string[] = []
-  const times = new Map<Place, readonly Timestamp[]>()
+  const times = new Map<BackupTarget, readonly Timestamp[]>()
   for (const place of places) {
     try {
       times.set(place, generationTimes(await place.list()))
@@ -61,21 +67,21 @@ export async function findNewest(places: readonly Place[], sealing: BackupSealin
 }
 
 /**
- * What was backed up as `entry`, piece by piece, each from the first place that gives it back unchanged.
- * @param onDamage told of every piece that a place did not give back
- * @throws AskeeError the last of what was wrong, when no place does
+ * Streams a backed-up file, taking each piece from the first target that returns it intact.
+ * @param onDamage called for every piece that a target failed to return
+ * @throws AskeeError the last error, if no target returns a piece
  */
 export async function* readEntry(
-  { places }: Pick<Found, 'places'>,
+  { places }: Pick<FoundBackup, 'places'>,
   sealing: BackupSealing,
-  entry: Entry,
-  onDamage: (place: Place, piece: string, error: AskeeError) => void = () => {},
+  entry: BackupEntry,
+  onDamage: (place: BackupTarget, piece: string, error: AskeeError) => void = () => {},
 ): AsyncGenerator<Uint8Array> {
   for (const name of pieceNames(entry.pieces)) yield await readAnywhere(places, sealing, name, onDamage)
 }
 
-/** Every piece of a place's newest backup that it does not give back as it was. Reads all of it. */
-export async function findDamage(place: Place, sealing: BackupSealing): Promise<string[]> {
+/** Reads a target's newest backup completely and returns the names of missing or damaged pieces. */
+export async function findDamage(place: BackupTarget, sealing: BackupSealing): Promise<string[]> {
   const wrong: string[] = []
   const look = async (names: Iterable<string>): Promise<void> => {
     for (const name of names) {
@@ -87,25 +93,25 @@ export async function findDamage(place: Place, sealing: BackupSealing): Promise<
   const [newest] = generationTimes(await place.generations())
   if (newest === undefined) return wrong
   const { contents } = await readHead(place, sealing, newest)
-  // Without them nobody knows what else it needs.
+  // Check the table of contents first, because it lists all other pieces.
   await look(pieceNames(contents))
   if (wrong.length === 0) await look((await readGeneration(place, sealing, newest)).pieces)
   return wrong
 }
 
 async function readAnywhere(
-  places: readonly Place[],
+  places: readonly BackupTarget[],
   sealing: BackupSealing,
   name: string,
-  onDamage: (place: Place, piece: string, error: AskeeError) => void,
+  onDamage: (place: BackupTarget, piece: string, error: AskeeError) => void,
 ): Promise<Uint8Array> {
   let last: unknown
   for (const place of places) {
     try {
       const piece = await readPiece(place, sealing, name)
-      // Sealed with the key, and yet another content: only a fault of ours can do that.
+      // An authentic piece with the wrong hash can only come from a bug in Askee.
       if (sealing.nameOf(piece) === name) return piece
-      throw damaged(place, `${name} has different content`)
+      throw damagedError(place, `${name} has different content`)
     } catch (error) {
       last = error
       if (error instanceof AskeeError) onDamage(place, name, error)

@@ -5,9 +5,12 @@ import { concat, type Random } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { deriveKey, fileSealing } from '@askee/store'
 
-/** Cut so finely that a change in a large database costs little room, and so coarsely that a large one has not too many. */
+/**
+ * Small enough that a change in a large database costs little space, and large enough to keep the number of pieces
+ * moderate.
+ */
 export const PIECE_BYTES = 128 * 1024
-/** What sealing adds at most: header, nonce, tag, and the byte that tells whether it is compressed. */
+/** A piece plus the encryption overhead: header, nonce, tag and compression flag. */
 export const MAX_OBJECT_BYTES = PIECE_BYTES + 256
 
 const compress = promisify(zstdCompress)
@@ -15,12 +18,15 @@ const decompress = promisify(zstdDecompress)
 const PLAIN = Uint8Array.of(0)
 const COMPRESSED = Uint8Array.of(1)
 
-/** Makes of plain bytes what a place may see, and back. All of it comes from the recovery key. */
+/** Compresses, encrypts and names backup objects, with keys derived from the recovery key. */
 export interface BackupSealing {
-  /** Equal pieces have one name, so that each is kept once. It tells nothing of them without the key. */
+  /** A keyed hash of the piece. Equal pieces are stored once, and the name reveals nothing without the key. */
   nameOf(piece: Uint8Array): string
   seal(name: string, piece: Uint8Array): Promise<Uint8Array>
-  /** @throws AskeeError `store/damaged`, `store/wrong-key`: it is not what was sealed under that name */
+  /**
+   * Decrypts an object.
+   * @throws AskeeError `store/damaged` or `store/wrong-key` if it is not what was sealed under that name
+   */
   open(name: string, object: Uint8Array): Promise<Uint8Array>
 }
 
@@ -32,7 +38,7 @@ export function backupSealing(key: Identity, random: Random): BackupSealing {
     nameOf: (piece) => createHmac('sha256', nameKey).update(piece).digest('hex'),
     async seal(name, piece) {
       const small = await compress(piece)
-      // Databases are encrypted already, and do not get smaller.
+      // Databases are already encrypted and do not compress.
       const isSmaller = small.byteLength < piece.byteLength
       return files.seal(name, isSmaller ? concat(COMPRESSED, small) : concat(PLAIN, piece))
     },

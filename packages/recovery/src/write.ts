@@ -1,7 +1,7 @@
 import { AskeeError, errorCode, type NodeId, type Timestamp } from '@askee/core'
 import { cut } from '@askee/store'
 import {
-  type Entry,
+  type BackupEntry,
   encodeContents,
   encodeHead,
   generationTimes,
@@ -10,57 +10,57 @@ import {
   readGeneration,
   readHead,
 } from './generation.ts'
-import { generationName, type Place } from './place.ts'
-import { retained } from './retention.ts'
+import { retainedGenerations } from './retention.ts'
 import { type BackupSealing, PIECE_BYTES } from './sealing.ts'
+import { type BackupTarget, generationName } from './target.ts'
 
-/** Something to be backed up. It gives the same bytes each time that it is read. */
-export interface Source {
+/** A file to back up. Every read must return the same bytes. */
+export interface BackupSource {
   readonly name: string
-  /** Pieces of any size. */
+  /** Streams the contents in chunks of any size. */
   read(): AsyncIterable<Uint8Array>
 }
 
 export interface WriteInit {
-  readonly place: Place
+  readonly place: BackupTarget
   readonly sealing: BackupSealing
-  /** When its data was so. One time for all places of a run: then each can stand in for another. */
+  /** The time of the snapshot. All targets of one run get the same time, so that they can substitute for each other. */
   readonly at: Timestamp
   readonly node: NodeId
-  /** This one. */
+  /** The data directory that is being backed up. */
   readonly machine: Machine
-  readonly sources: readonly Source[]
+  readonly sources: readonly BackupSource[]
   readonly signal?: AbortSignal
 }
 
-/** What a backup took. */
-export interface Written {
+/** Statistics of a finished backup. */
+export interface BackupStats {
   readonly at: Timestamp
-  /** All that it holds, before it was cut and compressed. */
+  /** Total size before deduplication and compression. */
   readonly bytes: number
-  /** What was sent: the rest was there. */
+  /** Bytes uploaded. The rest was already on the target. */
   readonly sent: number
-  /** An older generation that cannot be read. Nothing is removed until it is too old to be kept: nobody knows what it needs. */
+  /** The error of an unreadable older generation. Its pieces are unknown, so nothing is pruned until it expires. */
   readonly unreadable: AskeeError | undefined
 }
 
 /**
- * Writes one generation, and then removes those that are too old with the pieces that nobody needs any more. A crash leaves at most
- * pieces of no generation, which the next one uses or removes.
+ * Writes a generation, then prunes expired generations and unreferenced pieces. A crash leaves at most unreferenced
+ * pieces, which the next run reuses or removes.
  * @throws AskeeError `recovery/place`, `recovery/elsewhere`
  */
-export async function writeGeneration(init: WriteInit): Promise<Written> {
+export async function writeGeneration(init: WriteInit): Promise<BackupStats> {
   const { place, sealing, node, machine, sources, signal } = init
-  await checkMachine(init)
-  const there = new Set(await place.list())
+  await assertNotSuperseded(init)
+  const existing = new Set(await place.list())
   let bytes = 0
   let sent = 0
   const keep = async (name: string, plain: Uint8Array): Promise<void> => {
-    if (there.has(name)) return
+    if (existing.has(name)) return
     signal?.throwIfAborted()
     const object = await sealing.seal(name, plain)
     await place.put(name, object)
-    there.add(name)
+    existing.add(name)
     sent += object.byteLength
   }
   const keepPieces = async (pieces: AsyncIterable<Uint8Array>): Promise<string[]> => {
@@ -73,7 +73,7 @@ export async function writeGeneration(init: WriteInit): Promise<Written> {
     return names
   }
 
-  const entries: Entry[] = []
+  const entries: BackupEntry[] = []
   for (const source of sources) {
     let size = 0
     const counted = async function* () {
@@ -87,13 +87,14 @@ export async function writeGeneration(init: WriteInit): Promise<Written> {
     bytes += size
   }
   const contents = await keepPieces(cut([encodeContents(entries)], PIECE_BYTES))
-  // It may have taken days, asleep in between: whoever lives elsewhere by now needs what would be removed here.
-  await checkMachine(init)
-  const times = generationTimes(there)
-  // Above all that are there, also when the clock was set back.
+  // Check again, because the upload may have taken days. If the node was restored elsewhere meanwhile, pruning would
+  // delete its pieces.
+  await assertNotSuperseded(init)
+  const times = generationTimes(existing)
+  // Later than every existing generation, even if the clock was set back.
   const at = Math.max(init.at, (times[0] ?? 0) + 1)
   await keep(generationName(at), encodeHead({ node, machine, at }, contents))
-  const unreadable = await prune(place, sealing, there).catch((error: unknown) => {
+  const unreadable = await prune(place, sealing, existing).catch((error: unknown) => {
     if (error instanceof AskeeError && error.code === 'recovery/damaged') return error
     throw error
   })
@@ -101,11 +102,11 @@ export async function writeGeneration(init: WriteInit): Promise<Written> {
 }
 
 /**
- * Looks whether the node was brought back on another machine, which has made a backup since: then it lives there. Cheap.
- * @returns when the newest backup there was made; undefined where there is none
+ * Checks cheaply that the node was not restored on another machine that has made a backup since.
+ * @returns the time of the target's newest backup, or undefined if it has none
  * @throws AskeeError `recovery/elsewhere` with `since`, `recovery/place`
  */
-export async function checkMachine({
+export async function assertNotSuperseded({
   place,
   sealing,
   machine,
@@ -113,7 +114,7 @@ export async function checkMachine({
   const [newest] = generationTimes(await place.generations())
   if (newest === undefined) return undefined
   const head = await readHead(place, sealing, newest).catch((error: unknown) => {
-    // Whoever wrote it, the next one says who is there.
+    // A damaged header identifies no machine; the next generation will.
     if (errorCode(error) === 'recovery/damaged') return undefined
     throw error
   })
@@ -127,13 +128,17 @@ export async function checkMachine({
   )
 }
 
-async function prune(place: Place, sealing: BackupSealing, there: ReadonlySet<string>): Promise<undefined> {
+async function prune(
+  place: BackupTarget,
+  sealing: BackupSealing,
+  existing: ReadonlySet<string>,
+): Promise<undefined> {
   const needed = new Set<string>()
-  for (const at of retained(generationTimes(there))) {
+  for (const at of retainedGenerations(generationTimes(existing))) {
     needed.add(generationName(at))
     for (const piece of (await readGeneration(place, sealing, at)).pieces) needed.add(piece)
   }
-  const rest = [...there].filter((name) => !needed.has(name))
-  // Generations first: one whose pieces are gone must not be found.
+  const rest = [...existing].filter((name) => !needed.has(name))
+  // Delete generations before pieces, so that no generation with missing pieces is ever visible.
   await place.remove(rest.sort((a, b) => Number(b.startsWith('g')) - Number(a.startsWith('g'))))
 }

@@ -5,16 +5,16 @@ import { type NodeId, systemRandom, utf8 } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
+  assertNotSuperseded,
+  type BackupSource,
+  type BackupTarget,
   backupSealing,
-  checkMachine,
-  type Found,
+  type FoundBackup,
   findDamage,
-  findNewest,
-  folderPlace,
+  findNewestBackup,
+  folderTarget,
   type Machine,
-  type Place,
   readEntry,
-  type Source,
   writeGeneration,
 } from '../src/index.ts'
 
@@ -30,7 +30,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 const key = createIdentity(systemRandom)
 const sealing = backupSealing(key, systemRandom)
 
-function source(name: string, ...parts: Uint8Array[]): Source {
+function source(name: string, ...parts: Uint8Array[]): BackupSource {
   return {
     name,
     async *read() {
@@ -41,11 +41,15 @@ function source(name: string, ...parts: Uint8Array[]): Source {
 
 const HERE: Machine = { id: 'here', since: DAY }
 
-function write(place: Place, at: number, ...sources: Source[]) {
+function write(place: BackupTarget, at: number, ...sources: BackupSource[]) {
   return writeGeneration({ place, sealing, at, node: NODE, machine: HERE, sources })
 }
 
-async function read(found: Found, name: string, onDamage?: Parameters<typeof readEntry>[3]): Promise<Buffer> {
+async function read(
+  found: FoundBackup,
+  name: string,
+  onDamage?: Parameters<typeof readEntry>[3],
+): Promise<Buffer> {
   const entry = found.generation.entries.find((one) => one.name === name)
   if (entry === undefined) throw new Error(`${name} is not in it`)
   return Buffer.concat(await Array.fromAsync(readEntry(found, sealing, entry, onDamage)))
@@ -57,13 +61,13 @@ function objects(at = folder): string[] {
 }
 
 describe('backups', () => {
-  it('REC-1 gives back what was written, sends again only what changed, and shows a place none of it', async () => {
-    const place = folderPlace(folder, key.id)
+  it('REC-1 restores what was written, uploads only changed pieces, and stores no plaintext', async () => {
+    const place = folderTarget(folder, key.id)
     const large = systemRandom.bytes(700_000)
     const text = utf8('a purpose that nobody else may read. '.repeat(1000))
     const first = await write(place, 1 * DAY, source('large', large), source('text', text), source('empty'))
     expect(first).toMatchObject({ at: DAY, bytes: large.byteLength + text.byteLength })
-    // Random bytes stay as they are; the text is compressed.
+    // The random bytes do not compress; the text does.
     expect(first.sent).toBeLessThan(large.byteLength + 2500)
 
     large[300_000]! ^= 1
@@ -71,7 +75,7 @@ describe('backups', () => {
     expect(second.at).toBe(DAY + 1)
     expect(second.sent).toBeLessThan(140_000)
 
-    const found = await findNewest([place], sealing)
+    const found = await findNewestBackup([place], sealing)
     expect([found.generation.at, found.generation.node, found.problems]).toEqual([second.at, NODE, []])
     expect(await read(found, 'large')).toEqual(Buffer.from(large))
     expect(await read(found, 'text')).toEqual(Buffer.from(text))
@@ -79,90 +83,90 @@ describe('backups', () => {
     for (const file of objects()) expect(readFileSync(file).includes('purpose')).toBe(false)
   })
 
-  it('REC-1 keeps the newest of each of seven days, and no piece that only older ones had', async () => {
-    const place = folderPlace(folder, key.id)
+  it('REC-1 retains the newest backup of each of seven days and prunes unreferenced pieces', async () => {
+    const place = folderTarget(folder, key.id)
     for (let day = 1; day <= 9; day++) {
       await write(place, day * DAY, source('daily', utf8(`morning of ${day}`)))
       await write(place, day * DAY + 1000, source('daily', utf8(`evening of ${day}`)))
     }
-    // A generation, its contents, and one piece, of seven days.
+    // For each of seven days: a generation, its table of contents and one piece.
     expect(objects()).toHaveLength(7 * 3)
-    expect((await read(await findNewest([place], sealing), 'daily')).toString()).toBe('evening of 9')
+    expect((await read(await findNewestBackup([place], sealing), 'daily')).toString()).toBe('evening of 9')
   })
 
-  it('REC-1 refuses what a place changed, names what is out of date, and takes both from another place', async () => {
+  it('REC-1 reports modified pieces and outdated targets, and restores from another target', async () => {
     const paths = ['one', 'two'].map((name) => join(folder, name))
-    const one = folderPlace(join(folder, 'one'), key.id)
-    const two = folderPlace(join(folder, 'two'), key.id)
-    // A disk that is not there is not made.
+    const one = folderTarget(join(folder, 'one'), key.id)
+    const two = folderTarget(join(folder, 'two'), key.id)
+    // A missing folder is not created.
     await expect(write(one, DAY)).rejects.toMatchObject({ code: 'recovery/place' })
     for (const path of paths) mkdirSync(path)
     await write(one, DAY, source('text', utf8('old')))
     await write(two, DAY, source('text', utf8('old')))
     await write(two, 2 * DAY, source('text', utf8('new')))
-    const found = await findNewest([one, two], sealing)
+    const found = await findNewestBackup([one, two], sealing)
     expect((await read(found, 'text')).toString()).toBe('new')
     expect(found.problems).toEqual([expect.stringContaining(`${paths[0]} is out of date`)])
 
     await write(one, 2 * DAY, source('text', utf8('new')))
-    const [piece] = (await findNewest([one], sealing)).generation.entries
+    const [piece] = (await findNewestBackup([one], sealing)).generation.entries
     const name = Buffer.from(piece!.pieces).toString('hex')
-    // Another piece of the same owner in its place, and then a flipped bit.
+    // Substitute another piece of the same owner, then flip a bit.
     const other = (await one.get(sealing.nameOf(utf8('old'))))!
     const flipped = (await one.get(name))!
     flipped[flipped.length - 1]! ^= 1
     for (const wrong of [other, flipped]) {
       await one.put(name, wrong)
-      await expect(read(await findNewest([one], sealing), 'text')).rejects.toMatchObject({
+      await expect(read(await findNewestBackup([one], sealing), 'text')).rejects.toMatchObject({
         code: 'recovery/damaged',
         message: expect.stringContaining(name),
       })
       expect(await findDamage(one, sealing)).toEqual([name])
       const damage: string[] = []
-      const both = await findNewest([one, two], sealing)
+      const both = await findNewestBackup([one, two], sealing)
       const text = await read(both, 'text', (place) => damage.push(place.name))
       expect([text.toString(), damage]).toEqual(['new', [one.name]])
     }
-    // What says which pieces there are is one itself.
-    const { generation } = await findNewest([two], sealing)
+    // The table of contents is a piece too.
+    const { generation } = await findNewestBackup([two], sealing)
     const contents = [...generation.pieces].find((piece) => piece !== name) as string
     await one.put(contents, flipped)
     expect(await findDamage(one, sealing)).toEqual([contents])
     await one.remove([contents])
-    // Also from a place that has only older backups.
+    // A target with only older backups can supply pieces too.
     await write(one, 3 * DAY, source('text', utf8('new')))
-    const newer = await findNewest([one, two], sealing)
+    const newer = await findNewestBackup([one, two], sealing)
     expect([newer.generation.at, (await read(newer, 'text')).toString()]).toEqual([3 * DAY, 'new'])
     const stranger = backupSealing(createIdentity(systemRandom), systemRandom)
-    await expect(findNewest([one], stranger)).rejects.toMatchObject({ code: 'recovery/nothing' })
+    await expect(findNewestBackup([one], stranger)).rejects.toMatchObject({ code: 'recovery/nothing' })
   })
-  it('REC-1 lives on the machine where it was brought back last, whichever clock runs ahead', async () => {
-    const place = folderPlace(folder, key.id)
-    const there: Machine = { id: 'there', since: 2 * DAY }
+  it('REC-1 lets only the most recently restored machine write, whichever clock is ahead', async () => {
+    const place = folderTarget(folder, key.id)
+    const existing: Machine = { id: 'there', since: 2 * DAY }
     await write(place, 9 * DAY)
     const about = { place, sealing }
-    expect(await checkMachine({ ...about, machine: HERE })).toBe(9 * DAY)
-    await checkMachine({ ...about, machine: there })
-    await writeGeneration({ ...about, at: 3 * DAY, node: NODE, machine: there, sources: [] })
-    await checkMachine({ ...about, machine: there })
+    expect(await assertNotSuperseded({ ...about, machine: HERE })).toBe(9 * DAY)
+    await assertNotSuperseded({ ...about, machine: existing })
+    await writeGeneration({ ...about, at: 3 * DAY, node: NODE, machine: existing, sources: [] })
+    await assertNotSuperseded({ ...about, machine: existing })
     const elsewhere = { code: 'recovery/elsewhere', details: { since: 2 * DAY } }
-    await expect(checkMachine({ ...about, machine: HERE })).rejects.toMatchObject(elsewhere)
+    await expect(assertNotSuperseded({ ...about, machine: HERE })).rejects.toMatchObject(elsewhere)
     await expect(write(place, 10 * DAY)).rejects.toMatchObject(elsewhere)
   })
 
-  it('REC-1 writes nothing more when the node was brought back elsewhere during a backup', async () => {
-    const place = folderPlace(folder, key.id)
+  it('REC-1 aborts a backup if the node is restored elsewhere while it runs', async () => {
+    const place = folderTarget(folder, key.id)
     const about = { place, sealing, node: NODE }
-    const there: Machine = { id: 'there', since: 2 * DAY }
-    const slow: Source = {
+    const existing: Machine = { id: 'there', since: 2 * DAY }
+    const slow: BackupSource = {
       name: 'slow',
       async *read() {
-        await writeGeneration({ ...about, at: 3 * DAY, machine: there, sources: [] })
+        await writeGeneration({ ...about, at: 3 * DAY, machine: existing, sources: [] })
         yield utf8('text')
       },
     }
     const late = writeGeneration({ ...about, at: 4 * DAY, machine: HERE, sources: [slow] })
     await expect(late).rejects.toMatchObject({ code: 'recovery/elsewhere' })
-    expect((await findNewest([place], sealing)).generation.machine).toEqual(there)
+    expect((await findNewestBackup([place], sealing)).generation.machine).toEqual(existing)
   })
 })

@@ -1,7 +1,14 @@
 import { cases } from '@askee/core/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { isMajority, judge, prolonged, type Sight, type Sights, type Terms } from '../src/lease.ts'
+import {
+  isMajority,
+  type LeaseTerms,
+  nextElectionStep,
+  type Observation,
+  type Observations,
+  renewedLeaseExpiry,
+} from '../src/lease.ts'
 
 const LEASE = 100
 
@@ -11,22 +18,22 @@ interface World {
   readonly seed: number
   readonly places: number
   readonly machines: number
-  /** Of messages. */
+  /** Probability that a message is lost. */
   readonly lost: number
-  /** Of words on their way to a place, and of answers. */
+  /** How much writes and responses are delayed. */
   readonly late: number
-  /** So often each machine falls asleep, */
+  /** How often each machine is suspended. */
   readonly naps: number
-  /** is cut off from all places, */
+  /** How often each machine loses its connection to all targets. */
   readonly cuts: number
-  /** or leaves its word before it is time. */
+  /** How often a machine claims the lease prematurely. */
   readonly hasty: number
 }
 
-/** Machines that all want to be one node, over places that keep words, in a world of messages that come late or never. */
-class Mess {
+/** A simulation of machines that compete for the lease over a network that delays and loses messages. */
+class Simulation {
   readonly world: World
-  readonly terms: Terms
+  readonly terms: LeaseTerms
   readonly words: string[]
   readonly machines: Machine[]
   now = 0
@@ -50,7 +57,7 @@ class Mess {
     this.#events.push({ at: this.now + delay, run })
   }
 
-  /** What a message does at a place, and what its answer does, each when it arrives, if it does. */
+  /** Runs `act` at the target and then `answer` at the sender, each when and if its message arrives. */
   send<T>(late: number, act: () => T, answer: (value: T) => void): void {
     const delay = (): number => this.chance() * (this.chance() < late ? 2 * LEASE : 1)
     if (this.chance() < this.world.lost) return
@@ -60,7 +67,7 @@ class Mess {
     })
   }
 
-  /** Who thinks that it is the node at this moment. */
+  /** The machines that currently believe that they are primary. */
   live(): Machine[] {
     return this.machines.filter((machine) => machine.isLive())
   }
@@ -78,12 +85,12 @@ class Mess {
 }
 
 class Machine {
-  readonly #mess: Mess
+  readonly #mess: Simulation
   readonly #name: number
   readonly #rate: number
   readonly #offset: number
   #until = Number.NEGATIVE_INFINITY
-  #sights: Sights = new Map()
+  #sights: Observations = new Map()
   #own = new Map<number, string>()
   #words = 0
   #wakes = 0
@@ -92,7 +99,7 @@ class Machine {
   #isHasty = false
   isDead = false
 
-  constructor(mess: Mess, name: number) {
+  constructor(mess: Simulation, name: number) {
     this.#mess = mess
     this.#name = name
     this.#rate = 0.99 + 0.02 * mess.chance()
@@ -116,7 +123,7 @@ class Machine {
     return !this.isDead && this.clock() < this.#until
   }
 
-  /** A machine that sleeps does what was due when it wakes. */
+  /** A suspended machine runs overdue work when it wakes. */
   #awake(run: () => void): void {
     if (this.#mess.now >= this.#wakes) run()
     else this.#waiting.push(run)
@@ -142,7 +149,7 @@ class Machine {
       return
     }
     if (this.#until !== Number.NEGATIVE_INFINITY) {
-      // Its time as the node is over: what it knew is of no use.
+      // The lease has expired, so earlier observations are void.
       this.#until = Number.NEGATIVE_INFINITY
       this.#sights = new Map()
       this.#own = new Map()
@@ -165,23 +172,28 @@ class Machine {
     let taken = 0
     this.#write(() => {
       taken++
-      this.#until = prolonged(this.#mess.terms, this.#until, { sent, taken, now: this.clock() })
+      this.#until = renewedLeaseExpiry(this.#mess.terms, this.#until, { sent, taken, now: this.clock() })
     })
   }
 
   #look(): void {
     const began = this.clock()
-    const found = new Map<number, Sight>()
+    const found = new Map<number, Observation>()
     this.#mess.words.forEach((_, at) => {
       const read = (): string => this.#mess.words[at] as string
       this.#send(0, read, (mark) => found.set(at, { mark, since: this.clock() }))
     })
     this.#mess.after(LEASE / 20, () =>
       this.#awake(() => {
-        const { sights, step } = judge(this.#mess.terms, this.#sights, { began, found }, this.#own)
-        this.#sights = sights
+        const { observations, step } = nextElectionStep(
+          this.#mess.terms,
+          this.#sights,
+          { began, found },
+          this.#own,
+        )
+        this.#sights = observations
         if (step === 'live') this.#until = began + LEASE
-        // Also unasked, as a machine that was just started might: that is not what keeps two of them apart.
+        // A hasty machine claims too early, as after a restart. Safety must not depend on the wait before claiming.
         if (step === 'ask' || (step === 'wait' && this.#isHasty)) {
           this.#isHasty = false
           const own = new Map<number, string>()
@@ -205,11 +217,11 @@ const worlds = fc.record({
   hasty: fc.nat(20),
 })
 
-it('REC-1 never lets two machines believe at one time that they are the node, whatever is lost, late or asleep', () => {
+it('REC-1 never has two primaries at once, despite lost messages, delays and suspended machines', () => {
   let changes = 0
   fc.assert(
     fc.property(worlds, (world) => {
-      const mess = new Mess(world)
+      const mess = new Simulation(world)
       let last: Machine | undefined
       mess.runUntil(END, () => {
         const live = mess.live()
@@ -222,26 +234,26 @@ it('REC-1 never lets two machines believe at one time that they are the node, wh
     }),
     { numRuns: cases(250, 1000) },
   )
-  // The node did move, and often.
+  // Make sure that the simulation had many failovers.
   expect(changes).toBeGreaterThan(cases(250, 1000))
 })
 
 const CALM = { lost: 0, late: 0, naps: 0, cuts: 0, hasty: 0 }
-it('REC-1 lets the machine that left its word last be the node before another one overwrites it', () => {
+it('REC-1 lets the latest claimant win before another machine overwrites its record', () => {
   const terms = { places: 1, lease: LEASE }
   const word = (since: number) => new Map([[0, { mark: 'last', since }]])
   const own = new Map([[0, 'last']])
-  // It looks every twentieth of a lease, and a place may take a quarter to answer.
+  // A machine polls every twentieth of a lease, and a target may take a quarter of a lease to respond.
   for (let began = 0; began < 1.36 * LEASE; began++) {
-    expect(judge(terms, word(0), { began, found: word(began) }, new Map()).step).not.toBe('ask')
+    expect(nextElectionStep(terms, word(0), { began, found: word(began) }, new Map()).step).not.toBe('ask')
   }
-  expect(judge(terms, word(0), { began: 1.05 * LEASE, found: word(0) }, own).step).toBe('live')
-  expect(judge(terms, word(0), { began: 1.5 * LEASE, found: word(0) }, new Map()).step).toBe('ask')
+  expect(nextElectionStep(terms, word(0), { began: 1.05 * LEASE, found: word(0) }, own).step).toBe('live')
+  expect(nextElectionStep(terms, word(0), { began: 1.5 * LEASE, found: word(0) }, new Map()).step).toBe('ask')
 })
 
-it('REC-1 has a standby take over soon when the node is gone, and not before', () => {
+it('REC-1 fails over soon after the primary is gone, and not before', () => {
   for (const places of [1, 3]) {
-    const mess = new Mess({ seed: places, places, machines: 2, ...CALM })
+    const mess = new Simulation({ seed: places, places, machines: 2, ...CALM })
     mess.runUntil(8 * LEASE, () => {})
     const [node] = mess.live()
     mess.runUntil(20 * LEASE, () => expect(mess.live()).toEqual([node]))
@@ -251,7 +263,7 @@ it('REC-1 has a standby take over soon when the node is gone, and not before', (
   }
   const terms = { places: 2, lease: LEASE }
   expect(isMajority(1, terms)).toBe(false)
-  // An answer that comes when the time is over gives none back.
-  expect(prolonged(terms, LEASE, { sent: 90, taken: 2, now: LEASE - 1 })).toBe(90 + LEASE)
-  expect(prolonged(terms, LEASE, { sent: 90, taken: 2, now: LEASE })).toBe(LEASE)
+  // An acknowledgment that arrives after expiry does not revive the lease.
+  expect(renewedLeaseExpiry(terms, LEASE, { sent: 90, taken: 2, now: LEASE - 1 })).toBe(90 + LEASE)
+  expect(renewedLeaseExpiry(terms, LEASE, { sent: 90, taken: 2, now: LEASE })).toBe(LEASE)
 })

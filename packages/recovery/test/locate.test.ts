@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { locateBackupFolder } from '../src/index.ts'
-import { generationName } from '../src/place.ts'
+import { generationName } from '../src/target.ts'
 
 const disk = mkdtempSync(join(tmpdir(), 'askee-locate-'))
 afterAll(() => rmSync(disk, { recursive: true }))

@@ -1,26 +1,26 @@
 import { AskeeError } from '@askee/core'
 
-/** Why an update is refused: the attacks that TUF's specification names, and what else can be in the way. */
+/** Why an update is rejected: the attacks that the TUF specification lists, and other failures. */
 export type UpdateErrorCode =
-  /** Arbitrary software: fewer signatures of the role's keys than it needs. */
+  /** Arbitrary software attack: the role's signature threshold is not met. */
   | 'update/signatures'
-  /** The keys of another role signed it. */
+  /** The metadata was signed with the keys of another role. */
   | 'update/wrong-role'
-  /** Older than what this computer has seen already. */
+  /** The metadata is older than a version that this computer has already seen. */
   | 'update/rollback'
-  /** Out of date: somebody, or a forgotten repository, hides what is newer. */
+  /** The metadata has expired: an attacker or an abandoned mirror may be hiding newer releases. */
   | 'update/freeze'
-  /** Parts that were never published together. */
+  /** The metadata files belong to different releases. */
   | 'update/mix-and-match'
   | 'update/endless-data'
   | 'update/slow-retrieval'
-  /** A file that is not the one that was signed. */
+  /** A downloaded file does not match its signed hash. */
   | 'update/wrong-file'
-  /** No metadata of TUF. */
+  /** The file is not valid TUF metadata. */
   | 'update/damaged'
   | 'update/unreachable'
 
-/** An error of this package. */
+/** Creates an update error. */
 export function refuse(code: UpdateErrorCode, text: string, cause?: unknown): AskeeError<UpdateErrorCode> {
   return new AskeeError(code, text, {}, cause === undefined ? undefined : { cause })
 }

@@ -1,6 +1,6 @@
 /**
- * Floor 3: releases that can be trusted. Who publishes is proven by threshold signatures of The Update Framework; where it is
- * published is only a folder of files, which may lie, lag and be replaced.
+ * Finds and verifies releases with The Update Framework (TUF). Threshold signatures authenticate the maintainers, so
+ * the repository is only a folder of static files and need not be trusted.
  */
 export type { UpdateErrorCode } from './errors.ts'
 export {

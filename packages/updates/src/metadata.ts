@@ -8,44 +8,44 @@ import {
 } from '@tufjs/models'
 import { refuse } from './errors.ts'
 
-export interface SignedOf {
+export interface SignedByRole {
   readonly root: Root
   readonly timestamp: Timestamp
   readonly snapshot: Snapshot
   readonly targets: Targets
 }
-export type RoleName = keyof SignedOf
+export type RoleName = keyof SignedByRole
 
 /**
- * Metadata of one role from its text; not verified yet.
+ * Parses a role's metadata without verifying its signatures.
  * @throws AskeeError `update/damaged`
  */
-export function openMetadata<R extends RoleName>(role: R, text: string): Metadata<SignedOf[R]> {
+export function parseMetadata<R extends RoleName>(role: R, text: string): Metadata<SignedByRole[R]> {
   try {
     const metadata = Metadata.fromJSON(role as MetadataKind.Root, JSON.parse(text)) as Metadata<Root>
     const { version, expires } = metadata.signed
-    // The library takes any number, and calls a date that is none one that never comes.
+    // The library accepts any version number, and treats an invalid date as never expiring.
     if (!Number.isSafeInteger(version) || version < 1 || Number.isNaN(Date.parse(expires)))
       throw new RangeError(`version ${version}, expires ${expires}`)
-    return metadata as Metadata<Root | Timestamp | Snapshot | Targets> as Metadata<SignedOf[R]>
+    return metadata as Metadata<Root | Timestamp | Snapshot | Targets> as Metadata<SignedByRole[R]>
   } catch (cause) {
     throw refuse('update/damaged', `The file of the role ${role} is damaged, or is not TUF metadata.`, cause)
   }
 }
 
 /**
- * Whether enough keys that `root` gives the role have signed the metadata.
+ * Checks that the metadata meets the signature threshold that `root` sets for the role.
  * @throws AskeeError `update/signatures`, `update/wrong-role`
  */
 export function assertSigned(
   root: Metadata<Root>,
   role: RoleName,
-  metadata: Metadata<SignedOf[RoleName]>,
+  metadata: Metadata<SignedByRole[RoleName]>,
 ): void {
   const { keys, roles } = root.signed
   const { keyIDs = [], threshold } = roles[role] ?? {}
   try {
-    // Two names of one key are one signature.
+    // One key under two IDs must not count as two signatures.
     const distinct = new Set(keyIDs.map((id) => keys[id]?.keyVal.public))
     if (distinct.size !== keyIDs.length) throw new RangeError('a key has two names')
     root.verifyDelegate(role, metadata)

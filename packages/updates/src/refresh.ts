@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import type { Metadata, MetaFile, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
 import { refuse } from './errors.ts'
-import { assertSigned, openMetadata, type RoleName } from './metadata.ts'
+import { assertSigned, parseMetadata, type RoleName } from './metadata.ts'
 import type { Repository } from './repository.ts'
 
-/** Limits of TUF's own clients. */
+/** The size limits that TUF's reference clients use. */
 const MAX_BYTES: Readonly<Record<RoleName, number>> = {
   root: 512_000,
   timestamp: 16_384,
@@ -14,36 +14,39 @@ const MAX_BYTES: Readonly<Record<RoleName, number>> = {
 const MAX_ROOTS = 256
 const ONLINE_ROLES = ['timestamp', 'snapshot'] as const
 
-/** What this computer trusts already, as signed. Whoever could put it back could make it take an older release. */
-export interface Trusted {
-  /** Digests of the roots that led to this one: the first that a release brings along may be any of them. */
+/**
+ * The signed metadata that this computer already trusts. An attacker who can roll it back can force an older
+ * release.
+ */
+export interface TrustedMetadata {
+  /** Digests of the chain of roots up to this one. The root bundled with a release may be any of them. */
   readonly line: readonly string[]
   readonly root: string
   readonly timestamp?: string | undefined
   readonly snapshot?: string | undefined
 }
 
-/** Where to begin: at the newest root that is known, if the given one led there. */
-export function trustedFrom(root: string, known: Trusted | undefined): Trusted {
+/** The initial trust state: the stored one if its chain contains the bundled root, otherwise the bundled root. */
+export function initialTrust(root: string, known: TrustedMetadata | undefined): TrustedMetadata {
   const digest = createHash('sha256').update(root).digest('hex')
-  // What is older of another line counts only where its keys are the same.
+  // The stored timestamp and snapshot of another chain are used only if the new root's keys signed them.
   return known?.line.includes(digest) === true ? known : { ...known, line: [digest], root }
 }
 
 /**
- * The client workflow of The Update Framework (specification 1.0, section 5): what is published now, each step verified.
- * @param now the wall clock, once for the whole workflow
- * @param remember told after each step what is trusted from then on, also when a later one fails
- * @throws AskeeError one `update/*` for each attack
+ * Runs the TUF client workflow (specification 1.0, section 5) and returns the verified targets metadata.
+ * @param now the wall-clock time, fixed for the whole workflow
+ * @param remember called with the new trust state after each step, so that progress persists if a later step fails
+ * @throws AskeeError with a distinct `update/*` code for each attack
  */
 export async function refresh(
   repository: Repository,
-  known: Trusted,
+  known: TrustedMetadata,
   now: number,
-  remember: (trusted: Trusted) => void,
+  remember: (trusted: TrustedMetadata) => void,
 ): Promise<Targets> {
   let trusted = known
-  const learn = (more: Partial<Trusted>): void => {
+  const trust = (more: Partial<TrustedMetadata>): void => {
     trusted = { ...trusted, ...more }
     remember(trusted)
   }
@@ -62,13 +65,13 @@ export async function refresh(
     throw refuse('update/freeze', text)
   }
 
-  let root = openMetadata('root', trusted.root)
+  let root = parseMetadata('root', trusted.root)
   assertSigned(root, 'root', root)
   for (let count = 0; count < MAX_ROOTS; count++) {
     const version = root.signed.version + 1
     const bytes = await repository.read(`metadata/${version}.root.json`, MAX_BYTES.root)
     if (bytes === undefined) break
-    const next = openMetadata('root', bytes.toString())
+    const next = parseMetadata('root', bytes.toString())
     assertSigned(root, 'root', next)
     assertSigned(next, 'root', next)
     if (next.signed.version !== version) {
@@ -82,7 +85,7 @@ export async function refresh(
     }
     root = next
     const digest = createHash('sha256').update(bytes).digest('hex')
-    learn({ root: bytes.toString(), line: [...trusted.line, digest], ...discarded })
+    trust({ root: bytes.toString(), line: [...trusted.line, digest], ...discarded })
   }
   assertFresh('root', root)
 
@@ -92,33 +95,33 @@ export async function refresh(
     snapshot: storedIfSigned(root, 'snapshot', trusted.snapshot),
   }
   const isStale = ONLINE_ROLES.some((role) => trusted[role] !== undefined && stored[role] === undefined)
-  if (isStale) learn({ timestamp: undefined, snapshot: undefined })
+  if (isStale) trust({ timestamp: undefined, snapshot: undefined })
   const previous = isStale ? undefined : stored
 
-  const stamp = await read('timestamp')
-  const timestamp = openMetadata('timestamp', stamp.toString())
+  const timestampBytes = await read('timestamp')
+  const timestamp = parseMetadata('timestamp', timestampBytes.toString())
   assertSigned(root, 'timestamp', timestamp)
   const before = previous?.timestamp?.signed
   const { snapshotMeta } = timestamp.signed
   assertNotOlder('timestamp', timestamp.signed.version, before?.version)
   assertNotOlder('snapshot', snapshotMeta.version, before?.snapshotMeta.version)
   assertFresh('timestamp', timestamp)
-  learn({ timestamp: stamp.toString() })
+  trust({ timestamp: timestampBytes.toString() })
 
-  const shot = await read('snapshot', snapshotMeta.version)
-  assertPublishedTogether('snapshot', snapshotMeta, shot)
-  const snapshot = openMetadata('snapshot', shot.toString())
+  const snapshotBytes = await read('snapshot', snapshotMeta.version)
+  assertPublishedTogether('snapshot', snapshotMeta, snapshotBytes)
+  const snapshot = parseMetadata('snapshot', snapshotBytes.toString())
   assertSigned(root, 'snapshot', snapshot)
-  assertPublishedTogether('snapshot', snapshotMeta, shot, snapshot.signed.version)
+  assertPublishedTogether('snapshot', snapshotMeta, snapshotBytes, snapshot.signed.version)
   const meta = snapshot.signed.meta['targets.json']
   if (meta === undefined) throw refuse('update/damaged', 'The file of the role snapshot names no releases.')
   assertNotOlder('targets', meta.version, previous?.snapshot?.signed.meta['targets.json']?.version)
   assertFresh('snapshot', snapshot)
-  learn({ snapshot: shot.toString() })
+  trust({ snapshot: snapshotBytes.toString() })
 
   const list = await read('targets', meta.version)
   assertPublishedTogether('targets', meta, list)
-  const targets = openMetadata('targets', list.toString())
+  const targets = parseMetadata('targets', list.toString())
   assertSigned(root, 'targets', targets)
   assertPublishedTogether('targets', meta, list, targets.signed.version)
   assertFresh('targets', targets)
@@ -141,7 +144,7 @@ function storedIfSigned<R extends (typeof ONLINE_ROLES)[number]>(
 ) {
   if (text === undefined) return undefined
   try {
-    const metadata = openMetadata<R>(role, text)
+    const metadata = parseMetadata<R>(role, text)
     assertSigned(root, role, metadata)
     return metadata
   } catch {
@@ -155,7 +158,10 @@ function assertNotOlder(role: RoleName, version: number, least = 0): void {
   throw refuse('update/rollback', text)
 }
 
-/** @param version that the file itself names, once it is open */
+/**
+ * Checks a file against the hash and version that its parent metadata lists.
+ * @param version the version in the file, once it is parsed
+ */
 function assertPublishedTogether(
   role: RoleName,
   meta: MetaFile,

@@ -5,20 +5,20 @@ import { writeDurably } from '@askee/store'
 import type { TargetFile } from '@tufjs/models'
 import { z } from 'zod'
 import { refuse } from './errors.ts'
-import { openMetadata } from './metadata.ts'
-import { refresh, type Trusted, trustedFrom } from './refresh.ts'
+import { parseMetadata } from './metadata.ts'
+import { initialTrust, refresh, type TrustedMetadata } from './refresh.ts'
 import { openRepository } from './repository.ts'
 
-/** A desktop package with Electron has a quarter of it. */
+/** Maximum size of a release file, four times that of the desktop package. */
 const MAX_FILE_BYTES = 1024 ** 3
 
-/** Field of the root's metadata with the place where releases are published. */
-export const PLACE_FIELD = 'x-askee-place'
+/** The custom field in the root metadata that holds the repository's location. */
+export const LOCATION_FIELD = 'x-askee-place'
 
-/** What the maintainers say of a file, beside its length and digest. */
+/** The custom metadata of a release file. */
 export const releaseSchema = z.strictObject({
   version: z.string().regex(/^\d{1,6}(\.\d{1,6}){2}$/),
-  /** What the version brings, in plain text. */
+  /** Release notes in plain text. */
   notes: z.string().max(2000),
 })
 
@@ -27,7 +27,7 @@ const trustedSchema = z.strictObject({
   root: z.string(),
   timestamp: z.string().optional(),
   snapshot: z.string().optional(),
-}) satisfies z.ZodType<Trusted>
+}) satisfies z.ZodType<TrustedMetadata>
 
 export interface ReleaseFile {
   readonly name: string
@@ -39,36 +39,39 @@ export interface Release extends z.output<typeof releaseSchema> {
 }
 
 export interface Releases {
-  /** Where they are published. */
+  /** The repository's URL or folder. */
   readonly place: string
   /**
-   * The newest one, verified.
+   * Returns the newest release after verifying its metadata.
    * @throws AskeeError `update/*`
    */
   newest(): Promise<Release>
-  /** A file of the newest release, verified. @throws AskeeError `update/*` */
+  /**
+   * Downloads and verifies a file of the newest release.
+   * @throws AskeeError `update/*`
+   */
   read(file: ReleaseFile): Promise<Buffer>
 }
 
 export interface ReleasesInit {
-  /** Metadata of the root that is trusted, as text. */
+  /** The trusted root metadata, as JSON text. */
   readonly root: string
-  /** Folder or address, where it is not the one that the root names. */
+  /** A URL or folder that overrides the location in the root metadata. */
   readonly place?: string | undefined
-  /** File that remembers what was seen, so that nothing older is taken. */
+  /** Path of the file that stores the trusted metadata, for rollback protection. */
   readonly memory: string
 }
 
 /**
- * The releases that the holders of the root's keys publish.
- * @throws AskeeError `update/damaged` when `root` is none, `update/unreachable` when no place is named
+ * Opens the release repository that the root's keys sign.
+ * @throws AskeeError `update/damaged` if `root` is invalid, `update/unreachable` if no location is configured
  */
 export function openReleases(
   { root, place: named, memory }: ReleasesInit,
   { clock, timers }: { readonly clock: Pick<Clock, 'now'>; readonly timers: Pick<Timers, 'every'> },
 ): Releases {
-  // A later root may have moved them.
-  const place = named ?? placeOf(trustedFrom(root, recall(memory)).root)
+  // A newer stored root may have moved the repository.
+  const place = named ?? locationOf(initialTrust(root, loadTrusted(memory)).root)
   if (place === undefined) {
     throw refuse(
       'update/unreachable',
@@ -80,7 +83,7 @@ export function openReleases(
   return {
     place,
     async newest() {
-      const known = trustedFrom(root, recall(memory))
+      const known = initialTrust(root, loadTrusted(memory))
       const signed = await refresh(repository, known, clock.now(), (trusted) =>
         writeDurably(memory, Buffer.from(JSON.stringify(trusted))),
       )
@@ -105,13 +108,13 @@ export function openReleases(
   }
 }
 
-function placeOf(root: string): string | undefined {
-  const place = openMetadata('root', root).signed.unrecognizedFields?.[PLACE_FIELD]
+function locationOf(root: string): string | undefined {
+  const place = parseMetadata('root', root).signed.unrecognizedFields?.[LOCATION_FIELD]
   return typeof place === 'string' ? place : undefined
 }
 
-/** What cannot be read is begun anew: the signatures still count. */
-function recall(path: string): Trusted | undefined {
+/** Loads the stored trust state. An unreadable file is ignored; signatures are still verified from the bundled root. */
+function loadTrusted(path: string): TrustedMetadata | undefined {
   if (!existsSync(path)) return undefined
   try {
     return parse(JSON.parse(readFileSync(path, 'utf8')), trustedSchema)
@@ -137,12 +140,12 @@ function newestOf(targets: readonly TargetFile[]): Release {
   }
 }
 
-/** Whether a name is that of a file and nothing else, on every system. */
+/** Whether the name is a plain file name, without separators or special characters. */
 export function isFileName(name: string): boolean {
   return /^[\w][\w.+-]{0,127}$/.test(name)
 }
 
-/** Above zero when `a` is newer than `b`: two versions of three numbers. */
+/** Compares two `major.minor.patch` versions. The result is positive if `a` is newer. */
 export function compareVersions(a: string, b: string): number {
   const [left, right] = [a, b].map((version) => version.split('.').map(Number))
   return left?.map((number, at) => number - (right?.[at] ?? 0)).find((difference) => difference !== 0) ?? 0

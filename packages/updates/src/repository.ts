@@ -3,21 +3,24 @@ import { join } from 'node:path'
 import { AskeeError, fileError, type Timers } from '@askee/core'
 import { refuse } from './errors.ts'
 
-/** A source that gives less in ten seconds is given up: at this rate a release would take a day. */
-const LEAST_BYTES = 10_000
-const LOOK_PERIOD_MS = 10_000
+/** Minimum progress per check interval. Below this rate a download would take a day, so it is aborted. */
+const MIN_PROGRESS_BYTES = 10_000
+const PROGRESS_INTERVAL_MS = 10_000
 
 /** A folder of static files, on a disk or on a website. */
 export interface Repository {
   /**
-   * A whole file; undefined where there is none.
-   * @param path with slashes
+   * Reads a whole file, or returns undefined if it does not exist.
+   * @param path a relative path with forward slashes
    * @throws AskeeError `update/endless-data`, `update/slow-retrieval`, `update/unreachable`
    */
   read(path: string, maxBytes: number): Promise<Buffer | undefined>
 }
 
-/** @param from an address that begins with https:// or http://, or the path of a folder */
+/**
+ * Opens a repository.
+ * @param from an HTTP or HTTPS URL, or the path of a folder
+ */
 export function openRepository(from: string, timers: Pick<Timers, 'every'>): Repository {
   const isWebsite = /^https?:\/\//i.test(from)
   return {
@@ -26,8 +29,8 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rep
       const slow = new AbortController()
       let received = 0
       let before = 0
-      const endLooks = timers.every(LOOK_PERIOD_MS, () => {
-        if (received - before < LEAST_BYTES) slow.abort()
+      const stopChecks = timers.every(PROGRESS_INTERVAL_MS, () => {
+        if (received - before < MIN_PROGRESS_BYTES) slow.abort()
         before = received
       })
       try {
@@ -54,7 +57,7 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rep
         if (error instanceof AskeeError) throw error
         throw refuse('update/unreachable', `${place} cannot be read (${reasonOf(error)}).`, error)
       } finally {
-        endLooks()
+        stopChecks()
       }
     },
   }
@@ -83,7 +86,7 @@ async function readFile(path: string): Promise<AsyncIterable<Uint8Array> | undef
   return file.createReadStream()
 }
 
-/** The reason below `fetch failed`. */
+/** The underlying cause of a `fetch failed` error. */
 function reasonOf(error: unknown): string {
   const { cause } = error as { cause?: { code?: string } }
   return cause?.code ?? (error as Error).message

@@ -6,7 +6,7 @@ import { createIdentity } from '@askee/keys'
 import { Metadata, Signature, Targets } from '@tufjs/models'
 import { proposeRelease, proposeRoot, sign } from '../src/maintain/index.ts'
 import { type RoleKey, tufKey } from '../src/maintain/role-key.ts'
-import { openMetadata } from '../src/metadata.ts'
+import { parseMetadata } from '../src/metadata.ts'
 import { openReleases, type Releases } from '../src/releases.ts'
 
 export const DAY_MS = 86_400_000
@@ -19,7 +19,7 @@ export function newKeys(): RoleKey[] {
 export const publicKeys = (keys: readonly RoleKey[]) =>
   keys.map(({ role, identity }) => ({ role, publicKey: identity.publicKey }))
 
-/** A folder of releases with real signatures, and a computer that looks at it. */
+/** A signed release repository with a client that reads it. */
 export class Published {
   readonly home = mkdtempSync(join(tmpdir(), 'askee-updates-'))
   readonly folder = join(this.home, 'repository')
@@ -40,7 +40,10 @@ export class Published {
     sign(this)
   }
 
-  /** @param place another copy of the folder */
+  /**
+   * Opens the client.
+   * @param place a mirror to use instead of the repository
+   */
   look(place = this.folder): Releases {
     const timers = { every: () => () => undefined }
     return openReleases(
@@ -57,7 +60,7 @@ export class Published {
     writeFileSync(join(this.folder, 'metadata', name), text)
   }
 
-  /** What stands there now, for an attacker who keeps it. */
+  /** Copies the current repository, as an attacker might for a replay. */
   copy(): string {
     const copy = mkdtempSync(join(this.home, 'copy-'))
     cpSync(this.folder, copy, { recursive: true })
@@ -75,12 +78,15 @@ export class Published {
   }
 }
 
-/** Puts a newer list of releases there, signed by these keys whatever role they have, and the online files that lead to it. */
+/**
+ * Publishes newer targets metadata signed by `signers`, whatever their roles, with a matching snapshot and
+ * timestamp.
+ */
 export function forgeReleases(published: Published, signers: readonly RoleKey[]): void {
   const [newest = ''] = readdirSync(join(published.folder, 'metadata'))
     .filter((name) => name.endsWith('.targets.json'))
     .sort((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10))
-  const { signed } = openMetadata('targets', published.read(newest))
+  const { signed } = parseMetadata('targets', published.read(newest))
   const forged = new Metadata(Targets.fromJSON({ ...signed.toJSON(), version: signed.version + 1 }))
   for (const { identity } of signers) {
     const { keyID } = tufKey(identity.publicKey)

@@ -8,7 +8,7 @@ import { Updater } from 'tuf-js'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { proposeRelease, proposeRoot, sign } from '../src/maintain/index.ts'
 import { signWith } from '../src/maintain/role-key.ts'
-import { openMetadata } from '../src/metadata.ts'
+import { parseMetadata } from '../src/metadata.ts'
 import { openReleases } from '../src/releases.ts'
 import { openRepository } from '../src/repository.ts'
 import { DAY_MS, forgeReleases, newKeys, Published, publicKeys } from './published.ts'
@@ -22,7 +22,7 @@ afterEach(() => published.remove())
 const newest = (place?: string) => published.look(place).newest()
 
 describe('releases', () => {
-  it('UPD-1 names the newest version with what it brings, and gives its file', async () => {
+  it('UPD-1 returns the newest version with its release notes and file', async () => {
     published.release('0.2.0')
     published.release('0.10.0')
     const look = published.look()
@@ -35,7 +35,7 @@ describe('releases', () => {
     expect((await look.read(release!.files[0]!)).toString()).toBe('askee 0.10.0')
   })
 
-  it("UPD-1 is read by TUF's own client as well", async () => {
+  it('UPD-1 publishes a repository that the tuf-js client can read', async () => {
     published.release('0.2.0')
     const metadataDir = join(published.home, 'tuf')
     mkdirSync(metadataDir)
@@ -59,7 +59,7 @@ describe('releases', () => {
     server.close()
   })
 
-  it('UPD-1 follows the keys when they change, and takes nothing from the old ones any more', async () => {
+  it('UPD-1 follows a key rotation and rejects the old keys afterwards', async () => {
     published.release('0.2.0')
     const before = published.copy()
     const old = published.keys
@@ -69,13 +69,13 @@ describe('releases', () => {
     proposeRoot(published, publicKeys(keys))
     expect(sign(published)).toEqual([])
     expect(await newest()).toMatchObject({ version: '0.2.0' })
-    // Who has all the old keys publishes with them.
+    // An attacker with all the old keys publishes with them.
     cpSync(join(published.folder, 'metadata/2.root.json'), join(before, 'metadata/2.root.json'))
     sign({ folder: before, keys: old, now: published.now })
     await expect(newest(before)).rejects.toMatchObject({ code: 'update/signatures' })
   })
 
-  it('UPD-1 goes on where the newest root says that releases are published', async () => {
+  it('UPD-1 follows the repository location in the newest root', async () => {
     const place = () => openReleases({ root: published.root, memory }, system).place
     const memory = join(published.home, 'trusted.json')
     const system = { clock: { now: () => published.now }, timers: new VirtualTime() }
@@ -85,14 +85,14 @@ describe('releases', () => {
     expect(place).toThrow('No source of releases')
     await newest()
     expect(place()).toBe('https://example.org/moved')
-    // Another year of the same: who packs this root packs the place with it.
+    // A renewed root keeps the location.
     proposeRoot(published, publicKeys(published.keys))
     sign(published)
     await newest()
     expect(place()).toBe('https://example.org/moved')
   })
 
-  it('UPD-1 publishes nothing before enough people have signed', async () => {
+  it('UPD-1 publishes nothing until the signature threshold is met', async () => {
     published.release('0.2.0')
     const all = published.keys
     const people = all.filter(({ role }) => role === 'targets')
@@ -107,7 +107,7 @@ describe('releases', () => {
   })
 })
 
-describe('an attack that the specification of TUF names', () => {
+describe('attacks from the TUF specification', () => {
   /** The folder as it was when 0.2.0 was the newest. */
   let older: string
   const put = (from: string, to: string): void =>
@@ -182,7 +182,7 @@ describe('an attack that the specification of TUF names', () => {
   ])('UPD-1 refuses %s: %s', async (_attack, code, content) => {
     const look = published.look()
     const release = await look.newest()
-    const { hashes } = openMetadata('targets', published.read('2.targets.json')).signed.targets[
+    const { hashes } = parseMetadata('targets', published.read('2.targets.json')).signed.targets[
       'askee-0.3.0.tgz'
     ]!
     writeFileSync(join(published.folder, `targets/${hashes.sha256}.askee-0.3.0.tgz`), content)
@@ -202,13 +202,13 @@ describe('an attack that the specification of TUF names', () => {
     server.close()
   })
 
-  it('UPD-1 is not locked out for ever by a thief who counted on to the highest version', async () => {
+  it('UPD-1 recovers from a fast-forward attack after the timestamp key is rotated', async () => {
     const thief = published.read('timestamp.json')
-    const { signed } = openMetadata('timestamp', thief)
+    const { signed } = parseMetadata('timestamp', thief)
     const timestamp = new Metadata(
       Timestamp.fromJSON({ ...signed.toJSON(), version: Number.MAX_SAFE_INTEGER }),
     )
-    signWith(published.keys, openMetadata('root', published.root), 'timestamp', timestamp)
+    signWith(published.keys, parseMetadata('root', published.root), 'timestamp', timestamp)
     published.write('timestamp.json', JSON.stringify(timestamp.toJSON()))
     await newest()
     published.write('timestamp.json', thief)

@@ -1,14 +1,14 @@
 import { AskeeError, type Clock, type NodeId, type Timers } from '@askee/core'
 import { refuse } from './errors.ts'
-import { type Answer, type DomainFindings, judge, linesOf } from './findings.ts'
+import { type DomainFindings, mergeSources, participationLines, type SourceResult } from './findings.ts'
 import { readDomain } from './name.ts'
 import { isParticipation } from './participation.ts'
 import { readRecords } from './records.ts'
 import { readWebsite } from './website.ts'
 
-/** For both channels together, however slowly they answer. */
+/** Total timeout for the DNS and website lookups. */
 const DEADLINE_MS = 10_000
-/** A domain can name other computers tomorrow. */
+/** How long a confirmation is cached. A domain may change its list at any time. */
 const CONFIRMED_FOR_MS = 86_400_000
 const MAX_CONFIRMED = 1024
 
@@ -17,22 +17,22 @@ export interface DomainsComponents {
   readonly timers: Timers
 }
 
-/** Computers found by the name of a domain. Nothing is asked of a domain that nobody named. */
+/** Finds nodes by domain name. Only domains that the user named are ever queried. */
 export interface Domains {
   /**
-   * Asks DNS and the website of a domain. Nothing found is no error.
+   * Queries the DNS records and the website of a domain. An empty result is not an error.
    * @throws AskeeError `domain/name`, `domain/look-alike`
    */
   discover(name: string, signal?: AbortSignal): Promise<DomainFindings>
   /**
-   * The one invitation that a domain publishes, with the first peers that it names.
+   * Returns the single invitation that a domain publishes, with its bootstrap peers.
    * @throws AskeeError with a DomainErrorCode
    */
   invitation(
     name: string,
     signal?: AbortSignal,
   ): Promise<{ readonly link: string; readonly peers: readonly string[] }>
-  /** Whether a domain was asked within a day and confirmed that this computer is its own. */
+  /** Whether a lookup within the last day confirmed that the node belongs to the domain. */
   isConfirmed(domain: string, node: NodeId): boolean
 }
 
@@ -52,7 +52,7 @@ export function createDomains({ clock, timers }: DomainsComponents): Domains {
     const text = `${domain} does not answer within ${DEADLINE_MS / 1000} seconds. Try again later.`
     const cancel = timers.after(DEADLINE_MS, () => late.abort(refuse('domain/too-slow', text)))
     const either = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal])
-    const answer = (lines: Promise<string[]>): Promise<Answer> =>
+    const answer = (lines: Promise<string[]>): Promise<SourceResult> =>
       lines.catch((error: unknown) => {
         if (error instanceof AskeeError) return error
         throw error
@@ -60,10 +60,10 @@ export function createDomains({ clock, timers }: DomainsComponents): Domains {
     try {
       const [dns, wellknown] = await Promise.all([
         answer(readRecords(domain, either).then((texts) => texts.filter(isParticipation))),
-        answer(readWebsite(domain, either).then(linesOf)),
+        answer(readWebsite(domain, either).then(participationLines)),
       ])
       signal?.throwIfAborted()
-      const findings = judge(domain, { dns, wellknown }, clock.now())
+      const findings = mergeSources(domain, { dns, wellknown }, clock.now())
       remember(findings)
       return findings
     } finally {
@@ -81,7 +81,7 @@ export function createDomains({ clock, timers }: DomainsComponents): Domains {
   }
 }
 
-/** Confirmed ones count before all others. */
+/** Picks the only invitation. Confirmed participants take precedence over unconfirmed ones. */
 function oneInvitation({ domain, participants, problems }: DomainFindings): {
   link: string
   peers: readonly string[]

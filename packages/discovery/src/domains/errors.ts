@@ -1,36 +1,36 @@
 import { AskeeError } from '@askee/core'
 
-/** Why a domain, or a line that it publishes, is refused or flagged. Stable. */
+/** Stable codes for why a domain, or a line that it publishes, is rejected or flagged. */
 export type DomainErrorCode =
-  /** No name of a domain on the internet. */
+  /** Not a valid internet domain name. */
   | 'domain/name'
-  /** Letters of several alphabets in one word, as names have that are made to be mistaken for others. */
+  /** A label mixes several scripts, as in a homograph attack. */
   | 'domain/look-alike'
-  /** It publishes nothing for Askee. */
+  /** The domain publishes nothing for Askee. */
   | 'domain/absent'
-  /** More than one invitation: a person has to choose. */
+  /** The domain publishes more than one invitation, so the user must choose. */
   | 'domain/several'
-  /** It wants not to be asked. */
+  /** The domain has opted out of lookups. */
   | 'domain/opted-out'
-  /** More than are watched at once. */
+  /** The limit on watched domains is reached. */
   | 'domain/too-many'
   | 'domain/unreachable'
   | 'domain/too-slow'
   | 'domain/too-large'
-  /** The name leads into a private network, or to this computer. */
+  /** The name resolves to a private or loopback address. */
   | 'domain/private-address'
-  /** Nobody vouches that the website is that of the domain. */
+  /** The website's TLS certificate is not valid for the domain. */
   | 'domain/certificate'
   | 'domain/redirected'
   | 'domain/malformed'
-  /** Made by a later version. */
+  /** The line has an unsupported format version. */
   | 'domain/version'
-  /** Not signed with the key that it names. */
+  /** The signature does not match the public key in the line. */
   | 'domain/forged'
   | 'domain/stale'
-  /** Signed for another domain. */
+  /** The line was signed for another domain. */
   | 'domain/other-domain'
-  /** DNS and website name different computers. */
+  /** DNS and the website list different nodes. */
   | 'domain/mismatch'
 
 export function refuse(code: DomainErrorCode, text: string, cause?: unknown): AskeeError<DomainErrorCode> {

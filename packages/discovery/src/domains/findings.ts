@@ -2,17 +2,17 @@ import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { type DomainErrorCode, refuse } from './errors.ts'
 import { isParticipation, type Participation, readParticipation } from './participation.ts'
 
-/** Where a domain speaks: a TXT record, or the file on its website. */
+/** Where a domain publishes its nodes: a DNS TXT record, or a well-known file on its website. */
 export const DOMAIN_SOURCES = ['dns', 'wellknown'] as const
 export type DomainSource = (typeof DOMAIN_SOURCES)[number]
 
-/** What came from a source: its lines, or why there are none. */
-export type Answer = readonly string[] | AskeeError
+/** The lines that a source returned, or the error of the lookup. */
+export type SourceResult = readonly string[] | AskeeError
 
-/** A computer that a domain names. */
+/** A node that a domain lists. */
 export interface Participant extends Omit<Participation, 'domain'> {
   readonly sources: readonly DomainSource[]
-  /** The website of the domain, whose certificate was checked, names this very key, and DNS does not contradict it. */
+  /** Whether the domain's website, authenticated by TLS, lists this key, and DNS does not contradict it. */
   readonly confirmed: boolean
 }
 
@@ -24,19 +24,19 @@ export interface DomainProblem {
 
 export interface DomainFindings {
   readonly domain: string
-  /** Those confirmed first, of these the one that signed last. */
+  /** Confirmed participants first, then the most recently signed. */
   readonly participants: readonly Participant[]
-  /** What was refused or is to be looked at. */
+  /** Rejected lines, failed lookups and mismatches between the sources. */
   readonly problems: readonly DomainProblem[]
 }
 
-/** What a domain publishes, as a record or in the file, that does not want to be asked. */
+/** The line by which a domain opts out of lookups. */
 const OPTED_OUT = /^v=\d+;consent=none(;|$)/
 
-/** What the answers of a domain are worth. */
-export function judge(
+/** Verifies the lines from both sources and merges them into participants and problems. */
+export function mergeSources(
   domain: string,
-  answers: Readonly<Record<DomainSource, Answer>>,
+  answers: Readonly<Record<DomainSource, SourceResult>>,
   now: Timestamp,
 ): DomainFindings {
   const against = DOMAIN_SOURCES.find((source) => {
@@ -52,7 +52,7 @@ export function judge(
     if (!(error instanceof AskeeError)) throw error
     problems.push({ source, code: error.code as DomainErrorCode, text: error.message })
   }
-  const said: Record<DomainSource, Map<NodeId, Participation>> = { dns: new Map(), wellknown: new Map() }
+  const lines: Record<DomainSource, Map<NodeId, Participation>> = { dns: new Map(), wellknown: new Map() }
   for (const source of DOMAIN_SOURCES) {
     const answer = answers[source]
     if (answer instanceof AskeeError) {
@@ -62,24 +62,24 @@ export function judge(
     for (const line of answer) {
       try {
         const one = readParticipation(line, domain, now)
-        if (one.announced > (said[source].get(one.node)?.announced ?? 0)) said[source].set(one.node, one)
+        if (one.announced > (lines[source].get(one.node)?.announced ?? 0)) lines[source].set(one.node, one)
       } catch (error) {
         note(source, error)
       }
     }
   }
   const isEverywhere = (node: NodeId): boolean =>
-    DOMAIN_SOURCES.every((source) => said[source].size === 0 || said[source].has(node))
-  const nodes = new Set(DOMAIN_SOURCES.flatMap((source) => [...said[source].keys()]))
+    DOMAIN_SOURCES.every((source) => lines[source].size === 0 || lines[source].has(node))
+  const nodes = new Set(DOMAIN_SOURCES.flatMap((source) => [...lines[source].keys()]))
   const participants = [...nodes].map((node): Participant => {
-    const sources = DOMAIN_SOURCES.filter((source) => said[source].has(node))
+    const sources = DOMAIN_SOURCES.filter((source) => lines[source].has(node))
     if (!isEverywhere(node)) {
       const text = `The ${sources[0] === 'dns' ? 'DNS record' : 'website'} of ${domain} names the computer ${node}, but the ${sources[0] === 'dns' ? 'website names' : 'DNS records name'} only other computers. The owner has to publish the same in both places.`
       note(sources[0] as DomainSource, refuse('domain/mismatch', text))
     }
-    // The file has room for the whole invitation, which can be read without asking anybody.
-    const { domain: _, ...one } = (said.wellknown.get(node) ?? said.dns.get(node)) as Participation
-    return { ...one, sources, confirmed: said.wellknown.has(node) && isEverywhere(node) }
+    // Prefer the website's line: it can hold the full invitation, which needs no further request.
+    const { domain: _, ...one } = (lines.wellknown.get(node) ?? lines.dns.get(node)) as Participation
+    return { ...one, sources, confirmed: lines.wellknown.has(node) && isEverywhere(node) }
   })
   return {
     domain,
@@ -90,8 +90,11 @@ export function judge(
   }
 }
 
-/** The lines of a text that are for Askee. @throws AskeeError `domain/malformed` when there is text and none of them is */
-export function linesOf(text: string): string[] {
+/**
+ * Extracts the participation lines from the well-known file.
+ * @throws AskeeError `domain/malformed` if the file is not empty and has none
+ */
+export function participationLines(text: string): string[] {
   const lines = text.split(/\r?\n/).map((line) => line.trim())
   const own = lines.filter(isParticipation)
   if (own.length === 0 && lines.some((line) => line !== '')) {

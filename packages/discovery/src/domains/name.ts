@@ -1,10 +1,13 @@
 import { domainToASCII, domainToUnicode } from 'node:url'
 import { refuse } from './errors.ts'
 
-/** At least two labels, the last one with a letter in it: no address, and no name of the own network alone. */
+/** At least two labels, the last with a letter, which excludes IP addresses and local host names. */
 const NAME = /^(?=.{4,253}$)(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[^.]*[a-z])[a-z0-9-]{2,63}$/
 
-/** Alphabets with letters that look like those of others. Chinese, Japanese and Korean names mix theirs with Latin ones as a rule. */
+/**
+ * Scripts with confusable letters. Chinese, Japanese and Korean are left out, because their names commonly include
+ * Latin letters.
+ */
 const ALPHABETS = ['Latin', 'Greek', 'Cyrillic', 'Armenian', 'Cherokee', 'Coptic', 'Georgian', 'Hebrew']
 const alphabets = ALPHABETS.map((name) => new RegExp(`\\p{Script=${name}}`, 'u'))
 const OTHER = new RegExp(
@@ -12,13 +15,13 @@ const OTHER = new RegExp(
   'u',
 )
 
-/** Whether a text that a person gave can be the name of a domain; `readDomain` says more. */
+/** A quick test of whether user input could be a domain name. `readDomain` does the full validation. */
 export function isDomainLike(text: string): boolean {
   return text.length <= 256 && /^[^\s/:?#@\\]+\.[^\s/:?#@\\.]{2,}\.?$/u.test(text.trim())
 }
 
 /**
- * The name of a domain as the internet writes it: small letters, those beyond a to z as `xn--…`.
+ * Validates a domain name and returns it in lowercase ASCII (Punycode).
  * @throws AskeeError `domain/name`, `domain/look-alike`
  */
 export function readDomain(text: string): string {
@@ -36,8 +39,8 @@ export function readDomain(text: string): string {
   return name
 }
 
-/** How a domain is written in its own letters; undefined when these are a to z. */
-export function ownLetters(domain: string): string | undefined {
+/** The Unicode form of an internationalized domain name, or undefined for a plain ASCII name. */
+export function unicodeDomain(domain: string): string | undefined {
   const name = domainToUnicode(domain)
   return name === domain ? undefined : name
 }

@@ -1,40 +1,40 @@
 import { concat, type NodeId, type Timestamp, utf8 } from '@askee/core'
 import { type Identity, publicKeyFromNodeId, verifySignature } from '@askee/keys'
 import { z } from 'zod'
-import { isPeer, MAX_PEERS, readLink } from '../link.ts'
+import { isPeerAddress, MAX_PEERS, readLink } from '../link.ts'
 import { refuse } from './errors.ts'
 
 /**
- * How a computer says that it takes part for a domain: one line of text, which stands in a TXT record at `_askee.<domain>` and in the
- * file `https://<domain>/.well-known/askee-participation`. Fields are `name=value` with a semicolon in between; the last one, `sig`,
- * signs the text before it.
- *
- *     v=1;consent=ready;domain=example.edu;pubkey=12D3KooW…;can=requester;time=1798056000;peer=/ip4/…;join=ASKEE://JOIN/1/…;sig=…
+ * Domain separator for the signature of a participation line, by which a node declares that it belongs to a domain.
+ * The line is published in a TXT record at `_askee.<domain>` and at
+ * `https://<domain>/.well-known/askee-participation`. Fields are `name=value`, separated by semicolons; the last
+ * one, `sig`, signs the text before it:
+ * v=1;consent=ready;domain=example.edu;pubkey=12D3KooW…;can=requester;time=1798056000;peer=/ip4/…;join=ASKEE://JOIN/1/…;sig=…
  */
 
 const SIGNED = utf8('askee/participation/1\0')
-/** Longest line: an invitation with its manifest and four addresses fits. */
+/** Maximum length of a line, enough for an invitation with its manifest and four addresses. */
 export const MAX_LINE_LENGTH = 12_288
-/** A line that nobody has signed anew for so long may be forgotten by who put it there. */
+/** A line that was not re-signed for this long is treated as abandoned. */
 const MAX_AGE_MS = 366 * 86_400_000
-/** How far two clocks may differ. */
+/** Tolerated clock skew for timestamps in the future. */
 const MAX_AHEAD_MS = 3_600_000
 
-/** What a computer does for its domain: `volunteer` may be asked to help, `requester` asks for help. */
+/** A node's roles for its domain: a `volunteer` offers computing, a `requester` asks for it. */
 export const CAPABILITIES = ['volunteer', 'requester'] as const
 export type Capability = (typeof CAPABILITIES)[number]
 
-/** What a computer says of itself and a domain. */
+/** A verified participation line. */
 export interface Participation {
   readonly domain: string
-  /** Whose it is; the id holds the public key. */
+  /** The signer. A node ID contains the public key. */
   readonly node: NodeId
-  /** Those that this version knows. */
+  /** The capabilities that this version knows; others are ignored. */
   readonly capabilities: readonly Capability[]
   readonly announced: Timestamp
-  /** Addresses of first peers and relays. */
+  /** Addresses of bootstrap peers and relays. */
   readonly peers: readonly string[]
-  /** What it invites to; the signed manifest is null where only a code has room. */
+  /** The published invitation. `manifest` is null for a short link. */
   readonly invitation: { readonly link: string; readonly manifest: string | null } | null
 }
 
@@ -45,42 +45,43 @@ const fieldsSchema = z.object({
   can: z.string().max(256),
   time: z.string().regex(/^\d{1,12}$/),
   peer: z
-    .array(z.string().max(512).refine(isPeer, 'expected an address that ends in /p2p/ID'))
+    .array(z.string().max(512).refine(isPeerAddress, 'expected an address that ends in /p2p/ID'))
     .max(MAX_PEERS),
   join: z.string().optional(),
 })
-/** The signature stands last: a field after it would be signed by nobody. */
+/** The signature must be the last field, because anything after it would be unsigned. */
 const LINE = /^(.*);sig=([\w-]{86})$/
 
-/** What a line says, before it is signed. */
+/** The contents of a participation line before signing. */
 export interface Announcement extends Omit<Participation, 'node' | 'invitation'> {
-  /** Link or code of an invitation. */
+  /** A full or short invitation link. */
   readonly invitation: string | null
 }
 
-/** Writes and signs the line. */
-export function signParticipation(identity: Identity, said: Announcement): string {
+/** Serializes and signs a participation line. */
+export function signParticipation(identity: Identity, announcement: Announcement): string {
   const text = [
     'v=1;consent=ready',
-    `domain=${said.domain}`,
+    `domain=${announcement.domain}`,
     `pubkey=${identity.id}`,
-    `can=${said.capabilities.join(',')}`,
-    `time=${Math.floor(said.announced / 1000)}`,
-    ...said.peers.map((peer) => `peer=${peer}`),
-    ...(said.invitation === null ? [] : [`join=${said.invitation}`]),
+    `can=${announcement.capabilities.join(',')}`,
+    `time=${Math.floor(announcement.announced / 1000)}`,
+    ...announcement.peers.map((peer) => `peer=${peer}`),
+    ...(announcement.invitation === null ? [] : [`join=${announcement.invitation}`]),
   ].join(';')
   return `${text};sig=${Buffer.from(identity.sign(concat(SIGNED, utf8(text)))).toString('base64url')}`
 }
 
-/** Whether a text is meant for Askee, in whatever version. */
+/** Whether a line looks like a participation line of any version. */
 export function isParticipation(line: string): boolean {
   return /^v=\d+;consent=/.test(line)
 }
 
 /**
- * Checks version, form, domain, signature and age.
- * @param domain from where the line was read
- * @throws AskeeError `domain/too-large`, `domain/version`, `domain/malformed`, `domain/other-domain`, `domain/forged`, `domain/stale`
+ * Verifies the version, syntax, domain, signature and age of a line.
+ * @param domain the domain that published the line
+ * @throws AskeeError `domain/too-large`, `domain/version`, `domain/malformed`, `domain/other-domain`,
+ * `domain/forged`, `domain/stale`
  */
 export function readParticipation(line: string, domain: string, now: Timestamp): Participation {
   if (line.length > MAX_LINE_LENGTH) {
@@ -137,7 +138,7 @@ function invitationOf(text: string): NonNullable<Participation['invitation']> {
   }
 }
 
-/** Fields that this version does not know are signed, too, and left alone. */
+/** Parses the fields of a line. Unknown fields are covered by the signature and otherwise ignored. */
 function fieldsOf(text: string): z.output<typeof fieldsSchema> {
   const fields = new Map<string, string>()
   const peer: string[] = []

@@ -3,12 +3,12 @@ import { refuse } from './errors.ts'
 
 const TRY_MS = 3000
 const TRIES = 2
-/** What a TXT record of one computer may hold: an invitation's code and four addresses fit. */
+/** Maximum length of one TXT record, enough for a short link and four addresses. */
 const MAX_RECORD_LENGTH = 2048
 const MAX_RECORDS = 32
 
 /**
- * The texts of the TXT records at `_askee.<domain>`, none where there is no such name.
+ * Returns the TXT records at `_askee.<domain>`, or none if the name does not exist.
  * @throws AskeeError `domain/too-slow`, `domain/too-large`, `domain/unreachable`
  */
 export async function readRecords(domain: string, signal: AbortSignal): Promise<string[]> {

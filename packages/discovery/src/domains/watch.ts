@@ -15,28 +15,28 @@ import { readDomain } from './name.ts'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
-/** At each turn one domain is asked at most, however many are due. */
-const TURN_MS = 60_000
-/** The last wait is of almost three days: a domain that still answers nothing is not asked any more. */
+/** At most one domain is queried per interval, however many are due. */
+const POLL_INTERVAL_MS = 60_000
+/** Consecutive empty results after which a domain is dropped. The last backoff is almost three days. */
 const MAX_MISSES = 8
 const MAX_WATCHED = 256
 
 const watchedSchema = z.strictObject({
   domain: z.string().max(253),
-  /** When it is asked again. */
+  /** Time of the next poll. */
   next: z.number(),
-  /** Looks in a row that found nobody. */
+  /** Consecutive polls that found no participant. */
   misses: z.number().int().min(0),
 })
 export type WatchedDomain = z.output<typeof watchedSchema>
 export const watchedDomainsSchema = z.array(watchedSchema).max(MAX_WATCHED)
 
 /**
- * What becomes of a watched domain after a look: asked again in a day, or after a miss in one hour, two, four and so on.
- * @param jitter 0 to 1: not everybody comes at the same time
- * @returns null when it is left alone from now on: it asked for that, or has published nothing for long
+ * Schedules the next poll of a domain: in a day, or after an empty result with exponential backoff from one hour.
+ * @param jitter 0 to 1, so that agents do not all poll at once
+ * @returns null to stop watching, because the domain opted out or stayed empty too long
  */
-export function afterLook(
+export function scheduleNextPoll(
   { domain, misses }: WatchedDomain,
   { participants, problems }: Pick<DomainFindings, 'participants' | 'problems'>,
   now: Timestamp,
@@ -55,18 +55,21 @@ export interface DomainWatchComponents {
   readonly random: Random
   readonly logger: Logger
   readonly memory: { read(): WatchedDomain[] | undefined; write(all: WatchedDomain[]): void }
-  /** Takes an invitation that its domain confirms, with first peers; whether it is a new one. It grants nothing. */
+  /** Receives a confirmed invitation with its bootstrap peers, and returns whether it is new. This grants no consent. */
   readonly offer: (manifest: string, peers: readonly string[]) => boolean
 }
 
-/** Looks again and again at domains that a person named, for new invitations. */
+/** Polls the domains that the user chose for new invitations. */
 export interface DomainWatch extends Startable {
   /**
-   * Asks a domain now, and from then on if it names a computer: one that publishes nothing did not ask for visits.
+   * Queries a domain now, and keeps polling it only if it lists a node.
    * @throws AskeeError `domain/name`, `domain/look-alike`, `domain/too-many`
    */
   watch(name: string, signal?: AbortSignal): Promise<DomainFindings>
-  /** @throws AskeeError `domain/name`, `domain/look-alike` */
+  /**
+   * Stops polling a domain.
+   * @throws AskeeError `domain/name`, `domain/look-alike`
+   */
   forget(name: string): void
   list(): readonly WatchedDomain[]
 }
@@ -76,14 +79,14 @@ export function createDomainWatch(components: DomainWatchComponents): DomainWatc
   let all: readonly WatchedDomain[] = memory.read() ?? []
   let abort = new AbortController()
   let end = (): void => {}
-  let isLooking = false
+  let isPolling = false
 
-  const keep = (domain: string, next: WatchedDomain | null): void => {
+  const persist = (domain: string, next: WatchedDomain | null): void => {
     all = [...all.filter((one) => one.domain !== domain), ...(next === null ? [] : [next])]
     memory.write([...all])
   }
-  const take = ({ participants }: DomainFindings): void => {
-    // One new at a look: no domain can fill the list of those that are open.
+  const offerInvitation = ({ participants }: DomainFindings): void => {
+    // Accept at most one new invitation per poll, so that a domain cannot flood the list of open invitations.
     participants.some(
       ({ confirmed, invitation, peers }) =>
         confirmed && invitation !== null && invitation.manifest !== null && offer(invitation.manifest, peers),
@@ -91,30 +94,30 @@ export function createDomainWatch(components: DomainWatchComponents): DomainWatc
   }
   const jitter = (): number => random.below(1000) / 1000
 
-  const turn = async (): Promise<void> => {
+  const pollNext = async (): Promise<void> => {
     const due = all.filter(({ next }) => next <= clock.now()).toSorted((a, b) => a.next - b.next)[0]
-    if (due === undefined || isLooking) return
-    isLooking = true
+    if (due === undefined || isPolling) return
+    isPolling = true
     const { signal } = abort
     try {
       const findings = await domains.discover(due.domain, signal)
-      // It may have been forgotten meanwhile.
+      // The user may have removed the domain during the lookup.
       if (signal.aborted || !all.includes(due)) return
-      take(findings)
-      const next = afterLook(due, findings, clock.now(), jitter())
+      offerInvitation(findings)
+      const next = scheduleNextPoll(due, findings, clock.now(), jitter())
       if (next === null) logger.info({}, 'a watched domain is no longer checked')
-      keep(due.domain, next)
+      persist(due.domain, next)
     } catch (error) {
       if (!signal.aborted) logger.warn({ error: errorText(error) }, 'a watched domain could not be checked')
     } finally {
-      isLooking = false
+      isPolling = false
     }
   }
 
   return {
     async start() {
       abort = new AbortController()
-      end = timers.every(TURN_MS, () => void turn())
+      end = timers.every(POLL_INTERVAL_MS, () => void pollNext())
     },
     async stop() {
       end()
@@ -130,12 +133,12 @@ export function createDomainWatch(components: DomainWatchComponents): DomainWatc
       }
       const findings = await domains.discover(domain, signal)
       if (findings.participants.length > 0) {
-        take(findings)
-        keep(domain, afterLook({ domain, next: 0, misses: 0 }, findings, clock.now(), jitter()))
+        offerInvitation(findings)
+        persist(domain, scheduleNextPoll({ domain, next: 0, misses: 0 }, findings, clock.now(), jitter()))
       }
       return findings
     },
-    forget: (name) => keep(readDomain(name), null),
+    forget: (name) => persist(readDomain(name), null),
     list: () => all,
   }
 }

@@ -6,18 +6,18 @@ import { isPrivateHost } from '@askee/network'
 import { refuse } from './errors.ts'
 
 export const WELL_KNOWN_PATH = '/.well-known/askee-participation'
-/** Room for dozens of computers. */
+/** Enough for dozens of nodes. */
 const MAX_FILE_BYTES = 64 * 1024
 
 /**
- * The file that a domain publishes about its computers, empty where there is none. The certificate has to be the domain's, no redirect
- * is followed, and only addresses of the open internet are connected to.
- * @throws AskeeError `domain/private-address`, `domain/certificate`, `domain/redirected`, `domain/too-large`, `domain/unreachable`, or
- * the reason of `signal`
+ * Fetches a domain's well-known file, or returns an empty string if there is none. It requires a valid certificate,
+ * follows no redirects and connects only to public addresses.
+ * @throws AskeeError `domain/private-address`, `domain/certificate`, `domain/redirected`, `domain/too-large`,
+ * `domain/unreachable`, or the reason of `signal`
  */
 export async function readWebsite(domain: string, signal: AbortSignal): Promise<string> {
   try {
-    const response = await ask(domain, signal)
+    const response = await get(domain, signal)
     const { statusCode: status = 0, headers } = response
     if (status === 200) return await textOf(response, domain)
     response.destroy()
@@ -34,11 +34,11 @@ export async function readWebsite(domain: string, signal: AbortSignal): Promise<
     )
   } catch (error) {
     signal.throwIfAborted()
-    throw known(error, domain)
+    throw toDomainError(error, domain)
   }
 }
 
-function ask(domain: string, signal: AbortSignal): Promise<IncomingMessage> {
+function get(domain: string, signal: AbortSignal): Promise<IncomingMessage> {
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
   const headers = { accept: 'text/plain', 'user-agent': 'askee' }
   const options = {
@@ -54,12 +54,12 @@ function ask(domain: string, signal: AbortSignal): Promise<IncomingMessage> {
 }
 
 /**
- * Resolves a name for the connection that is about to be made: what is checked here is what is connected to, whatever the name leads to a
- * moment later.
+ * A DNS lookup that returns only public addresses. It runs inside the connection, so DNS rebinding cannot bypass the
+ * check.
  */
 const publicAddresses: LookupFunction = (host, options, done) => {
   const all: LookupAllOptions = { ...options, all: true }
-  // With the dot at its end no name of the own network is tried as well.
+  // The trailing dot disables the resolver's search domains.
   lookup(`${host}.`, all, (error, found: LookupAddress[] = []) => {
     const open = found.filter(({ address }) => !isPrivateHost(address))
     const [first] = open
@@ -89,10 +89,10 @@ async function textOf(response: IncomingMessage, domain: string): Promise<string
   return Buffer.concat(chunks).toString()
 }
 
-/** Of OpenSSL and Node, for a chain that leads to nobody who is trusted, has ended, or is for another name. */
+/** OpenSSL and Node error codes for a certificate that is untrusted, expired or issued for another name. */
 const CERTIFICATE = /^(ERR_TLS_CERT|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO_(GET|VERIFY))/
 
-function known(error: unknown, domain: string): Error {
+function toDomainError(error: unknown, domain: string): Error {
   const { code = 'no answer' } = error as NodeJS.ErrnoException
   if (code.startsWith('domain/')) return error as Error
   if (CERTIFICATE.test(code)) {

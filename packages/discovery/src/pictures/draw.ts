@@ -1,12 +1,15 @@
 import { PNG } from 'pngjs'
 import encodeQR from 'qr'
 
-/** Empty modules around a code, as its standard asks. */
+/** Width of the quiet zone in modules, as the QR standard requires. */
 const BORDER = 4
-/** Pixels of a module: 12 make a small code some 6 cm wide in print at 200 dots an inch. */
+/** Pixels per module. At 200 dpi a small code prints about 6 cm wide. */
 const SCALE = 12
 
-/** Half blocks for a terminal, two rows in a line. @param style `colours`: black on white whatever the terminal's own are */
+/**
+ * Renders a QR code for a terminal with half-block characters, two rows per line.
+ * @param style `colours` forces black on white, whatever the terminal's theme
+ */
 export function codeText(link: string, style: 'colours' | 'plain'): string {
   const drawn = encodeQR(link, 'ascii', { border: BORDER }).trimEnd()
   if (style === 'plain') return drawn
@@ -16,7 +19,7 @@ export function codeText(link: string, style: 'colours' | 'plain'): string {
     .join('\n')
 }
 
-/** With the link as its title, so that the file can be opened without a look at it. */
+/** Renders a QR code as SVG. The link is also its title, so the file can be opened without decoding the image. */
 export function codeSvg(link: string): string {
   const rows = encodeQR(link, 'raw', { border: BORDER })
   const dark = rows.flatMap((row, y) => row.flatMap((isDark, x) => (isDark ? [`M${x} ${y}h1v1h-1z`] : [])))
@@ -24,7 +27,7 @@ export function codeSvg(link: string): string {
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${size} ${size}" shape-rendering="crispEdges"><title>${link}</title><path fill="#fff" d="M0 0h${size}v${size}H0z"/><path d="${dark.join('')}"/></svg>\n`
 }
 
-/** Black on white. */
+/** Renders a QR code as a black-on-white PNG. */
 export function codePng(link: string): Uint8Array {
   const rows = encodeQR(link, 'raw', { border: BORDER })
   const size = rows.length * SCALE

@@ -1,3 +1,3 @@
-/** QR codes as pictures, for terminals, screens and paper, and back. For programs that show them; an agent needs none of it. */
+/** Draws and reads QR codes. This is a separate entry point because the agent does not need it. */
 export { codePng, codeSvg, codeText } from './draw.ts'
 export { MAX_PICTURE_BYTES, readPicture } from './read.ts'

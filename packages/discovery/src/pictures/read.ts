@@ -6,11 +6,11 @@ import decodeQR from 'qr/decode.js'
 import { refuse } from '../errors.ts'
 import { findLink } from '../find-link.ts'
 
-/** Largest file that is read; photographs of telephones have up to some 20 MB. */
+/** Maximum file size. Phone photographs reach about 20 MB. */
 export const MAX_PICTURE_BYTES = 32 * 1024 * 1024
-/** Largest picture. A small file can stand for a huge one. */
+/** Maximum image size, as a defense against decompression bombs. */
 const MAX_MEGAPIXELS = 64
-/** Photographs have some ten scans; for each the whole picture is gone through again, however small the file. */
+/** Maximum number of JPEG scans. Real photographs have about ten, and each costs a pass over the whole image. */
 const MAX_SCANS = 100
 const PNG_SIGNATURE = '\u0089PNG\r\n\u001a\n'
 
@@ -20,8 +20,8 @@ interface Pixels {
   readonly data: Uint8Array
 }
 
-/** Pictures that people have and this cannot read, by what their files begin with. */
-const OTHERS: readonly [beginning: RegExp, name: string][] = [
+/** Common unsupported formats, by their magic bytes. */
+const UNSUPPORTED_FORMATS: readonly [beginning: RegExp, name: string][] = [
   [/^GIF8/, 'a GIF'],
   [/^RIFF.{4}WEBP/s, 'a WebP picture'],
   [/^.{4}ftyp(heic|heix|mif1|msf1|hevc)/s, 'an HEIC photograph'],
@@ -40,7 +40,7 @@ export function readPicture(bytes: Uint8Array): string {
   const start = Buffer.from(bytes.subarray(0, 16)).toString('latin1')
   if (start.startsWith(PNG_SIGNATURE)) return codeIn(pngPixels(bytes))
   if (start.startsWith('\u00ff\u00d8\u00ff')) return codeIn(jpegPixels(bytes))
-  const other = OTHERS.find(([beginning]) => beginning.test(start))
+  const other = UNSUPPORTED_FORMATS.find(([beginning]) => beginning.test(start))
   if (other !== undefined) {
     throw refuse(
       'invitation/not-a-picture',
@@ -63,20 +63,23 @@ function codeIn(pixels: Pixels): string {
 }
 
 function pngPixels(bytes: Uint8Array): Pixels {
-  // Width and height stand at a fixed place; they are looked at before room is made for them.
+  // Check the dimensions in the header before the decoder allocates memory for them.
   if (bytes.byteLength < 33) throw broken()
   const view = new DataView(bytes.buffer, bytes.byteOffset)
   assertSize(view.getUint32(16), view.getUint32(20))
   try {
-    assertOneSize(bytes)
+    assertBoundedPng(bytes)
     return PNG.sync.read(Buffer.from(bytes))
   } catch (cause) {
     throw broken(cause)
   }
 }
 
-/** The library takes the size from the last head, and unpacks interlaced pictures whatever their size. */
-function assertOneSize(bytes: Uint8Array): void {
+/**
+ * Guards against two gaps in pngjs: it takes the size from the last header, and inflates interlaced images without a
+ * limit.
+ */
+function assertBoundedPng(bytes: Uint8Array): void {
   const png = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const pixels: Uint8Array[] = []
   for (let at = 8, next = 0; at + 12 <= png.length; at = next) {
@@ -86,7 +89,7 @@ function assertOneSize(bytes: Uint8Array): void {
     if (type === 'IDAT') pixels.push(png.subarray(at + 8, next - 4))
   }
   const [width, height, isInterlaced] = [png.readUInt32BE(16), png.readUInt32BE(20), png[28] !== 0]
-  // Eight bytes a pixel at most, and one for each line of the seven passes.
+  // At most eight bytes per pixel, plus one filter byte for each row of the seven interlace passes.
   if (isInterlaced) inflateSync(Buffer.concat(pixels), { maxOutputLength: (8 * width + 4) * height + 16 })
 }
 
@@ -104,7 +107,7 @@ function jpegPixels(bytes: Uint8Array): Pixels {
   }
 }
 
-/** Telephones put whole films behind the end of a picture: these do not count. */
+/** Counts the scans up to the end-of-image marker. Phones append whole videos after it. */
 function scansOf(jpeg: Uint8Array): number {
   let scans = 0
   for (let at = 2; at + 3 < jpeg.length; ) {
@@ -117,7 +120,7 @@ function scansOf(jpeg: Uint8Array): number {
   return scans
 }
 
-/** A link that was saved as text, in whatever text. */
+/** Extracts the link from a text file. */
 function linkIn(bytes: Uint8Array): string {
   const text = decodeTextFile(bytes)
   const link = findLink(text)

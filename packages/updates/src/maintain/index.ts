@@ -1,3 +1,3 @@
-/** For maintainers: makes the folder that everybody's Askee reads. */
+/** Maintainer tools that create and sign the release repository. */
 export { changeKeysPassphrase, makeKeys, openKeys } from './key-files.ts'
 export { proposeRelease, proposeRoot, sign } from './publish.ts'

@@ -18,19 +18,19 @@ import type { RoleKey } from './role-key.ts'
 const CONTEXT = 'askee/release-key/1'
 const SUFFIX = '.key'
 
-/** How many keys a new set has. Two of the three have to sign. */
+/** Number of keys that are generated for each role. */
 const COUNTS: Readonly<Record<RoleName, number>> = { root: 3, targets: 3, snapshot: 1, timestamp: 1 }
 
 const fileSchema = z.strictObject({
   role: z.enum(['root', 'targets', 'snapshot', 'timestamp']),
   publicKey: z.hex().length(64),
-  /** The seed, behind the passphrase of whoever keeps the file. */
+  /** The seed, encrypted with the key holder's passphrase. */
   locked: z.base64(),
 })
 
 /**
- * Makes keys for all roles, each in a file of its own that only the passphrase opens. Existing ones are left alone.
- * @returns paths of the files
+ * Generates keys for all roles, each in its own passphrase-protected file. Never overwrites a file.
+ * @returns the paths of the files
  */
 export async function makeKeys(folder: string, passphrase: string, random: Random): Promise<string[]> {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
@@ -54,14 +54,14 @@ export async function makeKeys(folder: string, passphrase: string, random: Rando
 }
 
 export interface KeyRing {
-  /** Of every file, also of those that another passphrase opens. */
+  /** The public keys of all files, including those that have another passphrase. */
   readonly publicKeys: readonly { readonly role: RoleName; readonly publicKey: Uint8Array }[]
   readonly keys: readonly RoleKey[]
 }
 
 /**
- * The keys in a folder.
- * @throws AskeeError `keys/wrong-passphrase` when it opens none of them
+ * Unlocks the release keys in a folder.
+ * @throws AskeeError `keys/wrong-passphrase` if the passphrase opens none of them
  */
 export async function openKeys(folder: string, passphrase: string, random: Random): Promise<KeyRing> {
   const files = readKeyFiles(folder)

@@ -4,18 +4,18 @@ import { basename, join } from 'node:path'
 import { AskeeError, errorCode, parse } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
-import { assertSigned, openMetadata, type RoleName, type SignedOf } from '../metadata.ts'
-import { compareVersions, isFileName, PLACE_FIELD, releaseSchema } from '../releases.ts'
+import { assertSigned, parseMetadata, type RoleName, type SignedByRole } from '../metadata.ts'
+import { compareVersions, isFileName, LOCATION_FIELD, releaseSchema } from '../releases.ts'
 import { type RoleKey, signWith, tufKey } from './role-key.ts'
 
 const DAY_MS = 86_400_000
-/** How long each file stands. Whoever is kept from newer ones notices after the shortest. */
+/** Validity of each role's metadata in days. A client detects a freeze attack after the shortest period. */
 const DAYS: Readonly<Record<RoleName, number>> = { root: 365, targets: 365, snapshot: 30, timestamp: 30 }
-/** Signatures needed: the first two roles are held by several people. */
+/** Signature thresholds. The root and targets keys are held by several people. */
 const THRESHOLDS: Readonly<Record<RoleName, number>> = { root: 2, targets: 2, snapshot: 1, timestamp: 1 }
 
-/** A folder of releases, and who works on it. */
-export interface Workshop {
+/** A release repository with the keys that are available to sign it. */
+export interface PublishContext {
   readonly folder: string
   readonly keys: readonly RoleKey[]
   /** The wall clock, in milliseconds since 1970. */
@@ -23,18 +23,18 @@ export interface Workshop {
 }
 
 /**
- * Proposes which keys count from now on, and where releases are published: the first root, or the next.
- * @param publicKeys of each role, also of people who are not here
- * @param place where the next root is not to keep that of the one before
+ * Proposes the first or next root metadata: the authorized keys and the repository's location.
+ * @param publicKeys the keys of all roles, including those of absent maintainers
+ * @param place the new location; by default that of the previous root
  */
 export function proposeRoot(
-  { folder, now }: Workshop,
+  { folder, now }: PublishContext,
   publicKeys: readonly { readonly role: RoleName; readonly publicKey: Uint8Array }[],
   place?: string,
 ): void {
   const before = latest(folder, 'root')?.signed
   const version = (before?.version ?? 0) + 1
-  const published = place ?? before?.unrecognizedFields[PLACE_FIELD]
+  const published = place ?? before?.unrecognizedFields[LOCATION_FIELD]
   const named = publicKeys.map(({ role, publicKey }) => ({ role, key: tufKey(publicKey) }))
   const roles = Object.entries(THRESHOLDS).map(([role, threshold]) => {
     const keyids = named.filter((one) => one.role === role).map(({ key }) => key.keyID)
@@ -46,17 +46,21 @@ export function proposeRoot(
     consistent_snapshot: true,
     keys: Object.fromEntries(named.map(({ key }) => [key.keyID, key.toJSON()])),
     roles: Object.fromEntries(roles),
-    ...(published === undefined ? {} : { [PLACE_FIELD]: published }),
+    ...(published === undefined ? {} : { [LOCATION_FIELD]: published }),
   })
   propose(folder, 'root', new Metadata(root))
 }
 
 /**
- * Proposes a version in the place of the one before. Without files, the same one again for another year.
- * @param files paths of packages, whose names say the version
- * @param notes what the version brings, in plain text
+ * Proposes a release that replaces the previous one. Without files, it renews the current release for another year.
+ * @param files paths of packages, with the version in their names
+ * @param notes release notes in plain text
  */
-export function proposeRelease({ folder, now }: Workshop, files: readonly string[], notes: string): void {
+export function proposeRelease(
+  { folder, now }: PublishContext,
+  files: readonly string[],
+  notes: string,
+): void {
   const before = latest(folder, 'targets')?.signed
   const versions = new Set(files.map((path) => /[-_](\d+\.\d+\.\d+)/.exec(basename(path))?.[1]))
   const [version] = versions
@@ -94,10 +98,10 @@ export function proposeRelease({ folder, now }: Workshop, files: readonly string
 }
 
 /**
- * Signs with the keys at hand what is proposed, and publishes what has enough signatures then.
- * @returns what still waits for somebody's signature
+ * Signs the proposals with the available keys, and publishes those that reach their threshold.
+ * @returns the roles that still need signatures
  */
-export function sign({ folder, keys, now }: Workshop): RoleName[] {
+export function sign({ folder, keys, now }: PublishContext): RoleName[] {
   const waiting = (['root', 'targets'] as const).filter((role) => !signProposal({ folder, keys, now }, role))
   const root = latest(folder, 'root')
   if (root === undefined) return waiting
@@ -122,17 +126,20 @@ export function sign({ folder, keys, now }: Workshop): RoleName[] {
   )
   signWith(keys, root, 'timestamp', timestamp)
   if (!isSigned(root, 'timestamp', timestamp)) return [...waiting, 'timestamp']
-  // Last: until then everybody sees the release before, whole.
+  // Write the timestamp last, so that clients see the complete previous release until then.
   write(folder, 'timestamp.json', timestamp)
   return waiting
 }
 
-/** @returns whether nothing is left that waits */
-function signProposal({ folder, keys, now }: Workshop, role: 'root' | 'targets'): boolean {
+/**
+ * Signs a role's proposal and publishes it if possible.
+ * @returns false if it still needs signatures
+ */
+function signProposal({ folder, keys, now }: PublishContext, role: 'root' | 'targets'): boolean {
   const proposal = readMetadata(folder, role, `../proposed/${role}.json`)
   if (proposal === undefined) return true
   const before = latest(folder, 'root')
-  // A root has to be signed by its own keys and by those of the one before.
+  // A new root must be signed by its own keys and by those of the previous root.
   const roots = [before, role === 'root' ? (proposal as Metadata<Root>) : undefined].filter(
     (one) => one !== undefined,
   )
@@ -144,13 +151,13 @@ function signProposal({ folder, keys, now }: Workshop, role: 'root' | 'targets')
   write(folder, `${proposal.signed.version}.${role}.json`, proposal)
   rmSync(join(folder, 'proposed', `${role}.json`))
   const isListWaiting = existsSync(join(folder, 'proposed/targets.json'))
-  // Nobody takes a list any more that only the keys of before signed.
+  // Clients would reject targets metadata that only the previous keys signed, so propose it again.
   if (role === 'root' && latest(folder, 'targets') !== undefined && !isListWaiting)
     proposeRelease({ folder, keys, now }, [], '')
   return true
 }
 
-function isSigned(root: Metadata<Root>, role: RoleName, metadata: Metadata<SignedOf[RoleName]>): boolean {
+function isSigned(root: Metadata<Root>, role: RoleName, metadata: Metadata<SignedByRole[RoleName]>): boolean {
   try {
     assertSigned(root, role, metadata)
     return true
@@ -183,13 +190,13 @@ function latest<R extends 'root' | 'targets' | 'snapshot'>(folder: string, role:
 
 function readMetadata<R extends RoleName>(folder: string, role: R, name: string) {
   const path = join(folder, 'metadata', name)
-  return existsSync(path) ? openMetadata(role, readFileSync(path, 'utf8')) : undefined
+  return existsSync(path) ? parseMetadata(role, readFileSync(path, 'utf8')) : undefined
 }
 
-function propose(folder: string, role: RoleName, metadata: Metadata<SignedOf[RoleName]>): void {
+function propose(folder: string, role: RoleName, metadata: Metadata<SignedByRole[RoleName]>): void {
   write(folder, `../proposed/${role}.json`, metadata)
 }
 
-function write(folder: string, name: string, metadata: Metadata<SignedOf[RoleName]>): void {
+function write(folder: string, name: string, metadata: Metadata<SignedByRole[RoleName]>): void {
   writeDurably(join(folder, 'metadata', name), Buffer.from(JSON.stringify(metadata.toJSON(), null, 1)))
 }

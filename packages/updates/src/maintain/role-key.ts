@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto'
 import type { Identity } from '@askee/keys'
 import { Key, type Metadata, type Root, Signature } from '@tufjs/models'
-import type { RoleName, SignedOf } from '../metadata.ts'
+import type { RoleName, SignedByRole } from '../metadata.ts'
 
-/** What somebody signs with, for one role. */
+/** A maintainer's signing key for one TUF role. */
 export interface RoleKey {
   readonly role: RoleName
   readonly identity: Identity
 }
 
-/** A public key as TUF's metadata names it. */
+/** Converts an Ed25519 public key to TUF's key format. */
 export function tufKey(publicKey: Uint8Array): Key {
   const keyval = { public: Buffer.from(publicKey).toString('hex') }
   const form = JSON.stringify({ keytype: 'ed25519', keyval, scheme: 'ed25519' })
@@ -17,12 +17,12 @@ export function tufKey(publicKey: Uint8Array): Key {
   return new Key({ keyID, keyType: 'ed25519', scheme: 'ed25519', keyVal: keyval })
 }
 
-/** Adds the signatures of all keys that `root` gives the role. */
+/** Signs the metadata with each of `keys` that `root` authorizes for the role. */
 export function signWith(
   keys: readonly RoleKey[],
   root: Metadata<Root>,
   role: RoleName,
-  metadata: Metadata<SignedOf[RoleName]>,
+  metadata: Metadata<SignedByRole[RoleName]>,
 ): void {
   for (const { identity } of keys) {
     const { keyID } = tufKey(identity.publicKey)

@@ -11,49 +11,59 @@ import {
   type Timers,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { type Place, placeError } from './place.ts'
-import { GENERATIONS, KEEPING, type KeepingAct, MAX_NAMES, namesSchema, signTicket } from './protocol.ts'
+import {
+  GENERATIONS_CURSOR,
+  HOSTING_PROTOCOL,
+  type HostingOperation,
+  MAX_NAMES,
+  namesSchema,
+  signTicket,
+} from './protocol.ts'
 import { MAX_OBJECT_BYTES } from './sealing.ts'
+import { type BackupTarget, targetError } from './target.ts'
 
-/** A piece over a slow line: 128 KiB at 50 kbit/s. */
+/** Enough for a piece of 128 KiB at 50 kbit/s. */
 const TIMEOUT: Milliseconds = 30_000
 
-export interface PeerPlaceComponents {
+export interface PeerTargetComponents {
   readonly mesh: Pick<Mesh, 'self' | 'peers' | 'dial' | 'request'>
   readonly clock: Clock
   readonly timers: Timers
 }
 
-/** 250 GB of them. */
+/** About 250 GB of pieces. */
 const MAX_OBJECTS = 2_000_000
 
-/** The node in the text of a place: its id, or an address that ends with it. Undefined for a folder. */
-export function nodeOfPlace(place: string): NodeId | undefined {
+/**
+ * The node ID in the name of a backup target, which is an ID or a multiaddr that ends with one. Undefined for a
+ * folder.
+ */
+export function nodeOfTarget(place: string): NodeId | undefined {
   return /(?:^|\/p2p\/)(12D3KooW[1-9A-HJ-NP-Za-km-z]{44})$/.exec(place)?.[1] as NodeId | undefined
 }
 
 /**
- * A peer whose person agreed to keep backups of this node.
- * @param place id of the node, or an address that ends with it
- * @param signal ends whatever is asked of it
+ * A backup target on a peer whose user agreed to host this node's backups.
+ * @param place the peer's ID, or a multiaddr that ends with it
+ * @param signal aborts all requests
  */
-export function peerPlace(
-  { mesh, clock, timers }: PeerPlaceComponents,
+export function peerTarget(
+  { mesh, clock, timers }: PeerTargetComponents,
   place: string,
   key: Identity,
   signal?: AbortSignal,
-): Place {
-  const node = nodeOfPlace(place)
-  if (node === undefined) throw placeError(place, 'is neither a node nor its address')
+): BackupTarget {
+  const node = nodeOfTarget(place)
+  if (node === undefined) throw targetError(place, 'is neither a node nor its address')
   const ticket = signTicket(key, mesh.self, node)
-  const ask = async (act: KeepingAct): Promise<Uint8Array> => {
+  const ask = async (act: HostingOperation): Promise<Uint8Array> => {
     try {
-      // Where nobody answers any more, the request looks for the node by its id.
+      // If the address is outdated, the request finds the peer by its ID.
       if (place !== node && !mesh.peers().includes(node)) await mesh.dial(place, signal).catch(() => {})
       const options = { timeout: TIMEOUT, maxResponseBytes: MAX_OBJECT_BYTES, ...(signal && { signal }) }
-      return await mesh.request(node, KEEPING, encode({ ticket, act }), options)
+      return await mesh.request(node, HOSTING_PROTOCOL, encode({ ticket, act }), options)
     } catch (error) {
-      throw placeError(place, refusalText(error, mesh.self), error)
+      throw targetError(place, refusalText(error, mesh.self), error)
     }
   }
   const names = async (first: string): Promise<ReadonlySet<string>> => {
@@ -62,16 +72,16 @@ export function peerPlace(
       const page = decode(await ask({ do: 'list', after }), namesSchema, MAX_OBJECT_BYTES)
       for (const name of page) all.add(name)
       const last = page.at(-1)
-      // One that answers out of order would be asked for ever.
+      // Stop if the page is out of order, or a faulty peer would be queried for ever.
       if (last === undefined || last <= after) return all
-      if (all.size > MAX_OBJECTS) throw placeError(place, 'lists more pieces than it can hold')
+      if (all.size > MAX_OBJECTS) throw targetError(place, 'lists more pieces than it can hold')
       after = last
     }
   }
   return {
     name: place,
     list: () => names(''),
-    generations: () => names(GENERATIONS),
+    generations: () => names(GENERATIONS_CURSOR),
     async get(name) {
       const object = await ask({ do: 'get', name })
       return object.byteLength === 0 ? undefined : object
@@ -79,7 +89,7 @@ export function peerPlace(
     async put(name, bytes) {
       const began = clock.monotonic()
       await ask({ do: 'put', name, bytes })
-      // Half of the line stays free for whoever sits at this machine.
+      // Pause for as long as the upload took, which leaves half of the bandwidth to the user.
       await timers.sleep(clock.monotonic() - began, signal)
     },
     async remove(names) {

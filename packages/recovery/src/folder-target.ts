@@ -1,11 +1,11 @@
 import { mkdir, open, readdir, readFile, rename, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { hindranceText, type NodeId } from '@askee/core'
-import { generationTime, isNote, PIECE_NAME, type Place, placeError } from './place.ts'
+import { type BackupTarget, generationTime, isControlRecord, PIECE_NAME, targetError } from './target.ts'
 
 const PREFIX = 'askee-'
 
-/** Whose backups are in a folder of this name. */
+/** The recovery key ID in the name of a backup folder. */
 export function keyOfFolder(name: string): NodeId {
   return name.slice(PREFIX.length) as NodeId
 }
@@ -15,7 +15,7 @@ export function ownFolderName(owner: string): string {
   return `${PREFIX}${owner}`
 }
 
-export interface FolderPlace extends Place {
+export interface FolderTarget extends BackupTarget {
   /** The length of an object, or 0 if it does not exist. */
   sizeOf(name: string): Promise<number>
   /** The file of an object. */
@@ -23,11 +23,11 @@ export interface FolderPlace extends Place {
 }
 
 /**
- * A folder on another disk. The folder itself must be there: one that is made where a disk should be mounted would fill the disk that
- * is backed up.
- * @param owner of the backups: several share a folder
+ * A backup target in a local folder. Listing fails if the folder is missing, because creating it at the mount point
+ * of an absent disk would fill the disk that is being backed up.
+ * @param owner the recovery key ID; several owners can share a folder
  */
-export function folderPlace(folder: string, owner: string): FolderPlace {
+export function folderTarget(folder: string, owner: string): FolderTarget {
   const own = join(folder, ownFolderName(owner))
   const pathOf = (name: string): string =>
     PIECE_NAME.test(name) ? join(own, name.slice(0, 2), name) : join(own, name)
@@ -35,7 +35,7 @@ export function folderPlace(folder: string, owner: string): FolderPlace {
     try {
       return await work()
     } catch (error) {
-      throw placeError(folder, `cannot be used: ${hindranceText(error)}`, error)
+      throw targetError(folder, `cannot be used: ${hindranceText(error)}`, error)
     }
   }
   const names = async (recursive: boolean): Promise<ReadonlySet<string>> => {
@@ -54,14 +54,15 @@ export function folderPlace(folder: string, owner: string): FolderPlace {
         return new Uint8Array(await readFile(pathOf(name)))
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-        throw placeError(folder, `cannot be read: ${hindranceText(error)}`, error)
+        throw targetError(folder, `cannot be read: ${hindranceText(error)}`, error)
       }
     },
     put: (name, bytes) =>
       within(async () => {
         const path = pathOf(name)
-        // Notes stand beside backups. Where there are none a disk is not mounted, and nobody else would read them.
-        if (!isNote(name)) await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+        // Control records go only beside existing backups. Otherwise the disk is not mounted, and no other machine
+        // would see them.
+        if (!isControlRecord(name)) await mkdir(dirname(path), { recursive: true, mode: 0o700 })
         await write(path, bytes)
       }),
     sizeOf: async (name) => (await stat(pathOf(name)).catch(ignoreMissing))?.size ?? 0,
@@ -73,7 +74,7 @@ export function folderPlace(folder: string, owner: string): FolderPlace {
   }
 }
 
-/** Whole, or not under its name. Waits for the disk without holding up the agent. */
+/** Writes a file atomically, without blocking the event loop. */
 async function write(path: string, bytes: Uint8Array): Promise<void> {
   const temporary = `${path}.tmp`
   const file = await open(temporary, 'w', 0o600)

@@ -7,15 +7,15 @@ import { createIdentity } from '@askee/keys'
 import { fileDiskBytes } from '@askee/store'
 import { afterAll, expect, it } from 'vitest'
 import {
+  type BackupTarget,
   backupSealing,
-  createKeeper,
-  findNewest,
-  type Place,
-  peerPlace,
+  createBackupHost,
+  findNewestBackup,
+  peerTarget,
   readEntry,
   writeGeneration,
 } from '../src/index.ts'
-import { KEEPING_LIMITS } from '../src/protocol.ts'
+import { HOSTING_LIMITS } from '../src/protocol.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-keeper-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -37,7 +37,7 @@ function allocatedBytes(directory: string): number {
   return names.reduce((sum, name) => sum + statSync(join(directory, name)).blocks * 512, 0)
 }
 
-async function write(owner: Mesh, place: Place, bytes: Uint8Array) {
+async function write(owner: Mesh, place: BackupTarget, bytes: Uint8Array) {
   const source = {
     name: 'data',
     async *read() {
@@ -54,36 +54,36 @@ async function write(owner: Mesh, place: Place, bytes: Uint8Array) {
   })
 }
 
-it('REC-1 keeps backups for whom its person named, within the room given, and gives them to who has the key alone', async () => {
+it('REC-1 hosts backups only for allowed nodes within their quota, and serves them only to holders of the recovery key', async () => {
   const [holder, owner, stranger] = [await newNode(), await newNode(), await newNode()]
-  const keeper = createKeeper({ mesh: holder, folder })
-  await keeper.start(new Map())
-  const place = peerPlace({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const host = createBackupHost({ mesh: holder, folder })
+  await host.start(new Map())
+  const place = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
   const bytes = systemRandom.bytes(300_000)
   const refused = (why: string) =>
     expect.objectContaining({ code: 'recovery/place', message: expect.stringContaining(why) })
   await expect(write(owner, place, bytes)).rejects.toEqual(refused(`askee recovery keep-for ${owner.self}`))
-  await keeper.allow(owner.self, 200_000)
+  await host.allow(owner.self, 200_000)
   await expect(write(owner, place, bytes)).rejects.toEqual(refused('no more room'))
-  await keeper.allow(owner.self, 400_000)
+  await host.allow(owner.self, 400_000)
   await write(owner, place, bytes)
-  const held = keeper.list()[0]?.bytes ?? 0
+  const held = host.list()[0]?.bytes ?? 0
   expect(held).toBeGreaterThanOrEqual(allocatedBytes(join(folder, owner.self)))
   expect(held).toBeLessThan(350_000)
   expect(await place.seesOwner()).toBe(false)
 
   expect([...(await place.generations())]).toEqual([expect.stringMatching(/^generation-/)])
 
-  // Its address is another one since.
+  // The host's address has changed.
   const moved = `/ip4/192.0.2.1/tcp/1/p2p/${holder.self}`
   const apart = decorate(owner, { peers: () => [] })
   await expect(apart.dial(moved)).rejects.toMatchObject({ code: 'mesh/unreachable' })
-  const lookedUp = peerPlace({ mesh: apart, clock, timers: systemTimers }, moved, key)
+  const lookedUp = peerTarget({ mesh: apart, clock, timers: systemTimers }, moved, key)
   expect(await lookedUp.generations()).toEqual(await place.generations())
 
-  // Another node with the key reads, and changes nothing; it hears that the owner is there.
-  const visitor = peerPlace({ mesh: stranger, clock, timers: systemTimers }, holder.self, key)
-  const found = await findNewest([visitor], sealing)
+  // Another node with the key can read but not write, and learns that the owner is online.
+  const visitor = peerTarget({ mesh: stranger, clock, timers: systemTimers }, holder.self, key)
+  const found = await findNewestBackup([visitor], sealing)
   const [entry] = found.generation.entries
   expect(Buffer.concat(await Array.fromAsync(readEntry(found, sealing, entry!)))).toEqual(Buffer.from(bytes))
   expect(await visitor.seesOwner()).toBe(true)
@@ -91,27 +91,27 @@ it('REC-1 keeps backups for whom its person named, within the room given, and gi
   await expect(visitor.put(name!, bytes.subarray(0, 9))).rejects.toEqual(refused('keeps nothing'))
   await expect(visitor.remove([name!])).rejects.toEqual(refused('keeps nothing'))
   await expect(
-    peerPlace(
+    peerTarget(
       { mesh: stranger, clock, timers: systemTimers },
       holder.self,
       createIdentity(systemRandom),
     ).list(),
   ).rejects.toEqual(refused('keeps nothing'))
 
-  // It counts the same after a restart, and what is removed.
-  keeper.stop()
-  const again = createKeeper({ mesh: holder, folder })
+  // Usage is the same after a restart, and falls when objects are removed.
+  host.stop()
+  const again = createBackupHost({ mesh: holder, folder })
   await again.start(new Map([[owner.self, 400_000]]))
   expect(again.list()).toEqual([{ node: owner.self, bytes: held, maxBytes: 400_000 }])
   expect(await visitor.list()).toEqual(await place.list())
   await place.remove([...(await place.list())])
   // Only empty directories remain.
   expect(again.list()[0]?.bytes).toBeLessThan(held - 300_000)
-  // But it may leave a note, as a standby does.
+  // The other node may write a control record, as a standby does.
   await visitor.put('word', bytes.subarray(0, 9))
   expect(await place.get('word')).toEqual(bytes.subarray(0, 9))
   expect(await place.list()).toEqual(new Set())
-  // Also where less room was allowed since: the node lives by it.
+  // That works even over quota, because the primary's lease depends on it.
   await again.allow(owner.self, 1)
   await visitor.put('word', bytes.subarray(0, 99))
   await expect(place.put(name!, bytes.subarray(0, 99))).rejects.toEqual(refused('no more room'))
@@ -120,13 +120,13 @@ it('REC-1 keeps backups for whom its person named, within the room given, and gi
   await expect(place.list()).rejects.toEqual(refused('keeps nothing'))
 })
 
-it('REC-1 counts what comes while more room is given, and erases what comes while it is erased', async () => {
+it('REC-1 counts writes during a quota change, and deletes writes that race with an erasure', async () => {
   const [holder, owner] = [await newNode(), await newNode()]
-  const keeper = createKeeper({ mesh: holder, folder })
-  await keeper.start(new Map())
-  await keeper.allow(owner.self, 1e9)
-  const place = peerPlace({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
-  /** So many at a time as it takes. When this resolves one is there, and others are under way. */
+  const host = createBackupHost({ mesh: holder, folder })
+  await host.start(new Map())
+  await host.allow(owner.self, 1e9)
+  const place = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  /** Starts puts at the maximum concurrency, and resolves after the first, while others are in progress. */
   const putMany = async (): Promise<{ readonly all: Promise<unknown> }> => {
     const begun = Promise.withResolvers<void>()
     const putTen = async (): Promise<void> => {
@@ -135,21 +135,21 @@ it('REC-1 counts what comes while more room is given, and erases what comes whil
         begun.resolve()
       }
     }
-    const all = Promise.allSettled(Array.from({ length: KEEPING_LIMITS.concurrency }, putTen))
+    const all = Promise.allSettled(Array.from({ length: HOSTING_LIMITS.concurrency }, putTen))
     await begun.promise
     return { all }
   }
   const first = await putMany()
-  for (let more = 1; more <= 50; more++) await keeper.allow(owner.self, 1e9 + more)
+  for (let more = 1; more <= 50; more++) await host.allow(owner.self, 1e9 + more)
   await first.all
   const entries = readdirSync(join(folder, owner.self), { recursive: true }).length
-  const files = 10 * KEEPING_LIMITS.concurrency
+  const files = 10 * HOSTING_LIMITS.concurrency
   const bytes = files * fileDiskBytes(100_000) + (entries - files) * fileDiskBytes(1)
-  expect(keeper.list()).toEqual([{ node: owner.self, bytes, maxBytes: 1e9 + 50 }])
+  expect(host.list()).toEqual([{ node: owner.self, bytes, maxBytes: 1e9 + 50 }])
   for (let round = 0; round < 10; round++) {
-    await keeper.allow(owner.self, 1e9)
+    await host.allow(owner.self, 1e9)
     const { all } = await putMany()
-    await keeper.allow(owner.self, 0)
+    await host.allow(owner.self, 0)
     await all
     expect(existsSync(join(folder, owner.self))).toBe(false)
   }
@@ -157,13 +157,13 @@ it('REC-1 counts what comes while more room is given, and erases what comes whil
 
 it.each([0, 1])('REC-1 limits hosted objects of %i bytes by the disk space that they use', async (length) => {
   const [holder, owner] = [await newNode(), await newNode()]
-  const keeper = createKeeper({ mesh: holder, folder })
-  await keeper.start(new Map([[owner.self, 100_000]]))
-  const place = peerPlace({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const host = createBackupHost({ mesh: holder, folder })
+  await host.start(new Map([[owner.self, 100_000]]))
+  const place = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
   const fill = async (): Promise<void> => {
     for (let i = 0; i < 100; i++) await place.put(toHex(systemRandom.bytes(32)), new Uint8Array(length))
   }
   await expect(fill()).rejects.toThrow('no more room')
   expect(allocatedBytes(join(folder, owner.self))).toBeLessThanOrEqual(100_000)
-  expect(keeper.list()[0]?.bytes).toBeGreaterThan(85_000)
+  expect(host.list()[0]?.bytes).toBeGreaterThan(85_000)
 })

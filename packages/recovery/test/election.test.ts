@@ -5,12 +5,12 @@ import { systemRandom, systemTimers } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterAll, expect, it } from 'vitest'
 import {
+  acquireLease,
   backupSealing,
-  becomeNode,
   findAppointment,
-  folderPlace,
-  leaveDismissal,
-  leaveWord,
+  folderTarget,
+  writeDismissal,
+  writeLeaseRecord,
 } from '../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-contest-'))
@@ -18,14 +18,14 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const key = createIdentity(systemRandom)
 const sealing = backupSealing(key, systemRandom)
-const place = folderPlace(folder, key.id)
+const place = folderTarget(folder, key.id)
 mkdirSync(join(folder, `askee-${key.id}`))
 const appointment = { id: 'first', at: 1, lease: 60_000, places: [folder] }
 const lost = { id: 'lost', since: 1 }
 const standby = { id: 'standby', since: 2 }
 
 const returnOfTheLost = () =>
-  becomeNode(
+  acquireLease(
     {
       appointment,
       places: [place],
@@ -37,20 +37,20 @@ const returnOfTheLost = () =>
     lost,
   )
 
-it('REC-1 keeps a machine from being the node again when the one that took over ended or renewed the appointment', async () => {
-  await leaveWord(place, sealing, { appointment, at: 0, machine: lost, isNode: true })
-  await leaveDismissal(place, sealing, 'first')
+it('REC-1 stops a former primary from resuming after its successor ended or renewed the appointment', async () => {
+  await writeLeaseRecord(place, sealing, { appointment, at: 0, machine: lost, isNode: true })
+  await writeDismissal(place, sealing, 'first')
   await expect(returnOfTheLost()).rejects.toMatchObject({ code: 'recovery/dismissed' })
 
-  await leaveWord(place, sealing, { appointment, at: 0, machine: standby, isNode: true })
+  await writeLeaseRecord(place, sealing, { appointment, at: 0, machine: standby, isNode: true })
   await expect(returnOfTheLost()).rejects.toMatchObject({ code: 'recovery/elsewhere' })
 
   const second = { ...appointment, id: 'second' }
-  await leaveWord(place, sealing, { appointment: second, at: 0, machine: standby, isNode: true })
-  await leaveDismissal(place, sealing, 'none')
+  await writeLeaseRecord(place, sealing, { appointment: second, at: 0, machine: standby, isNode: true })
+  await writeDismissal(place, sealing, 'none')
   await expect(returnOfTheLost()).rejects.toMatchObject({ code: 'recovery/elsewhere' })
-  // Its own standby asks for its turn.
-  await leaveWord(place, sealing, {
+  // The successor's own standby claims the lease.
+  await writeLeaseRecord(place, sealing, {
     appointment: second,
     at: 0,
     machine: { id: 'third', since: 3 },
@@ -59,29 +59,34 @@ it('REC-1 keeps a machine from being the node again when the one that took over 
   await expect(returnOfTheLost()).rejects.toMatchObject({ code: 'recovery/replaced' })
 })
 
-it('REC-1 has a standby follow the newest appointment when a place was away and knows an older one', async () => {
+it('REC-1 uses the newest appointment when one target still holds an older one', async () => {
   const places = ['a', 'b', 'away'].map((name) => {
     mkdirSync(join(folder, name, `askee-${key.id}`), { recursive: true })
-    return folderPlace(join(folder, name), key.id)
+    return folderTarget(join(folder, name), key.id)
   })
   const names = places.map(({ name }) => name)
   const [old, dismissed, newest] = [1, 2, 3].map((at) => ({ id: `${at}`, at, lease: 60_000, places: names }))
   const appoint = async (appointment: typeof old, ...at: number[]) => {
     for (const i of at) {
-      await leaveWord(places[i]!, sealing, { appointment: appointment!, at: i, machine: lost, isNode: true })
+      await writeLeaseRecord(places[i]!, sealing, {
+        appointment: appointment!,
+        at: i,
+        machine: lost,
+        isNode: true,
+      })
     }
   }
   await appoint(old, 0, 1, 2)
   await appoint(dismissed, 0, 1)
-  await leaveDismissal(places[0]!, sealing, '1')
+  await writeDismissal(places[0]!, sealing, '1')
   await appoint(newest, 0, 1)
-  await leaveDismissal(places[0]!, sealing, '2')
-  // Whichever is looked at last.
+  await writeDismissal(places[0]!, sealing, '2')
+  // The order of the targets does not matter.
   expect(await findAppointment(places, sealing)).toEqual(newest)
   expect(await findAppointment(places.toReversed(), sealing)).toEqual(newest)
 
-  // What one place knows to be over is over at the others.
+  // A dismissal on one target applies to all.
   await appoint(newest, 2)
-  await leaveDismissal(places[1]!, sealing, '3')
+  await writeDismissal(places[1]!, sealing, '3')
   expect(await findAppointment(places, sealing)).toBeUndefined()
 })

@@ -1,0 +1,9 @@
+/** @deprecated Use {@link InvitationsState}. */
+
+/** @deprecated Use {@link unicodeDomain}. */
+export { unicodeDomain as ownLetters } from './domains/name.ts'
+export type { InvitationsState as RememberedInvitations } from './invitations.ts'
+/** @deprecated Use {@link invitationsStateSchema}. */
+export { invitationsStateSchema as rememberedSchema } from './invitations.ts'
+/** @deprecated Use {@link isPeerAddress}. */
+export { isPeerAddress as isPeer } from './link.ts'

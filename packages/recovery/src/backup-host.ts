@@ -1,0 +1,190 @@
+import { mkdir, readdir, rm, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { AskeeError, decode, encode, type Mesh, type MeshRequest, type NodeId } from '@askee/core'
+import { signerOf } from '@askee/keys'
+import { fileDiskBytes, measureAllocationUnit } from '@askee/store'
+import { folderTarget, keyOfFolder } from './folder-target.ts'
+import {
+  GENERATIONS_CURSOR,
+  HOSTING_LIMITS,
+  HOSTING_PROTOCOL,
+  type HostingOperation,
+  isTicket,
+  MAX_NAMES,
+  requestSchema,
+} from './protocol.ts'
+import { isControlRecord } from './target.ts'
+
+export type BackupHostErrorCode = 'recovery/not-kept' | 'recovery/full'
+
+/** Disk usage and quota of the backups hosted for one node. */
+export interface HostedUsage {
+  readonly node: NodeId
+  readonly bytes: number
+  readonly maxBytes: number
+}
+
+export interface BackupHostComponents {
+  readonly mesh: Pick<Mesh, 'self' | 'handle' | 'peers'>
+  /** Nothing else may write to this folder. */
+  readonly folder: string
+}
+
+/**
+ * Hosts encrypted backups for the nodes that the user allowed, each within its quota. Any peer with a node's
+ * recovery key may list and read them, which is how a restore works. Only the node itself may write backups; a
+ * standby may write control records.
+ */
+export interface BackupHost {
+  /**
+   * Starts serving.
+   * @param allowed the quota in bytes for each node
+   */
+  start(allowed: ReadonlyMap<NodeId, number>): Promise<void>
+  /** Sets the quota of a node. A quota of 0 deletes its backups. */
+  allow(node: NodeId, maxBytes: number): Promise<void>
+  list(): readonly HostedUsage[]
+  stop(): void
+}
+
+const SMALL_RECORD_BYTES = 4096
+
+interface Quota {
+  maxBytes: number
+  bytes: number
+  /** IDs of the recovery keys that the node has used. */
+  readonly keys: Set<NodeId>
+  /** The node's folder and the subdirectories that `bytes` includes. */
+  readonly directories: Set<string>
+  readonly allocationUnit: number
+}
+
+export function createBackupHost({ mesh, folder }: BackupHostComponents): BackupHost {
+  const quotas = new Map<NodeId, Quota>()
+  let end = (): void => {}
+  const folderOf = (node: NodeId): string => join(folder, node)
+  /** Retries, because a write may be in progress. */
+  const erase = (node: NodeId): Promise<void> =>
+    rm(folderOf(node), { recursive: true, force: true, maxRetries: 10 })
+
+  /** The node whose backups a request refers to. */
+  const ownerOf = (key: NodeId, from: NodeId): NodeId | undefined =>
+    quotas.has(from) ? from : [...quotas].find(([, { keys }]) => keys.has(key))?.[0]
+
+  const answer = async ({ from, body }: MeshRequest): Promise<Uint8Array> => {
+    const { ticket, act } = decode(body, requestSchema, HOSTING_LIMITS.maxRequestBytes)
+    const key = signerOf(ticket)
+    // Unknown peers are rejected before the signature is verified.
+    const owner = ownerOf(key, from)
+    const quota = owner === undefined ? undefined : quotas.get(owner)
+    if (owner === undefined || quota === undefined || !isTicket(ticket, from, mesh.self)) throw notHosted()
+    if (act.do === 'sees-owner') {
+      return Uint8Array.from(owner !== from && mesh.peers().includes(owner) ? [1] : [])
+    }
+    const isWriting = act.do === 'remove' || (act.do === 'put' && !isControlRecord(act.name))
+    if (isWriting && owner !== from) throw notHosted()
+    if (act.do === 'put') quota.keys.add(key)
+    const answered = await execute(act, folderTarget(folderOf(owner), key), quota)
+    if (act.do !== 'put' || quotas.has(owner)) return answered
+    // The user withdrew the quota during the write.
+    await erase(owner)
+    throw notHosted()
+  }
+
+  return {
+    async start(allowed) {
+      for (const [node, maxBytes] of allowed) {
+        await mkdir(folderOf(node), { recursive: true, mode: 0o700 })
+        quotas.set(node, { maxBytes, ...(await contentsOf(folderOf(node))) })
+      }
+      end = mesh.handle(HOSTING_PROTOCOL, HOSTING_LIMITS, answer)
+    },
+    async allow(node, maxBytes) {
+      if (maxBytes === 0) {
+        quotas.delete(node)
+        await erase(node)
+        return
+      }
+      await mkdir(folderOf(node), { recursive: true, mode: 0o700 })
+      const contents = quotas.get(node) ?? (await contentsOf(folderOf(node)))
+      // An existing object is kept, because writes in progress update it.
+      quotas.set(node, Object.assign(quotas.get(node) ?? contents, { maxBytes }))
+    },
+    list: () => [...quotas].map(([node, { bytes, maxBytes }]) => ({ node, bytes, maxBytes })),
+    stop: () => end(),
+  }
+}
+
+async function execute(
+  act: Exclude<HostingOperation, { do: 'sees-owner' }>,
+  place: ReturnType<typeof folderTarget>,
+  quota: Quota,
+): Promise<Uint8Array> {
+  const nothing = new Uint8Array(0)
+  switch (act.do) {
+    case 'list': {
+      const all = await (act.after < GENERATIONS_CURSOR ? place.list() : place.generations())
+      const names = [...all].filter((name) => name > act.after)
+      return encode(names.sort().slice(0, MAX_NAMES))
+    }
+    case 'get':
+      return (await place.get(act.name)) ?? nothing
+    case 'put': {
+      const path = place.pathOf(act.name)
+      const replaced = await diskBytesOf(path, quota.allocationUnit)
+      // A control record never creates a directory.
+      const directories = isControlRecord(act.name) ? [] : missingDirectories(path, quota.directories)
+      const directoryBytes = directories.length * fileDiskBytes(1, quota.allocationUnit)
+      const more = fileDiskBytes(act.bytes.byteLength, quota.allocationUnit) - replaced
+      // Small control records are exempt from the quota: a full host must not stop the primary or block a failover.
+      const isSmallRecord = isControlRecord(act.name) && act.bytes.byteLength <= SMALL_RECORD_BYTES
+      if (!isSmallRecord && quota.bytes + more + directoryBytes > quota.maxBytes) {
+        throw new AskeeError('recovery/full', `expected at most ${quota.maxBytes} bytes in all`)
+      }
+      // Reserve the space before writing, because puts run concurrently.
+      quota.bytes += more + directoryBytes
+      for (const directory of directories) quota.directories.add(directory)
+      await place.put(act.name, act.bytes).catch((error: unknown) => {
+        quota.bytes -= more
+        throw error
+      })
+      return nothing
+    }
+    case 'remove':
+      for (const name of act.names) {
+        const bytes = await diskBytesOf(place.pathOf(name), quota.allocationUnit)
+        await place.remove([name])
+        quota.bytes -= bytes
+      }
+      return nothing
+  }
+}
+
+/** Measures what a node already stores in its folder. */
+async function contentsOf(folder: string): Promise<Omit<Quota, 'maxBytes'>> {
+  const allocationUnit = await measureAllocationUnit(folder)
+  const directories = new Set([folder])
+  let bytes = 0
+  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+    const path = join(entry.parentPath, entry.name)
+    if (entry.isDirectory()) directories.add(path)
+    bytes += entry.isDirectory() ? fileDiskBytes(1, allocationUnit) : await diskBytesOf(path, allocationUnit)
+  }
+  return { bytes, keys: new Set((await readdir(folder)).map(keyOfFolder)), directories, allocationUnit }
+}
+
+/** The disk space of a file, or 0 if it does not exist. */
+async function diskBytesOf(path: string, allocationUnit: number): Promise<number> {
+  const found = await stat(path).catch(() => undefined)
+  return found === undefined ? 0 : fileDiskBytes(found.size, allocationUnit)
+}
+
+/** The directories above `path` that writing it would create. One of its ancestors must be in `existing`. */
+function missingDirectories(path: string, existing: ReadonlySet<string>): string[] {
+  const parent = dirname(path)
+  return existing.has(parent) ? [] : [parent, ...missingDirectories(parent, existing)]
+}
+
+function notHosted(): AskeeError {
+  return new AskeeError('recovery/not-kept', 'no backups of this node are kept here')
+}

@@ -1,0 +1,168 @@
+import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
+import {
+  type Appointment,
+  type LeaseRecord,
+  readLeaseRecord,
+  type StoredLeaseRecord,
+  writeLeaseRecord,
+} from './control-records.ts'
+import type { Machine } from './generation.ts'
+import {
+  isMajority,
+  type LeaseTerms,
+  nextElectionStep,
+  type Observation,
+  type Observations,
+} from './lease.ts'
+import type { BackupSealing } from './sealing.ts'
+import type { BackupTarget } from './target.ts'
+
+export interface ElectionInit {
+  readonly appointment: Appointment
+  /** The appointment's backup targets, in its order. */
+  readonly places: readonly BackupTarget[]
+  readonly sealing: BackupSealing
+  /** A monotonic clock that keeps running while the machine is suspended. */
+  readonly awake: () => Milliseconds
+  readonly timers: Timers
+  readonly signal: AbortSignal
+}
+
+/**
+ * Reads the current standby appointment from the backup targets. In the result, the given targets have their names
+ * on this machine; the others keep the names that the primary gave them.
+ * @returns undefined if no standby was appointed, or it was dismissed
+ * @throws AskeeError `recovery/place` if no target is reachable
+ */
+export async function findAppointment(
+  places: readonly BackupTarget[],
+  sealing: BackupSealing,
+): Promise<Appointment | undefined> {
+  const found: { readonly word: LeaseRecord; readonly name: string }[] = []
+  const dismissed = new Set<string | undefined>()
+  const problems: unknown[] = []
+  for (const place of places) {
+    try {
+      const one = await readLeaseRecord(place, sealing)
+      dismissed.add(one?.dismissed)
+      if (one?.word !== undefined) found.push({ word: one.word, name: place.name })
+    } catch (error) {
+      problems.push(error)
+    }
+  }
+  if (places.length > 0 && problems.length === places.length) throw problems[0]
+  // A target that was offline for a while may hold only an older appointment.
+  const [newest] = found
+    .map(({ word }) => word.appointment)
+    .filter(({ id }) => !dismissed.has(id))
+    .toSorted((a, b) => b.at - a.at)
+  if (newest === undefined) return undefined
+  const names = [...newest.places]
+  for (const { word, name } of found) if (word.appointment.id === newest.id) names[word.at] = name
+  return { ...newest, places: names }
+}
+
+/** Resolves when the primary has not renewed its lease record on a majority of the targets for longer than the lease. */
+export async function awaitLeaseExpiry(init: ElectionInit): Promise<void> {
+  await contend(init, undefined)
+}
+
+/**
+ * Resolves when this machine has become the primary.
+ * @returns the time at which its lease expires unless it is renewed
+ * @throws AskeeError `recovery/elsewhere` with `since` if another machine is primary, `recovery/dismissed` if the
+ * appointment was ended, `recovery/replaced` if there is a newer one
+ */
+export async function acquireLease(init: ElectionInit, machine: Machine): Promise<Milliseconds> {
+  return contend(init, machine)
+}
+
+async function contend(init: ElectionInit, machine: Machine | undefined): Promise<Milliseconds> {
+  const { appointment, places, sealing, awake, timers, signal } = init
+  const terms: LeaseTerms = { lease: appointment.lease, places: places.length }
+  /** Timeout for the response of a target. */
+  const responseTimeout = appointment.lease / 4
+  const ask = async <T>(work: (place: BackupTarget, at: number) => Promise<T>): Promise<Map<number, T>> => {
+    const answers = new Map<number, T>()
+    const asked = places.map(async (place, at) => {
+      answers.set(at, await work(place, at))
+    })
+    await settled(asked, timers, responseTimeout)
+    // Copy the map, so that late responses are ignored.
+    return new Map(answers)
+  }
+  let observations: Observations = new Map()
+  let own: ReadonlyMap<number, string> = new Map()
+  for (;;) {
+    signal.throwIfAborted()
+    const began = awake()
+    const records = await ask(async (place) => ({
+      found: await readLeaseRecord(place, sealing),
+      since: awake(),
+    }))
+    const found = new Map<number, Observation>()
+    let dismissed = 0
+    let replaced = 0
+    for (const [at, { found: one, since }] of records) {
+      // A target without a record may be an unmounted disk, so it is no evidence about the primary.
+      if (one === undefined) continue
+      // Check this first, because a machine that took over may have ended the appointment since.
+      if (machine !== undefined) assertNoOther(one, machine, observations.get(at))
+      if (one.dismissed === appointment.id) dismissed++
+      else if (isOfAnother(one, appointment, machine)) replaced++
+      else found.set(at, { mark: one.mark, since })
+    }
+    if (isMajority(dismissed, terms)) throw new AskeeError('recovery/dismissed', 'the standby was dismissed')
+    if (isMajority(dismissed + replaced, terms)) {
+      throw new AskeeError(
+        'recovery/replaced',
+        'a new standby has been appointed since, maybe by another machine',
+      )
+    }
+    const decision = nextElectionStep(terms, observations, { began, found }, own)
+    observations = decision.observations
+    if (decision.step === 'live') return began + appointment.lease
+    if (machine === undefined && decision.step !== 'wait') return began
+    if (decision.step === 'ask' && machine !== undefined) {
+      own = await ask((place, at) =>
+        writeLeaseRecord(place, sealing, { appointment, at, machine, isNode: false }),
+      )
+      // Poll again at once, so that this machine's timer for the record starts before that of any other observer.
+      continue
+    }
+    await timers.sleep(appointment.lease / 20, signal)
+  }
+}
+
+/** Whether another machine wrote the record under another appointment. This machine's own older records stay valid. */
+function isOfAnother(
+  { word }: StoredLeaseRecord,
+  { id }: Appointment,
+  machine: Machine | undefined,
+): boolean {
+  return word !== undefined && word.appointment.id !== id && word.machine.id !== machine?.id
+}
+
+/** Throws if another machine is primary: it was created later than this one, or it keeps renewing its record. */
+function assertNoOther(
+  { word, mark }: StoredLeaseRecord,
+  machine: Machine,
+  before: Observation | undefined,
+): void {
+  if (word === undefined || !word.isNode || word.machine.id === machine.id) return
+  const goesOn = before !== undefined && before.mark !== mark
+  const { since } = word.machine
+  if (since <= machine.since && !goesOn) return
+  throw new AskeeError('recovery/elsewhere', 'this node now runs on another machine', { since })
+}
+
+/** Resolves when all promises have settled, or after `span`. */
+async function settled(work: readonly Promise<unknown>[], timers: Timers, span: Milliseconds): Promise<void> {
+  await new Promise<void>((resolve) => {
+    const cancel = timers.after(span, resolve)
+    void Promise.allSettled(work).then(() => {
+      cancel()
+      resolve()
+    })
+  })
+}

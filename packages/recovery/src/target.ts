@@ -1,0 +1,49 @@
+import { AskeeError } from '@askee/core'
+
+/** Storage for backups: named, encrypted objects that the storage itself cannot read. */
+export interface BackupTarget {
+  /** The display name: a folder path, or the ID or address of a node. */
+  readonly name: string
+  /**
+   * Lists all pieces and generations.
+   * @throws AskeeError `recovery/place` if the target is unreachable
+   */
+  list(): Promise<ReadonlySet<string>>
+  /** Lists only the generations, which is fast for a backup of any size. */
+  generations(): Promise<ReadonlySet<string>>
+  /** Returns undefined if the object does not exist. */
+  get(name: string): Promise<Uint8Array | undefined>
+  /** Stores an object durably, replacing any of the same name. */
+  put(name: string, bytes: Uint8Array): Promise<void>
+  remove(names: readonly string[]): Promise<void>
+  /** Whether the target is connected to the backed-up node running on another machine. */
+  seesOwner(): Promise<boolean>
+}
+
+/**
+ * A piece is named by a keyed hash of its content. A generation is named by its creation time, so that the names
+ * sort.
+ */
+export const PIECE_NAME = /^[0-9a-f]{64}$/
+const GENERATION_NAME = /^generation-(\d{15})$/
+
+/** Names of the control records for failover (`control-records.ts`). They belong to no backup and are never listed. */
+export const CONTROL_RECORDS = { word: 'word', dismissal: 'dismissal', presence: 'presence' } as const
+
+export function isControlRecord(name: string): boolean {
+  return Object.values<string>(CONTROL_RECORDS).includes(name)
+}
+
+export function generationName(at: number): string {
+  return `generation-${String(at).padStart(15, '0')}`
+}
+
+/** The creation time in a generation's name, or undefined for any other name. */
+export function generationTime(name: string): number | undefined {
+  const digits = GENERATION_NAME.exec(name)?.[1]
+  return digits === undefined ? undefined : Number(digits)
+}
+
+export function targetError(place: string, why: string, cause?: unknown): AskeeError {
+  return new AskeeError('recovery/place', `${place} ${why}`, { place }, { cause })
+}
