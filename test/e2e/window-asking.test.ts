@@ -127,4 +127,44 @@ describe.skipIf(!isChromiumHere)('the window of who asks (needs Chromium at /usr
     await picture(other, 'impact-worked')
     expect(complaints).toEqual([])
   })
+
+  it('DSH-1 shows failed tasks with their cause and the option that helps', async () => {
+    const [{ id } = { id: '' }] = await requester.client.campaigns()
+    const campaign = await requester.client.campaign(id)
+    const failed = (index: number, state: string, cause: string, code: string, cpuTimeMs?: number) => ({
+      ...campaign.tasks[0],
+      ...{ index, state, result: null, failure: { cause, code, message: code, cpuTimeMs, volunteers: 2 } },
+    })
+    const tasks = [
+      campaign.tasks[0],
+      failed(1, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
+      failed(2, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
+      failed(3, 'running', 'volunteer-memory', 'fault/memory'),
+    ]
+    const volunteers = { ...campaign.volunteers, ready: 0, gone: 1, paused: 1 }
+    const page = await windowOf(requester, browser, 'campaigns')
+    await page.route(`**/v1/campaigns/${id}`, (route) =>
+      route.fulfill({ json: { ...campaign, state: 'running', tasks, volunteers } }),
+    )
+    await page.evaluate(`location.hash = 'campaign/${id}'`)
+    await page.waitForSelector('text=Failed tasks')
+    expect(await page.locator('.failures li').allTextContents()).toEqual([
+      expect.stringMatching(/^Out of time.*--time 4h.*Tasks 2, 3\./),
+      expect.stringMatching(/^Volunteers allow too little memory.*Task 4\. Waiting for another attempt/),
+    ])
+    expect(await page.textContent('main')).toContain('Your volunteers are paused')
+    expect(await hindrances(page)).toEqual([])
+    await picture(page, 'campaign-failed')
+  })
+
+  it('DIS-4 opens a pasted link that a mail program folded and quoted', async () => {
+    const { link } = await requester.client.createInvitation({ purpose: PURPOSE, kinds: ['ml-training'] })
+    const page = await windowOf(volunteer, browser, 'join')
+    await page.fill('#link', `Ada wrote:\n${`<${link}>`.replace(/.{1,72}/g, '> $&\n')}>\n> Thanks`)
+    await picture(page, 'join-quoted')
+    await page.press('#link', 'Enter')
+    await page.waitForSelector('text=Nothing runs unless you agree.')
+    expect(await page.locator('.limits select').count()).toBe(7)
+    expect(await page.textContent('main')).not.toContain('Reputation')
+  })
 })

@@ -89,12 +89,12 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
 
     await page.selectOption('#limit-cpuPercentMax', { index: 1 })
     await page.click('text=Full terms')
-    await page.waitForSelector('pre:has-text("up to 10 %")')
+    await page.waitForSelector('pre:has-text("up to 25 %")')
     const terms = await page.textContent('pre')
     await page.click('button:text-is("Agree")')
     await page.waitForSelector('h1:has-text("waits for work")')
     const [consent] = await volunteer.client.consents()
-    expect(consent).toMatchObject({ live: true, purpose: PURPOSE, limits: { cpuPercentMax: 10 } })
+    expect(consent).toMatchObject({ live: true, purpose: PURPOSE, limits: { cpuPercentMax: 25 } })
     const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(terms ?? ''))
     expect(consent?.textDigest).toBe(Buffer.from(digest).toString('hex'))
 
@@ -186,14 +186,14 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
   it('CON-6 shows what is new against a consent that stands, and grants nothing of it by itself', async () => {
     const ask = { purpose: PURPOSE, kinds: ['scientific-compute' as const] }
     const first = await agreeTo(ask)
-    const wider = await requester.client.createInvitation({ ...ask, ramMbMax: 1024 })
+    const wider = await requester.client.createInvitation({ ...ask, ramMbMax: 4096 })
     const page = await windowOf(volunteer, browser, `join/${encodeURIComponent(wider.link)}`)
     const row = await page.waitForSelector('tr:has-text("They may do more")')
-    expect(await row.textContent()).toMatch(/Memory.*256 MB.*1 GB/)
+    expect(await row.textContent()).toMatch(/Memory.*2 GB.*4 GB/)
     await page.waitForSelector('text=Your earlier consent also stays in force until you end it.')
     expect(await hindrances(page)).toEqual([])
     await picture(page, 'changes')
-    expect((await volunteer.client.consent(first)).limits.ramMbMax).toBe(256)
+    expect((await volunteer.client.consent(first)).limits.ramMbMax).toBe(2048)
     // On a phone too, where the purposes are sentences.
     const other = await requester.client.createInvitation({
       purpose: 'Count the whales that sing in forty years of recordings.',
@@ -246,7 +246,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     })()`)
     await page.waitForSelector('h1:has-text("Your computer waits")')
     const live = (await volunteer.client.consents()).filter((consent) => consent.live)
-    expect(live).toMatchObject([{ limits: { cpuPercentMax: 10 } }])
+    expect(live).toMatchObject([{ limits: { cpuPercentMax: 25 } }])
     await volunteer.client.revokeAll('a test')
   })
 

@@ -13,4 +13,13 @@ describe('what a grant says of limits that let nothing through', () => {
       expect.stringMatching(/^No network traffic is allowed.*--bandwidth-mbps/),
     ])
   })
+
+  it.each([
+    [{ ramMbMax: 2 }, /2 GiB is 2048/],
+    [{ maxDurationHours: 0.0001 }, /less than a second/],
+    [{ minReputation: 0.5 }, /until then nothing runs/],
+    [{ data: ['task' as const] }, /learns this computer's engine/],
+  ])('CON-3 warns about %j', (terms, warning) => {
+    expect(tightLimits(terms)).toEqual([expect.stringMatching(warning)])
+  })
 })

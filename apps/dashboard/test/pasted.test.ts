@@ -1,11 +1,20 @@
+import { MAX_LINK_LENGTH } from '@askee/client'
 import { expect, it } from 'vitest'
-import { pasted } from '../src/invitation/pasted.ts'
+import { aroundLink, pasted } from '../src/invitation/pasted.ts'
 
-it('DIS-4 finds the link or the domain in what a person pasted', () => {
-  const link = 'askee://join/1/a.b.c?peer=/ip4/192.0.2.1/tcp/1/p2p/x'
-  for (const around of [link, ` ${link}\n`, `Here it is:\n<${link}>\nAda`, `askee join "${link}"`]) {
-    expect(pasted(around)).toBe(link)
-  }
+const QUOTED = 'Ada wrote:\n> <askee://join/1/a.b\n> .c?peer=/ip4/192.0.2.1/tcp/1/p2p/x>\n> Thanks'
+
+it('DIS-4 passes pasted text on whole, with its line breaks and quote marks', () => {
+  for (const text of [QUOTED, 'example.edu', 'https://example.edu/join', ''])
+    expect(aroundLink(pasted(text))).toBe(text)
+})
+
+it('DIS-4 cuts a long message to the part around its link', () => {
+  const text = aroundLink(`${'before\n'.repeat(5000)}${QUOTED}${'\nafter'.repeat(5000)}`)
+  expect(text).toContain(QUOTED)
+  expect(text.length).toBeLessThanOrEqual(MAX_LINK_LENGTH)
+})
+
+it('DIS-4 takes the domain of a pasted web address', () => {
   expect(pasted('https://example.edu/')).toBe('example.edu')
-  for (const other of ['example.edu', 'https://example.edu/join', '']) expect(pasted(other)).toBe(other)
 })

@@ -16,7 +16,7 @@ import { z } from 'zod'
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/)
 const renewals = z.number().int().min(0).max(MAX_RENEWALS)
-const lifetimeMs = z.number().int().positive()
+const lifetimeMs = z.number().int().min(1000)
 const reason = z.string().min(1).max(200)
 
 /** What a volunteer would allow a requester, in its own words; the agent makes the text of it. */
@@ -43,7 +43,7 @@ export const manifestRequestSchema = termsSchema.omit({ requester: true }).exten
   name: z.string().min(1).max(100).optional(),
   domain: z.string().max(253).optional(),
   /** How long it stands. */
-  validForMs: z.number().int().positive(),
+  validForMs: z.number().int().min(1000),
 })
 export type ManifestRequest = z.input<typeof manifestRequestSchema>
 

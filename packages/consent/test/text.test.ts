@@ -12,9 +12,11 @@ const manifest = { requester: requester.id, author: requester.id, name: 'Lab', d
 const RELEASED = '61875117db4e83ba0a0864cdf925ecb039a3a0a5f290e0ee755dc4acf5faac9b'
 /** SHA-256 of the same as it was before others were told how reliable a node is. */
 const BEFORE_REPORTS = 'b910b728bd2d7b8a096460173a7dea907dd4ca7141da3a66d22b6ddf8ad0b514'
-/** SHA-256 of the same in the wording before today's. */
+/** SHA-256 of the same in the first wording, with that line. */
 const BEFORE_REWORDING = '5defad9912487616467bf5e1cca039d0cdec527a05d58a6ad5ba29f7b8cf2b07'
-/** SHA-256 of `variants` in that wording, one after the other. */
+/** SHA-256 of the same before the text mentioned processor time and saved tasks. */
+const BEFORE_CHECKPOINTS = '0d1a3c723b3023b610a38e66356a2f415a4958e3342d59ced2a1d3825dd00878'
+/** SHA-256 of `variants` in the first wording, one after the other. */
 const VARIANTS_BEFORE_REWORDING = '6db78e3d366f19c666d6a1fafe40233b0b99fea1f1f72df759039cabb3301680'
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN' as NodeId
 const textOf = (terms: ConsentTerms): string =>
@@ -99,13 +101,15 @@ describe('the text that a person reads', () => {
       /^Data: +non-personal programs, inputs and results; facts about this computer/m,
       /^Until when: +1 h 30 min 5 s from the grant; you can renew it once, for 1 h 30 min 5 s at most$/m,
       /^Work from: +this requester only, whatever its reputation$/m,
-      /^Each task: +at most 1 h and 64 MiB of memory$/m,
+      /^Each task: +at most 1 h of processor time and 64 MiB of memory$/m,
+      /^ +\(the engine that compiles and runs it takes extra memory/m,
+      /^ +\(it is saved on disk, and resumes/m,
       /^Processor: +up to 50 %/m,
       /^Storage: +up to 1 GB on disk .*more is refused$/m,
       /^ +\(logs are not counted; the agent also has its own limit for all consents together\)$/m,
       /^Network: +up to 10 Mbit\/s to and from that node together, .*more waits$/m,
       /^ +\(the upkeep of the mesh is not counted: connections, keys, news and records of others\)$/m,
-      /^What leaves: +results of the tasks/m,
+      /^What leaves: +results and saved states of the tasks/m,
       /^Others learn: +the IP address of this machine/m,
       /^Ending it: +at any time/m,
     ]) {
@@ -147,12 +151,18 @@ describe('the text that a person reads', () => {
     expect(empty).toBe('')
   })
 
-  it('CON-2 takes the hash that version 0.1 gave for the same terms', () => {
+  it('CON-2 accepts the hash of every earlier wording of the same terms', () => {
     const asker = { requester: ID, author: ID, name: 'Lab "verified"', domain: 'lab.example' }
     const text = consentText(asker, TERMS, 'contained', 'held', 'unconfirmed')
-    const hashes = [textDigest(text), BEFORE_REWORDING, BEFORE_REPORTS, RELEASED]
+    const hashes = [textDigest(text), BEFORE_CHECKPOINTS, BEFORE_REWORDING, BEFORE_REPORTS, RELEASED]
     const agreed = hashes.map((hash) => agreedDigest(text, hash))
-    expect(agreed).toEqual([textDigest(text), textDigest(text), BEFORE_REPORTS, BEFORE_REPORTS])
+    expect(agreed).toEqual([
+      textDigest(text),
+      textDigest(text),
+      textDigest(text),
+      BEFORE_REPORTS,
+      BEFORE_REPORTS,
+    ])
     const wider = consentText(asker, { ...TERMS, maxRenewals: 9 }, 'contained', 'held', 'unconfirmed')
     expect(hashes.filter((hash) => agreedDigest(wider, hash) !== undefined)).toEqual([])
   })

@@ -1,7 +1,5 @@
 import { availableParallelism } from 'node:os'
 import type { StateView } from '@askee/client'
-import type { Worker } from '@askee/compute'
-import type { ConsentEntry } from '@askee/consent'
 import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
 import {
   backOff,
@@ -20,6 +18,7 @@ import type { AuditWatch } from '../audit-watch.ts'
 import { rememberedFile } from '../remembered.ts'
 import { memoryHere, slotsFor } from '../slots.ts'
 import type { AgentBase } from './base.ts'
+import { consentReports, explanation, type Requesters, workReport } from './idle-reasons.ts'
 import type { AgentRecords } from './records.ts'
 import { createRuling, type Ruling } from './ruling.ts'
 import type { AgentWork } from './work.ts'
@@ -28,7 +27,7 @@ import type { AgentWork } from './work.ts'
 const LOOK_PERIOD_MS = 1000
 const DRAIN_LOOK_MS = 250
 const MIB = 1_048_576
-/** A restart waits so long for tasks that run. What takes longer goes on later from its last step, or on other nodes. */
+/** A restart waits so long for tasks that run. Longer ones resume from their checkpoints. */
 const DRAIN_MS = 600_000
 /** And so long for results that are still to be shown: they are lost with the process. */
 const SHOW_MS = 30_000
@@ -64,7 +63,7 @@ export interface GoverningParts {
 export function createGoverning(
   base: AgentBase,
   { consents }: Pick<AgentRecords, 'consents'>,
-  { worker, freezer }: Pick<AgentWork, 'worker' | 'freezer'>,
+  { worker, freezer, requesterReputation }: Pick<AgentWork, 'worker' | 'freezer' | 'requesterReputation'>,
   { mesh, watch, mode }: GoverningParts,
 ): Governing {
   const { clock, timers, init } = base
@@ -107,7 +106,7 @@ export function createGoverning(
     }
   }
   const safetyReports = (): readonly Report[] => [
-    ...(watch.standing.alarms().length > 0 ? [report('safety/log-held')] : []),
+    ...(watch.standing.alarms().length > 0 ? [explanation('safety/log-held')] : []),
     ...tooHot,
     ...felt,
   ]
@@ -147,13 +146,19 @@ export function createGoverning(
       .status()
       .leases.filter((lease) => lease.state === 'running' || lease.state === 'fetching')
     const entries = consents.list()
-    governor.report('consent', consentReports(entries))
+    governor.report('consent', consentReports(entries, clock.now()))
     governor.report('stop', [
-      ...(mode() === 'paranoid' ? [report('stop/paranoid')] : []),
-      ...(isDraining ? [{ ...report('stop/restart'), action: 'finish' as const }] : []),
+      ...(mode() === 'paranoid' ? [explanation('stop/paranoid')] : []),
+      ...(isDraining ? [{ ...explanation('stop/restart'), action: 'finish' as const }] : []),
     ])
     governor.report('safety', safetyReports())
-    governor.report('work', [report(workCode(entries, mesh, worker))])
+    const peers = new Set(mesh.peers())
+    const requesters: Requesters = {
+      isConnected: (requester) => peers.has(requester),
+      hasUncovered: (requester) => worker.hasUncovered(requester),
+      reputation: requesterReputation,
+    }
+    governor.report('work', [workReport(entries, requesters)])
     governor.run(leases.length)
     const { admitted: _, reasons, next, ...verdict } = governor.verdict()
     return {
@@ -233,28 +238,4 @@ function feltReports(pressure: Pressure, until: Timestamp): readonly Report[] {
     threshold: FELT[key],
     action: 'work',
   }))
-}
-
-/** These say why there is no work; the doors that keep it out are their own. */
-function report(code: string): Report {
-  return { code, until: null, measured: null, threshold: null, action: 'wait' }
-}
-
-function consentReports(entries: readonly ConsentEntry[]): readonly Report[] {
-  if (entries.some(({ live }) => live)) return []
-  return [report(entries.some(({ phase }) => phase === 'suspended') ? 'consent/suspended' : 'consent/none')]
-}
-
-/** Who may send work is not there, has none, or none that the consents cover. */
-function workCode(
-  entries: readonly ConsentEntry[],
-  mesh: Pick<Mesh, 'peers'>,
-  worker: Pick<Worker, 'hasUncovered'>,
-): string {
-  const peers = new Set(mesh.peers())
-  const there = entries.filter(({ live, manifest }) => live && peers.has(manifest.requester))
-  if (there.length === 0) return 'work/requester-away'
-  return there.some(({ manifest }) => worker.hasUncovered(manifest.requester))
-    ? 'work/uncovered'
-    : 'work/none'
 }

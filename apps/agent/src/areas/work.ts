@@ -12,7 +12,7 @@ import {
   type RevocationExchange,
   type RevocationLookup,
 } from '@askee/consent'
-import type { Mesh } from '@askee/core'
+import type { Mesh, NodeId } from '@askee/core'
 import { createFreezer, type Freezer } from '@askee/freezer'
 import { createProver } from '@askee/proofs'
 import { createRoutes, type Routes } from '@askee/routing'
@@ -25,6 +25,7 @@ import { VERSION } from '../version.ts'
 import type { AgentBase } from './base.ts'
 import type { AgentPersonality } from './personality.ts'
 import type { AgentRecords } from './records.ts'
+import { requesterReputation } from './requester-reputation.ts'
 import { followCampaigns, provenReputation, tellOthers } from './trust.ts'
 
 /** Parts that a caller may wrap, for the faults of a simulation. A volunteer's agent wraps nothing. */
@@ -42,6 +43,8 @@ export interface AgentWork {
   /** Whom the requester asks first. */
   readonly routes: Routes
   readonly worker: Worker
+  /** What a consent's minimum reputation is compared with. */
+  requesterReputation(requester: NodeId): number
   readonly business: Business
   readonly exchange: RevocationExchange
   readonly lookup: RevocationLookup
@@ -137,6 +140,7 @@ export function createWork(
   tellOthers(requester, trust.reports, reports, proofs)
   const observe: AgentPersonality['observe'] = (node, interaction) => personality.observe(node, interaction)
   followCampaigns(requester, { observe, accuse: (node) => observe(node, 'wrong') }, clock)
+  const reputation = (node: NodeId): number => requesterReputation(trust, node)
   const worker = createWorker(
     {
       mesh: decorators.workerMesh?.(talk) ?? talk,
@@ -164,8 +168,7 @@ export function createWork(
       slots: init.slots === 'by-rules' ? 1 : init.slots,
       version: VERSION,
       journal: paths.ledger,
-      // Below what any consent wants: no work for a requester that was proven to contradict itself.
-      requesterReputation: (node) => (trust.standing(node).zone === 'isolated' ? -1 : 0),
+      requesterReputation: reputation,
     },
   )
   return {
@@ -174,6 +177,7 @@ export function createWork(
     requester,
     routes,
     worker,
+    requesterReputation: reputation,
     business: createBusiness({ consents, requester }),
     exchange,
     lookup,

@@ -21,23 +21,15 @@ import {
   inspectToken,
   type RevocationBook,
   type RevocationLookup,
-  signConsentManifest,
 } from '@askee/consent'
-import {
-  AskeeError,
-  type Clock,
-  errorCode,
-  errorText,
-  type NodeId,
-  parse,
-  type Random,
-  toHex,
-} from '@askee/core'
+import { AskeeError, type Clock, errorCode, errorText, type NodeId, parse, type Random } from '@askee/core'
 import type { Domains, Invitations } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 import { type Executor, holdsProcessorShare } from '@askee/sandbox'
+import type { TrustBook } from '@askee/trust'
 import type { FastifyInstance } from 'fastify'
-import { choicesOf, termsOf } from './terms.ts'
+import { requesterReputation } from '../areas/requester-reputation.ts'
+import { assertReputationReached, choicesOf, signOwnManifest, termsOf } from './terms.ts'
 import { consentView } from './views.ts'
 import { assertWithin, machineAt } from './within-machine.ts'
 
@@ -49,6 +41,7 @@ export interface ConsentRouteParts {
   readonly lookup: RevocationLookup
   readonly executor: Executor
   readonly worker: Worker
+  readonly trust: TrustBook
   /** Looks for those who asked as soon as the owner has agreed. */
   readonly invitations: Invitations
   readonly domains: Domains
@@ -70,6 +63,12 @@ type ById = { Params: { id: string } }
  */
 export function consentRoutes(server: FastifyInstance, parts: ConsentRouteParts): void {
   const { consents, executor, invitations, domains } = parts
+  const checkedChoices = (id: string, body: unknown): ConsentChoices => {
+    const choices = choicesOf(parse(body, choicesSchema))
+    const { requester } = consents.show(id).manifest
+    assertReputationReached(choices.minReputation, requesterReputation(parts.trust, requester))
+    return choices
+  }
   // What holds tasks on this machine is part of the text that the owner agrees to.
   const review = (
     id: string,
@@ -86,6 +85,7 @@ export function consentRoutes(server: FastifyInstance, parts: ConsentRouteParts)
   server.post('/v1/consents/text', async (request) => {
     const { requester, ...terms } = parse(request.body, termsSchema)
     assertWithin(machineAt(dirname(parts.runtime)), terms)
+    assertReputationReached(terms.minReputation, requesterReputation(parts.trust, requester as NodeId))
     const { id } = consents.propose(requester as NodeId, termsOf(terms))
     return review(id, {})
   })
@@ -96,24 +96,14 @@ export function consentRoutes(server: FastifyInstance, parts: ConsentRouteParts)
     return consentView(consents.grant(id, textDigest))
   })
 
-  server.post('/v1/consents/manifests', async (request) => {
-    const { name, domain, validForMs, ...terms } = parse(request.body, manifestRequestSchema)
-    const manifest = signConsentManifest(parts.identity, {
-      id: toHex(parts.random.bytes(16)),
-      now: parts.clock.now(),
-      requester: parts.identity.id,
-      ...(name === undefined ? {} : { name }),
-      ...(domain === undefined ? {} : { domain }),
-      terms: termsOf(terms),
-      validFor: validForMs,
-    })
-    return { manifest }
-  })
+  server.post('/v1/consents/manifests', async ({ body }) => ({
+    manifest: signOwnManifest(parts, parse(body, manifestRequestSchema)),
+  }))
   server.post('/v1/consents/invitations', async (request) =>
     consentView(consents.invite(parse(request.body, invitationSchema).manifest)),
   )
   server.post<ById>('/v1/consents/:id/review', async ({ params, body }) =>
-    review(params.id, choicesOf(parse(body, choicesSchema))),
+    review(params.id, checkedChoices(params.id, body)),
   )
   server.post<ById>('/v1/consents/:id/grant', async ({ params, body }) => {
     parts.assertMayGrant()
@@ -126,7 +116,7 @@ export function consentRoutes(server: FastifyInstance, parts: ConsentRouteParts)
   )
   server.post<ById>('/v1/consents/:id/renew', async ({ params, body }) => {
     parts.assertMayGrant()
-    return consentView(consents.renew(params.id, choicesOf(parse(body, choicesSchema))))
+    return consentView(consents.renew(params.id, checkedChoices(params.id, body)))
   })
   server.post<ById>('/v1/consents/:id/suspend', async ({ params, body }) =>
     consentView(consents.suspend(params.id, parse(body, reasonSchema).reason)),

@@ -1,19 +1,18 @@
 import { inviteSchema, type JoinedView, joinSchema, type OwnInvitationView } from '@askee/client'
-import { type ConsentRegistry, signConsentManifest, verifyConsentManifest } from '@askee/consent'
+import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import { limitsOf } from '@askee/consent/terms'
-import { AskeeError, type Clock, parse, type Random, toHex } from '@askee/core'
+import { AskeeError, type Clock, parse, type Random } from '@askee/core'
 import {
   type Domains,
   type InvitationErrorCode,
   type Invitations,
   isDomainLike,
   type OwnInvitation,
-  readDomain,
   refuseInvitation,
 } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 import type { FastifyInstance } from 'fastify'
-import { termsOf } from './terms.ts'
+import { signOwnManifest } from './terms.ts'
 import { consentView } from './views.ts'
 import { whileAsked } from './while-asked.ts'
 
@@ -29,22 +28,11 @@ export interface InvitationRouteParts {
 
 /** Invitations to hand out, and those of others to be read. Nothing here grants anything. */
 export function invitationRoutes(server: FastifyInstance, parts: InvitationRouteParts): void {
-  const { identity, invitations, domains, consents, clock, random } = parts
+  const { invitations, domains, consents } = parts
 
   server.post('/v1/invitations', async ({ body }) => {
-    const { name, domain, validForMs, ...terms } = parse(body, inviteSchema)
-    const id = toHex(random.bytes(16))
-    const manifest = signConsentManifest(identity, {
-      id,
-      now: clock.now(),
-      requester: identity.id,
-      ...(name === undefined ? {} : { name }),
-      // As the domain itself is asked by its name later.
-      ...(domain === undefined ? {} : { domain: isDomainLike(domain) ? readDomain(domain) : domain }),
-      terms: termsOf(terms),
-      validFor: validForMs,
-    })
-    const { until } = verifyConsentManifest(manifest).manifest
+    const manifest = signOwnManifest(parts, parse(body, inviteSchema))
+    const { id, until } = verifyConsentManifest(manifest).manifest
     return invitationView(invitations.add({ id, manifest, until }))
   })
   server.get('/v1/invitations', async () => invitations.own().map(invitationView))

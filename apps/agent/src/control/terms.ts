@@ -1,17 +1,20 @@
-import type { Choices, Terms } from '@askee/client'
-import type { ConsentChoices, ConsentTerms } from '@askee/consent'
+import type { Choices, ManifestRequest, Terms } from '@askee/client'
+import { type ConsentChoices, type ConsentTerms, signConsentManifest } from '@askee/consent'
 import { eachMonitoring, permissionsWith } from '@askee/consent/terms'
+import { AskeeError, type Clock, type Random, toHex } from '@askee/core'
+import { isDomainLike, readDomain } from '@askee/discovery'
+import type { Identity } from '@askee/keys'
 
 /** The terms of a request. */
 export function termsOf(terms: Omit<Terms, 'requester'>): ConsentTerms {
   return {
     permissions: permissionsWith(
       terms,
-      terms.kinds,
+      [...new Set(terms.kinds)],
       eachMonitoring(() => true),
     ),
     purposes: [terms.purpose],
-    data: terms.data,
+    data: [...new Set(terms.data)],
     lifetime: terms.lifetimeMs,
     maxRenewals: terms.maxRenewals,
   }
@@ -21,4 +24,37 @@ export function termsOf(terms: Omit<Terms, 'requester'>): ConsentTerms {
 export function choicesOf({ lifetimeMs, ...choices }: Choices): ConsentChoices {
   const all = { ...choices, ...(lifetimeMs === undefined ? {} : { lifetime: lifetimeMs }) }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
+}
+
+/** @throws AskeeError `consent/limits` when the minimum is above the requester's reputation, so that no work could run */
+export function assertReputationReached(minimum: number | undefined, reputation: number): void {
+  if (minimum === undefined || minimum <= Math.max(0, reputation)) return
+  throw new AskeeError(
+    'consent/limits',
+    `minReputation is ${minimum}, so no work could run: it applies to the requester, who earns reputation only by computing for the volunteer. Set it to 0`,
+  )
+}
+
+/** Signs what this node asks of volunteers. */
+export function signOwnManifest(
+  { identity, clock, random }: { identity: Identity; clock: Clock; random: Random },
+  {
+    name,
+    domain,
+    validForMs,
+    ...terms
+  }: Omit<Terms, 'requester'> & Pick<ManifestRequest, 'name' | 'domain' | 'validForMs'>,
+): string {
+  // Volunteers cannot lower this minimum, and to most of them the requester is unknown.
+  assertReputationReached(terms.minReputation, 0)
+  return signConsentManifest(identity, {
+    id: toHex(random.bytes(16)),
+    now: clock.now(),
+    requester: identity.id,
+    ...(name === undefined ? {} : { name }),
+    // In the form in which the domain is looked up later.
+    ...(domain === undefined ? {} : { domain: isDomainLike(domain) ? readDomain(domain) : domain }),
+    terms: termsOf(terms),
+    validFor: validForMs,
+  })
 }

@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import type { OwnInvitationView } from '@askee/client'
+import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import { hindranceText } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
@@ -8,6 +9,7 @@ import { isFancy, printable, printData, printJson, printNote } from '../terminal
 import { formatTable } from '../terminal/table.ts'
 import { choicesOf, type LimitOptions, withLimits } from './consent/limits.ts'
 import { type AgentOptions, agentOptions } from './consent/options.ts'
+import { tightLimits } from './consent/tight.ts'
 import { controlClient, decimal } from './options.ts'
 
 interface CreateOptions extends AgentOptions, LimitOptions {
@@ -18,6 +20,11 @@ interface CreateOptions extends AgentOptions, LimitOptions {
   png?: string
   svg?: string
 }
+
+const { cpuPercentMax, ramMbMax, maxDurationHours, storageGbMax } = INVITATION_LIMITS
+const DEFAULTS = `
+By default it asks for ${cpuPercentMax} % of a processor, ${ramMbMax} MiB and ${maxDurationHours} hours for each task,
+and ${storageGbMax} GB of disk, for ${INVITATION_LIFETIME_MS / 86_400_000} days. Volunteers can lower each.`
 
 /** `askee invite`: ask volunteers by a link or a QR code. */
 export function inviteCommand(): Command {
@@ -36,6 +43,7 @@ function createCommand(): Command {
     .option('--valid-hours <hours>', 'how long volunteers may accept it', decimal(0.01, 8784), 720)
     .option('--png <file>', 'write the code as a picture for screens and messages')
     .option('--svg <file>', 'write the code as a picture for print')
+    .addHelpText('after', DEFAULTS)
     .action(create)
 }
 
@@ -50,6 +58,7 @@ async function create(options: CreateOptions): Promise<void> {
     ...(domain === undefined ? {} : { domain }),
     validForMs: Math.round(options.validHours * 3_600_000),
   })
+  for (const note of tightLimits(limits)) printNote(note)
   const { codePng, codeSvg, codeText } = await import('@askee/discovery/pictures')
   if (png !== undefined) await write(png, codePng(invitation.code))
   if (svg !== undefined) await write(svg, codeSvg(invitation.code))

@@ -19,7 +19,9 @@ interface JoinOptions extends AgentOptions, LimitOptions {
 /** `askee join`: from an invitation to a consent, with a person's yes in between. */
 export function joinCommand(): Command {
   return withLimits(agentOptions(new Command('join')))
-    .description('open an invitation: read who asks for what, then agree or decline')
+    .description(
+      'open an invitation: read who asks for what, then agree or decline; options lower its limits',
+    )
     .argument(
       '<invitation>',
       'its link (askee://join/…), a picture of its code (PNG or JPEG), a domain that publishes it, or the id of an open one',
@@ -55,6 +57,8 @@ async function linkOf(invitation: string): Promise<string> {
   if (/^\s*[a-z][a-z0-9+.-]+:\/\//i.test(invitation)) return invitation
   const file = await stat(invitation).catch(() => undefined)
   if (file === undefined) {
+    // The agent finds a link that was folded, quoted or put in brackets.
+    if (/askee:/i.test(invitation.replace(/[\s>]/g, ''))) return invitation
     const { isDomainLike } = await import('@askee/discovery')
     if (isDomainLike(invitation) && !FILE.test(invitation)) return invitation
     throw usageError(

@@ -27,6 +27,7 @@ const STATES: Readonly<Record<StateView['state'], string>> = {
 
 const REASONS: Readonly<Record<string, string>> = {
   'consent/none': 'You have agreed to no work.',
+  'consent/expired': 'Your consent has expired.',
   'consent/suspended': 'Your consents are suspended.',
   'stop/paranoid': 'It is in paranoid mode.',
   'stop/restart': 'It restarts as soon as the running tasks have ended.',
@@ -56,12 +57,19 @@ const REASONS: Readonly<Record<string, string>> = {
   'work/none': 'Nobody you help has work for it now.',
   'work/uncovered':
     'Somebody you help has work, but it needs more than you allow, or is for another purpose.',
+  'work/reputation': 'Your consent requires more reputation than the requester has on this computer.',
+  'work/requester-isolated':
+    'Somebody you help was proven to have signed false statements, and gets no work.',
   'work/requester-away': 'Nobody you help can be reached now.',
 }
 
 /** What a person can do about it. */
 const HELP: Readonly<Record<string, string>> = {
   'consent/none': 'Open an invitation with: askee join LINK',
+  'consent/expired':
+    'To go on helping, open a new invitation from the same requester. See who that was with: askee consent list',
+  'work/reputation': 'To drop that minimum, open the invitation again: askee join LINK',
+  'work/requester-isolated': 'See who with: askee trust',
   'consent/suspended': 'Resume one with: askee consent resume ID. See them with: askee consent list',
   'stop/paranoid': 'End that with: askee keys paranoid leave',
   'person/paused': 'Continue with: askee resume',
@@ -72,7 +80,7 @@ const HELP: Readonly<Record<string, string>> = {
   'rules/user-active': 'Run anyway with: askee resume --for 30m',
   'rules/input-unknown': 'Allow work anyway with the rule: here: quiet',
   'safety/log-held': 'Look at: askee audit verify',
-  'work/uncovered': 'To allow more, open the invitation again: askee join',
+  'work/uncovered': 'To allow more, open the invitation again: askee join LINK',
 }
 
 /** The state in sentences: what is so, until when, for whom, and why. */
@@ -112,7 +120,9 @@ function reasonLine({ code, until, measured, threshold }: StateReasonView): stri
       ? ''
       : code === 'rules/user-active'
         ? ` Last touched ${measured} min ago; it waits for ${threshold} min.`
-        : ` Measured ${measured}${unit}${threshold === null ? '' : `, the limit is ${threshold}${unit}`}.`
+        : code === 'work/reputation'
+          ? ` It has ${measured} of 1; you require ${threshold}.`
+          : ` Measured ${measured}${unit}${threshold === null ? '' : `, the limit is ${threshold}${unit}`}.`
   const end = until === null || code === 'person/paused' ? '' : ` Until ${time(until)}.`
   const help = HELP[code] === undefined ? '' : ` ${HELP[code]}`
   return `${REASONS[code] ?? `${printable(code)}.`}${numbers}${end}${help}`

@@ -1,5 +1,5 @@
 import type { Choices } from '@askee/client'
-import { LIMIT_NAMES, LIMITS, type LimitName } from '@askee/consent/terms'
+import { LIMIT_NAMES, type LimitName, type Limits } from '@askee/consent/terms'
 import { count, megabytes, moment, span } from '../words/format.ts'
 import { words } from '../words/index.ts'
 import { askedLimits, type Manifest } from './manifest.ts'
@@ -22,15 +22,21 @@ const CHOICES: Readonly<Record<LimitName, { steps: readonly number[]; show: (val
   storageGbMax: { steps: [10, 5, 1, 0.1], show: (value) => `${count(value)} GB` },
   bandwidthMbpsMax: { steps: [10, 5, 2, 1], show: (value) => `${count(value)} Mbit/s` },
   minReputation: {
-    steps: [0.5, 0.8],
+    // Nothing to choose: a requester has no reputation until it has computed for this node.
+    steps: [],
     show: (value) => (value === 0 ? words.review.anybody : words.review.atLeast(value)),
   },
-  maxDurationHours: { steps: [8, 1, 0.25], show: (value) => span(value * HOUR) },
+  maxDurationHours: { steps: [8, 4, 2, 1, 0.25], show: (value) => span(value * HOUR) },
 }
 
 /** A limit as this window writes it. */
 export function showLimit(name: LimitName, value: number): string {
   return CHOICES[name].show(value)
+}
+
+/** The limits worth a row: a minimum reputation of 0 restricts nothing. */
+export function shownLimits(limits: Limits): LimitName[] {
+  return LIMIT_NAMES.filter((name) => name !== 'minReputation' || limits[name] > 0)
 }
 
 /** Every limit of an invitation, with what may be allowed instead. */
@@ -42,11 +48,9 @@ export function choosable(manifest: Manifest, now: number): Choosable[] {
     ...steps.filter((step) => step < most),
   ]
   return [
-    ...LIMIT_NAMES.map((field): Choosable => {
+    ...shownLimits(asked).map((field): Choosable => {
       const { steps, show } = CHOICES[field]
-      const value = asked[field]
-      const values =
-        LIMITS[field].bound === 'most' ? less(value, steps) : [value, ...steps.filter((step) => step > value)]
+      const values = less(asked[field], steps)
       return { field, ...words.limits[field], options: values.map((one) => [one, show(one)] as const) }
     }),
     {

@@ -1,13 +1,14 @@
 import { client } from '../agent/connection.ts'
 import { type Manifest, openManifest } from './manifest.ts'
+import { aroundLink } from './pasted.ts'
 
 /**
  * Opens an invitation at the agent and checks its signature here too. Grants nothing.
  * @returns the id under which it can be read
  * @throws AskeeError `invitation/*`, `domain/*`
  */
-export async function openInvitation(link: string): Promise<string> {
-  const { id, manifest } = await client().join(link.trim())
+export async function openInvitation(text: string): Promise<string> {
+  const { id, manifest } = await client().join(aroundLink(text))
   openManifest(manifest)
   return id
 }

@@ -1,6 +1,15 @@
-/** What is meant by a text that a person pasted: a link without the words and quotes around it, or a domain without its `https://`. */
+/** Longest text that the agent searches for a link. */
+const MAX_LENGTH = 16_384
+/** Characters kept before the link of a longer text: enough for its quote marks. */
+const CONTEXT = 100
+
+/** The domain of a bare web address; any other text unchanged. Only for typed text: a scanned code must not cause a lookup this way. */
 export function pasted(text: string): string {
-  const [link] = /askee:\/\/join\/[^"'<>]*/i.exec(text) ?? []
-  const [, domain] = /^\s*https?:\/\/([^/?#\s]+)\/?\s*$/i.exec(text) ?? []
-  return (link ?? domain ?? text).trim()
+  return /^\s*https?:\/\/([^/?#\s]+)\/?\s*$/i.exec(text)?.[1] ?? text
+}
+
+/** Cuts a long message to the part around its link. The agent unfolds and unquotes the link itself. */
+export function aroundLink(text: string): string {
+  const start = text.length > MAX_LENGTH ? Math.max(0, text.search(/askee:/i) - CONTEXT) : 0
+  return text.slice(start, start + MAX_LENGTH).trim()
 }

@@ -12,10 +12,14 @@ const EFFORT = { effort: 8, timeLimit: 1500 }
 
 /** Pictures for print and files of text hold the link itself, and are small. */
 const MAX_TEXT_BYTES = 1024 * 1024
-const LINK = /askee:\/\/join\/[^\s"'<>]+/i
+
+/** A link is ASCII, so dropping the zero bytes decodes it from UTF-16 too. */
+async function textOf(file: Blob): Promise<string> {
+  return (await file.text()).replaceAll('\0', '')
+}
 
 /**
- * The text of the code in a picture, or the link in a file of text.
+ * The text of the code in a picture, or the content of a text file with a link.
  * @throws AskeeError `too-large`, `not-a-picture`, `no-code`, after `picture/`
  */
 export async function readPicture(file: Blob): Promise<string> {
@@ -23,8 +27,8 @@ export async function readPicture(file: Blob): Promise<string> {
   const pixels = await pixelsOf(file)
   if (pixels > MAX_PIXELS) throw new AskeeError('picture/too-large', `${pixels} pixels`)
   const picture = await createImageBitmap(file).catch(async (cause: unknown) => {
-    const link = file.size > MAX_TEXT_BYTES ? null : LINK.exec(await file.text())
-    if (link !== null) return link[0]
+    const text = file.size > MAX_TEXT_BYTES ? '' : await textOf(file)
+    if (/askee:/i.test(text)) return text
     throw new AskeeError('picture/not-a-picture', 'the browser cannot read it', {}, { cause })
   })
   if (typeof picture === 'string') return picture

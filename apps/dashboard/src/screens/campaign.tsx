@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 import { client, useLoaded } from '../agent/connection.ts'
 import { ActButton, useAct } from '../parts/act.tsx'
 import { Awaiting, Failure, Part, Row, saveFile, Voice } from '../parts/basics.tsx'
+import { FailedTasks } from '../parts/failed-tasks.tsx'
 import { Invitation } from '../parts/invitation.tsx'
 import { count, span } from '../words/format.ts'
 import { words } from '../words/index.ts'
@@ -58,6 +59,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
             aria-label={text.states.accepted}
           />
           <Tasks campaign={value} />
+          <FailedTasks tasks={value.tasks} />
           <Volunteers campaign={value} />
         </div>
         {invitation !== undefined && <Invitation invitation={invitation} />}
@@ -72,8 +74,11 @@ function countOf(campaign: CampaignView, state: CampaignView['tasks'][number]['s
 
 function because(campaign: CampaignView, accepted: number, now: number): string {
   const text = words.campaigns
+  const failed = campaign.tasks.filter(({ state, failure }) => state === 'undecidable' && failure).length
+  if (campaign.state === 'finished' && failed > 0) return text.failures.total(failed)
   if (campaign.state !== 'running') return text.over[campaign.state]
-  if (campaign.volunteers.ready === 0) return text.waits
+  const { ready, paused = 0, frozen = 0 } = campaign.volunteers
+  if (ready === frozen) return paused + frozen > 0 ? text.waitsForPaused : text.waits
   const left = timeLeft(campaign, accepted, now)
   return left === undefined ? text.noPace : text.left(span(left))
 }
@@ -109,7 +114,9 @@ function noteOf(
   state: CampaignView['tasks'][number]['state'],
 ): string | undefined {
   const { notes } = words.campaigns
-  if (state === 'undecidable') return notes.undecidable
+  if (state === 'undecidable') {
+    return tasks.some((task) => task.state === state && task.failure) ? notes.failed : notes.undecidable
+  }
   if (state === 'accepted') {
     return { strict: notes.accepted, adaptive: notes.trusted, checked: notes.checked }[assurance]
   }
@@ -118,9 +125,21 @@ function noteOf(
 }
 
 function Volunteers({ campaign }: { campaign: CampaignView }): JSX.Element {
-  const { volunteers } = campaign
+  const { paused = 0, frozen = 0, limited = 0, gone, ...others } = campaign.volunteers
+  // The agent counts paused volunteers among those that are gone.
+  const volunteers = { ...others, paused, frozen, limited, gone: gone - paused }
   const text = words.campaigns
-  const reasons = ['gone', 'accused', 'ending', 'cramped', 'disreputable', 'unattested'] as const
+  const reasons = [
+    'frozen',
+    'limited',
+    'paused',
+    'gone',
+    'accused',
+    'ending',
+    'cramped',
+    'disreputable',
+    'unattested',
+  ] as const
   return (
     <Part title={text.volunteers}>
       <ul class="rows">

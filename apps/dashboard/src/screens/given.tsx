@@ -1,9 +1,8 @@
 import type { ConsentInUseView, HistoryEntryView } from '@askee/client'
-import { LIMIT_NAMES } from '@askee/consent/terms'
 import type { JSX } from 'preact'
 import { client, useLoaded } from '../agent/connection.ts'
 import { endConsent, endingOf } from '../agent/endings.ts'
-import { showLimit } from '../invitation/choices.ts'
+import { showLimit, shownLimits } from '../invitation/choices.ts'
 import { ActButton, useAct } from '../parts/act.tsx'
 import { Failure, Part, Row, saveFile, Voice } from '../parts/basics.tsx'
 import { count, moment } from '../words/format.ts'
@@ -67,7 +66,7 @@ function Limits({ consent }: { consent: ConsentInUseView }): JSX.Element {
   return (
     <Part title={words.review.atMost}>
       <ul class="rows">
-        {LIMIT_NAMES.map((limit) => (
+        {shownLimits(limits).map((limit) => (
           <Row
             key={limit}
             name={words.limits[limit].name}

@@ -96,8 +96,14 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
           <b>{words.join.paste}</b>
         </label>
         <div class="paste">
-          <input
-            type="text"
+          {/* An input element would drop the line breaks of a folded or quoted link. */}
+          <textarea
+            rows={1}
+            onKeyDown={(event) => {
+              if (event.key !== 'Enter' || event.isComposing) return
+              event.preventDefault()
+              event.currentTarget.form?.requestSubmit()
+            }}
             id="link"
             autocomplete="off"
             spellcheck={false}

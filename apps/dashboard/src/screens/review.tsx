@@ -236,13 +236,20 @@ function Learn({ manifest, choices, choose }: Chosen): JSX.Element {
         )}
         <li>{words.review.address}</li>
         <li>{words.review.conduct}</li>
+        {/* No task can run without these two, so they cannot be declined. */}
+        <li>{words.review.data.task}</li>
+        <li>{words.review.data.machine}</li>
       </ul>
-      <Ticks
-        all={manifest.data}
-        names={words.review.data}
-        chosen={choices.data}
-        onChange={(data) => choose({ data })}
-      />
+      {manifest.data.includes('personal') && (
+        <Ticks
+          all={['personal'] as const}
+          names={words.review.data}
+          chosen={choices.data?.filter((category) => category === 'personal')}
+          onChange={(personal) =>
+            choose({ data: [...manifest.data.filter((category) => category !== 'personal'), ...personal] })
+          }
+        />
+      )}
     </>
   )
 }

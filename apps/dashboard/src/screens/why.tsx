@@ -79,6 +79,9 @@ const RULES: Readonly<Record<string, string>> = {
 }
 const SCREENS = {
   'consent/none': 'join',
+  'consent/expired': 'join',
+  'work/reputation': 'join',
+  'work/requester-isolated': 'consents',
   'consent/suspended': 'consents',
   'safety/log-held': 'audit',
   'work/none': 'join',

@@ -26,7 +26,11 @@ export function sentenceOf(
     }
   }
   if (state === 'finishing') return { say: text.finishing, because: text.finishingWhy }
-  if (state === 'unused') return { say: text.unused, because: text.unusedWhy }
+  if (state === 'unused') {
+    const code = reasons[0]?.code ?? 'consent/none'
+    const why = code === 'consent/none' ? undefined : words.reasons[code]
+    return { say: text.unused, because: why ?? text.unusedWhy }
+  }
   if (state === 'working') {
     const projects = new Map(running.map(({ name, requester }) => [name ?? requester, name]))
     const [name = null] = projects.values()

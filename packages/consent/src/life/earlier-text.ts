@@ -1,10 +1,20 @@
 /**
- * Scripts grant with `--accept-terms HASH`, and their hashes must stay valid when the text is reworded. So the earlier wording
- * can be restored from today's. A change of a word in text.ts needs a row here.
+ * Scripts grant with `--accept-terms HASH`, and their hashes must stay valid when the text is reworded. So each earlier wording
+ * can be restored from today's. Any change of wording in text.ts needs a row here.
  *
  * Each pattern is tied to the start or the end of a line, where no requester's words can stand.
  */
-const REWORDED: readonly (readonly [today: RegExp, earlier: string])[] = [
+type Rewording = readonly (readonly [newer: RegExp, older: string])[]
+
+/** From today's wording to the one before it, which mentioned neither processor time nor saved tasks. */
+const TO_PREVIOUS: Rewording = [
+  [/^(Each task: .*) of processor time (and .*)\n +\(the engine .*\n +\(it is saved .*$/m, '$1 $2'],
+  [/^(Storage: .*) results, saved tasks and/m, '$1 results and'],
+  [/^(What leaves: +results) and saved states/m, '$1'],
+]
+
+/** From the previous wording to the first one. */
+const TO_FIRST: Rewording = [
   [
     /^(Only the JavaScript engine keeps it from your files: agree only if you trust) the requester/m,
     '$1 who asks',
@@ -56,7 +66,16 @@ const REWORDED: readonly (readonly [today: RegExp, earlier: string])[] = [
   [/^(Ending it: .*) Running work stops/m, '$1 Running work dies'],
 ]
 
-/** A consent's text in its earlier wording. The part after the empty line is the whole text of version 0.1. */
+/** A consent's text in the wording before today's. */
+export function previousText(text: string): string {
+  return reword(text, TO_PREVIOUS)
+}
+
+/** A consent's text in its first wording. The part after the empty line is the whole text of version 0.1. */
 export function earlierText(text: string): string {
-  return REWORDED.reduce((changed, [today, earlier]) => changed.replace(today, earlier), text)
+  return reword(previousText(text), TO_FIRST)
+}
+
+function reword(text: string, rewording: Rewording): string {
+  return rewording.reduce((changed, [newer, older]) => changed.replace(newer, older), text)
 }

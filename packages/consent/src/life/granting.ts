@@ -5,6 +5,7 @@ import { type ConsentChoices, chosenTerms, differences, meet } from '../meet.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
 import { type Consent, type Consents, entryOf, tokensOf } from './consents.ts'
+import { previousText } from './earlier-text.ts'
 import type { Enactment } from './enactment.ts'
 import { isOpen, UNKNOWN } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
@@ -31,9 +32,16 @@ export interface GrantingParts {
   readonly enactment: Enactment
 }
 
+/** Signed documents hold whole seconds, and terms are compared with those of a signed document. */
+function inWholeSeconds(terms: ConsentTerms): ConsentTerms {
+  return { ...terms, lifetime: Math.floor(terms.lifetime / 1000) * 1000 }
+}
+
 /** From the question to the answer: invitations, what is shown of them, grants and renewals. */
 export class Granting {
   readonly #parts: GrantingParts
+  /** The text of each consent's last review, for recognizing the digest of the previous wording. */
+  readonly #shownTexts = new WeakMap<Consent, string>()
 
   constructor(parts: GrantingParts) {
     this.#parts = parts
@@ -67,7 +75,8 @@ export class Granting {
     })
   }
 
-  propose(requester: NodeId, terms: ConsentTerms): ConsentEntry {
+  propose(requester: NodeId, proposed: ConsentTerms): ConsentEntry {
+    const terms = inWholeSeconds(proposed)
     const { consents, volunteer, clock } = this.#parts
     const own = consents
       .all()
@@ -97,6 +106,7 @@ export class Granting {
     const text = consentText(consent.manifest, terms, containment, processor, domain)
     const shown = { terms, textDigest: textDigest(text), untold: untoldDigest(text) }
     enactment.act(consent, { type: 'Review', now: clock.now(), shown })
+    this.#shownTexts.set(consent, text)
     const live = consents
       .all()
       .find(
@@ -112,9 +122,12 @@ export class Granting {
     }
   }
 
-  grant(id: string, shown: string): ConsentEntry {
+  grant(id: string, accepted: string): ConsentEntry {
     const { consents, clock, volunteer, subject, status, statusUri, epoch, enactment } = this.#parts
     const consent = consents.find(id)
+    const text = this.#shownTexts.get(consent)
+    const shown =
+      text !== undefined && accepted === textDigest(previousText(text)) ? textDigest(text) : accepted
     const now = clock.now()
     const { state } = consent
     const terms = state.phase === 'reviewed' ? state.shown.terms : consent.manifest.terms
@@ -156,7 +169,7 @@ export class Granting {
     const before = 'given' in state ? state.given : null
     const asked = before === null ? consent.manifest.terms : before.terms
     // As it was wished: more than was granted is refused, and not cut to what was, which would spend a renewal.
-    const terms = chosenTerms({ ...asked, maxRenewals: asked.maxRenewals - 1 }, choices)
+    const terms = inWholeSeconds(chosenTerms({ ...asked, maxRenewals: asked.maxRenewals - 1 }, choices))
     const token = this.#id()
     const action = { type: 'Renew', now, terms, token, expires: now + terms.lifetime } as const
     enactment.assertPossible(consent, action)

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { type ConsentTerms, type DataCategory, limitsOf, type TaskKind } from '../terms.ts'
-import { earlierText } from './earlier-text.ts'
+import { earlierText, previousText } from './earlier-text.ts'
 import type { ConsentManifest } from './manifest.ts'
 
 const KIND_WORDS: Readonly<Record<TaskKind, string>> = {
@@ -79,7 +79,7 @@ export function untoldDigest(text: string): string {
  */
 export function agreedDigest(text: string, accepted: string): string | undefined {
   const earlier = earlierText(text)
-  if (accepted === textDigest(text) || accepted === textDigest(earlier)) return textDigest(text)
+  if ([text, previousText(text), earlier].map(textDigest).includes(accepted)) return textDigest(text)
   const released = textDigest(earlier.slice(earlier.indexOf('\n\n') + 2))
   return accepted === untoldDigest(text) || accepted === released ? untoldDigest(text) : undefined
 }
@@ -136,14 +136,16 @@ function details(
     `Data:           ${terms.data.length === 0 ? 'nothing is named' : terms.data.map((item) => DATA_WORDS[item]).join('; ')}`,
     `Until when:     ${lifetime} from the grant${terms.maxRenewals === 0 ? '' : `; you can renew it ${terms.maxRenewals === 1 ? 'once,' : `${terms.maxRenewals} times, each time`} for ${lifetime} at most`}`,
     `Work from:      ${tasks.minReputation === 0 ? 'this requester only, whatever its reputation' : `this requester only, while its reputation here is at least ${tasks.minReputation} of 1`}`,
-    `Each task:      at most ${span(tasks.maxDurationHours * HOUR_MS)} and ${resources.ramMbMax} MiB of memory`,
+    `Each task:      at most ${span(tasks.maxDurationHours * HOUR_MS)} of processor time and ${resources.ramMbMax} MiB of memory`,
+    '                (the engine that compiles and runs it takes extra memory, more for a larger program)',
+    '                (it is saved on disk, and resumes after a pause or a restart)',
     `Processor:      up to ${resources.cpuPercentMax} %${PROCESSOR_WORDS[processor]}`,
-    `Storage:        up to ${resources.storageGbMax} GB on disk for its programs, inputs, results and compiled code; more is refused`,
+    `Storage:        up to ${resources.storageGbMax} GB on disk for its programs, inputs, results, saved tasks and compiled code; more is refused`,
     '                (logs are not counted; the agent also has its own limit for all consents together)',
     `Network:        up to ${resources.bandwidthMbpsMax} Mbit/s to and from that node together, in bursts of 1.25 MiB or a tenth of a second; more waits`,
     '                (the upkeep of the mesh is not counted: connections, keys, news and records of others)',
     `While you work: tasks give way to you; Askee measures the load of the machine${monitoring.resourceMonitoring ? '' : ' for that alone'}; it logs what it does`,
-    'What leaves:    results of the tasks, how much work they took, and this consent. No files of yours.',
+    'What leaves:    results and saved states of the tasks, how much work they took, and this consent. No files of yours.',
     'Others learn:   the IP address of this machine, and that it takes part.',
     `Where it runs:  ${CONTAINMENT_WORDS[containment]}`,
     'Ending it:      at any time, with one command: askee consent revoke. Running work stops at once and its data is erased.',

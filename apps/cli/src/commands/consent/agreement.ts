@@ -16,9 +16,8 @@ export interface Question extends Pick<ReviewView, 'text' | 'differences'> {
 
 /** What a requester signed and this machine holds as an invitation, perhaps narrowed. */
 export async function questionOf(client: ControlClient, id: string, choices: Choices): Promise<Question> {
-  const { limits: offered, domain } = await client.consent(id)
   const { text, differences, domainConfirmed } = await client.review(id, choices)
-  const { limits } = await client.consent(id)
+  const { limits, domain, data } = await client.consent(id)
   return {
     text,
     differences,
@@ -28,8 +27,9 @@ export async function questionOf(client: ControlClient, id: string, choices: Cho
         : [
             `Nothing confirms that ${domain} is theirs. Ask that domain: ${asTyped(`askee discover ${domain}`)}`,
           ]),
-      ...beyondOffer(choices, offered),
-      ...tightLimits(limits),
+      // A choice above the reviewed limit was capped by the offer.
+      ...beyondOffer(choices, limits),
+      ...tightLimits({ ...limits, data }),
     ],
     declined: `declined; nothing was granted. The offer stays open and can be granted later; to refuse it for good: askee consent refuse ${id}${agentOptionsOf(process.argv)}`,
   }

@@ -41,7 +41,7 @@ export function suspendCommand(): Command {
       else {
         printData(`suspended (consent ${consent.id})`)
         printNote(
-          'Its tasks were stopped and restart after askee consent resume, unless others finish them first. Campaigns without other volunteers wait until their deadline or the end of this consent.',
+          'Its tasks were stopped and run again after askee consent resume, unless others finish them first. Campaigns without other volunteers wait until their deadline or the end of this consent.',
         )
       }
     })

@@ -4,7 +4,7 @@ import { AskeeError, fromUtf8 } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { printable, printData, printJson } from '../../terminal/output.ts'
+import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
 import { readNamedFile } from '../files.ts'
 import { controlClient, decimal, repeated } from '../options.ts'
 import { agreement, type Question, questionOf } from './agreement.ts'
@@ -43,6 +43,7 @@ export function renewCommand(): Command {
     .argument('<consent>', 'its id, or a prefix of it')
     .action(async (id: string, options: AgentOptions & LimitOptions) => {
       const consent = await controlClient(options).renew(id, choicesOf(options))
+      for (const note of tightLimits(choicesOf(options))) printNote(note)
       if (options.json === true) printJson(consent)
       else
         printData(
@@ -71,6 +72,7 @@ export function offerCommand(): Command {
           ...(options.domain === undefined ? {} : { domain: options.domain }),
           validForMs: Math.round(options.validHours * 3_600_000),
         })
+        for (const note of tightLimits(terms)) printNote(note)
         if (options.json === true) printJson({ manifest })
         else printData(manifest)
       },
@@ -93,6 +95,9 @@ interface Review extends Question {
   readonly grant: (textDigest: string) => Promise<ConsentView>
 }
 
+const ONE_PURPOSE =
+  'Your purposes were joined into one, which work must name exactly. To allow each by itself, grant one consent for each.'
+
 /** Terms in the volunteer's own words. */
 async function ownReview(client: ControlClient, options: GrantOptions): Promise<Review> {
   const { requester, purpose, kinds } = options
@@ -108,7 +113,7 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
   return {
     text: await client.consentText(terms),
     differences: null,
-    notes: tightLimits(terms),
+    notes: [...tightLimits(terms), ...(purpose.length > 1 ? [ONE_PURPOSE] : [])],
     grant: (textDigest) => client.grant({ ...terms, textDigest }),
     declined: 'declined; nothing was granted',
   }
@@ -150,15 +155,16 @@ export function manifestError(file: string, error: unknown): unknown {
 }
 
 function ownTerms(options: LimitOptions & { requester: string; purpose: readonly string[] }): TermsRequest {
+  const { kinds, data } = choicesOf(options)
   return {
     requester: options.requester,
     purpose: printable(options.purpose.join('; ')),
-    kinds: options.kinds ?? ['scientific-compute'],
+    kinds: kinds ?? ['scientific-compute'],
     lifetimeMs: Math.round((options.hours ?? 24) * 3_600_000),
     ...eachLimit((name) => LIMITS[name].usual),
     ...namedLimits(options),
     maxRenewals: options.renewals ?? 3,
-    ...(options.about === undefined ? {} : { data: options.about }),
+    ...(data === undefined ? {} : { data }),
   }
 }
 

@@ -57,8 +57,8 @@ export function namedLimits(options: LimitOptions): Partial<Limits> {
 export function choicesOf(options: LimitOptions): Choices {
   const { kinds, about, renewals, hours } = options
   const all = {
-    kinds,
-    data: about,
+    kinds: kinds && [...new Set(kinds)],
+    data: about && [...new Set(about)],
     maxRenewals: renewals,
     lifetimeMs: hours === undefined ? undefined : Math.round(hours * 3_600_000),
   }

@@ -28,7 +28,43 @@ export const asking: typeof english = {
       expired: 'Die Zeit ist abgelaufen.',
       cancelled: 'Sie haben sie beendet. Was bestätigt war, bleibt.',
     },
-    waits: 'Kein Freiwilliger kann gerade helfen. Verteilen Sie eine Einladung.',
+    waits:
+      'Kein Freiwilliger kann gerade helfen. Vielleicht sind sie offline oder pausieren. Mit einer Einladung finden Sie weitere.',
+    waitsForPaused: 'Ihre Freiwilligen pausieren oder nutzen ihre Computer. Danach geht die Arbeit weiter.',
+    failures: {
+      title: 'Gescheiterte Aufgaben',
+      total: (tasks: number) => `${several(tasks, 'Aufgabe ist', 'Aufgaben sind')} gescheitert.`,
+      tasks: (numbers: readonly number[], all: number) =>
+        `${all === 1 ? 'Aufgabe' : 'Aufgaben'} ${numbers.join(', ')}${all > numbers.length ? ` und ${count(all - numbers.length)} weitere` : ''}.`,
+      used: (time: string) => `Abgebrochen nach ${time} Prozessorzeit.`,
+      retried: 'Ein weiterer Versuch steht aus.',
+      causes: {
+        time: [
+          'Zeit überschritten',
+          'Teilen Sie die Eingabe, oder starten Sie mit einer höheren Grenze neu:',
+        ],
+        memory: [
+          'Zu wenig Speicher',
+          'Teilen Sie die Eingabe, oder starten Sie mit einer höheren Grenze neu:',
+        ],
+        'volunteer-time': [
+          'Die Freiwilligen erlauben zu wenig Zeit',
+          'Teilen Sie die Eingabe, oder laden Sie Freiwillige ein, die längere Aufgaben erlauben.',
+        ],
+        'volunteer-memory': [
+          'Die Freiwilligen erlauben zu wenig Speicher',
+          'Teilen Sie die Eingabe, oder laden Sie Freiwillige ein, die mehr Speicher erlauben.',
+        ],
+        module: [
+          'Die Freiwilligen konnten das Programm nicht laden',
+          'Probieren Sie es auf diesem Computer:',
+        ],
+        engine: [
+          'Die Laufzeitumgebung der Freiwilligen ist ausgefallen',
+          'Probieren Sie es auf diesem Computer:',
+        ],
+      },
+    },
     save: (results: number) => `${several(results, 'Ergebnis', 'Ergebnisse')} sichern`,
     end: 'Kampagne beenden',
     states: {
@@ -40,6 +76,7 @@ export const asking: typeof english = {
     notes: {
       accepted: 'Genug Computer fanden dasselbe Ergebnis',
       undecidable: 'Keine Antwort wurde oft genug gefunden',
+      failed: 'Gescheitert, oder zu wenige Computer waren sich einig',
       trusted: 'Genug Computer fanden dasselbe Ergebnis, oder einer, der bei späteren Prüfungen richtig lag',
       checked: 'Das Prüfprogramm dieser Kampagne fand das Ergebnis richtig',
       provisional: (results: number) =>
@@ -48,6 +85,9 @@ export const asking: typeof english = {
     all: 'Alle Aufgaben',
     volunteers: 'Freiwillige',
     ready: 'Bereit',
+    frozen: 'Davon gerade in Benutzung',
+    limited: 'Davon mit zu engen Grenzen für eine Aufgabe',
+    paused: 'Pausiert',
     gone: 'Abwesend',
     accused: 'Gaben falsche Antworten',
     ending: 'Ihre Zusage endet zu früh',

@@ -68,6 +68,11 @@ export const common: typeof english = {
     'work/uncovered':
       'Die Arbeit braucht mehr, als Sie erlauben, oder hat einen anderen Zweck. Um mehr zu erlauben, öffnen Sie die Einladung noch einmal.',
     'work/requester-away': 'Niemand, dem Sie es erlaubt haben, ist gerade zu erreichen.',
+    'work/reputation':
+      'Ihre Zusage verlangt mehr Ansehen, als das Projekt hier hat. Öffnen Sie die Einladung noch einmal, um ohne diese Bedingung zuzustimmen.',
+    'work/requester-isolated':
+      'Ein Projekt, dem Sie es erlaubt haben, hat nachweislich Falsches unterschrieben und bekommt keine Rechenzeit.',
+    'consent/expired': 'Ihre Zusage ist abgelaufen. Um weiter zu helfen, öffnen Sie eine neue Einladung.',
     'consent/suspended': 'Ihre Zusagen sind ausgesetzt.',
     'stop/restart': 'Er startet neu, sobald das Laufende fertig ist.',
     'stop/paranoid': 'Er spricht mit niemandem außer in Notfällen.',

@@ -121,6 +121,8 @@ export const helping: typeof english = {
       'rules/memory-full': 'Speicher voll',
       'safety/hot': 'Zu heiß',
       'work/none': 'Keine Arbeit',
+      'work/reputation': 'Ansehen zu gering',
+      'work/requester-isolated': 'Projekt gesperrt',
       'work/uncovered': 'Arbeit außerhalb Ihrer Zusage',
       'work/requester-away': 'Niemand erreichbar',
     },

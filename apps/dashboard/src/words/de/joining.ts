@@ -79,11 +79,14 @@ export const joining: typeof english = {
   },
   limits: {
     cpuPercentMax: { name: 'Prozessor', note: 'Von jedem Prozessor, den eine Aufgabe nutzt' },
-    ramMbMax: { name: 'Speicher', note: 'Für jede Aufgabe' },
-    storageGbMax: { name: 'Platte', note: 'Für Programme, Daten und Ergebnisse' },
+    ramMbMax: { name: 'Speicher', note: 'Für jede Aufgabe; Übersetzen und Ausführen brauchen etwas mehr' },
+    storageGbMax: { name: 'Platte', note: 'Für Programme, Daten, Ergebnisse und Zwischenstände' },
     bandwidthMbpsMax: { name: 'Netz', note: 'Hin und zurück zusammen' },
-    minReputation: { name: 'Ansehen', note: 'Des Fragenden, soweit es hier bekannt ist' },
-    maxDurationHours: { name: 'Eine Aufgabe', note: 'Dann wird sie beendet' },
+    minReputation: {
+      name: 'Ansehen',
+      note: 'Des Projekts. Nichts läuft, bis es dafür genug für Sie gerechnet hat',
+    },
+    maxDurationHours: { name: 'Eine Aufgabe', note: 'Prozessorzeit; Pausen zählen nicht' },
   },
   review: {
     asks: (name: string) => `Jemand nennt sich ${name} und bittet um Ihren ungenutzten Computer.`,
@@ -104,7 +107,7 @@ export const joining: typeof english = {
     work: 'Welche Arbeit',
     learn: 'Was andere erfahren',
     data: {
-      task: 'Sie bekommen die Ergebnisse der Aufgaben.',
+      task: 'Sie bekommen die Ergebnisse und Zwischenstände der Aufgaben.',
       machine: 'Sie erfahren, womit dieser Computer rechnet und wie viel Speicher er hat.',
       personal: 'Sie dürfen Daten über Personen verarbeiten.',
     },

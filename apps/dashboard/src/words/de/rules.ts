@@ -27,6 +27,7 @@ export const rules: typeof english = {
         `Sie haben ${now} %; nötig sind weniger als ${needed} %.`,
       'rules/program': (now: string) => `Es ist „${now}“.`,
       'rules/metered': () => '',
+      'work/reputation': (now: string, needed: string) => `Es hat ${now} von 1; Sie verlangen ${needed}.`,
       'safety/felt-late': (now: string, needed: string) =>
         `Sie erwachen ${now} ms zu spät; unter ${needed} ms spürt es niemand.`,
       'safety/felt-memory': (now: string, needed: string) =>

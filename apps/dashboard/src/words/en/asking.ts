@@ -27,7 +27,30 @@ export const asking = {
       expired: 'Its time ran out.',
       cancelled: 'You ended it. Confirmed results are kept.',
     },
-    waits: 'No volunteer can help now. Hand out an invitation.',
+    waits: 'No volunteer can help now. They may be offline or paused. Hand out an invitation to find more.',
+    waitsForPaused: 'Your volunteers are paused or in use. The work continues when they resume.',
+    failures: {
+      title: 'Failed tasks',
+      total: (tasks: number) => `${several(tasks, 'task', 'tasks')} failed.`,
+      tasks: (numbers: readonly number[], all: number) =>
+        `${all === 1 ? 'Task' : 'Tasks'} ${numbers.join(', ')}${all > numbers.length ? ` and ${count(all - numbers.length)} more` : ''}.`,
+      used: (time: string) => `Stopped after ${time} of processor time.`,
+      retried: 'Waiting for another attempt.',
+      causes: {
+        time: ['Out of time', 'Split the input, or run it again with a higher limit:'],
+        memory: ['Out of memory', 'Split the input, or run it again with a higher limit:'],
+        'volunteer-time': [
+          'Volunteers allow too little time',
+          'Split the input, or invite volunteers who allow longer tasks.',
+        ],
+        'volunteer-memory': [
+          'Volunteers allow too little memory',
+          'Split the input, or invite volunteers who allow more memory.',
+        ],
+        module: ['Volunteers could not load the program', 'Try it on this computer:'],
+        engine: ['The volunteers’ engine failed', 'Try it on this computer:'],
+      },
+    },
     save: (results: number) => `Save ${several(results, 'result', 'results')}`,
     end: 'End the campaign',
     states: {
@@ -39,6 +62,7 @@ export const asking = {
     notes: {
       accepted: 'Enough computers found the same result',
       undecidable: 'Too few computers agreed on an answer',
+      failed: 'Failed, or too few computers agreed on an answer',
       trusted: 'Enough computers found the same result, or one computer found it and passed later checks',
       checked: 'The campaign’s checker accepted the result',
       provisional: (results: number) =>
@@ -47,6 +71,9 @@ export const asking = {
     all: 'All tasks',
     volunteers: 'Volunteers',
     ready: 'Ready',
+    frozen: 'Of these, in use by their owners',
+    limited: 'Of these, limits too low for a task',
+    paused: 'Paused',
     gone: 'Away',
     accused: 'Gave wrong answers',
     ending: 'Their consent ends too soon',

@@ -66,6 +66,11 @@ export const common = {
     'work/uncovered':
       'Their work needs more than you allow, or is for another purpose. To allow more, open the invitation again.',
     'work/requester-away': 'No project that you allowed can be reached now.',
+    'work/reputation':
+      'Your consent requires more reputation than the requester has here. Open the invitation again to agree without that.',
+    'work/requester-isolated':
+      'A project that you allowed was proven to have signed false statements, and gets no work.',
+    'consent/expired': 'Your consent has expired. To go on helping, open a new invitation.',
     'consent/suspended': 'Your consents are suspended.',
     'stop/restart': 'Askee restarts as soon as the running tasks have ended.',
     'stop/paranoid': 'Askee talks to other computers only in emergencies.',

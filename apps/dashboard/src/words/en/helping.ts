@@ -118,6 +118,8 @@ export const helping = {
       'rules/memory-full': 'Memory full',
       'safety/hot': 'Too hot',
       'work/none': 'No work',
+      'work/reputation': 'Reputation too low',
+      'work/requester-isolated': 'Project blocked',
       'work/uncovered': 'Work beyond your consent',
       'work/requester-away': 'No project reachable',
     } as Record<string, string>,

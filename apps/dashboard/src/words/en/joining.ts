@@ -63,11 +63,14 @@ export const joining = {
   },
   limits: {
     cpuPercentMax: { name: 'Processor', note: 'Of each processor that a task uses' },
-    ramMbMax: { name: 'Memory', note: 'For each task' },
-    storageGbMax: { name: 'Disk', note: 'For programs, data and results' },
+    ramMbMax: { name: 'Memory', note: 'For each task; compiling and running it takes some more' },
+    storageGbMax: { name: 'Disk', note: 'For programs, data, results and saved tasks' },
     bandwidthMbpsMax: { name: 'Network', note: 'Upload and download combined' },
-    minReputation: { name: 'Reputation', note: 'The requester’s, as far as this computer knows it' },
-    maxDurationHours: { name: 'One task', note: 'A task that takes longer is stopped' },
+    minReputation: {
+      name: 'Reputation',
+      note: 'The requester’s. Nothing runs until it has earned this by computing for you',
+    },
+    maxDurationHours: { name: 'One task', note: 'Processor time; pauses do not count' },
   },
   review: {
     asks: (name: string) => `Somebody who calls themselves ${name} asks for your idle computer.`,
@@ -88,7 +91,7 @@ export const joining = {
     work: 'Which work',
     learn: 'What others learn',
     data: {
-      task: 'They get the results of the tasks.',
+      task: 'They get the results and saved states of the tasks.',
       machine: 'They learn the engine and the memory size of this computer.',
       personal: 'They may process personal data.',
     },

@@ -27,6 +27,7 @@ export const rules = {
         `They use ${now} %; less than ${needed} % is needed.`,
       'rules/program': (now: string) => `It is “${now}”.`,
       'rules/metered': () => '',
+      'work/reputation': (now: string, needed: string) => `It has ${now} of 1; you require ${needed}.`,
       'safety/felt-late': (now: string, needed: string) =>
         `They wake up ${now} ms late; less than ${needed} ms is not noticeable.`,
       'safety/felt-memory': (now: string, needed: string) =>

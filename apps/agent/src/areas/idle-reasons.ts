@@ -1,0 +1,52 @@
+import type { ConsentEntry } from '@askee/consent'
+import type { NodeId } from '@askee/core'
+import type { Report } from '@askee/governor'
+
+/** A reason that only explains why there is no work. Other checks keep the work out. */
+export function explanation(code: string): Report {
+  return { code, until: null, measured: null, threshold: null, action: 'wait' }
+}
+
+/** Why no consent is live; empty when one is. */
+export function consentReports(entries: readonly ConsentEntry[], now: number): readonly Report[] {
+  if (entries.some(({ live }) => live)) return []
+  if (entries.some(({ phase }) => phase === 'suspended')) return [explanation('consent/suspended')]
+  const ends = entries.flatMap(({ phase, claims, changed }) =>
+    claims === null
+      ? []
+      : [{ isRevoked: phase === 'revoked', at: phase === 'revoked' ? changed : claims.expires }],
+  )
+  const last = ends.sort((a, b) => a.at - b.at).at(-1)
+  const hasExpired = last !== undefined && !last.isRevoked && last.at <= now
+  return [explanation(hasExpired ? 'consent/expired' : 'consent/none')]
+}
+
+/** What this node knows about requesters. */
+export interface Requesters {
+  isConnected(requester: NodeId): boolean
+  /** Whether it recently announced work that no consent covers. */
+  hasUncovered(requester: NodeId): boolean
+  reputation(requester: NodeId): number
+}
+
+/** Why the live consents bring no work. */
+export function workReport(entries: readonly ConsentEntry[], requesters: Requesters): Report {
+  const consents = entries
+    .filter(({ live }) => live)
+    .map(({ manifest: { requester }, terms }) => ({
+      requester,
+      reputation: requesters.reputation(requester),
+      minimum: terms.permissions.tasks.minReputation,
+    }))
+  const usable = consents.filter(({ reputation, minimum }) => reputation >= minimum)
+  const blocked = consents.find(({ requester }) => !usable.some((one) => one.requester === requester))
+  if (blocked !== undefined && (usable.length === 0 || requesters.hasUncovered(blocked.requester))) {
+    if (blocked.reputation < 0) return explanation('work/requester-isolated')
+    const measured = Math.floor(blocked.reputation * 100) / 100
+    return { ...explanation('work/reputation'), measured, threshold: blocked.minimum }
+  }
+  const connected = usable.filter(({ requester }) => requesters.isConnected(requester))
+  if (connected.length === 0) return explanation('work/requester-away')
+  const isUncovered = connected.some(({ requester }) => requesters.hasUncovered(requester))
+  return explanation(isUncovered ? 'work/uncovered' : 'work/none')
+}
