@@ -140,6 +140,7 @@ describe.skipIf(!isChromiumHere)('the window of who asks (needs Chromium at /usr
       failed(1, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
       failed(2, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
       failed(3, 'running', 'volunteer-memory', 'fault/memory'),
+      { ...campaign.tasks[0], index: 4, result: { output: '', trap: 'out-of-fuel', fuel: '1' } },
     ]
     const volunteers = { ...campaign.volunteers, ready: 0, gone: 1, paused: 1 }
     const page = await windowOf(requester, browser, 'campaigns')
@@ -151,6 +152,7 @@ describe.skipIf(!isChromiumHere)('the window of who asks (needs Chromium at /usr
     expect(await page.locator('.failures li').allTextContents()).toEqual([
       expect.stringMatching(/^Out of time.*--time 4h.*Tasks 2, 3\./),
       expect.stringMatching(/^Volunteers allow too little memory.*Task 4\. Waiting for another attempt/),
+      expect.stringMatching(/^Out of time.*--fuel.*Task 5\./),
     ])
     expect(await page.textContent('main')).toContain('Your volunteers are paused')
     expect(await hindrances(page)).toEqual([])

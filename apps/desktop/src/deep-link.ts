@@ -6,7 +6,7 @@ export function linkAmong(args: readonly string[]): string | null {
   return args.find(isLink) ?? null
 }
 
-/** Only its form: what it says is checked by the agent and the window. */
+/** Checks only the scheme. Brackets, quote marks and line breaks may be left in: the agent extracts and verifies the link. */
 export function isLink(text: string): boolean {
-  return text.length <= MAX_LINK && /^askee:\/\/join\/[\w\-.~%/?=&+]+$/i.test(text)
+  return text.length <= MAX_LINK && /^[\s<>([`'"]*askee:\/\/join\/[\s!-~]+$/i.test(text)
 }

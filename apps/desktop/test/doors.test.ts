@@ -13,10 +13,11 @@ const PAGE = 'http://127.0.0.1:4711/#login=x'
 describe('what the shell lets in', () => {
   it('DSK-1 finds an invitation among the arguments of a start, and nothing else', () => {
     expect(linkAmong(['--flag', 'askee://join/abc.def-_', 'x'])).toBe('askee://join/abc.def-_')
+    for (const link of ['askee://join/a)', '> <askee://join/a\n> b>']) expect(linkAmong([link])).toBe(link)
     for (const other of [
       'askee://quit',
       'https://join/abc',
-      'askee://join/a b',
+      '--flag=askee://join/a',
       `askee://join/${'a'.repeat(20_000)}`,
     ]) {
       expect(linkAmong([other])).toBeNull()

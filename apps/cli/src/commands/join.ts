@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
-import { agentOptionsOf } from '../terminal/hints.ts'
+import { asTyped } from '../terminal/hints.ts'
 import { printData, printJson } from '../terminal/output.ts'
 import { agreement, questionOf } from './consent/agreement.ts'
 import { choicesOf, type LimitOptions, withLimits } from './consent/limits.ts'
@@ -41,9 +41,10 @@ async function join(invitation: string, options: JoinOptions): Promise<void> {
     printJson({ consent: id, until: expires })
     return
   }
-  const agent = agentOptionsOf(process.argv)
   printData(
-    `You agreed, until ${time(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why${agent}\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}${agent}`,
+    asTyped(
+      `You agreed, until ${time(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`,
+    ),
   )
 }
 
@@ -57,9 +58,9 @@ async function linkOf(invitation: string): Promise<string> {
   if (/^\s*[a-z][a-z0-9+.-]+:\/\//i.test(invitation)) return invitation
   const file = await stat(invitation).catch(() => undefined)
   if (file === undefined) {
-    // The agent finds a link that was folded, quoted or put in brackets.
-    if (/askee:/i.test(invitation.replace(/[\s>]/g, ''))) return invitation
-    const { isDomainLike } = await import('@askee/discovery')
+    const { findLink, isDomainLike } = await import('@askee/discovery')
+    const link = findLink(invitation)
+    if (link !== undefined) return link
     if (isDomainLike(invitation) && !FILE.test(invitation)) return invitation
     throw usageError(
       `"${invitation}" is not a file, a domain or an invitation. An invitation link begins with askee://join/. Put it in quotation marks, because it contains a ?.`,

@@ -26,7 +26,7 @@ export function statusCommand(): Command {
       }
       if (options.id === true) return printData(status.node)
       const suspended = status.consents.suspended === 0 ? [] : suspendedAmong(await client.consents())
-      for (const line of statusLines(status, mode, suspended)) printData(asTyped(line))
+      printData(asTyped(statusLines(status, mode, suspended).join('\n')))
     })
 }
 

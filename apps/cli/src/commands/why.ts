@@ -13,7 +13,7 @@ export function whyCommand(): Command {
     .action(async (options: AgentOptions) => {
       const state = await controlClient(options).state()
       if (options.json === true) printJson(state)
-      else for (const line of stateLines(state)) printData(asTyped(line))
+      else printData(asTyped(stateLines(state).join('\n')))
     })
 }
 

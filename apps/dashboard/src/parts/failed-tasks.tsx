@@ -5,20 +5,36 @@ import { words } from '../words/index.ts'
 import { Part } from './basics.tsx'
 
 type Task = CampaignView['tasks'][number]
+type Cause = TaskFailureView['cause'] | 'output' | 'trap'
+
+interface TaskFailure {
+  readonly cause: Cause
+  /** The error code or the trap. */
+  readonly code: string
+  readonly cpuTimeMs?: number | undefined
+}
 
 /** Task numbers listed for each cause. */
 const LISTED = 8
+const TRAP_CAUSES: Readonly<Record<string, Cause>> = { 'out-of-fuel': 'time', 'output-too-large': 'output' }
+
+/** Why a task has no usable result: volunteers failed on it, or they agree that the program trapped. */
+export function failureOf({ failure, result, cpuTimeMs }: Task): TaskFailure | undefined {
+  const trap = result?.trap ?? null
+  return trap === null ? failure : { cause: TRAP_CAUSES[trap] ?? 'trap', code: trap, cpuTimeMs }
+}
 
 /** The tasks that failed, grouped by cause, each group with the option that helps. */
 export function FailedTasks({ tasks }: { tasks: readonly Task[] }): JSX.Element | null {
-  const groups = new Map<string, { failure: TaskFailureView; isFinal: boolean; numbers: number[] }>()
-  for (const { index, state, failure } of tasks) {
+  const groups = new Map<string, { failure: TaskFailure; isFinal: boolean; numbers: number[] }>()
+  for (const task of tasks) {
+    const failure = failureOf(task)
     if (failure === undefined) continue
-    const isFinal = state === 'undecidable'
-    const key = `${failure.cause} ${isFinal}`
+    const isFinal = task.state === 'undecidable' || task.state === 'accepted'
+    const key = `${failure.cause} ${failure.code} ${isFinal}`
     const group = groups.get(key) ?? { failure, isFinal, numbers: [] }
     if ((failure.cpuTimeMs ?? 0) > (group.failure.cpuTimeMs ?? 0)) group.failure = failure
-    group.numbers.push(index + 1)
+    group.numbers.push(task.index + 1)
     groups.set(key, group)
   }
   if (groups.size === 0) return null
@@ -52,9 +68,11 @@ export function FailedTasks({ tasks }: { tasks: readonly Task[] }): JSX.Element 
 }
 
 /** The option or command to try; undefined when none helps. */
-function optionFor({ cause, cpuTimeMs }: TaskFailureView): string | undefined {
+function optionFor({ cause, code, cpuTimeMs }: TaskFailure): string | undefined {
+  if (code === 'out-of-fuel') return '--fuel'
   if (cause === 'memory') return '--memory-mb'
-  if (cause === 'module' || cause === 'engine') return 'askee run --local'
+  if (cause === 'output') return '--output-kb'
+  if (cause === 'module' || cause === 'engine' || cause === 'trap') return 'askee run --local'
   if (cause !== 'time') return undefined
   if (cpuTimeMs === undefined) return '--time'
   const minutes = Math.ceil((2 * cpuTimeMs) / 60_000)

@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { client, useLoaded } from '../agent/connection.ts'
 import { ActButton, useAct } from '../parts/act.tsx'
 import { Awaiting, Failure, Part, Row, saveFile, Voice } from '../parts/basics.tsx'
-import { FailedTasks } from '../parts/failed-tasks.tsx'
+import { FailedTasks, failureOf } from '../parts/failed-tasks.tsx'
 import { Invitation } from '../parts/invitation.tsx'
 import { count, span } from '../words/format.ts'
 import { words } from '../words/index.ts'
@@ -74,7 +74,7 @@ function countOf(campaign: CampaignView, state: CampaignView['tasks'][number]['s
 
 function because(campaign: CampaignView, accepted: number, now: number): string {
   const text = words.campaigns
-  const failed = campaign.tasks.filter(({ state, failure }) => state === 'undecidable' && failure).length
+  const failed = campaign.tasks.filter((task) => failureOf(task) !== undefined).length
   if (campaign.state === 'finished' && failed > 0) return text.failures.total(failed)
   if (campaign.state !== 'running') return text.over[campaign.state]
   const { ready, paused = 0, frozen = 0 } = campaign.volunteers
@@ -156,10 +156,12 @@ function Volunteers({ campaign }: { campaign: CampaignView }): JSX.Element {
   )
 }
 
-/** One line of JSON for each result: its text, or base64 of what is none. */
+/** One line of JSON for each result: its text, or base64 for binary output. A task that trapped also has `trap`. */
 export function linesOf(campaign: Pick<CampaignView, 'tasks'>): string {
   return campaign.tasks
-    .flatMap(({ index, result }) => (result === null ? [] : [{ task: index, ...contentOf(result.output) }]))
+    .flatMap(({ index, result }) =>
+      result === null ? [] : [{ task: index, ...contentOf(result.output), trap: result.trap ?? undefined }],
+    )
     .map((line) => `${JSON.stringify(line)}\n`)
     .join('')
 }

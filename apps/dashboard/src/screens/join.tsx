@@ -98,7 +98,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
         <div class="paste">
           {/* An input element would drop the line breaks of a folded or quoted link. */}
           <textarea
-            rows={1}
+            rows={Math.min(6, link.split('\n').length)}
             onKeyDown={(event) => {
               if (event.key !== 'Enter' || event.isComposing) return
               event.preventDefault()

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline/promises'
 import type { Choices, ControlClient, ReviewView } from '@askee/client'
 import { AskeeError } from '@askee/core'
-import { agentOptionsOf, asTyped } from '../../terminal/hints.ts'
+import { asTyped } from '../../terminal/hints.ts'
 import { printable, printNote } from '../../terminal/output.ts'
 import { beyondOffer } from './limits.ts'
 import { tightLimits } from './tight.ts'
@@ -31,7 +31,7 @@ export async function questionOf(client: ControlClient, id: string, choices: Cho
       ...beyondOffer(choices, limits),
       ...tightLimits({ ...limits, data }),
     ],
-    declined: `declined; nothing was granted. The offer stays open and can be granted later; to refuse it for good: askee consent refuse ${id}${agentOptionsOf(process.argv)}`,
+    declined: `declined; nothing was granted. The offer stays open and can be granted later; to refuse it for good: ${asTyped(`askee consent refuse ${id}`)}`,
   }
 }
 
@@ -54,7 +54,7 @@ export async function agreement(question: Question, accepted: string | undefined
   }
   if (differences !== null && differences.length > 0) {
     printNote(
-      `What you allow now stays valid alongside these terms until you end it: askee consent list${agentOptionsOf(process.argv)}`,
+      `What you allow now stays valid alongside these terms until you end it: ${asTyped('askee consent list')}`,
     )
   }
   printNote(`Hash of these terms: ${hash}\n`)

@@ -2,6 +2,7 @@ import type { RevokedView } from '@askee/client'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
+import { asTyped } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { controlClient } from '../options.ts'
 import { time } from '../why.ts'
@@ -41,7 +42,9 @@ export function suspendCommand(): Command {
       else {
         printData(`suspended (consent ${consent.id})`)
         printNote(
-          'Its tasks were stopped and run again after askee consent resume, unless others finish them first. Campaigns without other volunteers wait until their deadline or the end of this consent.',
+          asTyped(
+            'Its tasks were stopped and run again after askee consent resume, unless others finish them first. Campaigns without other volunteers wait until their deadline or the end of this consent.',
+          ),
         )
       }
     })

@@ -55,6 +55,11 @@ export const asking: typeof english = {
           'Die Freiwilligen erlauben zu wenig Speicher',
           'Teilen Sie die Eingabe, oder laden Sie Freiwillige ein, die mehr Speicher erlauben.',
         ],
+        output: ['Ausgabe zu groß', 'Teilen Sie die Eingabe, oder starten Sie mit einer höheren Grenze neu:'],
+        trap: [
+          'Das Programm ist abgestürzt oder hatte zu wenig Speicher',
+          'Probieren Sie es auf diesem Computer:',
+        ],
         module: [
           'Die Freiwilligen konnten das Programm nicht laden',
           'Probieren Sie es auf diesem Computer:',

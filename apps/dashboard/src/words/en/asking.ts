@@ -47,6 +47,8 @@ export const asking = {
           'Volunteers allow too little memory',
           'Split the input, or invite volunteers who allow more memory.',
         ],
+        output: ['Output too large', 'Split the input, or run it again with a higher limit:'],
+        trap: ['The program crashed or ran out of memory', 'Try it on this computer:'],
         module: ['Volunteers could not load the program', 'Try it on this computer:'],
         engine: ['The volunteers’ engine failed', 'Try it on this computer:'],
       },
