@@ -1,43 +1,38 @@
-import { describe, expect, it } from 'vitest'
-import { systemTimers } from '../src/adapters/system.ts'
+import { systemTimers } from '@askee/core'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+
+beforeEach(() => {
+  vi.useFakeTimers()
+})
+afterEach(() => {
+  vi.useRealTimers()
+})
 
 describe('system timers', () => {
-  it('GOV-6 M-7 runs all one-second intervals in a single wake-up', async () => {
-    let calls = 0
-    let isSameTurn = false
-    const ends = [
-      systemTimers.every(1000, () => {
-        calls++
-        isSameTurn = true
-        setImmediate(() => {
-          isSameTurn = false
-        })
-      }),
-    ]
-    await systemTimers.sleep(300)
-    const wereTogether = await new Promise<boolean>((resolve) => {
-      ends.push(systemTimers.every(1000, () => resolve(isSameTurn)))
-    })
-    expect(wereTogether).toBe(true)
-    for (const end of ends) end()
-    const before = calls
-    await systemTimers.sleep(1100)
-    expect(calls).toBe(before)
+  it('GOV-6 M-7 runs all one-second intervals in a single wake-up', () => {
+    const start = Date.now()
+    const calls: number[] = []
+    const record = (): void => void calls.push(Date.now() - start)
+    const cancelFirst = systemTimers.every(1000, record)
+    vi.advanceTimersByTime(300)
+    const cancelSecond = systemTimers.every(1000, record)
+    vi.advanceTimersByTime(1000)
+    cancelFirst()
+    cancelSecond()
+    expect(calls).toEqual([1000, 1000])
+    expect(vi.getTimerCount()).toBe(0)
   })
 
-  it('GOV-6 defers an interval created by a callback to the next tick', async () => {
+  it('GOV-6 defers an interval created by a callback to the next tick', () => {
     let calls = 0
-    let end = () => {}
-    await new Promise<void>((resolve) => {
-      const again = () => {
-        end()
-        // If the new interval ran in the same tick, this would loop forever.
-        if (++calls < 5) end = systemTimers.every(1000, again)
-        resolve()
-      }
-      end = systemTimers.every(1000, again)
-    })
-    end()
+    const restart = (): void => {
+      cancel()
+      // The bound keeps the test from looping forever if the new interval runs in the same tick.
+      if (++calls < 5) cancel = systemTimers.every(1000, restart)
+    }
+    let cancel = systemTimers.every(1000, restart)
+    vi.advanceTimersByTime(1000)
+    cancel()
     expect(calls).toBe(1)
   })
 })

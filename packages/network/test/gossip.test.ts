@@ -93,25 +93,6 @@ describe('gossip against hostile peers', () => {
     expect(node.scoreOf(loud.peerId.toString() as NodeId)).toBeGreaterThanOrEqual(0)
   })
 
-  it('NET-3 refuses to subscribe or publish to an undeclared topic', async () => {
-    const other: TopicName = '/askee/topic/other/1'
-    const a = loopbackNode({ topics: new Map([[TOPIC, rules()]]) })
-    const b = loopbackNode({ topics: new Map([[TOPIC, rules()]]) })
-    await Promise.all([a.start(), b.start()])
-    stops.push(
-      () => a.stop(),
-      () => b.stop(),
-    )
-    await a.dial(b.addresses()[0] as string)
-    const hostile = await hostileNode()
-    stops.push(() => hostile.stop())
-    hostile.services.pubsub.subscribe(other)
-    await connectTo(hostile, a.addresses()[0] as string)
-    await hostile.services.pubsub.publish(other, utf8('x'))
-    expect(() => a.subscribe(other, () => {})).toThrow()
-    await expect(a.publish(other, utf8('x'))).rejects.toMatchObject({ code: 'mesh/unknown-topic' })
-  })
-
   it('NET-3 RTE-3 forwards only messages that it accepts, and ignored ones still arrive by another path', async () => {
     const middleRules = rules({ validate: async ({ body }) => (body[0] === 0x3f ? 'ignore' : 'accept') })
     const [a, middle, c] = [rules(), middleRules, rules()].map((own) =>

@@ -1,4 +1,3 @@
-import { systemTimers } from '../adapters/system.ts'
 import { utf8 } from '../bytes.ts'
 import { AskeeError } from '../errors.ts'
 import type { Mesh, ProtocolLimits, ProtocolName, TopicName, TopicRules } from '../ports/mesh.ts'
@@ -196,13 +195,13 @@ function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
       return body[0] === 0x3f ? 'ignore' : 'accept'
     },
   }
-  let validated = 0
+  const validated = new Set<string>()
   const slowRules: TopicRules = {
     ...rules,
     authorRatePerSecond: 0.01,
     authorBurst: 3,
-    validate: () => {
-      validated++
+    validate: ({ body }) => {
+      validated.add(`${Buffer.from(body)}`)
       return 'accept'
     },
   }
@@ -235,8 +234,10 @@ function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     await eventually(() => inboxes.every(({ list }) => list.includes(`${a.self} news`)))
     for (const { list } of inboxes) expect(list.filter((line) => line.endsWith('news'))).toHaveLength(1)
     for (const { stop } of inboxes) stop()
+    const remaining = nodes.map(collect)
     await a.publish(TOPIC, utf8('later'))
-    await systemTimers.sleep(100)
+    await eventually(() => remaining.every(({ list }) => list.includes(`${a.self} later`)))
+    for (const { stop } of remaining) stop()
     expect(inboxes.some(({ list }) => list.includes(`${a.self} later`))).toBe(false)
   })
 
@@ -267,10 +268,8 @@ function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
       ({ code }) => code,
     )
     expect(alone).toEqual(['resolved', 'resolved', 'resolved'])
-    await systemTimers.sleep(100)
-    const before = validated
     expect((await rejectionOf(a.publish(SLOW_TOPIC, utf8('y')))).code).toBe('mesh/rate-limited')
-    expect(validated).toBe(before)
+    expect([...validated]).toEqual(['x'])
     expect((await rejectionOf(a.publish(TOPIC, utf8('z')))).code).toBe('resolved')
   })
 }
