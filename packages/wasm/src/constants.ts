@@ -3,12 +3,16 @@ export const PASS_VERSION = 1
 
 /** Remaining fuel (i64). Below zero when execution ends for whatever reason: the trap is `out-of-fuel`. */
 export const FUEL_GLOBAL = 'askee_fuel'
+/** Resumable tasks: remaining fuel beyond the current slice (i64), to be added to `askee_fuel`. It is 0 between steps. */
+export const FUEL_RESERVE_GLOBAL = 'askee_fuel_reserve'
+/** Fuel of one step of a resumable task: about a tenth of a second. It decides where checkpoints lie, and not the result. */
+export const SLICE_FUEL = 2 ** 30
 /** Remaining accounting bytes of stack (i32). Below zero when execution ends: `stack-overflow`. */
 export const STACK_GLOBAL = 'askee_stack'
 /** Value of `askee_stack` after a memory.grow that the host refused: a fault of the node, no answer of the task. */
 export const HOST_SHORTAGE = -2_147_483_648
 
-/** Stepwise tasks: count of 64-bit words of state besides memory and fuel (immutable i32 global). */
+/** Stepwise tasks: count of 64-bit words of state besides memory and fuel (i32 global). In a resumable task it includes the saved frames. */
 export const STATE_WORDS_GLOBAL = 'askee_state_words'
 /** `(index i32) -> i64`: one word of that state, bit for bit. */
 export const STATE_GET = 'askee_state_get'

@@ -1,15 +1,14 @@
 import { ByteWriter } from './binary/writer.ts'
-import { refuse } from './errors.ts'
-import { emitFunction } from './instrument/function.ts'
+import { SLICE_FUEL } from './constants.ts'
+import { isRefusal, refuse } from './errors.ts'
+import { meterFunctions, refuseGrowth } from './instrument/meter.ts'
 import { writeModule } from './instrument/module.ts'
-import { type Plan, planModule, resultBlockType } from './instrument/plan.ts'
+import { planModule } from './instrument/plan.ts'
 import { LIMITS } from './limits.ts'
 import { type Abi, type Admission, admit } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
 import type { Module } from './module/model.ts'
-import { Body } from './validate/body.ts'
-import type { BodyContext } from './validate/body-context.ts'
-import { validateBody } from './validate/function.ts'
+import { resumableModule } from './resumable/module.ts'
 
 export interface PassOptions {
   /** `askee` (default): the interface of tasks; `none`: any imports and exports. */
@@ -24,11 +23,15 @@ export interface PassOptions {
    * A module that cannot be converted keeps `run`.
    */
   readonly checkpoints?: boolean
+  /** Fuel of one step of a converted task, below 2^31. Default {@link SLICE_FUEL}; tests use less, to stop everywhere. */
+  readonly sliceFuel?: number
 }
 
 export interface Instrumented {
   readonly bytes: Uint8Array
   readonly admission: Admission
+  /** Why a task could not be converted, when `checkpoints` was asked for. */
+  readonly withoutCheckpoints?: string
 }
 
 /**
@@ -46,22 +49,30 @@ export function check(bytes: Uint8Array, options: PassOptions = {}): Admission {
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) naming the offence and its byte offset
  */
 export function instrument(bytes: Uint8Array, options: PassOptions = {}): Instrumented {
-  const { module, admission, plan } = prepare(bytes, options)
-  const code = instrumentBodies(module, plan, admission)
-  const out = writeModule(module, plan, code.view(), admission.abi === 'askee' ? 'task' : 'any')
-  if (out.byteLength > LIMITS.instrumentedBytes) refuseGrowth(bytes.byteLength)
-  return { bytes: out, admission }
+  const decoded = decodeModule(bytes)
+  const { maxMemoryBytes, abi = 'askee', checkpoints = false, sliceFuel = SLICE_FUEL } = options
+  const module = maxMemoryBytes === undefined ? decoded : withinMemory(decoded, maxMemoryBytes)
+  const admission = admit(module, abi)
+  if (!checkpoints || admission.entry !== 'run') return { bytes: meteredModule(module, admission), admission }
+  try {
+    return { bytes: withinSize(resumableModule(module, admission, sliceFuel), module), admission }
+  } catch (error) {
+    if (!isRefusal(error)) throw error
+    return { bytes: meteredModule(module, admission), admission, withoutCheckpoints: error.message }
+  }
 }
 
-function prepare(
-  bytes: Uint8Array,
-  options: PassOptions,
-): { module: Module; admission: Admission; plan: Plan } {
-  const decoded = decodeModule(bytes)
-  const module =
-    options.maxMemoryBytes === undefined ? decoded : withinMemory(decoded, options.maxMemoryBytes)
-  const admission = admit(module, options.abi ?? 'askee')
-  return { module, admission, plan: planModule(module, admission) }
+function meteredModule(module: Module, admission: Admission): Uint8Array {
+  const plan = planModule(module, admission, false)
+  const code = new ByteWriter(module.bytes.byteLength * 2 + 1024)
+  meterFunctions(module, plan, code)
+  return withinSize(writeModule(module, plan, code.view(), null), module)
+}
+
+function withinSize(instrumented: Uint8Array, module: Module): Uint8Array {
+  return instrumented.byteLength > LIMITS.instrumentedBytes
+    ? refuseGrowth(module.bytes.byteLength)
+    : instrumented
 }
 
 const PAGE_BYTES = 65_536
@@ -74,43 +85,4 @@ function withinMemory(module: Module, bytes: number): Module {
     refuse('wasm/memory-limit', memory.offset, `memory of ${memory.min} pages where ${pages} are allowed`)
   }
   return { ...module, memory: { ...memory, max: Math.min(memory.max, pages) } }
-}
-
-/** The bodies of the module's own functions as they stand in the code section, each with its length. */
-function instrumentBodies(module: Module, plan: Plan, admission: Admission): ByteWriter {
-  const context: BodyContext = {
-    bytes: module.bytes,
-    types: module.types,
-    functions: module.functions,
-    globals: module.globals,
-    hasTable: module.table !== null,
-    hasMemory: module.memory !== null,
-    elementSegments: module.elements.length,
-    dataSegments: module.dataCount,
-    standIns: plan.standIns,
-    growStandIn: plan.growStandIn,
-    tables: admission.entry === 'step' ? 'constant' : 'mutable',
-  }
-  const body = new Body(context)
-  const globals = { fuel: plan.fuelGlobal, stack: plan.stackGlobal }
-  const blockType = resultBlockType(plan)
-  const code = new ByteWriter(module.bytes.byteLength * 2 + 1024)
-  const one = new ByteWriter(4096)
-  module.bodies.forEach(({ start, end }, index) => {
-    const type = module.types[module.functions[module.importedFunctions + index] as number]!
-    validateBody(body, type, start, end)
-    one.clear()
-    emitFunction(one, body, globals, blockType(type))
-    if (one.length > LIMITS.instrumentedBodyBytes) {
-      refuse('wasm/too-large', start, `function body that grows to ${one.length} bytes`)
-    }
-    code.u32(one.length).bytes(one.view())
-    // Looked at here too, so that a module made to grow is not written to its end.
-    if (code.length > LIMITS.instrumentedBytes) refuseGrowth(start)
-  })
-  return code
-}
-
-function refuseGrowth(offset: number): never {
-  refuse('wasm/too-large', offset, `module that grows to more than ${LIMITS.instrumentedBytes} bytes`)
 }

@@ -2,10 +2,12 @@ import { ByteWriter } from '../binary/writer.ts'
 import { HOST_SHORTAGE } from '../constants.ts'
 import type { Module } from '../module/model.ts'
 import { COSTS_V1 } from '../opcodes/costs.ts'
-import { F32, F64, I32 } from '../opcodes/types.ts'
+import { V128 } from '../opcodes/types.ts'
+import { frameWordAccess } from '../resumable/runtime.ts'
 import { LENGTH } from './edits.ts'
 import type { AddedFunction, Plan } from './plan.ts'
 import { charge, chargeLength, checkFuel, EMPTY, OP } from './sequences.ts'
+import { fromWord, toWord } from './words.ts'
 
 const I32_TYPE = 0x7f
 const I64_TYPE = 0x7e
@@ -30,7 +32,7 @@ export function addedBody(added: AddedFunction, plan: Plan, module: Module): Uin
       entryStandIn(out, added, plan)
       break
     default:
-      stateAccess(out, added.kind, plan, module)
+      stateAccess(out, added.kind, plan)
   }
   return out.u8(OP.end).view().slice()
 }
@@ -40,7 +42,7 @@ export function addedBody(added: AddedFunction, plan: Plan, module: Module): Uin
  * does not loop has no check of its own, and a task may ask for as many steps as it likes.
  */
 function entryStandIn(out: ByteWriter, added: AddedFunction & { kind: 'entry' }, plan: Plan): void {
-  const globals = { fuel: plan.fuelGlobal, stack: plan.stackGlobal }
+  const globals = plan.counters
   const place = { local: 0, kept: 'global' } as const
   out.u8(1).u8(1).u8(I64_TYPE)
   charge(out, globals, COSTS_V1.taskEntry, place)
@@ -58,7 +60,7 @@ function entryStandIn(out: ByteWriter, added: AddedFunction & { kind: 'entry' },
 /** Charges a call of the host, by length where it has one, and passes it on. */
 function importStandIn(out: ByteWriter, added: AddedFunction & { kind: 'import' }, plan: Plan): void {
   const params = plan.types[added.type]?.params.length ?? 0
-  const globals = { fuel: plan.fuelGlobal, stack: plan.stackGlobal }
+  const globals = plan.counters
   const local = params
   out.u8(1).u8(1).u8(I64_TYPE)
   const place = { local, kept: 'global' } as const
@@ -72,7 +74,7 @@ function importStandIn(out: ByteWriter, added: AddedFunction & { kind: 'import' 
 
 /** memory.grow that never shows the task a shortage of the host: it traps and marks the node's fault. */
 function growStandIn(out: ByteWriter, plan: Plan, maximum: number): void {
-  const globals = { fuel: plan.fuelGlobal, stack: plan.stackGlobal }
+  const globals = plan.counters
   const [delta, before, fuel] = [0, 1, 2]
   out.u8(2).u8(1).u8(I32_TYPE).u8(1).u8(I64_TYPE)
   const place = { local: fuel, kept: 'global' } as const
@@ -87,25 +89,20 @@ function growStandIn(out: ByteWriter, plan: Plan, maximum: number): void {
 }
 
 /** One word of state by its index, as a chain of comparisons: executors call it once a word and checkpoint. */
-function stateAccess(out: ByteWriter, kind: 'state-get' | 'state-set', plan: Plan, module: Module): void {
+function stateAccess(out: ByteWriter, kind: 'state-get' | 'state-set', plan: Plan): void {
+  const hasFrames = plan.savedBytesGlobal !== null
   out.u8(0)
-  plan.state.forEach((global, word) => {
-    const type = module.globals[global]?.type ?? I32
+  plan.state.forEach(({ global, type, lane }, word) => {
     out.u8(OP.localGet).u8(0).u8(OP.i32Const).s32(word).u8(OP.i32Eq).u8(OP.if).u8(EMPTY)
-    if (kind === 'state-get') {
-      out.u8(OP.globalGet).u32(global)
-      if (type === F32) out.u8(0xbc)
-      if (type === F64) out.u8(0xbd)
-      if (type === F32 || type === I32) out.u8(OP.i64ExtendU)
-      out.u8(0x0f)
-    } else {
-      out.u8(OP.localGet).u8(1)
-      if (type === F32 || type === I32) out.u8(0xa7)
-      if (type === F32) out.u8(0xbe)
-      if (type === F64) out.u8(0xbf)
+    if (kind === 'state-get') toWord(out.u8(OP.globalGet).u32(global), type, lane)
+    else {
+      if (type === V128 && lane === 1) out.u8(OP.globalGet).u32(global)
+      fromWord(out.u8(OP.localGet).u8(1), type, lane)
       out.u8(OP.globalSet).u32(global)
     }
+    if (kind === 'state-get' || hasFrames) out.u8(OP.return)
     out.u8(OP.end)
   })
-  if (kind === 'state-get') out.u8(OP.unreachable)
+  if (hasFrames) frameWordAccess(out, kind, plan.state.length)
+  else if (kind === 'state-get') out.u8(OP.unreachable)
 }

@@ -12,6 +12,7 @@ import {
   OP,
   settleFuel,
   trapIf,
+  yieldPoint,
 } from './sequences.ts'
 
 const I32 = 0x7f
@@ -23,8 +24,9 @@ const V128 = 0x7b
 /**
  * Writes the instrumented form of a body that was just validated (without its length).
  * @param resultType block type of the function's results, signed LEB128
+ * @returns the local that caches the fuel counter, or −1
  */
-export function emitFunction(out: ByteWriter, body: Body, globals: PassGlobals, resultType: number): void {
+export function emitFunction(out: ByteWriter, body: Body, globals: PassGlobals, resultType: number): number {
   const { tape } = body
   const { bytes } = body.context
   const stackBytes = frameBytes(body)
@@ -52,7 +54,11 @@ export function emitFunction(out: ByteWriter, body: Body, globals: PassGlobals, 
     copied += emitEdit(out, body, globals, scratch, index)
   }
   out.range(bytes, copied, body.reader.end)
-  if (stackBytes > 0) emitExit(out, globals, stackBytes)
+  if (stackBytes > 0) {
+    releaseFrame(out, globals, stackBytes)
+    out.u8(OP.end)
+  }
+  return scratch.fuel
 }
 
 function emitLocals(out: ByteWriter, body: Body, scratch: Scratch): void {
@@ -78,7 +84,9 @@ function emitEntry(
   stackBytes: number,
 ): void {
   const place = { local: scratch.fuel, kept: 'global' } as const
-  charge(out, globals, body.tape.a(0), place)
+  const cost = body.tape.a(0)
+  const { slices } = globals
+  charge(out, globals, cost, place)
   if (stackBytes === 0) {
     if (scratch.checksEntry) checkFuel(out, globals, place)
     return
@@ -87,17 +95,36 @@ function emitEntry(
   out.u8(OP.localTee).u32(scratch.stack).u8(OP.globalSet).u32(globals.stack)
   out.u8(OP.localGet).u32(scratch.stack)
   if (scratch.checksEntry) {
-    out.u8(OP.i64ExtendS).u8(OP.localGet).u32(scratch.fuel).u8(0x84)
+    out.u8(OP.i64ExtendS).u8(OP.localGet).u32(scratch.fuel).u8(OP.i64Or)
     out.u8(OP.i64Const).u8(0).u8(OP.i64LtS)
   } else {
     out.u8(OP.i32Const).u8(0).u8(OP.i32LtS)
   }
+  if (slices === null || !scratch.checksEntry) {
+    trapIf(out)
+    return
+  }
+  out.u8(OP.if).u8(EMPTY).u8(OP.localGet).u32(scratch.stack).u8(OP.i32Const).u8(0).u8(OP.i32LtS)
   trapIf(out)
+  releaseFrame(out, globals, stackBytes)
+  yieldPoint(out, globals, slices, cost, place)
+  out.u8(OP.end)
 }
 
-function emitExit(out: ByteWriter, globals: PassGlobals, stackBytes: number): void {
+function releaseFrame(out: ByteWriter, globals: PassGlobals, stackBytes: number): void {
   out.u8(OP.globalGet).u32(globals.stack).u8(OP.i32Const).s32(stackBytes).u8(OP.i32Add)
-  out.u8(OP.globalSet).u32(globals.stack).u8(OP.end)
+  out.u8(OP.globalSet).u32(globals.stack)
+}
+
+function emitLoopHeader(out: ByteWriter, globals: PassGlobals, cost: number, place: FuelPlace): void {
+  charge(out, globals, cost, place)
+  if (globals.slices === null) {
+    checkFuel(out, globals, place)
+    return
+  }
+  out.u8(OP.localGet).u32(place.local).u8(OP.i64Const).u8(0).u8(OP.i64LtS).u8(OP.if).u8(EMPTY)
+  yieldPoint(out, globals, globals.slices, cost, place)
+  out.u8(OP.end)
 }
 
 /** Writes one edit; returns how many bytes of the original it stands for. */
@@ -117,12 +144,9 @@ function emitEdit(
     case EDIT.charge:
       charge(out, globals, a, keeps(b) ? kept : { local: -1, kept: 'global' })
       return 0
-    case EDIT.loopCharge: {
-      const place = keeps(b) ? kept : { local: scratch.fuel, kept: 'global' as const }
-      charge(out, globals, a, place)
-      checkFuel(out, globals, place)
+    case EDIT.loopCharge:
+      emitLoopHeader(out, globals, a, keeps(b) ? kept : { local: scratch.fuel, kept: 'global' })
       return 0
-    }
     case EDIT.beforeLoop:
       if (keeps(b) && !keeps(tape.loopParent[b] as number)) {
         out.u8(OP.globalGet).u32(globals.fuel).u8(OP.localSet).u32(scratch.fuel)

@@ -8,6 +8,17 @@ import { EDIT } from './edits.ts'
 export interface PassGlobals {
   readonly fuel: number
   readonly stack: number
+  /** Set in a resumable task, where `fuel` counts one slice. */
+  readonly slices: Slices | null
+}
+
+/** What the fuel checks of a resumable task refer to. The globals are described in resumable/runtime.ts. */
+export interface Slices {
+  readonly reserve: number
+  readonly globalCredit: number
+  readonly loopCredit: number
+  /** A pseudo-function. Its call marks a yield point, and the conversion replaces it. */
+  readonly yieldMarker: number
 }
 
 /** Scratch locals that one function needs; −1 where it needs none. */

@@ -1,42 +1,70 @@
 import { ByteWriter } from '../binary/writer.ts'
-import { FUEL_GLOBAL, STACK_GLOBAL, STATE_GET, STATE_SET, STATE_WORDS_GLOBAL } from '../constants.ts'
+import {
+  FUEL_GLOBAL,
+  FUEL_RESERVE_GLOBAL,
+  STACK_GLOBAL,
+  STATE_GET,
+  STATE_SET,
+  STATE_WORDS_GLOBAL,
+} from '../constants.ts'
 import { type Module, SECTION } from '../module/model.ts'
-import { addedBody } from './added-functions.ts'
+import { I64 } from '../opcodes/types.ts'
 import { elementsSection } from './elements.ts'
-import type { Plan } from './plan.ts'
+import type { AddedGlobal, Plan } from './plan.ts'
+import { OP } from './sequences.ts'
 
 const HEADER = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
-const I32 = 0x7f
-const I64 = 0x7e
-const MOST_FUEL = 0x7fff_ffff_ffff_ffffn
+
+/** What the conversion to a resumable task appends, after the functions and globals of the plan. */
+export interface ResumableParts {
+  readonly functionTypes: readonly number[]
+  readonly globals: readonly AddedGlobal[]
+  /** The function that is exported as `step`, instead of `run`. */
+  readonly step: number
+  /** Size of the second memory, which holds saved frames. */
+  readonly framePages: number
+}
 
 /**
- * Puts the instrumented module together. `code` is the content of the code section after its count, for the
- * functions of the module itself. Custom sections are left out.
+ * Puts the instrumented module together. Custom sections are left out.
+ * @param code the bodies of all functions, each with its length
  */
-export function writeModule(module: Module, plan: Plan, code: Uint8Array, task: 'task' | 'any'): Uint8Array {
-  const out = new ByteWriter(module.bytes.byteLength * 2 + 1024)
+export function writeModule(
+  module: Module,
+  plan: Plan,
+  code: Uint8Array,
+  resumable: ResumableParts | null,
+): Uint8Array {
+  const out = new ByteWriter(module.bytes.byteLength + code.byteLength + 1024)
+  const addedTypes = plan.types.slice(module.types.length)
+  const addedFunctions = [...plan.functions.map(({ type }) => type), ...(resumable?.functionTypes ?? [])]
   out.bytes(HEADER)
-  section(out, module, SECTION.type, plan.addedTypes, (add) => {
-    for (const { params, results } of plan.types.slice(module.types.length)) {
+  section(out, module, SECTION.type, addedTypes.length, (add) => {
+    for (const { params, results } of addedTypes) {
       add.u8(0x60).u32(params.length).bytes(params).u32(results.length).bytes(results)
     }
   })
   section(out, module, SECTION.import, 0)
-  section(out, module, SECTION.function, plan.functions.length, (add) => {
-    for (const { type } of plan.functions) add.u32(type)
+  section(out, module, SECTION.function, addedFunctions.length, (add) => {
+    for (const type of addedFunctions) add.u32(type)
   })
   section(out, module, SECTION.table, 0)
-  writeMemory(out, module)
-  writeGlobals(out, module, plan)
-  writeExports(out, module, plan)
-  if (module.start !== null && task === 'any') {
+  writeMemory(out, module, resumable?.framePages)
+  writeGlobals(out, module, [...plan.globals, ...(resumable?.globals ?? [])])
+  writeExports(out, module, plan, resumable?.step)
+  // A task's start function runs in its first call, where it is charged.
+  if (module.start !== null && plan.startedGlobal === null) {
     out.section(SECTION.start, new ByteWriter(8).u32(module.start.index).view())
   }
   writeElements(out, module, plan)
   if (module.dataCount !== null)
     out.section(SECTION.dataCount, new ByteWriter(8).u32(module.dataCount).view())
-  writeCode(out, module, plan, code)
+  const bodies = module.bodies.length + addedFunctions.length
+  if (bodies > 0) {
+    const count = new ByteWriter(8).u32(bodies).view()
+    out.u8(SECTION.code).u32(count.byteLength + code.byteLength)
+    out.bytes(count).bytes(code)
+  }
   section(out, module, SECTION.data, 0)
   return out.view().slice()
 }
@@ -60,27 +88,27 @@ function section(
 }
 
 /** Written anew, since the pass may have lowered the maximum. An imported memory stands among the imports. */
-function writeMemory(out: ByteWriter, module: Module): void {
+function writeMemory(out: ByteWriter, module: Module, framePages: number | undefined): void {
   const { memory } = module
   if (memory === null || !module.raw.has(SECTION.memory)) return
-  const content = new ByteWriter(16).u32(1)
+  const content = new ByteWriter(16).u32(framePages === undefined ? 1 : 2)
   if (memory.max === null) content.u8(0).u32(memory.min)
   else content.u8(1).u32(memory.min).u32(memory.max)
+  if (framePages !== undefined) content.u8(1).u32(framePages).u32(framePages)
   out.section(SECTION.memory, content.view())
 }
 
-function writeGlobals(out: ByteWriter, module: Module, plan: Plan): void {
-  const { startedGlobal, state, stateWordsGlobal } = plan
-  const added = 2 + (startedGlobal === null ? 0 : 1) + (stateWordsGlobal === null ? 0 : 1)
-  section(out, module, SECTION.global, added, (add) => {
-    add.u8(I64).u8(1).u8(0x42).s64(MOST_FUEL).u8(0x0b)
-    add.u8(I32).u8(1).u8(0x41).s32(plan.stackBudget).u8(0x0b)
-    if (startedGlobal !== null) add.u8(I32).u8(1).u8(0x41).u8(0).u8(0x0b)
-    if (stateWordsGlobal !== null) add.u8(I32).u8(0).u8(0x41).s32(state.length).u8(0x0b)
+function writeGlobals(out: ByteWriter, module: Module, globals: readonly AddedGlobal[]): void {
+  section(out, module, SECTION.global, globals.length, (add) => {
+    for (const { type, mutable, initial } of globals) {
+      add.u8(type).u8(mutable ? 1 : 0)
+      add.u8(type === I64 ? OP.i64Const : OP.i32Const)
+      add.s64(initial).u8(OP.end)
+    }
   })
 }
 
-function writeExports(out: ByteWriter, module: Module, plan: Plan): void {
+function writeExports(out: ByteWriter, module: Module, plan: Plan, step: number | undefined): void {
   const content = new ByteWriter()
   let count = 0
   const write = (name: string, kind: number, index: number): void => {
@@ -90,10 +118,13 @@ function writeExports(out: ByteWriter, module: Module, plan: Plan): void {
   for (const { name, kind, index } of module.exports) {
     const entry = kind === 0 && (name === 'run' || name === 'step') ? plan.entryStandIn : null
     const standIn = kind === 0 ? plan.standIns.get(index) : undefined
-    write(name, kind, entry ?? standIn ?? index)
+    if (entry !== null && step !== undefined) write('step', kind, step)
+    else write(name, kind, entry ?? standIn ?? index)
   }
-  write(FUEL_GLOBAL, 3, plan.fuelGlobal)
-  write(STACK_GLOBAL, 3, plan.stackGlobal)
+  const { fuel, stack, slices } = plan.counters
+  write(FUEL_GLOBAL, 3, fuel)
+  write(STACK_GLOBAL, 3, stack)
+  if (slices !== null) write(FUEL_RESERVE_GLOBAL, 3, slices.reserve)
   if (plan.stateWordsGlobal !== null) write(STATE_WORDS_GLOBAL, 3, plan.stateWordsGlobal)
   plan.functions.forEach(({ kind }, index) => {
     if (kind === 'state-get') write(STATE_GET, 0, plan.firstFunction + index)
@@ -111,15 +142,4 @@ function writeElements(out: ByteWriter, module: Module, plan: Plan): void {
   if (module.elements.length === 0) return
   const indexOf = (index: number): number => plan.standIns.get(index) ?? index
   out.section(SECTION.element, elementsSection(module, indexOf))
-}
-
-function writeCode(out: ByteWriter, module: Module, plan: Plan, code: Uint8Array): void {
-  const count = module.bodies.length + plan.functions.length
-  if (count === 0) return
-  const content = new ByteWriter(code.byteLength + 4096).u32(count).bytes(code)
-  for (const added of plan.functions) {
-    const body = addedBody(added, plan, module)
-    content.u32(body.byteLength).bytes(body)
-  }
-  out.section(SECTION.code, content.view())
 }

@@ -1,7 +1,9 @@
 import { DEEP_STACK_BUDGET, STACK_BUDGET } from '../constants.ts'
 import { ABI_IMPORTS, type Admission } from '../module/admission.ts'
 import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
-import { I32, I64, V128 } from '../opcodes/types.ts'
+import { I32, I64 } from '../opcodes/types.ts'
+import type { PassGlobals } from './layout.ts'
+import { wordCount } from './words.ts'
 
 /** A function that the pass appends. */
 export type AddedFunction =
@@ -11,29 +13,47 @@ export type AddedFunction =
   | { readonly kind: 'state-get'; readonly type: number }
   | { readonly kind: 'state-set'; readonly type: number }
 
+/** A global that the pass appends. */
+export interface AddedGlobal {
+  readonly type: number
+  readonly mutable: boolean
+  readonly initial: bigint
+}
+
+/** One word of a checkpoint: a mutable global, or one half of a vector. */
+export interface StateWord {
+  readonly global: number
+  readonly type: number
+  readonly lane: number
+}
+
+const MAX_FUEL = 0x7fff_ffff_ffff_ffffn
+
 /** Everything the pass adds to a module, decided before the first function body is looked at. */
 export interface Plan {
   readonly types: readonly FunctionType[]
-  readonly addedTypes: number
   readonly functions: readonly AddedFunction[]
   /** Index of the first added function. */
   readonly firstFunction: number
   readonly standIns: ReadonlyMap<number, number>
   readonly growStandIn: number | null
-  readonly fuelGlobal: number
-  readonly stackGlobal: number
+  readonly globals: readonly AddedGlobal[]
+  readonly counters: PassGlobals
   /** What the stack accounting begins with. */
   readonly stackBudget: number
   /** Global that says whether the start function has run; null without one to defer. */
   readonly startedGlobal: number | null
   readonly stateWordsGlobal: number | null
   /** Mutable globals in the order of their words of state. */
-  readonly state: readonly number[]
+  readonly state: readonly StateWord[]
+  /** Of a resumable task: the global with the size of its stack of saved frames. */
+  readonly savedBytesGlobal: number | null
   /** Function that is exported as run or step instead of the module's own; null without the interface of tasks. */
   readonly entryStandIn: number | null
 }
 
-export function planModule(module: Module, admission: Admission): Plan {
+/** @param resumable whether a task with `run` is going to be converted to one with `step` */
+export function planModule(module: Module, admission: Admission, resumable: boolean): Plan {
   const types = [...module.types]
   const typeOf = (params: number[], results: number[]): number => internType(types, params, results)
   const task = admission.abi === 'askee'
@@ -62,34 +82,52 @@ export function planModule(module: Module, admission: Admission): Plan {
     const start = deferred === null ? null : charging(deferred.index)
     functions.push({ kind: 'entry', type, target: charging(entry.index), start })
   }
-  const fuelGlobal = module.globals.length
-  let next = fuelGlobal + 2
-  const startedGlobal = deferred === null ? null : next++
-  const stepwise = admission.entry === 'step'
-  const stateWordsGlobal = stepwise ? next++ : null
-  const state: number[] = []
+  const stepwise = resumable || admission.entry === 'step'
   if (stepwise) {
-    module.globals.forEach(({ mutable, type }, index) => {
-      if (mutable && type !== V128) state.push(index)
-    })
-    if (startedGlobal !== null) state.push(startedGlobal)
     functions.push({ kind: 'state-get', type: typeOf([I32], [I64]) })
     functions.push({ kind: 'state-set', type: typeOf([I32, I64], []) })
   }
   internResultTypes(module, types)
+
+  const stackBudget = admission.deepStack ? DEEP_STACK_BUDGET : STACK_BUDGET
+  const globals: AddedGlobal[] = []
+  const addGlobal = (type: number, initial = 0n, mutable = true): number =>
+    module.globals.length + globals.push({ type, mutable, initial }) - 1
+  const fuel = addGlobal(I64, MAX_FUEL)
+  const stack = addGlobal(I32, BigInt(stackBudget))
+  const startedGlobal = deferred === null ? null : addGlobal(I32)
+  const slices = resumable
+    ? {
+        reserve: addGlobal(I64),
+        globalCredit: addGlobal(I64),
+        loopCredit: addGlobal(I64),
+        yieldMarker: firstFunction + functions.length,
+      }
+    : null
+  const savedBytesGlobal = resumable ? addGlobal(I32) : null
+  const allGlobals = [...module.globals, ...globals]
+  const state = [
+    ...(stepwise ? module.globals.flatMap(({ mutable }, index) => (mutable ? [index] : [])) : []),
+    ...(stepwise && startedGlobal !== null ? [startedGlobal] : []),
+    ...(slices === null ? [] : [stack, slices.globalCredit, slices.loopCredit, savedBytesGlobal as number]),
+  ].flatMap((global) => {
+    const { type } = allGlobals[global]!
+    return Array.from({ length: wordCount(type) }, (_, lane) => ({ global, type, lane }))
+  })
+  const stateWordsGlobal = stepwise ? addGlobal(I32, BigInt(state.length), resumable) : null
   return {
     types,
-    addedTypes: types.length - module.types.length,
     functions,
     firstFunction,
     standIns,
     growStandIn,
-    fuelGlobal,
-    stackGlobal: fuelGlobal + 1,
-    stackBudget: admission.deepStack ? DEEP_STACK_BUDGET : STACK_BUDGET,
+    globals,
+    counters: { fuel, stack, slices },
+    stackBudget,
     startedGlobal,
     stateWordsGlobal,
     state,
+    savedBytesGlobal,
     entryStandIn,
   }
 }

@@ -2,41 +2,61 @@ import type { ByteWriter } from '../binary/writer.ts'
 import { COSTS_V1 } from '../opcodes/costs.ts'
 import { NAN_F32, NAN_F32X4, NAN_F64 } from '../opcodes/types.ts'
 import { LENGTH } from './edits.ts'
-import type { PassGlobals, Scratch } from './layout.ts'
+import type { PassGlobals, Scratch, Slices } from './layout.ts'
 
 /** Opcodes that the pass itself writes. */
 export const OP = {
   unreachable: 0x00,
   block: 0x02,
+  loop: 0x03,
   if: 0x04,
   else: 0x05,
   end: 0x0b,
   br: 0x0c,
+  brIf: 0x0d,
+  brTable: 0x0e,
+  return: 0x0f,
   call: 0x10,
+  callIndirect: 0x11,
   select: 0x1b,
   localGet: 0x20,
   localSet: 0x21,
   localTee: 0x22,
   globalGet: 0x23,
   globalSet: 0x24,
+  i32Load: 0x28,
+  i64Load: 0x29,
+  i32Load16U: 0x2f,
+  i32Store: 0x36,
+  i64Store: 0x37,
   i32Const: 0x41,
   i64Const: 0x42,
   i32Eqz: 0x45,
   i32Eq: 0x46,
   i32LtS: 0x48,
   i32LtU: 0x49,
+  i32LeU: 0x4d,
   i64LtS: 0x53,
   i64LeU: 0x58,
   f32Ge: 0x60,
   f64Ge: 0x66,
   i32Add: 0x6a,
   i32Sub: 0x6b,
+  i32And: 0x71,
+  i32Shl: 0x74,
+  i32ShrU: 0x76,
   i64Add: 0x7c,
   i64Sub: 0x7d,
   i64Mul: 0x7e,
+  i64Or: 0x84,
   i64ShrU: 0x88,
+  i32WrapI64: 0xa7,
   i64ExtendS: 0xac,
   i64ExtendU: 0xad,
+  i32ReinterpretF32: 0xbc,
+  i64ReinterpretF64: 0xbd,
+  f32ReinterpretI32: 0xbe,
+  f64ReinterpretI64: 0xbf,
 } as const
 
 export const EMPTY = 0x40
@@ -100,12 +120,34 @@ export function settleFuel(out: ByteWriter, globals: PassGlobals, local: number)
   out.u8(OP.localGet).u32(local).u8(OP.globalSet).u32(globals.fuel)
 }
 
-/** Traps when fuel is below zero, with the global saying so. */
+/** Traps when the fuel is used up, and leaves the global negative. The end of a slice is ignored here. */
 export function checkFuel(out: ByteWriter, globals: PassGlobals, place: FuelPlace): void {
-  out.u8(OP.localGet).u32(place.local).u8(OP.i64Const).u8(0).u8(OP.i64LtS)
-  out.u8(OP.if).u8(EMPTY)
+  out.u8(OP.localGet).u32(place.local)
+  if (globals.slices !== null) out.u8(OP.globalGet).u32(globals.slices.reserve).u8(OP.i64Add)
+  out.u8(OP.i64Const).u8(0).u8(OP.i64LtS).u8(OP.if).u8(EMPTY)
   if (place.kept === 'local') settleFuel(out, globals, place.local)
   out.u8(OP.unreachable).u8(OP.end)
+}
+
+/**
+ * Unwinds at the end of a slice; `step` then decides whether the fuel is used up. The task resumes by running the check again, so
+ * the `cost` that was just charged is credited. A loop that counts in a local leaves the global behind, and a trap reports the
+ * global, so that difference is carried over too.
+ */
+export function yieldPoint(
+  out: ByteWriter,
+  globals: PassGlobals,
+  slices: Slices,
+  cost: number,
+  place: FuelPlace,
+): void {
+  out.u8(OP.i64Const).s32(cost)
+  if (place.kept === 'local') {
+    out.u8(OP.globalSet).u32(slices.loopCredit)
+    out.u8(OP.globalGet).u32(globals.fuel).u8(OP.localGet).u32(place.local).u8(OP.i64Sub)
+    settleFuel(out, globals, place.local)
+  }
+  out.u8(OP.globalSet).u32(slices.globalCredit).u8(OP.call).u32(slices.yieldMarker)
 }
 
 export function trapIf(out: ByteWriter): void {

@@ -1,4 +1,4 @@
-import { FUEL_GLOBAL, HOST_SHORTAGE, STACK_GLOBAL } from '../constants.ts'
+import { FUEL_GLOBAL, FUEL_RESERVE_GLOBAL, HOST_SHORTAGE, STACK_GLOBAL } from '../constants.ts'
 import type { TrapCode } from '../trap.ts'
 import { ENGINE, type EngineExports, type EngineGlobal, type EngineMemory } from './engine.ts'
 
@@ -80,6 +80,9 @@ export function runInV8(
   } catch (error) {
     trap = trapOf(error)
   }
+  const reserve = exported[FUEL_RESERVE_GLOBAL] as EngineGlobal | undefined
+  if (left !== undefined && reserve !== undefined)
+    left.value = (left.value as bigint) + (reserve.value as bigint)
   if (stack !== undefined && (stack.value as number) < 0) trap = 'stack-overflow'
   if (left !== undefined && (left.value as bigint) < 0n) trap = 'out-of-fuel'
   if (stack?.value === HOST_SHORTAGE) trap = 'host-shortage'

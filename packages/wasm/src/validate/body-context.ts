@@ -17,4 +17,6 @@ export interface BodyContext {
   readonly growStandIn: number | null
   /** Whether segments and the table may change: not in a task that is checkpointed between steps. */
   readonly tables: 'constant' | 'mutable'
+  /** Whether operands may be saved at calls and loops. Those NaNs must be canonical, so that all engines save the same bytes. */
+  readonly savesOperands: boolean
 }

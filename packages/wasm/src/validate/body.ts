@@ -44,6 +44,8 @@ export class Body {
   /** Edit to which the cost of the current instruction goes; −1 in code that cannot be reached. */
   region = -1
   readonly #frames: Frame[] = []
+  /** Edits before this one produced operands that may have been saved since. */
+  #firstUnsaved = 0
 
   constructor(context: BodyContext) {
     this.context = context
@@ -59,6 +61,7 @@ export class Body {
     this.computedBytes = 0
     this.depth = 0
     this.wentBack = -1
+    this.#firstUnsaved = 0
     this.localBytes = 0
     // A parameter stands in the caller's outgoing area and in the frame; a result in the caller's area.
     this.signatureBytes = 2 * bytesOf(type.params) + bytesOf(type.results)
@@ -210,6 +213,7 @@ export class Body {
   enterLoop(start: number): void {
     const { frame, tape } = this
     if (this.region < 0) return
+    this.#noteSavePoint()
     const loop = tape.loopParent.length
     tape.loopParent.push(frame.loop)
     tape.loopCalls.push(false)
@@ -232,8 +236,13 @@ export class Body {
 
   noteCall(): void {
     this.calls = true
+    this.#noteSavePoint()
     const { loop } = this.frame
     if (loop >= 0) this.tape.loopCalls[loop] = true
+  }
+
+  #noteSavePoint(): void {
+    if (this.context.savesOperands) this.#firstUnsaved = this.tape.length
   }
 
   /** Types and NaN of an instruction that only computes. */
@@ -243,7 +252,7 @@ export class Body {
     for (let index = params.length - 1; index >= 0; index--) {
       operands.pop(params[index] as number, offset)
       const { producer } = operands
-      if (ignores !== 0 && producer !== NO_PRODUCER && this.tape.a(producer) === ignores) {
+      if (ignores !== 0 && producer >= this.#firstUnsaved && this.tape.a(producer) === ignores) {
         this.tape.dismissCanonical(producer)
       }
     }

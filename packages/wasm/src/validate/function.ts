@@ -21,19 +21,23 @@ export function validateBody(
   end: number,
 ): void {
   body.begin(type, start, end)
+  while (!validateInstruction(body));
   const { reader } = body
-  for (;;) {
-    const offset = reader.pos
-    const opcode = reader.u8()
-    if (opcode >= 0x45 && opcode <= 0xc4) body.plain(NUMERIC[opcode]!, offset)
-    else if (opcode >= 0x20 && opcode <= 0x24) variable(body, opcode, offset)
-    else if (opcode >= 0x28 && opcode <= 0x3e) memoryInstruction(body, opcode, offset)
-    else if (opcode <= 0x11) {
-      if (controlInstruction(body, opcode, offset)) break
-    } else other(body, opcode, offset)
-  }
   if (!reader.atEnd) refuse('wasm/malformed', reader.pos, 'instructions after the end of a function')
   body.tape.chargeInAdvance(C.inAdvance)
+}
+
+/** Validates the next instruction. @returns whether it was the function's last `end` */
+export function validateInstruction(body: Body): boolean {
+  const { reader } = body
+  const offset = reader.pos
+  const opcode = reader.u8()
+  if (opcode >= 0x45 && opcode <= 0xc4) body.plain(NUMERIC[opcode]!, offset)
+  else if (opcode >= 0x20 && opcode <= 0x24) variable(body, opcode, offset)
+  else if (opcode >= 0x28 && opcode <= 0x3e) memoryInstruction(body, opcode, offset)
+  else if (opcode <= 0x11) return controlInstruction(body, opcode, offset)
+  else other(body, opcode, offset)
+  return false
 }
 
 function variable(body: Body, opcode: number, offset: number): void {

@@ -71,6 +71,11 @@ export class OperandStack {
     }
   }
 
+  /** Types of the current block's operands, bottom first. */
+  typesAboveFloor(): Uint8Array {
+    return this.#types.slice(this.floor, this.height)
+  }
+
   pushAll(types: Uint8Array): void {
     for (let index = 0; index < types.length; index++) this.push(types[index] as number)
   }

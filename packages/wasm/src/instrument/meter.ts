@@ -1,0 +1,84 @@
+import { ByteWriter } from '../binary/writer.ts'
+import { refuse } from '../errors.ts'
+import { LIMITS } from '../limits.ts'
+import type { Module } from '../module/model.ts'
+import { Body } from '../validate/body.ts'
+import type { BodyContext } from '../validate/body-context.ts'
+import { validateBody } from '../validate/function.ts'
+import { addedBody } from './added-functions.ts'
+import { emitFunction } from './function.ts'
+import { type Plan, resultBlockType } from './plan.ts'
+
+/** Where a function's body lies in the output, without its length. */
+export interface MeteredFunction {
+  readonly start: number
+  readonly end: number
+  /** Whether it contains a loop or calls a function of the task. Only such a function can run for long. */
+  readonly loopsOrCalls: boolean
+  /** The local that caches the fuel counter, or −1. */
+  readonly fuelLocal: number
+}
+
+/**
+ * Validates and instruments the module's functions, then adds those of the plan.
+ * @param code receives the bodies as they stand in the code section, each with its length
+ * @throws AskeeError `wasm/*`
+ */
+export function meterFunctions(module: Module, plan: Plan, code: ByteWriter): MeteredFunction[] {
+  const body = new Body(bodyContext(module, plan))
+  const blockType = resultBlockType(plan)
+  const one = new ByteWriter(4096)
+  const own = module.bodies.map(({ start, end }, index) => {
+    const type = module.types[module.functions[module.importedFunctions + index] as number]!
+    validateBody(body, type, start, end)
+    one.clear()
+    const fuelLocal = emitFunction(one, body, plan.counters, blockType(type))
+    const loopsOrCalls = body.calls || body.tape.loopParent.length > 0
+    return { ...appendBody(code, one.view(), start), loopsOrCalls, fuelLocal }
+  })
+  const added = plan.functions.map((one) => ({
+    ...appendBody(code, addedBody(one, plan, module), module.bytes.byteLength),
+    loopsOrCalls: one.kind === 'entry',
+    fuelLocal: -1,
+  }))
+  return [...own, ...added]
+}
+
+export function bodyContext(module: Module, plan: Plan): BodyContext {
+  return {
+    bytes: module.bytes,
+    types: module.types,
+    functions: module.functions,
+    globals: module.globals,
+    hasTable: module.table !== null,
+    hasMemory: module.memory !== null,
+    elementSegments: module.elements.length,
+    dataSegments: module.dataCount,
+    standIns: plan.standIns,
+    growStandIn: plan.growStandIn,
+    tables: plan.stateWordsGlobal === null ? 'mutable' : 'constant',
+    savesOperands: plan.counters.slices !== null,
+  }
+}
+
+/**
+ * Appends a body with its length. The total is checked here too, so that a module that is made to grow is not written to its end.
+ * @param offset of the function in the original module, for the refusal
+ * @throws AskeeError `wasm/too-large`
+ */
+export function appendBody(
+  code: ByteWriter,
+  body: Uint8Array,
+  offset: number,
+): { start: number; end: number } {
+  if (body.byteLength > LIMITS.instrumentedBodyBytes) {
+    refuse('wasm/too-large', offset, `function body that grows to ${body.byteLength} bytes`)
+  }
+  code.u32(body.byteLength).bytes(body)
+  if (code.length > LIMITS.instrumentedBytes) refuseGrowth(offset)
+  return { start: code.length - body.byteLength, end: code.length }
+}
+
+export function refuseGrowth(offset: number): never {
+  refuse('wasm/too-large', offset, `module that grows to more than ${LIMITS.instrumentedBytes} bytes`)
+}

@@ -1,0 +1,29 @@
+import type { ByteWriter } from '../binary/writer.ts'
+import { F32, F64, I32, V128 } from '../opcodes/types.ts'
+import { OP } from './sequences.ts'
+
+const I64X2_SPLAT = [0xfd, 0x12]
+const I64X2_EXTRACT_LANE = [0xfd, 0x1d]
+const I64X2_REPLACE_LANE = [0xfd, 0x1e]
+
+/** How many 64-bit words hold a value of this type in a checkpoint. */
+export function wordCount(type: number): number {
+  return type === V128 ? 2 : 1
+}
+
+/** Replaces the value on the stack by one of its words, bit for bit. */
+export function toWord(out: ByteWriter, type: number, lane: number): void {
+  if (type === V128) out.bytes(I64X2_EXTRACT_LANE).u8(lane)
+  if (type === F32) out.u8(OP.i32ReinterpretF32)
+  if (type === F64) out.u8(OP.i64ReinterpretF64)
+  if (type === F32 || type === I32) out.u8(OP.i64ExtendU)
+}
+
+/** The inverse of {@link toWord}. Lane 1 of a vector is combined with the vector below it, which lane 0 produced. */
+export function fromWord(out: ByteWriter, type: number, lane: number): void {
+  if (type === V128 && lane === 0) out.bytes(I64X2_SPLAT)
+  if (type === V128 && lane === 1) out.bytes(I64X2_REPLACE_LANE).u8(1)
+  if (type === F32 || type === I32) out.u8(OP.i32WrapI64)
+  if (type === F32) out.u8(OP.f32ReinterpretI32)
+  if (type === F64) out.u8(OP.f64ReinterpretI64)
+}

@@ -1,0 +1,94 @@
+import type { Action, Label, LoweredFunction } from './model.ts'
+
+/**
+ * Finds the locals that are live at each label, by backward passes until the sets of the loops stop growing. Frames hold only live
+ * locals, which keeps them small and leaves the optimizer's registers free.
+ * @param spend is given the work of each pass beforehand, in words; it throws when the module's budget is used up
+ */
+export function analyzeLiveness(lowered: LoweredFunction, spend: (work: number) => void): void {
+  const { controls, accesses, locals, results, top } = lowered
+  const live = new Uint32Array((locals.length + 31) >>> 5)
+  const edges = controls.reduce((sum, { action }) => sum + ('labels' in action ? action.labels.length : 1), 0)
+  for (let isGrowing = true; isGrowing; ) {
+    spend(edges * live.length + accesses.length)
+    isGrowing = false
+    live.fill(0)
+    for (const local of results) mark(live, local)
+    for (let index = controls.length - 1; index >= 0; index--) {
+      const { action, accessEnd } = controls[index]!
+      if (stepBack(action, live)) isGrowing = true
+      for (let at = accessEnd - 1; at >= (controls[index - 1]?.accessEnd ?? 0); at--) {
+        const access = accesses[at] as number
+        if (access >= 0) mark(live, access)
+        else live[~access >>> 5]! &= ~(1 << ~access)
+      }
+    }
+    // Only the yield point at the entry branches here, and it runs before anything is written.
+    record(top.start, live)
+  }
+}
+
+/** The locals that are live at a label, in ascending order. */
+export function liveLocals({ live }: Label): number[] {
+  const locals: number[] = []
+  live?.forEach((word, index) => {
+    for (let rest = word; rest !== 0; rest &= rest - 1)
+      locals.push(index * 32 + 31 - Math.clz32(rest & -rest))
+  })
+  return locals
+}
+
+/** Turns the set after a control instruction into the set before it. @returns whether the set of a loop grew */
+function stepBack(action: Action, live: Uint32Array): boolean {
+  switch (action.kind) {
+    case 'loop':
+      return record(action.level.start, live)
+    case 'end':
+      record(action.label, live)
+      if (action.otherwise !== null) record(action.otherwise, live)
+      break
+    case 'else':
+      record(action.otherwise, live)
+      include(live.fill(0), action.label)
+      break
+    case 'if':
+      include(live, action.otherwise)
+      break
+    case 'br':
+      include(live.fill(0), action.label)
+      break
+    case 'br-if':
+      include(live, action.label)
+      break
+    case 'br-table':
+      live.fill(0)
+      for (const label of action.labels) include(live, label)
+      break
+    case 'call':
+      record(action.site.state, live)
+      break
+    // A yield point restarts the header that it is in, which reads nothing that the loop does not.
+    case 'yield':
+    case 'trap':
+      live.fill(0)
+      break
+  }
+  return false
+}
+
+function mark(live: Uint32Array, local: number): void {
+  live[local >>> 5]! |= 1 << local
+}
+
+function include(live: Uint32Array, label: Label): void {
+  const other = label.live
+  if (other !== null) for (let index = 0; index < live.length; index++) live[index]! |= other[index]!
+}
+
+/** @returns whether the label's set changed */
+function record(label: Label, live: Uint32Array): boolean {
+  const known = label.live
+  if (known?.every((word, index) => word === live[index])) return false
+  label.live = live.slice()
+  return true
+}

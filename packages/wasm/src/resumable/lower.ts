@@ -1,0 +1,355 @@
+import { ByteReader } from '../binary/reader.ts'
+import { ByteWriter } from '../binary/writer.ts'
+import { refuse } from '../errors.ts'
+import { OP } from '../instrument/sequences.ts'
+import type { FunctionType } from '../module/model.ts'
+import { I32 } from '../opcodes/types.ts'
+import type { Body } from '../validate/body.ts'
+import { FRAME, NO_TYPES } from '../validate/frame.ts'
+import { validateInstruction } from '../validate/function.ts'
+import {
+  type Action,
+  type Control,
+  type Label,
+  type Level,
+  type LoweredFunction,
+  newLabel,
+  newLevel,
+  type Site,
+} from './model.ts'
+
+export interface LoweringContext {
+  /** Whether a call of this function may return by unwinding. */
+  mayUnwind(index: number): boolean
+  /** The pseudo-function whose call marks a yield point. */
+  readonly yieldMarker: number
+}
+
+/** V8 accepts 50,000 locals in a function. */
+const MAX_LOCALS = 40_000
+/** A frame header has 16 bits for the site. */
+const MAX_SITES = 0xffff
+/** Spilling is quadratic in the worst case, so the output is bounded as it is written. */
+const MAX_CODE_BYTES = 4 * 1024 * 1024
+
+/** Instructions before which the operands of the current block are moved to locals. */
+const SPILLING: ReadonlySet<number> = new Set([OP.block, OP.loop, OP.if, OP.call, OP.callIndirect])
+
+/** An open block, loop or `if` of the original body. */
+interface Scope {
+  readonly label: Label
+  /** Of an `if`: where its second arm begins. */
+  readonly otherwise: Label | null
+  /** Locals that hold the operands below the block while it runs. */
+  readonly spilled: readonly number[]
+  /** The level that contains the block, and how many resume targets it had when the block began. */
+  readonly outer: Level
+  readonly targetsBefore: number
+  /** Of a loop: its own level. */
+  readonly inner: Level | null
+  hasElse: boolean
+}
+
+/**
+ * Rewrites a metered function body so that the operand stack is empty at every block boundary and after every call that may
+ * unwind. The whole state of a frame is then in its locals, and execution can enter at any of these points.
+ * @throws AskeeError `wasm/*` when the body exceeds a limit
+ */
+export function lowerFunction(
+  body: Body,
+  type: FunctionType,
+  range: { readonly start: number; readonly end: number },
+  context: LoweringContext,
+): LoweredFunction {
+  body.begin(type, range.start, range.end)
+  return new Lowering(body, type, context).run()
+}
+
+class Lowering {
+  readonly #body: Body
+  readonly #type: FunctionType
+  readonly #context: LoweringContext
+  /** Reads immediates again after the validator has accepted them. */
+  readonly #immediates: ByteReader
+  readonly #code = new ByteWriter(256)
+  readonly #accesses: number[] = []
+  readonly #controls: Control[] = []
+  readonly #locals: number[]
+  readonly #addedLocals = new Map<number, number>()
+  readonly #scopes: Scope[] = []
+  readonly #top = newLevel(newLabel())
+  #level = this.#top
+  #sites = 0
+
+  constructor(body: Body, type: FunctionType, context: LoweringContext) {
+    this.#body = body
+    this.#type = type
+    this.#context = context
+    this.#immediates = new ByteReader(body.context.bytes)
+    this.#locals = [...body.localTypes.subarray(0, body.localCount)]
+  }
+
+  run(): LoweredFunction {
+    const body = this.#body
+    const exit = newLabel()
+    this.#scopes.push(this.#scope(exit, null, [], null))
+    hoist(this.#top, this.#top.before)
+    /** Depth of the block whose remainder is unreachable, or 0. */
+    let deadAt = 0
+    for (let isLast = false; !isLast; ) {
+      const offset = body.reader.pos
+      const opcode = body.context.bytes[offset] as number
+      const isStraight = opcode > OP.callIndirect
+      const { depth, frame } = body
+      const pending = SPILLING.has(opcode) && deadAt === 0 ? body.operands.typesAboveFloor() : NO_TYPES
+      isLast = validateInstruction(body)
+      this.#immediates.pos = offset + 1
+      if (isStraight) {
+        if (deadAt === 0) this.#copy(opcode, offset)
+      } else if (opcode === OP.else || opcode === OP.end) {
+        if (deadAt !== 0 && depth > deadAt) continue
+        if (deadAt === 0) this.#store(this.#transfers(frame.results))
+        deadAt = 0
+        if (opcode === OP.else) this.#else(frame.params)
+        else this.#end(frame.results)
+      } else if (deadAt === 0 && !this.#control(opcode, offset, pending)) deadAt = depth
+    }
+    return {
+      type: this.#type,
+      locals: this.#locals,
+      code: this.#code.view(),
+      accesses: this.#accesses,
+      controls: this.#controls,
+      top: this.#top,
+      exit,
+      results: this.#transfers(this.#type.results),
+    }
+  }
+
+  #copy(opcode: number, offset: number): void {
+    this.#code.range(this.#body.context.bytes, offset, this.#body.reader.pos)
+    if (opcode < OP.localGet || opcode > OP.localTee) return
+    const local = this.#immediates.u32()
+    this.#accesses.push(opcode === OP.localGet ? local : ~local)
+  }
+
+  /** @returns whether the next instruction is reachable */
+  #control(opcode: number, offset: number, pending: Uint8Array): boolean {
+    const immediates = this.#immediates
+    switch (opcode) {
+      case OP.unreachable:
+        this.#code.u8(OP.unreachable)
+        this.#add({ kind: 'trap' })
+        return false
+      case OP.block:
+      case OP.loop:
+      case OP.if:
+        this.#open(opcode, pending)
+        return true
+      case OP.br:
+      case OP.return: {
+        const depth = opcode === OP.br ? immediates.u32() : this.#scopes.length - 1
+        this.#store(this.#branchValues(depth))
+        this.#add({ kind: 'br', label: this.#labelAt(depth) })
+        return false
+      }
+      case OP.brIf: {
+        const depth = immediates.u32()
+        const values = this.#branchValues(depth)
+        this.#belowCondition(values, values)
+        this.#add({ kind: 'br-if', label: this.#labelAt(depth) })
+        return true
+      }
+      case OP.brTable: {
+        const depths = Array.from({ length: immediates.u32() + 1 }, () => immediates.u32())
+        this.#belowCondition(this.#branchValues(depths[0] as number), [])
+        this.#add({ kind: 'br-table', labels: depths.map((depth) => this.#labelAt(depth)) })
+        return false
+      }
+      case OP.call:
+      case OP.callIndirect:
+        this.#call(opcode, offset, pending)
+        return true
+      default:
+        return true
+    }
+  }
+
+  #open(opcode: number, pending: Uint8Array): void {
+    const { params, height } = this.#body.frame
+    const below = pending.length - params.length - (opcode === OP.if ? 1 : 0)
+    const spilled = this.#spillSlots(pending.subarray(0, below), height - below)
+    const values = this.#transfers(params)
+    const label = newLabel()
+    if (opcode === OP.if) {
+      const otherwise = newLabel()
+      this.#belowCondition([...spilled, ...values], [])
+      this.#scopes.push(this.#scope(label, otherwise, spilled, null))
+      this.#add({ kind: 'if', label, otherwise })
+    } else if (opcode === OP.loop) {
+      const level = newLevel(label)
+      this.#store([...spilled, ...values])
+      this.#scopes.push(this.#scope(label, null, spilled, level))
+      this.#add({ kind: 'loop', level })
+      level.before.position = this.#controls.length
+      this.#level = level
+    } else {
+      this.#store([...spilled, ...values])
+      this.#scopes.push(this.#scope(label, null, spilled, null))
+      this.#add({ kind: 'block', label })
+    }
+    this.#load(values)
+  }
+
+  #else(params: Uint8Array): void {
+    const scope = this.#scopes.at(-1) as Scope
+    const otherwise = scope.otherwise as Label
+    scope.hasElse = true
+    this.#add({ kind: 'else', label: scope.label, otherwise })
+    otherwise.position = this.#controls.length
+    this.#load(this.#transfers(params))
+  }
+
+  #end(results: Uint8Array): void {
+    const { label, otherwise, spilled, outer, targetsBefore, inner, hasElse } = this.#scopes.pop() as Scope
+    if (inner !== null) {
+      this.#add({ kind: 'loop-end' })
+      this.#level = outer
+      const last = inner.entries.at(-1)
+      if (last !== undefined) {
+        hoist(outer, inner.before)
+        outer.entries.push({ label: inner.before, lastSite: last.lastSite })
+      }
+    } else {
+      const skipped = hasElse ? null : otherwise
+      this.#add({ kind: 'end', label, otherwise: skipped })
+      label.position = this.#controls.length
+      if (skipped !== null) skipped.position = label.position - 0.5
+      if (this.#scopes.length === 0) return
+      // A block around a resume target must begin outside the block that ends at that target.
+      if (outer.targets.length > targetsBefore) {
+        for (const one of otherwise === null ? [label] : [label, otherwise]) hoist(outer, one)
+      }
+    }
+    this.#load([...spilled, ...this.#transfers(results)])
+  }
+
+  #call(opcode: number, offset: number, pending: Uint8Array): void {
+    const { context, operands, reader } = this.#body
+    const index = this.#immediates.u32()
+    if (opcode === OP.call && index === this.#context.yieldMarker) {
+      this.#yield()
+      return
+    }
+    if (opcode === OP.call && !this.#context.mayUnwind(index)) {
+      this.#code.range(context.bytes, offset, reader.pos)
+      return
+    }
+    const type = context.types[
+      opcode === OP.call ? (context.functions[index] as number) : index
+    ] as FunctionType
+    const below = pending.length - type.params.length - (opcode === OP.call ? 0 : 1)
+    const spilled = this.#spillSlots(pending.subarray(0, below), operands.floor)
+    if (below > 0) {
+      const args = this.#transfers(pending.subarray(below))
+      this.#store([...spilled, ...args])
+      this.#load(args)
+    }
+    this.#code.range(context.bytes, offset, reader.pos)
+    const results = this.#transfers(type.results)
+    this.#store(results)
+    const label = newLabel()
+    this.#add({ kind: 'call', site: this.#site(this.#level, label, label, results) })
+    label.position = this.#controls.length
+    this.#load([...spilled, ...results])
+  }
+
+  /** A yield point resumes at the start of the loop whose header it is in, or at the start of the function. */
+  #yield(): void {
+    const { before, start } = this.#level
+    // The marker stands in an `if` directly inside the loop or the function.
+    const { outer } = this.#scopes.at(-2) as Scope
+    this.#add({ kind: 'yield', site: this.#site(outer, before, start, []) })
+  }
+
+  #site(level: Level, target: Label, state: Label, results: readonly number[]): Site {
+    const site = { id: ++this.#sites, state, results }
+    if (site.id > MAX_SITES) this.#refuse('calls and loops')
+    hoist(level, target)
+    level.entries.push({ label: target, lastSite: site.id, site })
+    return site
+  }
+
+  #scope(label: Label, otherwise: Label | null, spilled: readonly number[], inner: Level | null): Scope {
+    const outer = this.#level
+    return { label, otherwise, spilled, outer, targetsBefore: outer.targets.length, inner, hasElse: false }
+  }
+
+  #labelAt(depth: number): Label {
+    return (this.#scopes[this.#scopes.length - 1 - depth] as Scope).label
+  }
+
+  #branchValues(depth: number): number[] {
+    const frame = this.#body.target(depth, 0)
+    return this.#transfers(frame.kind === FRAME.loop ? frame.params : frame.results)
+  }
+
+  #add(action: Action): void {
+    if (this.#code.length > MAX_CODE_BYTES) this.#refuse('operands across blocks and calls')
+    this.#controls.push({ action, codeEnd: this.#code.length, accessEnd: this.#accesses.length })
+  }
+
+  /** Stores and loads locals underneath the condition that is on top of the stack. */
+  #belowCondition(stored: readonly number[], loaded: readonly number[]): void {
+    if (stored.length === 0) return
+    const condition = this.#local(-1, I32)
+    this.#store([...stored, condition])
+    this.#load([...loaded, condition])
+  }
+
+  #store(locals: readonly number[]): void {
+    for (let index = locals.length - 1; index >= 0; index--) {
+      const local = locals[index] as number
+      this.#code.u8(OP.localSet).u32(local)
+      this.#accesses.push(~local)
+    }
+  }
+
+  #load(locals: readonly number[]): void {
+    for (const local of locals) {
+      this.#code.u8(OP.localGet).u32(local)
+      this.#accesses.push(local)
+    }
+  }
+
+  /** Locals that carry values to a label or from a call. They are read at once, so all labels share them. */
+  #transfers(types: Uint8Array): number[] {
+    return Array.from(types, (type, index) => this.#local(-2 - index, type))
+  }
+
+  /** Locals for the operands from `height` upwards. */
+  #spillSlots(types: Uint8Array, height: number): number[] {
+    return Array.from(types, (type, index) => this.#local(height + index, type))
+  }
+
+  #local(slot: number, type: number): number {
+    const key = slot * 128 + type
+    let local = this.#addedLocals.get(key)
+    if (local === undefined) {
+      local = this.#locals.push(type) - 1
+      if (local >= MAX_LOCALS) this.#refuse('locals')
+      this.#addedLocals.set(key, local)
+    }
+    return local
+  }
+
+  #refuse(what: string): never {
+    refuse('wasm/not-checkpointable', this.#body.reader.pos, `function with too many ${what}`)
+  }
+}
+
+function hoist(level: Level, label: Label): void {
+  if (label.isHoisted) return
+  label.isHoisted = true
+  level.targets.push(label)
+}

@@ -1,0 +1,176 @@
+import { ByteWriter } from '../binary/writer.ts'
+import { refuse } from '../errors.ts'
+import { appendBody, bodyContext, meterFunctions } from '../instrument/meter.ts'
+import { writeModule } from '../instrument/module.ts'
+import { type AddedGlobal, internType, type Plan, planModule } from '../instrument/plan.ts'
+import { wordCount } from '../instrument/words.ts'
+import type { Admission } from '../module/admission.ts'
+import type { FunctionType, Module } from '../module/model.ts'
+import { I32, I64 } from '../opcodes/types.ts'
+import { Body } from '../validate/body.ts'
+import { emitCopy } from './emit.ts'
+import { analyzeLiveness } from './liveness.ts'
+import { lowerFunction } from './lower.ts'
+import {
+  DISPATCH_BITS,
+  dispatchBody,
+  popFrameBody,
+  pushFrameBody,
+  type Runtime,
+  stepBody,
+} from './runtime.ts'
+
+const PAGE_BYTES = 65_536
+/** Liveness analysis is quadratic in the worst case. These bound its memory for one function and its time for the module, in words. */
+const MAX_PASS_WORK = 2 ** 24
+const MAX_TOTAL_WORK = 2 ** 30
+/** Positions among the appended functions. The resume copies follow, then the leaves of the dispatch. */
+const HELPER = { pushFrame: 0, popFrame: 1, dispatch: 2, step: 3, count: 4 } as const
+
+/**
+ * Converts a task with `run` into a metered task with `step`. Each step runs one slice of fuel and then unwinds the call stack into
+ * state that an executor can read. docs/checkpoints.md describes the design.
+ * @throws AskeeError `wasm/*` when the module is invalid, or cannot be converted within the limits
+ */
+export function resumableModule(module: Module, admission: Admission, sliceFuel: number): Uint8Array {
+  const basePlan = planModule(module, admission, true)
+  const types = [...basePlan.types]
+  const voidType = internType(types, [], [])
+  const dispatchType = internType(types, [I32], [])
+  const resultType = internType(types, [], [I32])
+  const helperTypes = [internType(types, [I32, I32], []), resultType, dispatchType, resultType]
+  const plan = { ...basePlan, types }
+  const firstHelper = plan.firstFunction + plan.functions.length
+  const firstCopy = firstHelper + HELPER.count
+  const { runtime, globals } = planRuntime(module, plan, firstHelper + HELPER.pushFrame)
+  const { code, resumeCode, copies, slots } = convertFunctions(module, plan, runtime, voidType)
+
+  // The stack accounting bounds the saved frames. The extra page is for the two frames that it leaves out: the entry and a leaf.
+  const framePages = plan.stackBudget / PAGE_BYTES + 1
+  const memoryBytes = framePages * PAGE_BYTES
+  const group = 1 << DISPATCH_BITS
+  const leaves = Array.from({ length: Math.ceil(copies / group) }, (_, leaf) =>
+    dispatchBody('leaf', firstCopy + leaf * group, Math.min(group, copies - leaf * group)),
+  )
+  const helpers = [
+    pushFrameBody(runtime, slots, memoryBytes),
+    popFrameBody(runtime, slots),
+    dispatchBody('root', firstCopy + copies, leaves.length),
+    stepBody(runtime, {
+      sliceFuel,
+      memoryBytes,
+      run: plan.entryStandIn as number,
+      popFrame: firstHelper + HELPER.popFrame,
+      dispatch: firstHelper + HELPER.dispatch,
+      stateWords: plan.stateWordsGlobal as number,
+      globalWords: plan.state.length,
+    }),
+  ]
+  for (const body of helpers) appendBody(code, body, 0)
+  code.bytes(resumeCode)
+  for (const body of leaves) appendBody(code, body, 0)
+  return writeModule(module, plan, code.view(), {
+    functionTypes: [...helperTypes, ...repeat(copies, voidType), ...repeat(leaves.length, dispatchType)],
+    globals: [...globals, ...repeat(slots, zeroGlobal(I64))],
+    step: firstHelper + HELPER.step,
+    framePages,
+  })
+}
+
+function planRuntime(
+  module: Module,
+  plan: Plan,
+  pushFrame: number,
+): { runtime: Runtime; globals: AddedGlobal[] } {
+  const { fuel, slices } = plan.counters
+  const resultWords = module.types.reduce(
+    (largest, { results }) =>
+      Math.max(
+        largest,
+        results.reduce((sum, type) => sum + wordCount(type), 0),
+      ),
+    0,
+  )
+  const first = module.globals.length + plan.globals.length
+  const globals = [I64, I32, I32, I32, ...repeat(resultWords, I64)].map(zeroGlobal)
+  const runtime = {
+    ...slices!,
+    fuel,
+    stackBytes: plan.savedBytesGlobal as number,
+    loopFuel: first,
+    unwinding: first + 1,
+    site: first + 2,
+    unwoundBytes: first + 3,
+    firstResult: first + 4,
+    firstSlot: first + globals.length,
+    pushFrame,
+  }
+  return { runtime, globals }
+}
+
+interface Converted {
+  /** The bodies of the module's and the plan's functions, and those of the resume copies. */
+  readonly code: ByteWriter
+  readonly resumeCode: Uint8Array
+  readonly copies: number
+  /** Words of the largest frame. */
+  readonly slots: number
+}
+
+function convertFunctions(module: Module, plan: Plan, runtime: Runtime, voidType: number): Converted {
+  const meteredCode = new ByteWriter(module.bytes.byteLength * 2 + 1024)
+  const metered = meterFunctions(module, plan, meteredCode)
+  const bytes = meteredCode.view()
+  // The last entry is the yield marker.
+  const functions = [...module.functions, ...plan.functions.map(({ type }) => type), voidType]
+  const body = new Body({
+    ...bodyContext(module, plan),
+    bytes,
+    types: plan.types,
+    functions,
+    globals: [...module.globals, ...plan.globals.map((global) => ({ ...global, imported: false }))],
+  })
+  const context = {
+    mayUnwind: (index: number) => metered[index - module.importedFunctions]?.loopsOrCalls === true,
+    yieldMarker: functions.length - 1,
+  }
+  let totalWork = 0
+  const spend = (work: number): void => {
+    totalWork += work
+    if (work > MAX_PASS_WORK || totalWork > MAX_TOTAL_WORK) {
+      refuse('wasm/not-checkpointable', 0, 'function with too many locals and branches')
+    }
+  }
+
+  const code = new ByteWriter(bytes.byteLength * 2)
+  const resumeCode = new ByteWriter(bytes.byteLength * 2)
+  const one = new ByteWriter(4096)
+  let copies = 0
+  let slots = 0
+  metered.forEach((meteredFunction, index) => {
+    const { start, end, loopsOrCalls, fuelLocal } = meteredFunction
+    const offset = module.bodies[index]?.start ?? 0
+    if (!loopsOrCalls) {
+      appendBody(code, bytes.subarray(start, end), offset)
+      return
+    }
+    const type = plan.types[functions[module.importedFunctions + index] as number] as FunctionType
+    const lowered = lowerFunction(body, type, meteredFunction, context)
+    analyzeLiveness(lowered, spend)
+    for (const copy of ['normal', 'resume'] as const) {
+      one.clear()
+      slots = Math.max(slots, emitCopy(one, lowered, copy, { runtime, ordinal: copies, fuelLocal }))
+      appendBody(copy === 'normal' ? code : resumeCode, one.view(), offset)
+    }
+    copies++
+  })
+  return { code, resumeCode: resumeCode.view(), copies, slots }
+}
+
+function zeroGlobal(type: number): AddedGlobal {
+  return { type, mutable: true, initial: 0n }
+}
+
+function repeat<T>(count: number, value: T): T[] {
+  return new Array<T>(count).fill(value)
+}
