@@ -110,7 +110,7 @@ function inPlace(onSource: (path: string) => void): Plugin {
     },
     transform: {
       filter: { code: 'import.meta.url' },
-      handler: (code, id) => code.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(id).href)),
+      handler: (code, id) => code.replaceAll('import.meta.url', () => JSON.stringify(pathToFileURL(id).href)),
     },
   }
 }

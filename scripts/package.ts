@@ -60,7 +60,7 @@ function relocatable(): Plugin {
         return whole
       })
       const place = `new URL(${JSON.stringify(`../${path}`)}, import.meta.url).href`
-      return withAssets.replaceAll('import.meta.url', place)
+      return withAssets.replaceAll('import.meta.url', () => place)
     },
   }
 }

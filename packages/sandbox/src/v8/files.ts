@@ -53,7 +53,7 @@ async function librariesOf(program: string, interpreter: string | null): Promise
   const queue = [program]
   for (let path = queue.shift(); path !== undefined; path = queue.shift()) {
     const { libraries, folders } = await readElf(path)
-    const own = folders.map((folder) => folder.replace(/\$ORIGIN|\$\{ORIGIN\}/g, dirname(path!)))
+    const own = folders.map((folder) => folder.replace(/\$ORIGIN|\$\{ORIGIN\}/g, () => dirname(path!)))
     for (const name of libraries) {
       // The loader is there already when it looks for what is needed.
       if (found.has(name) || name === basename(interpreter ?? '')) continue
