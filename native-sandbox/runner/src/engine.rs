@@ -21,7 +21,8 @@ pub fn create() -> Result<Engine, String> {
         .wasm_relaxed_simd(false)
         .wasm_tail_call(false)
         .wasm_memory64(false)
-        .wasm_multi_memory(false)
+        // The pass keeps the saved frames of a resumable task in a second memory. Admission allows tasks only one.
+        .wasm_multi_memory(true)
         .wasm_extended_const(false)
         .wasm_custom_page_sizes(false)
         .wasm_wide_arithmetic(false)

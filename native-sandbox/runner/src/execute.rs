@@ -8,12 +8,11 @@ use crate::state::{self, Words};
 use crate::task::Task;
 use crate::traps::{self, TrapCode};
 use crate::{Mode, engine, seal};
+use std::io::{Read, stdin};
 use wasmtime::{Engine, Instance, Memory, Module, Store, Trap, TypedFunc};
 
 /// Value of `askee_stack` after a growth of memory that this machine refused.
 const HOST_SHORTAGE: i32 = i32::MIN;
-/// Smallest unit of memory, and largest number of them.
-const PAGE_BYTES: u64 = 65_536;
 
 enum Entry {
     Run(TypedFunc<(), ()>),
@@ -38,7 +37,7 @@ enum Start {
 
 /// What a task ended with.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Said {
+enum Ending {
     Result,
     Checkpoint,
 }
@@ -87,22 +86,21 @@ fn serve_one(mode: Mode) -> Result<(), Fault> {
     }
     loop {
         let (_, input) = frames::read(&[INPUT])?;
-        let (kind, checkpoint) = frames::read(&[CHECKPOINT, GO])?;
-        if kind == CHECKPOINT {
-            frames::read(&[GO])?;
-        }
         // Memory, tables and globals of the task before went with its instance.
         let start = match first.take() {
             Some(start) => start,
             None => load_module(&engine, &module, &task)?,
         };
         match start {
-            Start::Trapped(code) => send_result(code as u8, 0, &[]),
+            Start::Trapped(code) => {
+                frames::read(&[GO])?;
+                send_result(code as u8, 0, &[]);
+            }
             Start::Loaded(mut loaded) => {
+                let stop_at = read_until_go(&mut loaded)?;
                 let host = loaded.store.data_mut();
                 (host.input, host.control) = (input, Some(control.take().unwrap_or_else(Control::of_threads)));
-                let state = (kind == CHECKPOINT).then_some(checkpoint);
-                if run(&mut loaded, &task, state)? == Said::Checkpoint {
+                if run(&mut loaded, &task, stop_at)? == Ending::Checkpoint {
                     return Ok(());
                 }
                 control = loaded.store.into_data().control;
@@ -139,14 +137,11 @@ fn load_module(engine: &Engine, module: &Module, task: &Task) -> Result<Start, F
         Err(error) => return Err(Fault::memory(format!("{error:#}"))),
     };
     let memory = instance.get_memory(&mut store, "memory").ok_or_else(|| wrong("expected a memory".to_owned()))?;
-    let most = memory.ty(&store).maximum().map(|pages| pages * PAGE_BYTES);
-    if most.is_none_or(|most| most > task.memory_bytes) {
-        return Err(wrong(format!("expected a memory of at most {} bytes, declared {most:?}", task.memory_bytes)));
-    }
     let mut global = |name: &str| {
         instance.get_global(&mut store, name).ok_or_else(|| wrong(format!("expected a global {name}")))
     };
-    let counters = Counters { fuel: global("askee_fuel")?, stack: global("askee_stack")? };
+    let reserve = global("askee_fuel_reserve").ok();
+    let counters = Counters { fuel: global("askee_fuel")?, reserve, stack: global("askee_stack")? };
     let words = Words::find(&mut store, &instance, task.state_words);
     let entry = match instance.get_typed_func::<(), ()>(&mut store, "run") {
         Ok(run) => Entry::Run(run),
@@ -162,48 +157,74 @@ fn load_module(engine: &Engine, module: &Module, task: &Task) -> Result<Start, F
     Ok(Start::Loaded(Box::new(Loaded { store, memory, counters, words, entry })))
 }
 
-fn run(loaded: &mut Loaded, task: &Task, state: Option<Vec<u8>>) -> Result<Said, Fault> {
-    if let Some(state) = state {
-        let words = loaded.words.as_ref();
-        let words = words.ok_or_else(|| Fault::new(FaultCode::BadCheckpoint, "this module has no checkpoints"))?;
-        state::restore(&mut loaded.store, words, loaded.counters, loaded.memory, &state)?;
+/// Restores the CHECKPOINT if one comes. Returns the fuel at which GO asks the task to stop.
+fn read_until_go(loaded: &mut Loaded) -> Result<Option<u64>, Fault> {
+    let (kind, mut length) = frames::read_header(&[CHECKPOINT, GO]);
+    if kind == CHECKPOINT {
+        let bad = |text: &str| Fault::new(FaultCode::BadCheckpoint, text);
+        let words = loaded.words.as_ref().ok_or_else(|| bad("this module has no checkpoints"))?;
+        let mut state = stdin().lock().take(length as u64);
+        state::restore(&mut loaded.store, words, loaded.counters, loaded.memory, &mut state)?;
+        if state.limit() > 0 {
+            return Err(bad("expected no bytes after the state"));
+        }
+        drop(state);
+        (_, length) = frames::read_header(&[GO]);
     }
-    let ended = match drive(loaded) {
-        Ok(true) => return Ok(Said::Checkpoint),
-        Ok(false) => None,
+    Ok(frames::read_payload(length)?.try_into().ok().map(u64::from_le_bytes))
+}
+
+fn run(loaded: &mut Loaded, task: &Task, stop_at: Option<u64>) -> Result<Ending, Fault> {
+    let ended = match drive(loaded, task, stop_at) {
+        Ok(Stop::Checkpoint) => return Ok(Ending::Checkpoint),
+        Ok(Stop::MemoryLimit) => {
+            return Err(Fault::memory(format!("the task needs more than {} bytes of memory", task.memory_bytes)));
+        }
+        Ok(Stop::Finished) => None,
         Err(error) => Some(error),
     };
     let code = end_code(loaded, ended, &task.module)?;
     let fuel = host::fuel_used(&mut loaded.store);
     send_result(code, fuel, &loaded.store.data().output);
-    Ok(Said::Result)
+    Ok(Ending::Result)
 }
 
-/// True when the task stopped for a checkpoint, which is out then.
-fn drive(loaded: &mut Loaded) -> Result<bool, wasmtime::Error> {
+/// Why a task stopped without a trap.
+enum Stop {
+    Finished,
+    /// The checkpoint has been sent.
+    Checkpoint,
+    MemoryLimit,
+}
+
+fn drive(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>) -> Result<Stop, wasmtime::Error> {
     let step = match &loaded.entry {
-        Entry::Run(run) => return run.call(&mut loaded.store, ()).map(|()| false),
+        Entry::Run(run) => return run.call(&mut loaded.store, ()).map(|()| Stop::Finished),
         Entry::Step(step) => step.clone(),
     };
     loop {
         if step.call(&mut loaded.store, ())? == 0 {
-            return Ok(false);
+            return Ok(Stop::Finished);
+        }
+        if loaded.memory.data_size(&loaded.store) as u64 > task.memory_bytes {
+            return Ok(Stop::MemoryLimit);
         }
         host::progress(&mut loaded.store);
+        // Like SUSPEND it counts once: a state that is too large is not tried again at every step.
+        let is_due = stop_at.take_if(|fuel| host::fuel_used(&mut loaded.store) >= *fuel).is_some();
         let control = loaded.store.data_mut().control.as_mut();
         let is_suspended = control.is_some_and(Control::is_suspended);
-        if let (true, Some(words)) = (is_suspended, &loaded.words)
+        if let (true, Some(words)) = (is_suspended || is_due, &loaded.words)
             && state::write(&mut loaded.store, words, loaded.memory)?
         {
-            return Ok(true);
+            return Ok(Stop::Checkpoint);
         }
     }
 }
 
 /// What the counters say goes before what the engine says.
 fn end_code(loaded: &mut Loaded, error: Option<wasmtime::Error>, module: &[u8]) -> Result<u8, Fault> {
-    let Counters { fuel, stack } = loaded.counters;
-    let stack = stack.get(&mut loaded.store).i32().unwrap_or(0);
+    let stack = loaded.counters.stack.get(&mut loaded.store).i32().unwrap_or(0);
     if stack == HOST_SHORTAGE {
         return Err(Fault::memory("this machine could not grow the memory"));
     }
@@ -217,7 +238,7 @@ fn end_code(loaded: &mut Loaded, error: Option<wasmtime::Error>, module: &[u8]) 
             None => return Err(Fault::new(FaultCode::Engine, format!("{error:#}"))),
         },
     };
-    if fuel.get(&mut loaded.store).i64().unwrap_or(0) < 0 {
+    if loaded.counters.fuel_left(&mut loaded.store) < 0 {
         return Ok(TrapCode::OutOfFuel as u8);
     }
     Ok(if stack < 0 { TrapCode::StackOverflow as u8 } else { trap })

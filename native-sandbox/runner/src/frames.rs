@@ -20,7 +20,7 @@ pub const READY: u8 = 33;
 /// Of the warden: a module to compile.
 pub const MODULE: u8 = 34;
 
-pub const MOST_CHECKPOINT: usize = 1024 * MIB;
+pub const MAX_CHECKPOINT_BYTES: usize = 4095 * MIB;
 const MIB: usize = 1024 * 1024;
 const START: [u8; 3] = [0x41, 0x4b, 1];
 /// Exit code for a parent that does not keep to the rules.
@@ -30,7 +30,8 @@ fn cap(kind: u8) -> usize {
     match kind {
         LOAD | MODULE => 65 * MIB,
         INPUT => 256 * MIB,
-        CHECKPOINT => MOST_CHECKPOINT,
+        CHECKPOINT => MAX_CHECKPOINT_BYTES,
+        GO => 8,
         COMPILED => 512 * MIB,
         _ => 0,
     }
@@ -38,9 +39,14 @@ fn cap(kind: u8) -> usize {
 
 /// Reads the next frame. Ends the process when its type is none of `kinds`, or its parent is gone.
 pub fn read(kinds: &[u8]) -> Result<(u8, Vec<u8>), Fault> {
-    let mut input = stdin().lock();
+    let (kind, length) = read_header(kinds);
+    Ok((kind, read_payload(length)?))
+}
+
+/// Type and length of the next frame, whose payload the caller then reads.
+pub fn read_header(kinds: &[u8]) -> (u8, usize) {
     let mut header = [0; 8];
-    if input.read_exact(&mut header).is_err() {
+    if stdin().lock().read_exact(&mut header).is_err() {
         exit(0);
     }
     let [a, b, c, kind, length @ ..] = header;
@@ -48,12 +54,16 @@ pub fn read(kinds: &[u8]) -> Result<(u8, Vec<u8>), Fault> {
     if [a, b, c] != START || !kinds.contains(&kind) || length > cap(kind) {
         exit(BROKEN_RULE);
     }
+    (kind, length)
+}
+
+pub fn read_payload(length: usize) -> Result<Vec<u8>, Fault> {
     let mut payload = Vec::new();
     payload
         .try_reserve_exact(length)
         .map_err(|_| Fault::memory(format!("no room for {length} bytes of a frame")))?;
-    match input.take(length as u64).read_to_end(&mut payload) {
-        Ok(count) if count == length => Ok((kind, payload)),
+    match stdin().lock().take(length as u64).read_to_end(&mut payload) {
+        Ok(count) if count == length => Ok(payload),
         _ => exit(0),
     }
 }

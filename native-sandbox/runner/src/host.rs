@@ -21,11 +21,21 @@ impl std::fmt::Display for HostTrap {
 
 impl std::error::Error for HostTrap {}
 
-/// What the two counters of the pass are in this instance.
+/// The globals that the pass added to this instance.
 #[derive(Clone, Copy)]
 pub struct Counters {
     pub fuel: Global,
+    /// Of a resumable task: the fuel beyond the current slice.
+    pub reserve: Option<Global>,
     pub stack: Global,
+}
+
+impl Counters {
+    /// Negative when the task has run out.
+    pub fn fuel_left(self, store: &mut impl AsContextMut) -> i128 {
+        let mut value = |global: Global| i128::from(global.get(&mut *store).i64().unwrap_or(0));
+        value(self.fuel) + self.reserve.map_or(0, value)
+    }
 }
 
 pub struct Host {
@@ -42,9 +52,8 @@ pub struct Host {
 /// Fuel used so far: never below 0, never over the limit, whatever the module did to its counter.
 pub fn fuel_used(store: &mut impl AsContextMut<Data = Host>) -> u64 {
     let host = store.as_context().data().fuel_limit;
-    let Some(Counters { fuel, .. }) = store.as_context().data().counters else { return 0 };
-    let left = fuel.get(store).i64().unwrap_or(0);
-    let used = i128::from(host) - i128::from(left);
+    let Some(counters) = store.as_context().data().counters else { return 0 };
+    let used = i128::from(host) - counters.fuel_left(store);
     u64::try_from(used.clamp(0, i128::from(host))).unwrap_or(0)
 }
 

@@ -1,35 +1,39 @@
 //! The state of a stepwise task between two steps, as FRAMES.md writes it: the same bytes as the portable runner's.
 
 use crate::fault::{Fault, FaultCode};
-use crate::frames::{self, CHECKPOINT, MOST_CHECKPOINT};
+use crate::frames::{self, CHECKPOINT, MAX_CHECKPOINT_BYTES};
 use crate::host::{self, Counters, Host};
-use crate::task::Cursor;
-use wasmtime::{Instance, Memory, Store, TypedFunc};
+use std::io::Read;
+use wasmtime::{Global, Instance, Memory, Store, TypedFunc};
 
 const PAGE_BYTES: usize = 65_536;
 const BLOCK_BYTES: usize = 4096;
 
 /// The globals of a stepwise task, as the words that the pass makes of them, bit for bit.
 pub struct Words {
-    count: u32,
+    /// How many the task has at its start, and the global that says how many it has now.
+    minimum: u32,
+    count: Global,
     get: TypedFunc<u32, u64>,
     set: TypedFunc<(u32, u64), ()>,
 }
 
 impl Words {
     /// `None` for a module that the pass gave no such functions: it cannot be checkpointed.
-    pub fn find(store: &mut Store<Host>, instance: &Instance, count: u32) -> Option<Self> {
+    pub fn find(store: &mut Store<Host>, instance: &Instance, minimum: u32) -> Option<Self> {
+        let count = instance.get_global(&mut *store, "askee_state_words")?;
         let get = instance.get_typed_func(&mut *store, "askee_state_get").ok()?;
         let set = instance.get_typed_func(&mut *store, "askee_state_set").ok()?;
-        Some(Self { count, get, set })
+        Some(Self { minimum, count, get, set })
     }
 }
 
 /// Fuel used, and the words.
 fn encode_scalars(store: &mut Store<Host>, words: &Words) -> Result<Vec<u8>, wasmtime::Error> {
     let mut out = host::fuel_used(store).to_le_bytes().to_vec();
-    out.extend(words.count.to_le_bytes());
-    for index in 0..words.count {
+    let count = words.count.get(&mut *store).i32().unwrap_or(0) as u32;
+    out.extend(count.to_le_bytes());
+    for index in 0..count {
         out.extend(words.get.call(&mut *store, index)?.to_le_bytes());
     }
     Ok(out)
@@ -37,7 +41,7 @@ fn encode_scalars(store: &mut Store<Host>, words: &Words) -> Result<Vec<u8>, was
 
 /// Alternating runs of zero blocks and others, in blocks.
 fn find_runs(memory: &[u8]) -> Vec<(usize, usize)> {
-    let mut blocks = memory.chunks(BLOCK_BYTES).map(|block| block.iter().all(|byte| *byte == 0)).peekable();
+    let mut blocks = memory.chunks(BLOCK_BYTES).map(is_zero).peekable();
     let mut runs = Vec::new();
     while blocks.peek().is_some() {
         let mut count = |zero: bool| {
@@ -60,7 +64,7 @@ pub fn write(store: &mut Store<Host>, words: &Words, memory: Memory) -> Result<b
     let runs = find_runs(bytes);
     let data: usize = runs.iter().map(|(_, data)| 8 + data * BLOCK_BYTES).sum();
     let length = start.len() + 4 + output.len() + 4 + data;
-    if length > MOST_CHECKPOINT {
+    if length > MAX_CHECKPOINT_BYTES {
         return Ok(false);
     }
     frames::begin(CHECKPOINT, length);
@@ -80,51 +84,63 @@ pub fn write(store: &mut Store<Host>, words: &Words, memory: Memory) -> Result<b
     Ok(true)
 }
 
-/// Puts a state into a fresh instance.
+/// Reads a state into a fresh instance. It is not buffered: the task's memory limit has no room for a second copy.
 pub fn restore(
     store: &mut Store<Host>,
     words: &Words,
     counters: Counters,
     memory: Memory,
-    state: &[u8],
+    state: &mut impl Read,
 ) -> Result<(), Fault> {
     let bad = || Fault::new(FaultCode::BadCheckpoint, "expected a state as in FRAMES.md");
-    let mut cursor = Cursor::new(state);
-    let used = cursor.u64().ok_or_else(bad)?;
+    let used = read_u64(state).ok_or_else(bad)?;
     let left = store.data().fuel_limit.checked_sub(used).ok_or_else(bad)?;
     host::set_fuel(store, counters, i64::try_from(left).map_err(|_| bad())?).map_err(|_| bad())?;
-    if cursor.u32().ok_or_else(bad)? != words.count {
-        return Err(bad());
-    }
-    for index in 0..words.count {
-        let word = cursor.u64().ok_or_else(bad)?;
+    let count = read_u32(state).filter(|count| *count >= words.minimum).ok_or_else(bad)?;
+    for index in 0..count {
+        let word = read_u64(state).ok_or_else(bad)?;
         words.set.call(&mut *store, (index, word)).map_err(|_| bad())?;
     }
-    let length = cursor.u32().ok_or_else(bad)? as usize;
-    let output = cursor.take(length).ok_or_else(bad)?;
-    if output.len() > store.data().output_limit {
-        return Err(bad());
-    }
-    store.data_mut().output = output.to_vec();
-    let pages = u64::from(cursor.u32().ok_or_else(bad)?);
+    let host = store.data_mut();
+    let length = read_u32(state).filter(|length| *length as usize <= host.output_limit).ok_or_else(bad)?;
+    host.output = vec![0; length as usize];
+    state.read_exact(&mut host.output).map_err(|_| bad())?;
+    let initial_bytes = memory.data_size(&*store);
+    let pages = u64::from(read_u32(state).ok_or_else(bad)?);
     let missing = pages.checked_sub(memory.size(&*store)).ok_or_else(bad)?;
     memory.grow(&mut *store, missing).map_err(|error| Fault::memory(error.to_string()))?;
-    fill(memory.data_mut(store), &mut cursor).ok_or_else(bad)
+    fill(memory.data_mut(store), initial_bytes, state).ok_or_else(bad)
 }
 
-fn fill(memory: &mut [u8], cursor: &mut Cursor) -> Option<()> {
-    let mut rest = memory;
-    while !rest.is_empty() {
-        let zeros = cursor.u32()? as usize * BLOCK_BYTES;
-        let data = cursor.u32()? as usize * BLOCK_BYTES;
-        let (zero_part, after) = rest.split_at_mut_checked(zeros)?;
-        let (data_part, after) = after.split_at_mut_checked(data)?;
-        if zeros + data == 0 {
+/// Only the first `initial_bytes` can hold data segments. Writing zeros anywhere else would make unused pages resident.
+fn fill(memory: &mut [u8], initial_bytes: usize, state: &mut impl Read) -> Option<()> {
+    let mut at = 0;
+    while at < memory.len() {
+        let start = at + read_u32(state)? as usize * BLOCK_BYTES;
+        let end = start + read_u32(state)? as usize * BLOCK_BYTES;
+        if end == at {
             return None;
         }
-        zero_part.fill(0);
-        data_part.copy_from_slice(cursor.take(data)?);
-        rest = after;
+        state.read_exact(memory.get_mut(start..end)?).ok()?;
+        let zeros = &mut memory[at.min(initial_bytes)..start.min(initial_bytes)];
+        for block in zeros.chunks_mut(BLOCK_BYTES).filter(|block| !is_zero(block)) {
+            block.fill(0);
+        }
+        at = end;
     }
     Some(())
+}
+
+fn is_zero(block: &[u8]) -> bool {
+    block == [0; BLOCK_BYTES]
+}
+
+fn read_u32(state: &mut impl Read) -> Option<u32> {
+    let mut bytes = [0; 4];
+    state.read_exact(&mut bytes).ok().map(|()| u32::from_le_bytes(bytes))
+}
+
+fn read_u64(state: &mut impl Read) -> Option<u64> {
+    let mut bytes = [0; 8];
+    state.read_exact(&mut bytes).ok().map(|()| u64::from_le_bytes(bytes))
 }

@@ -8,7 +8,7 @@ pub struct Task {
     pub memory_bytes: u64,
     pub output_bytes: usize,
     pub log_bytes: usize,
-    /// 64-bit words of state besides memory and fuel.
+    /// 64-bit words of state besides memory and fuel, at the start of a task.
     pub state_words: u32,
     pub module: Vec<u8>,
 }
@@ -32,7 +32,7 @@ impl Task {
 }
 
 /// Reads little endian numbers off the front of bytes.
-pub struct Cursor<'a> {
+struct Cursor<'a> {
     bytes: &'a [u8],
     at: usize,
 }

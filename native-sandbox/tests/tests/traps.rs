@@ -61,10 +61,9 @@ fn wsm_1_a_shortage_of_this_machine_and_its_stack_are_faults() {
 }
 
 #[test]
-fn wsm_2_what_does_not_validate_or_asks_for_too_much_is_a_fault_of_the_module() {
-    let limits = Limits { memory_bytes: 65_536, ..Limits::default() };
-    for module in [b"\0asm\x01\0\0\0".to_vec(), b"nonsense".to_vec(), run("")] {
-        let (kind, payload) = outcome_of(&module, &[], &limits);
+fn wsm_2_an_invalid_module_is_a_fault_of_the_module() {
+    for module in [b"\0asm\x01\0\0\0".to_vec(), b"nonsense".to_vec()] {
+        let (kind, payload) = outcome_of(&module, &[], &Limits::default());
         assert_eq!((kind, payload[0]), (FAULT, 2), "{}", String::from_utf8_lossy(&payload));
     }
 }

@@ -49,20 +49,20 @@ function readLoad() {
     memoryBytes: Number(load.readBigUInt64LE(8)),
     outputBytes: load.readUInt32LE(16),
     logBytes: load.readUInt32LE(20),
-    stateWords: load.readUInt32LE(24),
     module: load.subarray(28),
     compiled: null,
   }
 }
 
-function readTask(load) {
-  const task = { ...load, input: pipes.read('input'), state: null }
-  const next = pipes.readAny()
-  if (next.name === 'checkpoint') {
-    task.state = next.payload
-    pipes.read('go')
-  } else if (next.name !== 'go') process.exit(2)
-  return task
+/** @returns the fuel at which GO asks the task to stop, or null */
+function readGo(header) {
+  const payload = pipes.read('go', header)
+  return payload.length === 8 ? payload.readBigUInt64LE(0) : null
+}
+
+/** Negative when the task has run out. A resumable task keeps the fuel beyond its current slice apart. */
+function fuelLeft(exports) {
+  return exports.askee_fuel.value + (exports.askee_fuel_reserve?.value ?? 0n)
 }
 
 function compile(load) {
@@ -97,7 +97,7 @@ function createRun(task) {
   const run = {
     fuelUsed() {
       if (exports === null) return 0n
-      const used = task.fuel - exports.askee_fuel.value
+      const used = task.fuel - fuelLeft(exports)
       const isOver = used > task.fuel
       if (used < 0n) return 0n
       return isOver ? task.fuel : used
@@ -119,7 +119,7 @@ function createRun(task) {
 }
 
 /** @returns whether the task stopped for a checkpoint */
-async function drive(exports, run) {
+async function drive(exports, run, task) {
   if (typeof exports.run === 'function') {
     exports.run()
     return false
@@ -127,6 +127,14 @@ async function drive(exports, run) {
   let nextPoll = performance.now() + POLL_PERIOD_MS
   for (;;) {
     if (exports.step() === 0) return false
+    if (exports.memory.buffer.byteLength > task.memoryBytes) {
+      throw new Fault(FAULTS.hostMemory, `the task needs more than ${task.memoryBytes} bytes of memory`)
+    }
+    if (task.stopAt !== null && run.fuelUsed() >= task.stopAt) {
+      // Like SUSPEND it counts once: a state that is too large is not tried again at every step.
+      task.stopAt = null
+      return true
+    }
     const now = performance.now()
     if (now < nextPoll) continue
     nextPoll = now + POLL_PERIOD_MS
@@ -151,14 +159,17 @@ function trapCode(error, exports) {
   const trap = error === null ? 0 : trapOf(error)
   if (trap === null) throw new Fault(FAULTS.engine, String(error))
   if (exports === null) return trap
-  if (exports.askee_fuel.value < 0n) return 9
+  if (fuelLeft(exports) < 0n) return 9
   if (exports.askee_stack.value < 0) return 8
   return trap
 }
 
 /** @returns whether it ended with a result: after a checkpoint there is no other task */
 async function runTask(load) {
-  const task = readTask(load)
+  const input = pipes.read('input')
+  const next = pipes.readHeader()
+  const isResumed = next.name === 'checkpoint'
+  const task = { ...load, input, stopAt: isResumed ? null : readGo(next) }
   const run = createRun(task)
   const host = createHost(task, run)
   let exports = null
@@ -169,13 +180,14 @@ async function runTask(load) {
     run.setExports(exports)
     host.setMemory(exports.memory)
     exports.askee_fuel.value = task.fuel
-    if (task.state !== null) {
+    if (isResumed) {
       const shortage = restoreState(task, exports, host)
       if (shortage !== null) throw new Fault(FAULTS.hostMemory, shortage)
+      task.stopAt = readGo()
     }
     pipes.listen()
-    while (await drive(exports, run)) {
-      if (writeState(task, exports, host, run.fuelUsed())) return false
+    while (await drive(exports, run, task)) {
+      if (writeState(exports, host, run.fuelUsed())) return false
     }
   } catch (caught) {
     if (caught instanceof Fault) throw caught

@@ -18,7 +18,9 @@ const TYPES = {
 }
 const NAMES = Object.fromEntries(Object.entries(TYPES).map(([name, type]) => [type, name]))
 const MiB = 1024 * 1024
-const CAPS = { load: 65 * MiB, input: 256 * MiB, checkpoint: 1024 * MiB, go: 0, suspend: 0 }
+const CAPS = { load: 65 * MiB, input: 256 * MiB, checkpoint: 4095 * MiB, go: 8, suspend: 0 }
+/** Node reads and writes less than 2 GiB in one call. */
+const MAX_CALL_BYTES = 1024 * MiB
 const HEADER_BYTES = 8
 /** Set when the parent cannot tie our life to its own by other means: then a thread watches stdin. */
 const WATCH = process.argv.includes('watch')
@@ -38,7 +40,7 @@ function fill(buffer) {
   while (filled < buffer.length) {
     let count = 0
     try {
-      count = fs.readSync(0, buffer, filled, buffer.length - filled, null)
+      count = fs.readSync(0, buffer.subarray(filled, filled + MAX_CALL_BYTES))
     } catch (error) {
       if (error.code === 'EAGAIN' || error.code === 'EINTR') continue
       if (error.code !== 'EOF') throw error
@@ -52,20 +54,24 @@ function fill(buffer) {
 /** The header of the next task, when it came while this process listened for SUSPEND. */
 let early = null
 
-function readAny() {
+/** Name and length of the next frame, whose payload the caller then reads. */
+function readHeader() {
   const header = early ?? fill(Buffer.alloc(HEADER_BYTES))
   early = null
   const name = NAMES[header[3]]
   const length = header.readUInt32LE(4)
   if (header.readUInt32LE(0) % 0x1000000 !== 0x014b41 || CAPS[name] === undefined || length > CAPS[name])
     process.exit(2)
-  return { name, payload: fill(Buffer.allocUnsafeSlow(length)) }
+  return { name, length }
 }
 
-function read(name) {
-  const frame = readAny()
-  if (frame.name !== name) process.exit(2)
-  return frame.payload
+function readBytes(length) {
+  return fill(Buffer.allocUnsafeSlow(length))
+}
+
+function read(name, header = readHeader()) {
+  if (header.name !== name) process.exit(2)
+  return readBytes(header.length)
 }
 
 function header(name, length) {
@@ -79,7 +85,7 @@ function header(name, length) {
 function writeAll(bytes) {
   for (let offset = 0; offset < bytes.length; ) {
     try {
-      offset += fs.writeSync(1, bytes, offset, bytes.length - offset)
+      offset += fs.writeSync(1, bytes.subarray(offset, offset + MAX_CALL_BYTES))
     } catch (error) {
       if (error.code !== 'EAGAIN' && error.code !== 'EINTR') die()
     }
@@ -174,11 +180,14 @@ function waitForDeath() {
 }
 
 module.exports = {
+  CAPS,
   begin,
+  fill,
   isNextPossible,
   listen,
   read,
-  readAny,
+  readBytes,
+  readHeader,
   suspendRequested,
   waitForDeath,
   write,

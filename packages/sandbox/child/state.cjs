@@ -4,15 +4,15 @@ const pipes = require('./pipes.cjs')
 
 const PAGE_BYTES = 65536
 const BLOCK_BYTES = 4096
-const MAX_STATE_BYTES = 1024 * 1024 * 1024
 const ZERO_BLOCK = Buffer.alloc(BLOCK_BYTES)
 
 /** Fuel used, and the globals of the task as the words that the determinism pass makes of them, bit for bit. */
-function encodeScalars(task, exports, fuelUsed) {
-  const bytes = Buffer.alloc(12 + 8 * task.stateWords)
+function encodeScalars(exports, fuelUsed) {
+  const words = exports.askee_state_words.value
+  const bytes = Buffer.alloc(12 + 8 * words)
   bytes.writeBigUInt64LE(fuelUsed, 0)
-  bytes.writeUInt32LE(task.stateWords, 8)
-  for (let index = 0; index < task.stateWords; index++) {
+  bytes.writeUInt32LE(words, 8)
+  for (let index = 0; index < words; index++) {
     bytes.writeBigInt64LE(exports.askee_state_get(index), 12 + 8 * index)
   }
   return bytes
@@ -36,17 +36,17 @@ function findRuns(memory) {
 }
 
 /** Sends CHECKPOINT. @returns false, and sends nothing, when the state is over the cap */
-function writeState(task, exports, host, fuelUsed) {
+function writeState(exports, host, fuelUsed) {
   const memory = new Uint8Array(exports.memory.buffer)
   const output = host.output()
   const outputLength = Buffer.alloc(4)
   outputLength.writeUInt32LE(output.length, 0)
   const pages = Buffer.alloc(4)
   pages.writeUInt32LE(memory.length / PAGE_BYTES, 0)
-  const start = Buffer.concat([encodeScalars(task, exports, fuelUsed), outputLength, output, pages])
+  const start = Buffer.concat([encodeScalars(exports, fuelUsed), outputLength, output, pages])
   const runs = findRuns(memory)
   const length = runs.reduce((sum, run) => sum + 8 + run.data * BLOCK_BYTES, start.length)
-  if (length > MAX_STATE_BYTES) return false
+  if (length > pipes.CAPS.checkpoint) return false
 
   pipes.begin('checkpoint', length)
   pipes.writeAll(start)
@@ -63,21 +63,19 @@ function writeState(task, exports, host, fuelUsed) {
   return true
 }
 
-/** Puts `task.state` into a fresh instance. @returns null, or why this machine cannot hold it */
+/**
+ * Reads the payload of CHECKPOINT into a fresh instance. It is not buffered: the task's memory limit has no room for a second copy.
+ * @returns null, or why this machine cannot hold it
+ */
 function restoreState(task, exports, host) {
-  const state = task.state
-  exports.askee_fuel.value = task.fuel - state.readBigUInt64LE(0)
-  for (let index = 0; index < task.stateWords; index++) {
-    exports.askee_state_set(index, state.readBigInt64LE(12 + 8 * index))
-  }
-  let offset = 12 + 8 * task.stateWords
-  const outputEnd = offset + 4 + state.readUInt32LE(offset)
-  host.setOutput(state.subarray(offset + 4, outputEnd))
-  const pages = state.readUInt32LE(outputEnd)
-  offset = outputEnd + 4
+  const readU32 = () => pipes.readBytes(4).readUInt32LE(0)
+  exports.askee_fuel.value = task.fuel - pipes.readBytes(8).readBigUInt64LE(0)
+  const words = pipes.readBytes(8 * readU32())
+  for (let at = 0; at < words.length; at += 8) exports.askee_state_set(at / 8, words.readBigInt64LE(at))
+  host.setOutput(pipes.readBytes(readU32()))
 
-  const missing = pages - exports.memory.buffer.byteLength / PAGE_BYTES
-  if (missing < 0) throw new RangeError('the state has less memory than the module starts with')
+  const initialBytes = exports.memory.buffer.byteLength
+  const missing = readU32() - initialBytes / PAGE_BYTES
   try {
     exports.memory.grow(missing)
   } catch (error) {
@@ -85,14 +83,16 @@ function restoreState(task, exports, host) {
   }
   const memory = new Uint8Array(exports.memory.buffer)
   for (let at = 0; at < memory.length; ) {
-    const zeroEnd = at + state.readUInt32LE(offset) * BLOCK_BYTES
-    const dataBytes = state.readUInt32LE(offset + 4) * BLOCK_BYTES
-    memory.fill(0, at, zeroEnd)
-    memory.set(state.subarray(offset + 8, offset + 8 + dataBytes), zeroEnd)
-    offset += 8 + dataBytes
-    at = zeroEnd + dataBytes
+    const start = at + readU32() * BLOCK_BYTES
+    const end = start + readU32() * BLOCK_BYTES
+    // Only the initial memory can hold data segments. Writing zeros anywhere else would make unused pages resident.
+    for (; at < Math.min(start, initialBytes); at += BLOCK_BYTES) {
+      const block = memory.subarray(at, at + BLOCK_BYTES)
+      if (Buffer.compare(block, ZERO_BLOCK) !== 0) block.fill(0)
+    }
+    pipes.fill(memory.subarray(start, end))
+    at = end
   }
-  task.state = null
   return null
 }
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { AskeeError, concat, utf8 } from '@askee/core'
+import { AskeeError, utf8 } from '@askee/core'
 import type { Checkpoint } from './executor.ts'
 
 const MAGIC = utf8('ASKEECKP')
@@ -13,7 +13,9 @@ const WORD_BYTES = 8
 
 /** What a state must fit to be resumed. */
 export interface StateBounds {
+  /** Words of state: always there, and in addition for saved frames, at most. */
   readonly stateWords: number
+  readonly frameWords: number
   readonly fuel: bigint
   readonly outputBytes: number
   readonly minimumMemoryBytes: number
@@ -22,10 +24,12 @@ export interface StateBounds {
 
 /** Puts a runner's state in its envelope. See FRAMES.md. */
 export function sealCheckpoint(module: Uint8Array, input: Uint8Array, state: Uint8Array): Checkpoint {
-  const version = new Uint8Array(2)
-  new DataView(version.buffer).setUint16(0, VERSION, true)
-  const content = concat(MAGIC, version, sha256(module), sha256(input), state)
-  return concat(content, sha256(content))
+  const end = HEADER_BYTES + state.byteLength
+  const checkpoint = new Uint8Array(end + DIGEST_BYTES)
+  checkpoint.set([...MAGIC, VERSION, 0, ...sha256(module), ...sha256(input)])
+  checkpoint.set(state, HEADER_BYTES)
+  checkpoint.set(sha256(checkpoint.subarray(0, end)), end)
+  return checkpoint
 }
 
 /**
@@ -47,7 +51,7 @@ export function openCheckpoint(
   if (view.getUint16(8, true) !== VERSION) throw bad(`expected version ${VERSION}`)
   if (!same(content.subarray(10, 42), sha256(module))) throw bad('it belongs to another module')
   if (!same(content.subarray(42, 74), sha256(input))) throw bad('it belongs to another input')
-  const state = content.slice(HEADER_BYTES)
+  const state = content.subarray(HEADER_BYTES)
   checkState(state, bounds)
   return state
 }
@@ -71,7 +75,7 @@ export function checkState(state: Uint8Array, bounds: StateBounds): void {
   const fuel = cursor.u64()
   if (fuel > bounds.fuel) throw bad(`expected fuel up to ${bounds.fuel}, received ${fuel}`)
   const words = cursor.u32()
-  if (words !== bounds.stateWords)
+  if (words < bounds.stateWords || words > bounds.stateWords + bounds.frameWords)
     throw bad(`expected ${bounds.stateWords} words of state, received ${words}`)
   cursor.take(words * WORD_BYTES)
   const output = cursor.u32()
@@ -137,7 +141,10 @@ class Cursor {
 }
 
 function sha256(bytes: Uint8Array): Uint8Array {
-  return createHash('sha256').update(bytes).digest()
+  const hash = createHash('sha256')
+  // Node hashes less than 2 GiB in one call.
+  for (let at = 0; at < bytes.byteLength; at += 2 ** 30) hash.update(bytes.subarray(at, at + 2 ** 30))
+  return hash.digest()
 }
 
 function same(a: Uint8Array, b: Uint8Array): boolean {

@@ -36,7 +36,10 @@ export interface ExecutionLimits {
   /** Linear memory: the module's declared maximum must not exceed it. Bytes. */
   readonly memoryBytes: number
   readonly outputBytes: number
-  /** Wall clock, frozen time not counted. Past it the outcome is a fault of this node, never a result. */
+  /**
+   * CPU time of the task's process, despite the name: time during which it is throttled, frozen or asleep does not count. Past it the
+   * outcome is a fault of this node, never a result.
+   */
   readonly wallTime: Milliseconds
   /**
    * Share of one processor that the task may take, whole per cent, 1 to 100; default 100. An executor that cannot hold a
@@ -44,8 +47,8 @@ export interface ExecutionLimits {
    */
   readonly cpuPercent?: number
   /**
-   * Most that the task's whole process may come to, engine included, and its compiler beside it: bytes, at least 64 MiB.
-   * Default: what engine and task are reckoned to need. A task that needs more ends as a fault of this node.
+   * Memory that the task may really use, with its input and output: bytes, at least 64 MiB. It may be below `memoryBytes`; a task that
+   * needs more ends as a fault of this node. The engine and its compiler get a bounded allowance beside it (memory-limit.ts).
    */
   readonly processBytes?: number
 }

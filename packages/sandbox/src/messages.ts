@@ -7,7 +7,7 @@ import type { FrameCaps } from './frames.ts'
 export const MAX_MODULE_BYTES = 64 * 1024 * 1024
 export const MAX_INPUT_BYTES = 256 * 1024 * 1024
 export const MAX_OUTPUT_BYTES = 256 * 1024 * 1024
-const MAX_STATE_BYTES = 1024 * 1024 * 1024
+const MAX_STATE_BYTES = 4095 * 1024 * 1024
 const MAX_LOG_LINE_BYTES = 4096
 /** All log lines of one task together. Enough to find an error, too little to fill a disk. */
 export const MAX_LOG_BYTES = 64 * 1024
@@ -65,6 +65,13 @@ export function encodeLoadHeader(load: LoadMessage): Uint8Array {
   view.setUint32(16, load.outputBytes, true)
   view.setUint32(20, MAX_LOG_BYTES, true)
   view.setUint32(24, load.stateWords, true)
+  return out
+}
+
+/** Payload of GO. */
+export function encodeGo(stopAt: bigint | undefined): Uint8Array {
+  const out = new Uint8Array(stopAt === undefined ? 0 : 8)
+  if (stopAt !== undefined) new DataView(out.buffer).setBigUint64(0, stopAt, true)
   return out
 }
 

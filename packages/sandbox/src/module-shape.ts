@@ -1,5 +1,12 @@
 import { AskeeError } from '@askee/core'
-import { FUEL_GLOBAL, STACK_GLOBAL, STATE_GET, STATE_SET, STATE_WORDS_GLOBAL } from '@askee/wasm'
+import {
+  FUEL_GLOBAL,
+  FUEL_RESERVE_GLOBAL,
+  STACK_GLOBAL,
+  STATE_GET,
+  STATE_SET,
+  STATE_WORDS_GLOBAL,
+} from '@askee/wasm'
 
 /** What the executor must know of an instrumented module before it runs. */
 export interface ModuleShape {
@@ -9,6 +16,8 @@ export interface ModuleShape {
   readonly maximumMemoryBytes: number
   /** 64-bit words of state besides memory, output and fuel; 0 for a module with `run`. */
   readonly stateWords: number
+  /** Further words that the saved frames of a resumable task can take. */
+  readonly frameWords: number
 }
 
 const PAGE_BYTES = 65_536
@@ -31,6 +40,8 @@ interface Sections {
   minimumPages: number
   maximumPages: number | null
   memories: number
+  /** Of the second memory, which holds the saved frames of a resumable task. */
+  framePages: number
   hasStart: boolean
 }
 
@@ -42,7 +53,11 @@ interface Sections {
 export function readModuleShape(module: Uint8Array): ModuleShape {
   const sections = readSections(module)
   const memory = sections.exports.get('memory')
-  if (memory?.kind !== 2 || sections.memories !== 1)
+  if (
+    memory?.kind !== 2 ||
+    memory.index !== 0 ||
+    sections.memories !== (sections.exports.has(FUEL_RESERVE_GLOBAL) ? 2 : 1)
+  )
     throw refused('expected one memory, exported as "memory"')
   if (sections.maximumPages === null) throw refused('expected a memory with a declared maximum')
   if (sections.hasStart) throw refused('expected no start section: it would run before its fuel is set')
@@ -56,6 +71,7 @@ export function readModuleShape(module: Uint8Array): ModuleShape {
     minimumMemoryBytes: sections.minimumPages * PAGE_BYTES,
     maximumMemoryBytes: sections.maximumPages * PAGE_BYTES,
     stateWords: hasStep ? readStateWords(sections) : 0,
+    frameWords: (sections.framePages * PAGE_BYTES) / 8,
   }
 }
 
@@ -78,6 +94,7 @@ function readSections(module: Uint8Array): Sections {
     minimumPages: 0,
     maximumPages: null,
     memories: 0,
+    framePages: 0,
     hasStart: false,
   }
   while (!reader.atEnd()) {
@@ -109,8 +126,10 @@ function readMemories(reader: Reader, sections: Sections): void {
   for (let index = 0; index < sections.memories; index++) {
     const flags = reader.byte()
     if (flags > 1) throw refused(`expected an unshared 32-bit memory, received flags ${flags}`)
-    sections.minimumPages = reader.leb()
-    if (flags === 1) sections.maximumPages = reader.leb()
+    const minimum = reader.leb()
+    const maximum = flags === 1 ? reader.leb() : null
+    if (index === 0) Object.assign(sections, { minimumPages: minimum, maximumPages: maximum })
+    else sections.framePages = minimum
   }
 }
 

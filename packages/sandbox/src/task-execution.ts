@@ -4,10 +4,12 @@ import { checkState, sealCheckpoint, stateFuel } from './checkpoint.ts'
 import type { Execution, ExecutionOutcome, ExecutionRequest, FaultCode, UsageReport } from './executor.ts'
 import type { Frame } from './frames.ts'
 import { cappedLog } from './log-lines.ts'
+import { linearMemoryLimit } from './memory-limit.ts'
 import {
   decodeFault,
   decodeProgress,
   decodeResult,
+  encodeGo,
   encodeLoadHeader,
   MAX_LOG_BYTES,
   MIN_LOG_LINE_CHARGE,
@@ -17,6 +19,7 @@ import {
 import { Stopwatch } from './stopwatch.ts'
 import type { TaskProcess } from './task-process.ts'
 import type { PreparedTask } from './task-request.ts'
+import { TimeLimit } from './time-limit.ts'
 
 /** Ten a second, as the port promises. */
 const PROGRESS_PERIOD = 100
@@ -44,6 +47,7 @@ export class TaskExecution implements Execution {
   readonly #init: TaskExecutionInit
   readonly #process: TaskProcess
   readonly #stopwatch: Stopwatch
+  readonly #timeLimit: TimeLimit
   readonly #log: (bytes: Uint8Array) => void
   #resolve: (outcome: ExecutionOutcome) => void = () => undefined
   #decided = false
@@ -53,7 +57,6 @@ export class TaskExecution implements Execution {
   #frames = 0
   #lastProgress: number
   #self: SelfReport = { cpuMilliseconds: 0, peakMemoryBytes: 0 }
-  #cancelWall = (): void => {}
 
   constructor(components: TaskExecutionComponents, init: TaskExecutionInit) {
     this.#components = components
@@ -62,8 +65,14 @@ export class TaskExecution implements Execution {
     this.outcome = new Promise((resolve) => {
       this.#resolve = resolve
     })
-    this.#log = cappedLog((line) => this.#tell(() => init.request.onLog?.(line)))
+    this.#log = cappedLog((line) => this.#emit(() => init.request.onLog?.(line)))
     this.#stopwatch = new Stopwatch(components.clock)
+    this.#timeLimit = new TimeLimit(components.timers, {
+      limit: init.request.limits.wallTime,
+      // Where the system does not report CPU time, the time during which the task was not frozen stands in for it.
+      used: async () => (await this.#process.usage())?.cpuTime ?? this.#stopwatch.running(),
+      onExceeded: (message) => this.#fault('fault/wall-time', message),
+    })
     this.#lastProgress = components.clock.monotonic()
   }
 
@@ -77,20 +86,24 @@ export class TaskExecution implements Execution {
     })
     process.send(
       'load',
-      encodeLoadHeader({ ...request.limits, stateWords: shape.stateWords }),
+      encodeLoadHeader({
+        ...request.limits,
+        memoryBytes: linearMemoryLimit(request.limits),
+        stateWords: shape.stateWords,
+      }),
       request.module,
     )
     process.send('input', request.input)
     if (state !== null) process.send('checkpoint', state)
-    process.send('go')
-    this.#armWall()
+    process.send('go', encodeGo(request.stopAt))
+    this.#timeLimit.start()
   }
 
   async freeze(): Promise<void> {
     if (this.#decided) return
     if (this.#freezing === null) {
       this.#freezing = this.#process.freeze()
-      this.#cancelWall()
+      this.#timeLimit.stop()
       this.#stopwatch.pause()
     }
     await this.#freezing
@@ -100,7 +113,7 @@ export class TaskExecution implements Execution {
     if (this.#freezing === null || this.#decided) return
     this.#freezing = null
     this.#stopwatch.resume()
-    this.#armWall()
+    this.#timeLimit.start()
     await this.#process.thaw()
   }
 
@@ -154,12 +167,12 @@ export class TaskExecution implements Execution {
     const now = this.#components.clock.monotonic()
     if (now - this.#lastProgress < PROGRESS_PERIOD) return
     this.#lastProgress = now
-    this.#tell(() => this.#init.request.onProgress?.({ fuel }))
+    this.#emit(() => this.#init.request.onProgress?.({ fuel }))
   }
 
   #onCheckpoint(state: Uint8Array): void {
     const { request, bounds } = this.#init
-    if (!this.#isSuspending)
+    if (!this.#isSuspending && request.stopAt === undefined)
       throw new AskeeError('sandbox/frame', 'expected no checkpoint: none was asked for')
     try {
       checkState(state, bounds)
@@ -180,23 +193,15 @@ export class TaskExecution implements Execution {
     if (this.#decided) return
     this.#decided = true
     this.#stopwatch.stop()
-    this.#cancelWall()
+    this.#timeLimit.stop()
     const gone = this.#process.kill()
     const hasAnswer = outcome.kind === 'completed' || outcome.kind === 'checkpointed'
     if (hasAnswer) this.#resolve(outcome)
     else void gone.then(() => this.#resolve(outcome))
   }
 
-  #armWall(): void {
-    const { wallTime } = this.#init.request.limits
-    this.#cancelWall()
-    this.#cancelWall = this.#components.timers.after(Math.max(0, wallTime - this.#stopwatch.running()), () =>
-      this.#fault('fault/wall-time', `expected an end within ${wallTime} ms`),
-    )
-  }
-
   /** A listener that throws must not take the agent down, nor the task. */
-  #tell(call: () => void): void {
+  #emit(call: () => void): void {
     try {
       call()
     } catch (error) {

@@ -1,4 +1,4 @@
-import { AskeeError } from '@askee/core'
+import { AskeeError, type Fuel } from '@askee/core'
 import { openCheckpoint, type StateBounds } from './checkpoint.ts'
 import { type ExecutionLimits, type ExecutionRequest, type FaultCode, MIN_PROCESS_BYTES } from './executor.ts'
 import { MAX_INPUT_BYTES, MAX_MODULE_BYTES, MAX_OUTPUT_BYTES } from './messages.ts'
@@ -21,8 +21,9 @@ export interface PreparedTask {
  * Refuses what no executor takes.
  * @throws AskeeError `sandbox/limits`
  */
-export function checkRequest({ limits, input }: ExecutionRequest): void {
+export function checkRequest({ limits, input, stopAt = 0n as Fuel }: ExecutionRequest): void {
   checkLimits(limits)
+  if (stopAt < 0n || stopAt > MAX_FUEL) throw outOfRange('stopAt', stopAt, 0, MAX_FUEL)
   if (input.byteLength > MAX_INPUT_BYTES) throw outOfRange('input', input.byteLength, 0, MAX_INPUT_BYTES)
 }
 

@@ -1,6 +1,7 @@
 import type { Milliseconds, Timers } from '@askee/core'
 import type { ExecutionLimits } from './executor.ts'
 import type { FrameCaps, FrameName } from './frames.ts'
+import { linearMemoryLimit } from './memory-limit.ts'
 import type { LastingProcess, ProcessUsage, RunnerListener, TaskProcess } from './task-process.ts'
 
 /** How long a runner waits for another task. Tasks of a campaign follow each other within some milliseconds. */
@@ -88,7 +89,7 @@ function isSame(one: TaskKind, other: TaskKind): boolean {
     one.module === other.module &&
     one.policy === other.policy &&
     one.limits.fuel === other.limits.fuel &&
-    one.limits.memoryBytes === other.limits.memoryBytes
+    linearMemoryLimit(one.limits) === linearMemoryLimit(other.limits)
   )
 }
 

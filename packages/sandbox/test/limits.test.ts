@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { createPortableExecutor, type Executor, type PortableExecutorInit } from '../src/index.ts'
-import { countedTask, outcomeOf, requestOf, runTask, told, wat } from '../src/testing/index.ts'
+import { countedTask, outcomeOf, requestOf, runTask, task, told, wat } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 
 let executor: Executor | undefined
@@ -15,9 +15,12 @@ afterEach(() => executor?.stop())
 
 describe('the portable executor', () => {
   it('GOV-7 kills a process that takes more memory than its share', async () => {
-    const own = await started({ overheadBytes: 8 * 1024 * 1024 })
-    const module = await countedTask('(loop $again (br $again))')
-    expect(told(await outcomeOf(own, module))).toBe('fault/host-memory')
+    const own = await started()
+    // 256 MiB, all of it touched, in a task that has no steps between which the runner could check.
+    const fill = '(memory.fill (i32.const 0) (i32.const 1) (i32.const 268435456)) (loop $again (br $again))'
+    const module = await task({ pages: [4096, 4096], body: `(func (export "run") ${fill})` })
+    const limits = { memoryBytes: 4096 * 65_536, processBytes: 64 * 1024 * 1024, fuel: (2n ** 62n) as never }
+    expect(told(await outcomeOf(own, module, { limits }))).toBe('fault/host-memory')
   })
 
   it('WSM-1 both compilers of V8 give the same output, trap and fuel', async () => {

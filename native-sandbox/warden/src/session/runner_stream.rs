@@ -5,7 +5,7 @@ use crate::frames::{CHUNK_BYTES, Piece, Splitter, encode, header, inner, outer};
 
 const HELLO_BYTES: usize = 4096;
 const RESULT_HEADER_BYTES: usize = 25;
-const CHECKPOINT_BYTES: usize = 1024 * 1024 * 1024;
+const CHECKPOINT_BYTES: usize = 4095 * 1024 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {

@@ -7,7 +7,9 @@ use std::collections::VecDeque;
 const MIB: usize = 1024 * 1024;
 const LOAD_BYTES: usize = 64 * MIB + 64 * 1024;
 const INPUT_BYTES: usize = 256 * MIB;
-const CHECKPOINT_BYTES: usize = 1024 * MIB;
+const CHECKPOINT_BYTES: usize = 4095 * MIB;
+/// The fuel at which the task is to stop.
+const GO_BYTES: usize = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
@@ -27,7 +29,8 @@ impl Stage {
             (Self::Load, inner::LOAD) => Some(LOAD_BYTES),
             (Self::Input | Self::Done, inner::INPUT) => Some(INPUT_BYTES),
             (Self::CheckpointOrGo, inner::CHECKPOINT) => Some(CHECKPOINT_BYTES),
-            (Self::CheckpointOrGo | Self::Go, inner::GO) | (Self::Running | Self::Done, inner::SUSPEND) => Some(0),
+            (Self::CheckpointOrGo | Self::Go, inner::GO) => Some(GO_BYTES),
+            (Self::Running | Self::Done, inner::SUSPEND) => Some(0),
             _ => None,
         }
     }
@@ -238,7 +241,7 @@ mod tests {
             encode(inner::COMPILED, b""),
             [encode(inner::LOAD, b""), encode(inner::LOAD, b"")].concat(),
             [encode(inner::LOAD, b""), encode(inner::INPUT, b""), encode(inner::SUSPEND, b"")].concat(),
-            [encode(inner::LOAD, b""), encode(inner::INPUT, b""), encode(inner::GO, b"x")].concat(),
+            [encode(inner::LOAD, b""), encode(inner::INPUT, b""), encode(inner::GO, &[0; 9])].concat(),
         ] {
             assert!(TaskStream::new().push(&wrong).is_err(), "{wrong:?}");
         }

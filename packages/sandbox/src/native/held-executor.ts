@@ -124,7 +124,7 @@ export class HeldExecutor implements Executor {
       layers: [
         'a process of its own for every task, or for the tasks of one consent',
         ...layers,
-        'wall time limit by the agent',
+        'time limit by the agent',
         ...enforced.map((layer) => (layer.detail === '' ? layer.name : `${layer.name} (${layer.detail})`)),
       ],
       report: report?.layers ?? [],

@@ -1,17 +1,14 @@
 import { AskeeError } from '@askee/core'
-import { type ContainmentTier, type ExecutionRequest, MIN_PROCESS_BYTES } from '../executor.ts'
+import type { ContainmentTier, ExecutionRequest } from '../executor.ts'
+import { engineAllowance, processMemoryLimit } from '../memory-limit.ts'
 
 const MIB = 1024 * 1024
-/** Requests whose limits differ by less than this share spares. */
-const MEMORY_STEP = 16 * MIB
-/** The smallest and the largest `memory-bytes` a warden takes. */
-const MIN_MEMORY_BYTES = 16 * MIB
-const MAX_MEMORY_BYTES = 2 ** 40
 /** The warden's own `compile-memory-bytes`. */
 const MAX_COMPILE_BYTES = 1024 * MIB
+/** CPU seconds for compiling: for any module, and for each MiB of it. */
+const COMPILE_SECONDS = 30
+const COMPILE_SECONDS_PER_MIB = 15
 const CACHE_LINE = 'cache-'
-/** Machine code for a byte of WebAssembly, generously; the runner holds it once as read and once as mapped. */
-const COMPILED_GROWTH = 40
 
 export interface PolicyInit {
   readonly tier: ContainmentTier
@@ -49,32 +46,16 @@ export function policyOf(policy: PolicyInit, request: ExecutionRequest): string 
     (line) => request.compiled !== 'not-kept' || !line.startsWith(CACHE_LINE),
   )
   const init = { ...policy, engine }
-  const { cpuPercent = 100, outputBytes, processBytes } = request.limits
+  const { module, limits } = request
+  const { cpuPercent = 100, outputBytes, processBytes = MAX_COMPILE_BYTES } = limits
+  // The compiler has exited before the task begins, so it can use the task's memory too.
+  const compileBytes = Math.min(MAX_COMPILE_BYTES, processBytes + engineAllowance(module))
   return [
     basicPolicy(init),
-    `memory-bytes ${memoryBytes(init.overheadBytes, request)}`,
+    `memory-bytes ${processMemoryLimit(init.overheadBytes, request)}`,
     `output-bytes ${outputBytes}`,
     `cpu-percent ${cpuPercent}`,
-    ...(processBytes === undefined ? [] : [`compile-memory-bytes ${compileBytes(processBytes)}`]),
+    `compile-memory-bytes ${compileBytes}`,
+    `compile-cpu-seconds ${COMPILE_SECONDS + COMPILE_SECONDS_PER_MIB * Math.floor(module.byteLength / MIB)}`,
   ].join('\n')
-}
-
-/** What a compiler may take: no more than the task may, and no more than it is given without a limit. */
-function compileBytes(processBytes: number): number {
-  return Math.max(MIN_PROCESS_BYTES, Math.min(MAX_COMPILE_BYTES, processBytes))
-}
-
-/** All that a task's process may come to: output grows by doubling, a state is held as read and as restored. */
-function memoryBytes(overhead: number, { module, input, limits, resumeFrom }: ExecutionRequest): number {
-  const state = resumeFrom?.byteLength ?? 0
-  const need =
-    overhead +
-    limits.memoryBytes +
-    input.byteLength +
-    2 * limits.outputBytes +
-    2 * state +
-    COMPILED_GROWTH * module.byteLength
-  const rounded = Math.ceil(need / MEMORY_STEP) * MEMORY_STEP
-  const most = Math.min(MAX_MEMORY_BYTES, limits.processBytes ?? MAX_MEMORY_BYTES)
-  return Math.min(most, Math.max(MIN_MEMORY_BYTES, rounded))
 }

@@ -1,6 +1,7 @@
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { V8_STACK_KB } from '@askee/wasm'
 import type { EngineDescription, Execution, ExecutionRequest, Executor, LayerReport } from '../executor.ts'
+import { processMemoryLimit } from '../memory-limit.ts'
 import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
@@ -33,8 +34,6 @@ export interface PortableExecutorInit {
 /** V8 counts its stack up to this; the thread needs some more for what is not V8. */
 const STACK_MARGIN_KIB = 1024
 const DEFAULT_THREAD_STACK_KIB = 8192
-/** Requests whose limits differ by less than this follow each other in a process. */
-const MEMORY_STEP = 16 * 1024 * 1024
 const NO_WRAPPER: Wrapper = { command: [], layers: [], tiesLife: false }
 /** What only a warden has. */
 const ISOLATION: LayerReport = {
@@ -101,7 +100,7 @@ class PortableExecutor implements Executor {
       'WebAssembly (V8) with four imported functions',
       'pipes only, empty environment',
       "Node's permission model (no protection against a broken engine)",
-      'memory, wall time and output limits by the agent',
+      'memory, time and output limits by the agent',
       ...(this.#started?.wrapper.layers ?? []),
     ]
     return {
@@ -166,16 +165,8 @@ class PortableExecutor implements Executor {
   }
 
   #limitsOf(request: ExecutionRequest): PortableLimits {
-    return { bytes: this.#processBytes(request), cpuPercent: request.limits.cpuPercent ?? 100 }
-  }
-
-  #processBytes(request: ExecutionRequest): number {
-    const { memoryBytes, outputBytes, processBytes = Number.POSITIVE_INFINITY } = request.limits
-    const overhead = this.#init.overheadBytes ?? 256 * 1024 * 1024
-    // Output grows by doubling: for a moment there are two of it.
-    const state = request.resumeFrom?.byteLength ?? 0
-    const need = overhead + memoryBytes + request.input.byteLength + 2 * outputBytes + state
-    return Math.min(Math.ceil(need / MEMORY_STEP) * MEMORY_STEP, processBytes)
+    const bytes = processMemoryLimit(this.#init.overheadBytes ?? 256 * 1024 * 1024, request)
+    return { bytes, cpuPercent: request.limits.cpuPercent ?? 100 }
   }
 }
 

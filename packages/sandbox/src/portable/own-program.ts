@@ -52,8 +52,15 @@ export async function runOwnProgram(
   await started.ready
   const { processBytes: bytes, cpuPercent } = limits
   const execution = new TaskExecution(components, {
-    shape: { entry: 'run', minimumMemoryBytes: 0, maximumMemoryBytes: 0, stateWords: 0 },
-    bounds: { ...limits, fuel: FUEL, minimumMemoryBytes: 0, maximumMemoryBytes: 0, stateWords: 0 },
+    shape: { entry: 'run', minimumMemoryBytes: 0, maximumMemoryBytes: 0, stateWords: 0, frameWords: 0 },
+    bounds: {
+      ...limits,
+      fuel: FUEL,
+      minimumMemoryBytes: 0,
+      maximumMemoryBytes: 0,
+      stateWords: 0,
+      frameWords: 0,
+    },
     state: null,
     process: new PortableProcess(components, started.process, { bytes, cpuPercent }),
     request: { module: utf8(module), input, limits: { ...limits, fuel: FUEL, memoryBytes: 0 } },

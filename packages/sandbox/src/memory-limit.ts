@@ -1,0 +1,34 @@
+import type { ExecutionLimits, ExecutionRequest } from './executor.ts'
+
+const MIB = 1024 * 1024
+/** Requests whose limits differ by less than this share spare and warm processes. */
+const STEP = 16 * MIB
+const BASE_ALLOWANCE = 64 * MIB
+/** Bytes of machine code and compiler state for each byte of an instrumented module. V8 takes up to 150 for a very large function. */
+const ALLOWANCE_GROWTH = 192
+const MAX_ALLOWANCE = 1024 * MIB
+
+/** Memory for the engine and for compiling a module, which does not count against the task. */
+export function engineAllowance(module: Uint8Array): number {
+  return Math.min(MAX_ALLOWANCE, roundUp(BASE_ALLOWANCE + ALLOWANCE_GROWTH * module.byteLength))
+}
+
+/** The size that a task's linear memory may reach on this node. The runner checks it, so that a task cannot take the allowance. */
+export function linearMemoryLimit({ memoryBytes, processBytes = memoryBytes }: ExecutionLimits): number {
+  return Math.min(memoryBytes, processBytes)
+}
+
+/**
+ * The limit of the process that runs a task.
+ * @param overhead what the engine needs whatever the module is
+ */
+export function processMemoryLimit(overhead: number, { module, input, limits }: ExecutionRequest): number {
+  // The output buffer grows by doubling, so for a moment there are two of it.
+  const task = limits.memoryBytes + input.byteLength + 2 * limits.outputBytes
+  const allowed = Math.min(overhead + task, limits.processBytes ?? Number.POSITIVE_INFINITY)
+  return roundUp(allowed) + engineAllowance(module)
+}
+
+function roundUp(bytes: number): number {
+  return Math.ceil(bytes / STEP) * STEP
+}
