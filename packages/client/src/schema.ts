@@ -63,6 +63,8 @@ export const submitSchema = z.strictObject({
   deadlineFrom: z.enum(['submission', 'progress']).optional(),
   /** `ceilings`: volunteers who allow less memory or time than `resources` still get the tasks that fit. Default: `required`. */
   limits: z.enum(['required', 'ceilings']).optional(),
+  /** With `ceilings`: the limits that older volunteers must allow. The memory applies only to WASI programs. Default: `resources`. */
+  baseline: resourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
   minReputation: z.number().min(0).max(1),
 })
 export type SubmitRequest = z.input<typeof submitSchema>
@@ -221,6 +223,8 @@ export const statusSchema = z.object({
   /** What locks everything else on disk. */
   deviceKey: deviceKeySchema,
   addresses: z.array(z.string()),
+  /** Why the agent does not listen on some of its configured addresses, each with a next step. Missing in older agents. */
+  listenProblems: z.array(z.string()).optional(),
   peers: z.array(z.string()),
   /** Requests of this node and their answers since its start, and the bytes in both. Older agents do not say. */
   exchanged: z.object({ messages: z.number().int(), bytes: z.number().int() }).optional(),

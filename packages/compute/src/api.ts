@@ -12,9 +12,10 @@ import type {
 } from '@askee/core'
 import type { TaskResult } from '@askee/sandbox'
 import type { EngineName, EnginePolicy } from './coordinator/engines.ts'
+import type { FailureCause, TaskFailure } from './coordinator/failures.ts'
 import type { Volunteers } from './coordinator/volunteers.ts'
 
-export type { EngineName, EnginePolicy, Volunteers }
+export type { EngineName, EnginePolicy, FailureCause, TaskFailure, Volunteers }
 
 /**
  * - `strict`: 2f+1 nodes compute each task
@@ -28,6 +29,7 @@ export interface TaskResources {
   readonly fuel: Fuel
   readonly memoryBytes: number
   readonly outputBytes: number
+  /** CPU time. Older nodes count time on the clock. */
   readonly wallTime: Milliseconds
 }
 
@@ -61,8 +63,17 @@ export interface CampaignSpec {
   readonly prove?: 'factors'
   /** Only nodes that sign that they contain tasks, in the requester's version of Askee or a newer one. Default: any. */
   readonly claims?: boolean
-  /** From submission to the latest end. */
+  /** Time until the campaign expires; at most 90 days. */
   readonly deadline: Milliseconds
+  /** `progress`: `deadline` starts again whenever a task advances, for at most 90 days in all. Default `submission`. */
+  readonly deadlineFrom?: 'submission' | 'progress'
+  /** `ceilings`: volunteers who allow less memory or time than `resources` still get the tasks that fit. Default `required`. */
+  readonly limits?: 'required' | 'ceilings'
+  /**
+   * With `ceilings`: the limits that older volunteers, which cannot treat limits as ceilings, must allow. The memory applies only to
+   * modules with a memory guard. Default: `resources`, with at most the 1 GiB that they accept.
+   */
+  readonly baseline?: Pick<TaskResources, 'memoryBytes' | 'wallTime'>
   /** 0 to 1, of the requester's own evidence: the lower bound of how often a node agreed with the decision. */
   readonly minReputation: number
 }
@@ -90,6 +101,22 @@ export interface TaskReport {
   readonly engines: Readonly<Partial<Record<EngineName, number>>>
   /** Why it is undecidable, in words. */
   readonly reason: string | null
+  /** Present while a task without a result has failed somewhere. The failure is final once the task is undecidable. */
+  readonly failure?: TaskFailure
+  /** Present once an undecided task has run for some seconds. */
+  readonly progress?: TaskProgress
+  /** CPU time of the accepted result, if a volunteer reported it. */
+  readonly cpuTimeMs?: Milliseconds
+}
+
+/** How far the most advanced replica of a task is, as volunteers report it. Fuel is decimal. */
+export interface TaskProgress {
+  readonly cpuTimeMs: Milliseconds
+  readonly fuel: string
+  /** Replicas whose volunteers are connected and not frozen. */
+  readonly running: number
+  /** The checkpoint from which another volunteer would resume. */
+  readonly checkpoint?: { readonly cpuTimeMs: Milliseconds; readonly fuel: string; readonly bytes: number }
 }
 
 /** A task without its output: what it takes does not grow with results. */
@@ -174,6 +201,12 @@ export interface CampaignSummary
   /** Answers that its checker did not find right, of tasks without a result. */
   readonly refused: number
   readonly undecided: number
+  /** Of the undecided tasks: those that ended with a failure. Missing when 0. */
+  readonly failed?: number
+  /** The failure of the first task that has one, final or not. */
+  readonly failure?: TaskFailure
+  /** Progress of the most advanced undecided task. */
+  readonly progress?: TaskProgress
 }
 
 /** The requester's side: publishes campaigns and decides their results. */

@@ -14,7 +14,13 @@ export {
   verifyCommitment,
   verifyReceipts,
 } from './protocol/documents.ts'
-export { KIND_DEADLINES, type Manifest, type SignedManifest, verifyManifest } from './protocol/manifest.ts'
+export {
+  KIND_DEADLINES,
+  MAX_CAMPAIGN_DURATION,
+  type Manifest,
+  type SignedManifest,
+  verifyManifest,
+} from './protocol/manifest.ts'
 export { PROTOCOLS } from './protocol/names.ts'
 export { commitmentOf } from './protocol/result.ts'
 export { CAMPAIGN_TOPIC, computeTopics } from './protocol/topic.ts'

@@ -2,6 +2,7 @@
  * The machines of requester and worker by themselves, for a simulator that brings time, network, disk and entropy of its own. What
  * they decide is the product's; who feeds them carries out their effects.
  */
+export { CheckpointVotes, type ReportedCheckpoint } from './coordinator/checkpoint-votes.ts'
 export type { CoordinatorEffect, CoordinatorEvent, Reveal } from './coordinator/events.ts'
 export {
   check as checkLiveness,
@@ -11,6 +12,7 @@ export {
   initialLiveness,
   isInContact,
   type LivenessState,
+  renew,
   unwatch,
   watch,
 } from './coordinator/liveness.ts'
@@ -22,12 +24,14 @@ export {
   initialState,
   type LeaseRecord,
 } from './coordinator/state.ts'
+export { MAX_CAMPAIGN_DURATION } from './protocol/manifest.ts'
 export { claimDigest, commitmentOf } from './protocol/result.ts'
 export { atOnce } from './requester/in-turns.ts'
 export { resolveRequesterInit } from './requester/init.ts'
 export { learnFrom } from './requester/learning.ts'
 export { endedBy, NOT_NOW } from './worker/admitted.ts'
+export { nextCheckpoint } from './worker/checkpoint-policy.ts'
 export type { WorkerEffect, WorkerEvent } from './worker/events.ts'
 export { resolveWorkerInit } from './worker/init.ts'
 export { step as stepWorker } from './worker/machine.ts'
-export { initialWorker, type WorkerState } from './worker/state.ts'
+export { initialWorker, type WorkerLease, type WorkerState } from './worker/state.ts'

@@ -210,7 +210,7 @@ describe('lost leases', () => {
     expect(state.tasks[0]!.outcome?.kind).toBe('accepted')
   })
 
-  it('CMP-4 asks nodes no more that failed at a task four times by their own doing, and waits for others', () => {
+  it('CMP-4 fails a task with its cause after every node has failed at it four times', () => {
     const names = ['a', 'b', 'c']
     for (const name of names) join(name)
     let failures = 0
@@ -220,15 +220,13 @@ describe('lost leases', () => {
       feed({ type: 'sweep' })
       for (const { lease, node } of assign()) {
         failures++
-        feed({ type: 'lost', losses: [{ lease, node, reason: 'fault/wall-time' }] })
+        feed({ type: 'lost', losses: [{ lease, node, reason: 'fault/engine' }] })
       }
     }
     expect(failures).toBe(12)
-    expect(state.tasks[0]!.outcome).toBeNull()
-    now = state.config.deadline
-    feed({ type: 'sweep' })
-    expect(state.tasks[0]!.outcome).toMatchObject({
-      reason: expect.stringMatching(/^the deadline passed: no eligible node is left/),
+    expect(state.tasks[0]!.outcome).toEqual({
+      kind: 'undecidable',
+      reason: 'failed on 3 volunteers: the engine failed (fault/engine)',
     })
   })
 

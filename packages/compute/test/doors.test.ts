@@ -411,12 +411,21 @@ describe('garbage', () => {
       cluster.random.bytes(200),
     ]
     for (const [name, protocol] of Object.entries(PROTOCOLS)) {
-      const forRequester = ['offer', 'featuredOffer', 'commit', 'heartbeat', 'frozen', 'checkpoint'].includes(
-        name,
-      )
+      const forRequester = [
+        'offer',
+        'featuredOffer',
+        'commit',
+        'heartbeat',
+        'frozen',
+        'checkpoint',
+        'progress',
+        'paused',
+      ].includes(name)
       const to = forRequester ? cluster.requesterIdentity.id : volunteer.id
       // Where nothing is known of a stranger, it is not even decoded.
-      const open = ['offer', 'featuredOffer', 'assign', 'savedAssign'].includes(name)
+      const open = ['offer', 'featuredOffer', 'paused', 'assign', 'savedAssign', 'resumeAssign'].includes(
+        name,
+      )
       const expected = open ? /^codec\// : /^compute\/(not-registered|no-lease|not-offered)$/
       for (const body of bodies) expect(await refusal(mesh.request(to, protocol, body))).toMatch(expected)
       // Nobody is asked what software it is but during its offer.

@@ -78,7 +78,7 @@ describe('large outputs', () => {
     })
     await requester.wait(await requester.submit({ ...largeTasks(6), f: 2 }))
     expect(accused).toContain('wrong-result')
-    await expect.poll(() => results.size()).toBe(6 * MAX_OUTPUT_BYTES_OF_TESTS)
+    await expect.poll(() => Math.floor(results.size() / results.diskBytes(MAX_OUTPUT_BYTES_OF_TESTS))).toBe(6)
   })
 
   it('STO-2 wait for room on a full disk, and their workers are not blamed', async () => {

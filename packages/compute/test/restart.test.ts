@@ -135,12 +135,12 @@ describe('a requester that comes back', () => {
 
 describe('submission', () => {
   it('CMP-9 keeps module and inputs of a campaign together, until it ends, or refuses it whole', async () => {
-    const maxBytes = 200_000
+    const maxBytes = 2_000_000
     const blocks = await createBlockStore({ clock: systemClock }, { directory, maxBytes })
     cluster = new Cluster(blocks)
     const requester = await cluster.requester()
     const inputs = (count: number): Uint8Array[] =>
-      Array.from({ length: count }, (_, i) => cluster.random.bytes(20_000 + i))
+      Array.from({ length: count }, (_, i) => cluster.random.bytes(200_000 + i))
     const code = await requester.submit(campaignOf(0, { inputs: inputs(12) })).catch((error) => error.code)
     expect(code).toBe('blocks/full')
     expect(requester.list()).toEqual([])
@@ -151,10 +151,10 @@ describe('submission', () => {
     const held = async (): Promise<number> =>
       (await Promise.all(digests.map((digest) => blocks.has(digest)))).filter(Boolean).length
     expect(await held()).toBe(10)
-    await expect(blocks.put(cluster.random.bytes(30_000))).rejects.toMatchObject({ code: 'blocks/full' })
+    await expect(blocks.put(cluster.random.bytes(300_000))).rejects.toMatchObject({ code: 'blocks/full' })
     expect(await held()).toBe(10)
     await requester.cancel(id, 'enough')
-    await blocks.put(cluster.random.bytes(190_000))
+    await blocks.put(cluster.random.bytes(1_900_000))
     expect(await held()).toBeLessThan(3)
   })
 
@@ -170,12 +170,12 @@ describe('submission', () => {
     expect(await code({ inputs: [] })).toBe('compute/spec')
     expect(await code({ purpose: '' })).toBe('compute/spec')
     expect(await code({ minReputation: 1.1 })).toBe('compute/spec')
-    expect(await code({ kind: 'data-processing', deadline: 8 * hour + 1 })).toBe('compute/spec')
-    expect(await code({ kind: 'ml-training', deadline: 24 * hour + 1 })).toBe('compute/spec')
-    expect(await code({ kind: 'scientific-compute', deadline: 48 * hour + 1 })).toBe('compute/spec')
+    expect(await code({ kind: 'data-processing', deadline: 90 * 24 * hour + 1 })).toBe('compute/spec')
+    const resources = { ...campaignOf(1).resources, wallTime: 8 * hour + 1 }
+    expect(await code({ kind: 'data-processing', deadline: 24 * hour, resources })).toBe('compute/spec')
     expect(await code({ module: Uint8Array.of(1, 2, 3) })).toMatch(/^wasm\//)
     expect(requester.list()).toEqual([])
-    expect(await code({ kind: 'scientific-compute', deadline: 48 * hour })).toBe('submitted')
+    expect(await code({ kind: 'scientific-compute', deadline: 90 * 24 * hour })).toBe('submitted')
   })
 })
 

@@ -62,7 +62,10 @@ function volunteer(counted: () => Promise<void>) {
     running: new Running(),
     holdings,
     modules: { get: async () => ({ bytes: module, digest: digestOf(module) }) },
-    gated: { run: (_permit: unknown, _digest: Digest, request: never) => executor.execute(request) },
+    gated: {
+      limitsOf: () => ({ cpuTime: 60_000 }),
+      run: (_permit: unknown, _digest: Digest, request: never) => executor.execute(request),
+    },
     slots: new Budget(1),
     executions: new Executions({ clock: systemClock, timers: systemTimers }),
     clock: systemClock,

@@ -25,8 +25,6 @@ const RESOURCES = {
 }
 /** Twin primes below 480 million: half a second of work on a quick machine, in steps of milliseconds. */
 const INPUT = new Uint8Array(new BigUint64Array([0n, 480_000_000n]).buffer)
-/** For three nodes at once. */
-const HALF = new Uint8Array(new BigUint64Array([0n, 240_000_000n]).buffer)
 const SPEC = { inputs: [INPUT], resources: RESOURCES, deadline: 500_000 }
 
 let cluster: Cluster
@@ -117,31 +115,5 @@ describe('tasks with step()', () => {
     expect(requests[0]?.limits.wallTime).toBe(RESOURCES.wallTime)
     expect({ kind: 'completed', result: tasks[0]?.result }).toEqual(expected)
     expect(accused).toEqual([])
-  })
-
-  it('WSM-5 CMP-3 are whole from one node where several decide: no checkpoint is taken or given', async () => {
-    const module = await loadModule('twin-primes')
-    const fetched: string[] = []
-    const requester = await cluster.requester(':memory:', { silence: 5000 }, (mesh) =>
-      decorate(mesh, {
-        getBlock: (digest, options) => {
-          fetched.push(digest)
-          return mesh.getBlock(digest, options)
-        },
-      }),
-    )
-    const runs = await Promise.all(
-      [1, 2, 3].map(async () => {
-        const { executor: own, requests } = watched()
-        await cluster.volunteer(undefined, { executor: own, init: { checkpointPeriod: 50 } })
-        return requests
-      }),
-    )
-    const spec = campaignOf(0, { ...SPEC, module, f: 1, inputs: [HALF] })
-    const { tasks } = await requester.wait(await requester.submit(spec))
-    expect(tasks[0]?.state).toBe('accepted')
-    expect(runs.some((requests) => requests.length > 1)).toBe(true)
-    for (const [begun] of runs) expect(begun?.resumeFrom).toBeUndefined()
-    expect(fetched).toEqual([])
   })
 })

@@ -2,6 +2,7 @@ import type { Milliseconds } from '@askee/core'
 import { Chance } from './chance.ts'
 import type { FaultKind } from './faults.ts'
 import type { EventLog } from './log.ts'
+import type { LongTasksInit } from './long-tasks.ts'
 import { drawRegion, type Network, REGIONS } from './network.ts'
 import { isRestless } from './people.ts'
 import { EventQueue } from './queue.ts'
@@ -31,6 +32,7 @@ const UNANSWERED: ReadonlySet<Message['type']> = new Set([
   'heartbeat',
   'frozen',
   'offer',
+  'progress',
 ])
 
 export interface CircleInit extends Pick<RequesterInit, 'f' | 'assurance' | 'tasksEach' | 'journal'> {
@@ -49,6 +51,7 @@ export interface Surroundings {
   readonly network: Network
   readonly watch: Watch
   readonly log: EventLog
+  readonly longTasks?: LongTasksInit | undefined
 }
 
 /** A requester and those who agreed to help it. They have a queue of their own, so that what belongs together is in the processor's cache together. */
@@ -56,6 +59,7 @@ export class Circle implements World {
   now: Milliseconds = 0
   readonly chance: Chance
   readonly heals: Milliseconds
+  readonly longTasks: LongTasksInit | undefined
   readonly volunteers: readonly Volunteer[]
   readonly requester: Requester
   readonly #first: Place
@@ -69,6 +73,7 @@ export class Circle implements World {
     this.#first = first
     this.chance = chance
     this.heals = heals
+    this.longTasks = surroundings.longTasks
     const requester = first + faults.length
     this.volunteers = faults.map((fault, i) => {
       const region = drawRegion(chance)

@@ -16,6 +16,11 @@ export function rightAnswer(task: number): Digest {
   return `${task}` as Digest
 }
 
+/** Whether a node with this fault really computes its tasks. */
+export function isComputing(fault: FaultKind | null): boolean {
+  return fault !== 'silent' && !INVENTORS.has(fault)
+}
+
 /** Until the answer is there; infinite when it never is. */
 export function timeFor(fault: FaultKind | null, chance: Chance): Milliseconds {
   if (fault === 'silent') return Number.POSITIVE_INFINITY

@@ -3,6 +3,7 @@ import { Chance } from './chance.ts'
 import { Circle } from './circle.ts'
 import type { FaultKind } from './faults.ts'
 import { EventLog } from './log.ts'
+import type { LongTasksInit } from './long-tasks.ts'
 import { Network } from './network.ts'
 import { spread } from './rumour.ts'
 import { Watch } from './watch.ts'
@@ -18,6 +19,8 @@ export interface MeshInit {
   readonly seed: number
   /** Virtual time until everything heals. */
   readonly span: Milliseconds
+  /** Default: tasks take about two minutes. */
+  readonly longTasks?: LongTasksInit
 }
 
 /** Volunteers that agreed to help the same requester. */
@@ -37,18 +40,18 @@ export class VirtualMesh {
   readonly #network: Network
   readonly #chance: Chance
 
-  constructor({ nodes, faulty, faults, f, assurance, seed, span: heals }: MeshInit) {
+  constructor({ nodes, faulty, faults, f, assurance, seed, span: heals, longTasks }: MeshInit) {
     const chance = new Chance(seed)
     this.watch = new Watch(f, assurance, 0.75 * heals)
     this.#chance = chance
     this.#network = new Network(chance, heals)
-    const surroundings = { watch: this.watch, log: this.log, network: this.#network }
+    const surroundings = { watch: this.watch, log: this.log, network: this.#network, longTasks }
     const isFaulty = drawn(faulty, nodes, chance)
     let given = 0
     const conducts = Array.from(isFaulty, (is) =>
       is === 1 ? (faults[given++ % faults.length] ?? null) : null,
     )
-    const tasksEach = Math.min(MOST_TASKS, Math.ceil(heals / CAMPAIGN))
+    const tasksEach = longTasks ? 1 : Math.min(MOST_TASKS, Math.ceil(heals / CAMPAIGN))
     const revolt = heals * (0.4 + 0.2 * chance.unit())
     this.circles = Array.from({ length: Math.ceil(nodes / CIRCLE) }, (_, i) => {
       const journal = i % KILLED_ONE_IN === 0 ? 'kept' : 'none'

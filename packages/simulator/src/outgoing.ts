@@ -1,4 +1,4 @@
-import type { CoordinatorEffect } from '@askee/compute/machines'
+import type { CoordinatorEffect, CoordinatorState } from '@askee/compute/machines'
 import type { CampaignId, NodeId, Timestamp } from '@askee/core'
 import type { Message } from './world.ts'
 
@@ -15,9 +15,11 @@ interface Lanes {
 export class Outgoing {
   readonly #campaign: CampaignId
   readonly #deadline: Timestamp
+  readonly #tasks: CoordinatorState['tasks']
   readonly #nodes = new Map<NodeId, Lanes>()
 
-  constructor(campaign: CampaignId, deadline: Timestamp) {
+  constructor(campaign: CampaignId, deadline: Timestamp, tasks: CoordinatorState['tasks']) {
+    this.#tasks = tasks
     this.#campaign = campaign
     this.#deadline = deadline
   }
@@ -28,7 +30,9 @@ export class Outgoing {
       const { consent, lease, task, expiresIn } = effect
       const lanes = this.#lanes(effect.node)
       lanes.assign ??= { type: 'assign', campaign, consent, deadline, leases: [] }
-      lanes.assign.leases.push({ lease, task, expiresIn })
+      const agreed = this.#tasks[task]?.agreedCheckpoint
+      const checkpoint = agreed && { ...agreed, fuel: BigInt(agreed.fuel) }
+      lanes.assign.leases.push({ lease, task, expiresIn, ...(checkpoint && { checkpoint }) })
     } else if (effect.type === 'reveal') {
       const lanes = this.#lanes(effect.node)
       lanes.reveal ??= { type: 'reveal', campaign, leases: [] }

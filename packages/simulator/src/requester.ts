@@ -13,8 +13,10 @@ import {
   isInContact,
   type LivenessState,
   learnFrom,
+  MAX_CAMPAIGN_DURATION,
   type RecordKey,
   recordsOf,
+  renew,
   resolveRequesterInit,
   restoreState,
   stepCoordinator,
@@ -24,10 +26,12 @@ import {
 import type { CampaignId, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { type CampaignRoutes, createRoutes } from '@askee/routing'
 import { type Commit, Disk } from './disk.ts'
+import { Downloads } from './downloads.ts'
 import { Ledger } from './ledger.ts'
+import { TRANSFER_TIME } from './long-tasks.ts'
 import { Outgoing } from './outgoing.ts'
 import type { Watch } from './watch.ts'
-import { HEARTBEAT, WALL_TIME } from './workplace.ts'
+import { HEARTBEAT, timeLimit } from './workplace.ts'
 import {
   BEGIN,
   HAPPENING,
@@ -85,6 +89,7 @@ export class Requester {
   #state!: CoordinatorState
   #liveness!: LivenessState
   #campaignRoutes!: CampaignRoutes
+  #downloads = new Downloads()
   #pending: CoordinatorEvent[] = []
   #isTurnDue = false
   readonly #disk = new Disk()
@@ -126,6 +131,10 @@ export class Requester {
     else if (what === HAPPENING.turn) this.#turn()
     else if (what === HAPPENING.written) this.#written(detail as Commit)
     else if (what === HAPPENING.sweep) this.#sweep()
+    else if (what === HAPPENING.downloaded) {
+      const { from, message } = detail as Letter & { message: { type: 'progress' } }
+      this.#tell(from, { type: 'fetch', campaign: message.campaign, lease: message.lease })
+    }
   }
 
   receive(letter: Letter): void {
@@ -152,7 +161,8 @@ export class Requester {
     if (message.type === 'assign') {
       const losses = message.leases.map(({ lease }) => ({ lease, node, reason: 'mesh/timeout' }))
       this.#feed({ type: 'lost', losses })
-    } else if (message.type === 'reveal') {
+    } else if (message.type === 'fetch') this.#downloads.end(message.lease, this.#world.now)
+    else if (message.type === 'reveal') {
       const isThere = isInContact(this.#liveness, node, this.#world.now)
       if (waited < (isThere ? policy.revealTimeout : retryFor)) this.#tell(to, message, since)
       else {
@@ -181,6 +191,7 @@ export class Requester {
     const config = this.#state.config
     this.#state = atOnce(restoreState(config, [this.#disk.records()]))
     this.#watch.restored(this.#state)
+    this.#downloads = new Downloads()
     this.#liveness = initialLiveness(SILENCE)
     this.#campaignRoutes = this.#routes.open('scientific-compute')
     const { now } = this.#world
@@ -204,9 +215,13 @@ export class Requester {
       campaign: `c${place}/${this.#campaigns++}` as CampaignId,
       f,
       count: tasksEach * volunteers.length,
-      deadline: this.#now() + LONGEST_CAMPAIGN,
+      deadline: this.#now() + (this.#world.longTasks ? MAX_CAMPAIGN_DURATION : LONGEST_CAMPAIGN),
+      // As with `askee run`, the limits of long tasks are ceilings.
+      ...(this.#world.longTasks && {
+        base: { deadline: this.#now() + LONGEST_CAMPAIGN, hasLessMemory: false },
+      }),
       minReputation: 0,
-      wallTime: WALL_TIME,
+      wallTime: timeLimit(this.#world),
       ...(assurance === 'adaptive' && {
         adaptive: { secret: this.#world.chance.hex(), provisional: 1000 },
       }),
@@ -216,6 +231,7 @@ export class Requester {
     this.#liveness = initialLiveness(SILENCE)
     this.#campaignRoutes = this.#routes.open('scientific-compute')
     this.#disk.clear()
+    this.#downloads = new Downloads()
     this.#announceAll()
   }
 
@@ -289,10 +305,31 @@ export class Requester {
           this.#feed({ type: 'lost', losses })
         }
         return
+      case 'progress':
+        this.#progressed(letter, node, message)
+        return
+      case 'chunk': {
+        const stored = this.#downloads.end(message.lease, this.#world.now)
+        if (stored !== undefined) this.#feed(stored)
+        return
+      }
       case 'settled':
         this.#feed({ type: 'settled', leases: message.leases })
         return
       default:
+    }
+  }
+
+  #progressed(
+    letter: Letter,
+    node: NodeId,
+    { lease: id, reached, isSaved }: Message & { type: 'progress' },
+  ): void {
+    const lease = this.#state.leases.get(id)
+    if (lease?.node !== node) return
+    this.#feed({ type: 'advanced', node, lease: id, cpuTime: reached.cpuTime, fuel: `${reached.fuel}` })
+    if (isSaved && this.#downloads.report(this.#state, lease, reached, this.#world.now)) {
+      this.#world.later(TRANSFER_TIME, HAPPENING.downloaded, this.#init.place, letter)
     }
   }
 
@@ -311,6 +348,7 @@ export class Requester {
       reputation: this.#ledger.reputation(node, now),
       slots: 1,
       queue: 512,
+      ...(this.#world.longTasks && { features: ['long-tasks'] as const }),
       ...(failures && { failures }),
       replaces: null,
     })
@@ -363,7 +401,7 @@ export class Requester {
   #carryOut(effects: readonly CoordinatorEffect[]): void {
     const { now } = this.#world
     const { campaign, deadline } = this.#state.config
-    const outgoing = new Outgoing(campaign, deadline)
+    const outgoing = new Outgoing(campaign, deadline, this.#state.tasks)
     let isOver = false
     for (const effect of effects) {
       outgoing.add(effect)
@@ -373,6 +411,7 @@ export class Requester {
         watch(this.#liveness, lease, node, now, now + expiresIn)
       } else if (effect.type === 'watch')
         watch(this.#liveness, effect.lease, effect.node, now, Number.POSITIVE_INFINITY)
+      else if (effect.type === 'renew') renew(this.#liveness, effect.lease, effect.by, now)
       else if (effect.type === 'unwatch') unwatch(this.#liveness, effect.lease)
       else if (effect.type === 'accepted') this.#watch.accepted(campaign, effect.task, effect.output)
       else if (effect.type === 'accused') this.#watch.accused(effect.accusation.node)

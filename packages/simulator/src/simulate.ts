@@ -1,3 +1,4 @@
+import { MAX_CAMPAIGN_DURATION } from '@askee/compute/machines'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { type MeshInit, VirtualMesh } from './mesh.ts'
 import { type NodeTraffic, trafficOf } from './node-traffic.ts'
@@ -35,6 +36,8 @@ export interface MeshReport {
   /** The same until every node that is on knew, followed once a minute. */
   readonly revocationSpread: Quantiles
   readonly traffic: NodeTraffic
+  /** With long tasks: the CPU time that volunteers gave, and the share of it that went into checkpoints or repeated work. */
+  readonly donated?: { readonly hours: number; readonly lostPercent: number }
 }
 
 /** Milliseconds. */
@@ -79,7 +82,7 @@ export function simulateMesh(
     if (latest > KNOWN_WITHIN) watch.violated(`a revocation took ${latest} ms to be known everywhere`)
     while (running.length > 0) {
       running = running.filter(({ requester }) => !requester.isDone)
-      if (now > init.span + RECOVERY)
+      if (now > init.span + (init.longTasks ? MAX_CAMPAIGN_DURATION : RECOVERY))
         watch.violated(`faults have stopped, but there is no progress: ${running[0]?.requester.describe()}`)
       run(now + SLICE)
     }
@@ -88,7 +91,14 @@ export function simulateMesh(
     const about = `seed ${init.seed}, within a minute after ${(now / 1000).toFixed(0)} s, event ${log.count}`
     throw new AskeeError(error.code, `${error.message}\n${about}\n${log.last().join('\n')}`)
   }
-  return reportOf(mesh)
+  if (init.longTasks === undefined) return reportOf(mesh)
+  const { donated, lost } = watch.donatedTime.totals(
+    init.assurance === 'strict' ? 2 * init.f + 1 : init.f + 1,
+  )
+  return {
+    ...reportOf(mesh),
+    donated: { hours: ratio(donated, 3_600_000), lostPercent: ratio(100 * lost, donated) },
+  }
 }
 
 function reportOf({ watch, log, circles }: VirtualMesh): MeshReport {

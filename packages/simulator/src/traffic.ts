@@ -1,7 +1,7 @@
 import { encode } from '@askee/core'
 import type { Message } from './world.ts'
 
-type Type = Exclude<Message['type'], 'hello' | 'closed' | 'campaign'>
+type Type = Exclude<Message['type'], 'hello' | 'closed' | 'campaign' | 'fetch' | 'chunk'>
 
 /** What `askee simulate` sends with real agents: a signed manifest, and a consent's token. */
 const MANIFEST = new Uint8Array(558)
@@ -47,6 +47,14 @@ const BODIES: Readonly<Record<Type, (leases: readonly string[]) => object>> = {
   }),
   heartbeat: (leases) => ({ v: 1, campaigns: [{ campaign: DIGEST, leases }] }),
   frozen: (leases) => ({ v: 1, campaigns: [{ campaign: DIGEST, leases }] }),
+  progress: () => ({
+    v: 1,
+    campaign: DIGEST,
+    lease: LEASE,
+    cpuTime: FUEL,
+    fuel: FUEL,
+    checkpoint: { index: DIGEST, fuel: FUEL, cpuTime: FUEL },
+  }),
   drop: (leases) => ({ drop: leases }),
   reveal: (leases) => ({ v: 1, campaign: DIGEST, leases }),
   receipts: (leases) => {
@@ -80,7 +88,7 @@ const SIZES = new Map(
   }),
 )
 
-/** Bytes of its body; 0 for what is told by gossip, or by a connection alone. */
+/** Bytes of its body; 0 for gossip, blocks, and what a connection alone signals. */
 export function bytesOf(message: Message): number {
   const size = SIZES.get(message.type)
   return size === undefined ? 0 : size.rest + size.each * leasesIn(message)

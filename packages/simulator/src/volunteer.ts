@@ -3,6 +3,7 @@ import { type ConsentStep, closedBecause, isGiven, isOpen, step as stepConsent }
 import type { CampaignId, Digest, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { type GovernorEvent, initialGovernor, step as stepGovernor } from '@askee/governor'
 import type { FaultKind } from './faults.ts'
+import { LongRunner } from './long-runner.ts'
 import { absence, activity, agree, session, untilPerson, visit } from './people.ts'
 import type { Watch } from './watch.ts'
 import { type Owner, type Run, Workplace } from './workplace.ts'
@@ -35,6 +36,9 @@ const DAY: Milliseconds = 86_400_000
 /** As in `packages/network`: each connection is tried so often, and is dead without an answer. */
 const PING_EVERY: Milliseconds = 20_000
 const PING_TIMEOUT: Milliseconds = 10_000
+/** Spread of the machines' speeds, and the share of shutdowns that are crashes. Both matter only to long tasks. */
+const SPEED_SPREAD = 0.3
+const CRASHES = 0.25
 const IDLE = initialGovernor(null, BEGIN)
 
 /** What becomes of a consent. */
@@ -54,6 +58,7 @@ export interface VolunteerInit {
 /** A person who agreed to help one requester, and their machine: the product's consent, governor and worker. */
 export class Volunteer implements Owner {
   readonly id: NodeId
+  readonly longRunner: LongRunner | null
   readonly #init: VolunteerInit
   readonly #world: World
   readonly #watch: Watch
@@ -75,6 +80,10 @@ export class Volunteer implements Owner {
     this.#init = init
     this.id = `n${init.place}` as NodeId
     this.#consent = this.#agreed()
+    const { longTasks, chance } = world
+    this.longRunner = longTasks
+      ? new LongRunner(longTasks, watch.donatedTime, chance.around(1, SPEED_SPREAD))
+      : null
   }
 
   get fault(): FaultKind | null {
@@ -161,6 +170,10 @@ export class Volunteer implements Owner {
     this.#later(session(chance), HAPPENING.switched)
     this.#later(this.admitted === 'frozen' ? visit(chance) : untilPerson(chance), HAPPENING.person)
     if (this.#asleepSince !== null) this.#work?.wake(now - this.#asleepSince)
+    else if (this.longRunner !== null) {
+      this.#work = new Workplace(this.#world, this, this.#init.place, this.#init.requester)
+      this.#work.resume(this.longRunner.held())
+    }
     this.#asleepSince = null
     this.#tell({ type: 'hello' })
     for (const letter of this.#unsent.splice(0)) this.returned(letter)
@@ -185,6 +198,8 @@ export class Volunteer implements Owner {
       // Nobody says goodbye who falls asleep.
       this.#later(chance.unit() * PING_EVERY + PING_TIMEOUT, HAPPENING.missed)
     } else {
+      if (this.longRunner !== null)
+        this.#work?.shutDown(how === 'crash' || chance.happens(CRASHES) ? 'killed' : 'saved')
       this.#work = null
       this.#governor = IDLE
       this.#tell({ type: 'closed' })
@@ -239,6 +254,7 @@ export class Volunteer implements Owner {
     for (const effect of effects) {
       if (effect.type !== 'kill') continue
       this.#work?.kill(effect.tokens, effect.code)
+      this.longRunner?.erase()
       this.#world.later(ASKED_AGAIN, HAPPENING.consent, this.#init.place, 'asked')
     }
   }

@@ -1,6 +1,7 @@
 import type { CoordinatorState } from '@askee/compute/machines'
 import { AskeeError, type CampaignId, type Digest, type Milliseconds, type NodeId } from '@askee/core'
 import { rightAnswer } from './conduct.ts'
+import { DonatedTime } from './long-tasks.ts'
 
 /** What happened in a run, as far as a report tells it. */
 export interface Tally {
@@ -40,6 +41,7 @@ export class Watch {
     messages: 0,
     bytes: 0,
   }
+  readonly donatedTime = new DonatedTime()
   readonly accusedNodes = new Set<NodeId>()
   readonly liars = new Set<NodeId>()
   readonly #f: number

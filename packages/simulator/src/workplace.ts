@@ -4,11 +4,13 @@ import {
   endedBy,
   initialWorker,
   NOT_NOW,
+  type ReportedCheckpoint,
   type Reveal,
   resolveWorkerInit,
   stepWorker,
   type WorkerEffect,
   type WorkerEvent,
+  type WorkerLease,
   type WorkerState,
 } from '@askee/compute/machines'
 import {
@@ -24,22 +26,25 @@ import {
   utf8,
 } from '@askee/core'
 import type { GovernorState } from '@askee/governor'
-import { answerOf, rightAnswer, timeFor } from './conduct.ts'
+import { answerOf, isComputing, rightAnswer, timeFor } from './conduct.ts'
 import type { FaultKind } from './faults.ts'
+import type { LongRunner } from './long-runner.ts'
 import { HAPPENING, type Letter, type Message, type Place, type World } from './world.ts'
 
 type Admitted = GovernorState['verdict']['admitted']
 
 /** Most that a task may take, as its campaign says. */
-export const WALL_TIME: Milliseconds = 600_000
+export function timeLimit({ longTasks }: World): Milliseconds {
+  return longTasks === undefined ? 600_000 : 3 * longTasks.cpuTime
+}
 /** Five times the product's. It is news only where a machine fell silent. */
 export const HEARTBEAT: Milliseconds = 5000
 /** Into a task, when a crasher's machine goes down. */
 const CRASH_AFTER: Milliseconds = 40
 const FUEL = 1_000_000n as Fuel
 const MODULE = digestOf(utf8('module'))
-const { slots, queue, held, heldBytes, share, leaseSlack, retention } = resolveWorkerInit({})
-const WORKER = { slots, queue, held, heldBytes, share, leaseSlack, retention }
+const { slots, queue, held, heldBytes, share, leaseSlack, retention, queueTimeout } = resolveWorkerInit({})
+const WORKER = { slots, queue, held, heldBytes, share, leaseSlack, retention, queueTimeout }
 
 /** A task that runs. */
 export interface Run {
@@ -54,6 +59,8 @@ export interface Run {
 export interface Owner {
   readonly id: NodeId
   readonly fault: FaultKind | null
+  /** Null where tasks take minutes. */
+  readonly longRunner: LongRunner | null
   now(): Timestamp
   readonly admitted: Admitted
   /** The consent under which work may be done now. */
@@ -78,6 +85,8 @@ export class Workplace {
   #state: WorkerState = initialWorker(WORKER)
   #run: Run | null = null
   readonly #held = new Map<LeaseId, { readonly output: Digest; readonly claim: Digest }>()
+  /** Checkpoints that came with assignments. */
+  readonly #offered = new Map<LeaseId, ReportedCheckpoint>()
   #answers = 0
   /** Names the next heartbeat; null when none is due. */
   #nextBeat: object | null = null
@@ -99,6 +108,7 @@ export class Workplace {
     const [now, from] = [this.#owner.now(), this.#requesterId]
     if (message.type === 'campaign') this.#announced(message)
     else if (message.type === 'assign') this.#assigned(letter, message)
+    else if (message.type === 'fetch') this.#world.answer(letter, { ...message, type: 'chunk' })
     else if (message.type === 'reveal') this.#reveal(letter, message)
     else if (message.type === 'drop') this.#step({ type: 'dropped', now, from, leases: message.leases })
     else if (message.type === 'settle') {
@@ -120,6 +130,7 @@ export class Workplace {
     const { lease } = run
     const { task, campaign } = this.#state.leases.get(lease) ?? {}
     if (task === undefined || campaign === undefined) return
+    if (!this.#isComplete(run, campaign)) return
     const { fault, id } = this.#owner
     const output = answerOf(fault, id, task, this.#answers++)
     this.#owner.computes(campaign, 'done')
@@ -129,6 +140,34 @@ export class Workplace {
     this.#held.set(lease, { output, claim })
     this.#stop()
     this.#step({ type: 'computed', now: this.#owner.now(), lease, outputBytes: 8, fuel: FUEL })
+  }
+
+  /** After a restart: takes up the leases that have a checkpoint. */
+  resume(leases: readonly WorkerLease[]): void {
+    for (const { id: lease, campaign, consent, deadline, task } of leases) {
+      const offered = [{ lease, task, expiresIn: timeLimit(this.#world) }]
+      const refusals = this.#take({ type: 'assign', campaign, consent, deadline, leases: offered })
+      if (refusals.length > 0) this.#owner.longRunner?.release(lease, 'refused')
+    }
+    this.#keepBeating()
+  }
+
+  shutDown(how: 'saved' | 'killed'): void {
+    const run = this.#run
+    if (run !== null) this.#owner.longRunner?.interrupt(run.left || run.ends - this.#world.now, how)
+  }
+
+  /** A long task reports at each stop, and continues unless it has reached its end. */
+  #isComplete(run: Run, campaign: CampaignId): boolean {
+    const { longRunner, fault } = this.#owner
+    if (longRunner === null || !isComputing(fault)) return true
+    const { report: reached, next } = longRunner.advance()
+    const isSaved = next !== null && this.#world.longTasks?.checkpoints === 'on'
+    this.#tell({ type: 'progress', campaign, lease: run.lease, reached, isSaved })
+    if (next === null) return true
+    run.ends = this.#world.now + next
+    this.#world.later(next, HAPPENING.computed, this.#place, run)
+    return false
   }
 
   /** Says what is held, and ends what is over. */
@@ -205,7 +244,11 @@ export class Workplace {
       this.#tell({ type: 'failure', campaign, lease, code })
     } else if (effect.type === 'forget') {
       this.#held.delete(effect.lease)
-      if (this.#run?.lease === effect.lease) this.#stop()
+      this.#offered.delete(effect.lease)
+      const isRunning = this.#run?.lease === effect.lease
+      if (isRunning) this.shutDown(effect.reason === NOT_NOW ? 'saved' : 'killed')
+      this.#owner.longRunner?.release(effect.lease, effect.reason)
+      if (isRunning) this.#stop()
     }
   }
 
@@ -219,8 +262,22 @@ export class Workplace {
     this.#tell({ type: 'offer', campaign, consent: open.token, expires: open.expires })
   }
 
-  #assigned(letter: Letter, { campaign, consent, deadline, leases }: Message & { type: 'assign' }): void {
+  #assigned(letter: Letter, message: Message & { type: 'assign' }): void {
+    const { campaign } = message
+    const refusals = this.#take(message)
+    this.#world.answer(letter, refusals.length === 0 ? null : { type: 'refusals', campaign, refusals })
+    this.#keepBeating()
+  }
+
+  /** @returns the leases that it refuses */
+  #take({
+    campaign,
+    consent,
+    deadline,
+    leases,
+  }: Message & { type: 'assign' }): (WorkerEffect & { type: 'answer' })['refused'] {
     const from = this.#requesterId
+    for (const { lease, checkpoint } of leases) if (checkpoint) this.#offered.set(lease, checkpoint)
     const effects = this.#step({
       type: 'assigned',
       now: this.#owner.now(),
@@ -233,18 +290,23 @@ export class Workplace {
       refusal: this.#owner.admitted === 'all' ? this.#owner.refusal(consent) : NOT_NOW,
       disk: { room: 1e9, each: 0 },
       module: MODULE,
-      wallTime: WALL_TIME,
+      wallTime: timeLimit(this.#world),
       outputBytes: 64,
       leases: leases.map((lease) => ({ ...lease, inputBytes: 8 })),
     })
-    const refusals = effects.find((effect) => effect.type === 'answer')?.refused ?? []
-    this.#world.answer(letter, refusals.length === 0 ? null : { type: 'refusals', campaign, refusals })
-    this.#keepBeating()
+    if (this.#owner.longRunner !== null) {
+      this.#step({ type: 'renewable', now: this.#owner.now(), leases: leases.map(({ lease }) => lease) })
+    }
+    return effects.find((effect) => effect.type === 'answer')?.refused ?? []
   }
 
   #begin(lease: LeaseId): void {
     const { now, chance } = this.#world
-    const takes = timeFor(this.#owner.fault, chance)
+    const { longRunner, fault } = this.#owner
+    const takes =
+      longRunner !== null && isComputing(fault)
+        ? longRunner.begin(this.#state.leases.get(lease) as WorkerLease, this.#offered.get(lease))
+        : timeFor(fault, chance)
     const run: Run = { lease, ends: now + takes, left: 0 }
     this.#run = run
     this.#step({ type: 'started', now: this.#owner.now(), lease })

@@ -1,6 +1,7 @@
-import type { Reveal } from '@askee/compute/machines'
+import type { ReportedCheckpoint, Reveal } from '@askee/compute/machines'
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, Timestamp } from '@askee/core'
 import type { Chance } from './chance.ts'
+import type { LongTasksInit } from './long-tasks.ts'
 
 /** A volunteer by its number; requesters follow after the last one. */
 export type Place = number
@@ -27,6 +28,7 @@ export type Message =
         readonly lease: LeaseId
         readonly task: number
         readonly expiresIn: Milliseconds
+        readonly checkpoint?: ReportedCheckpoint
       }[]
     }
   | {
@@ -46,6 +48,16 @@ export type Message =
       readonly campaign: CampaignId
       readonly leases: readonly LeaseId[]
     }
+  | {
+      readonly type: 'progress'
+      readonly campaign: CampaignId
+      readonly lease: LeaseId
+      readonly reached: ReportedCheckpoint
+      /** Whether there is a checkpoint at that point. */
+      readonly isSaved: boolean
+    }
+  /** The request for the last chunk of a checkpoint, and its answer. */
+  | { readonly type: 'fetch' | 'chunk'; readonly campaign: CampaignId; readonly lease: LeaseId }
   | { readonly type: 'drop'; readonly leases: readonly LeaseId[] }
   | { readonly type: 'reveal'; readonly campaign: CampaignId; readonly leases: readonly LeaseId[] }
   | {
@@ -85,6 +97,8 @@ export interface World {
   readonly chance: Chance
   /** From then on nothing goes wrong but what people do, and no campaign begins. */
   readonly heals: Milliseconds
+  /** Missing where tasks take minutes. */
+  readonly longTasks: LongTasksInit | undefined
   /** Sends a request; when no answer can come, the sender gets it back. */
   send(from: Place, to: Place, message: Message, since?: Milliseconds): void
   /** Answers a request; null says no more than that it arrived. */
@@ -114,6 +128,8 @@ export const HAPPENING = {
   revocation: 12,
   // To the machine of a volunteer that fell asleep: its connections are found dead.
   missed: 13,
+  // To a requester: all chunks of a checkpoint but the last have had time to arrive.
+  downloaded: 14,
 } as const
 export type Happening = (typeof HAPPENING)[keyof typeof HAPPENING]
 

@@ -21,6 +21,7 @@ import { anomalyOf, type ProofExchange, type ReportExchange, type TrustBook } fr
 import { type Business, createBusiness } from '../business.ts'
 import type { NodeKeys } from '../keys.ts'
 import { type ConsentUpkeep, createConsentUpkeep } from '../revoke.ts'
+import { memoryHere } from '../slots.ts'
 import { VERSION } from '../version.ts'
 import type { AgentBase } from './base.ts'
 import type { AgentPersonality } from './personality.ts'
@@ -131,7 +132,7 @@ export function createWork(
       prover: createProver({ clock, timers, logger }, paths.proofs),
       sealing,
     },
-    { journal: paths.journal, version: VERSION },
+    { journal: paths.journal, version: VERSION, checkpointBytes: init.storageBytes / 2 },
   )
   revocations.onRevoked(({ tokens }) => {
     for (const { id, subject } of tokens) trust.reports.withdraw(subject, id)
@@ -148,6 +149,7 @@ export function createWork(
       executor,
       prover: createProver({ clock, timers, logger, ...(freezer && { freezer }) }, paths.proofs),
       ...gate,
+      thaw: () => freezer?.thaw(),
       endings: consents,
       uses: {
         used(consent, use) {
@@ -168,6 +170,7 @@ export function createWork(
       slots: init.slots === 'by-rules' ? 1 : init.slots,
       version: VERSION,
       journal: paths.ledger,
+      memoryBytes: Math.floor(0.75 * memoryHere()),
       requesterReputation: reputation,
     },
   )

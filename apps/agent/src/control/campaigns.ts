@@ -60,7 +60,7 @@ export function campaignRoutes(
     return bytes
   }
 
-  server.post('/v1/campaigns', async (request) => {
+  server.post('/v1/campaigns', { bodyLimit: MAX_BLOCK_BYTES }, async (request) => {
     const body = parse(request.body, submitSchema)
     const id = await requester.submit({
       purpose: body.purpose,
@@ -83,6 +83,11 @@ export function campaignRoutes(
       ...(body.prove !== undefined && { prove: body.prove }),
       claims: body.claims,
       deadline: body.deadlineMs,
+      ...(body.deadlineFrom && { deadlineFrom: body.deadlineFrom }),
+      ...(body.limits && { limits: body.limits }),
+      ...(body.baseline && {
+        baseline: { memoryBytes: body.baseline.memoryBytes, wallTime: body.baseline.wallTimeMs },
+      }),
       minReputation: body.minReputation,
     })
     return { id }

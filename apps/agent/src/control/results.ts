@@ -93,13 +93,22 @@ async function* resultsOf(
 async function resultOf(
   requester: Requester,
   id: CampaignId,
-  { index, result, reason }: TaskOverview,
+  { index, result, reason, failure, cpuTimeMs }: TaskOverview,
 ): Promise<ResultView> {
-  if (result === null) return { type: 'undecidable', index, reason: reason ?? '' }
+  if (result === null)
+    return { type: 'undecidable', index, reason: reason ?? '', ...(failure && { failure }) }
   const { trap, output: digest } = result
   const isSmall = ((await requester.outputSize(id, digest)) ?? 0) <= INLINE_BYTES
   const output = isSmall ? base64((await requester.output(id, digest)) ?? new Uint8Array()) : null
-  return { type: 'accepted', index, trap, digest, output }
+  return {
+    type: 'accepted',
+    index,
+    trap,
+    digest,
+    output,
+    fuel: `${result.fuel}`,
+    ...(cpuTimeMs !== undefined && { cpuTimeMs }),
+  }
 }
 
 /** Answers with a campaign as JSON in pieces: no text is long enough for what a large one has, and making it takes a while. */

@@ -33,6 +33,9 @@ export function taskView(task: TaskOverview): CampaignOverviewView['tasks'][numb
     replicas: task.replicas,
     engines: { ...task.engines },
     reason: task.reason,
+    ...(task.failure && { failure: task.failure }),
+    ...(task.progress && { progress: task.progress }),
+    ...(task.cpuTimeMs !== undefined && { cpuTimeMs: task.cpuTimeMs }),
     result: task.result && { ...task.result, fuel: task.result.fuel.toString() },
   }
 }

@@ -5,6 +5,7 @@ import { chooseExecutor, type ExecutionLimits, type Executor } from '@askee/sand
 import { trafficOf } from '@askee/simulator/traffic'
 import { carryOut, loadModule, WORKLOADS } from '@askee/workloads'
 import { readNamedFile } from '../commands/files.ts'
+import { expandInputs } from '../commands/input-files.ts'
 import { readTask } from '../commands/task-module.ts'
 import { count } from '../terminal/count.ts'
 import { judgeRound, type Round, runRound, SIMULATION_PURPOSE } from './campaigns.ts'
@@ -167,7 +168,8 @@ async function moduleJob(
   references: References,
 ): Promise<Job> {
   const { module } = await readTask(file, { memoryBytes: limits.memoryBytes, stack })
-  const inputs = await Promise.all(inputFiles.map(readNamedFile))
+  const inputs: Uint8Array[] = []
+  for (const path of await expandInputs(inputFiles)) inputs.push(await readNamedFile(path))
   return {
     name: file,
     expected: null,

@@ -1,3 +1,5 @@
+import { causeOf, isVolunteerLimit } from './failures.ts'
+
 /**
  * What a lost lease says about its node.
  * - `failure`: its own doing; counts against the node at this task, and against the task.
@@ -26,6 +28,8 @@ const RESTS: ReadonlySet<string> = new Set([
   'consent/storage',
   'compute/duplicate',
   'compute/overdue',
+  // It waited behind a long task, and another node may start it sooner.
+  'compute/queued',
   'mesh/rate-limited',
   'blocks/full',
 ])
@@ -36,7 +40,11 @@ const ABSENCES: ReadonlySet<string> = new Set([
   'mesh/unreachable',
   // A person uses the machine.
   'frozen',
+  // The machine fell asleep or was shut down during a long task.
+  'interrupted',
 ])
+/** Normal events in the life of a volunteer's machine. */
+const BLAMELESS: ReadonlySet<string> = new Set(['frozen', 'interrupted', 'compute/queued'])
 const NOBODYS: ReadonlySet<string> = new Set(['accused', 'not-needed', 'undelivered'])
 
 /**
@@ -48,9 +56,14 @@ export function blameOf(reason: string): Blame {
   if (FAILURES.has(reason) || /^(fault|wasm|codec|signature)\//.test(reason)) return 'failure'
   if (RESTS.has(reason)) return 'rest'
   if (ABSENCES.has(reason)) return 'away'
-  if (reason === 'consent/storage-never') return 'misfit'
+  if (reason === 'consent/storage-never' || isVolunteerLimit(reason)) return 'misfit'
   if (NOBODYS.has(reason) || reason.startsWith('consent/')) return 'none'
   return 'strike'
+}
+
+/** Whether the loss says nothing about the node: it was interrupted, or the task itself is too large or malformed. */
+export function isBlameless(reason: string): boolean {
+  return BLAMELESS.has(reason) || (causeOf(reason) ?? 'engine') !== 'engine'
 }
 
 /**
@@ -58,7 +71,7 @@ export function blameOf(reason: string): Blame {
  * did nothing wrong.
  */
 export function mishapOf(reason: string): 'late' | 'absent' | 'declined' | undefined {
-  if (reason === 'frozen') return undefined
+  if (isBlameless(reason)) return undefined
   switch (blameOf(reason)) {
     case 'failure':
     case 'strike':

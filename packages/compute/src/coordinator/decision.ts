@@ -1,4 +1,4 @@
-import type { Digest } from '@askee/core'
+import type { Digest, Milliseconds } from '@askee/core'
 import { awaitsCheck, weigh } from './checks.ts'
 import type { Context } from './context.ts'
 import { dismissLiars, isDisputed } from './disputes.ts'
@@ -24,6 +24,12 @@ import {
 } from './provisional.ts'
 import type { LeaseRecord, TaskOutcome, TaskRecord } from './state.ts'
 import { groupVotes, keyOf, missingReplicas, type Standing, standing } from './votes.ts'
+
+/**
+ * A result that took this much CPU time is collected at once, because its machine may be off by the time the others finish. Only the
+ * requester sees it, so no replica can copy it.
+ */
+const LONG_TASK: Milliseconds = 60_000
 
 /**
  * Looks at a task after something happened to one of its leases: decides it, asks for reveals, or wants more
@@ -152,6 +158,10 @@ function wantMore(ctx: Context, index: number, task: TaskRecord, now: Standing, 
 function considerReveal(ctx: Context, index: number, task: TaskRecord, now: Standing): void {
   const { f, policy } = ctx.state.config
   const hidden = [...now.committed, ...now.asked]
+  if (now.committed.some(({ progress }) => (progress?.cpuTime ?? 0) >= LONG_TASK)) {
+    for (const lease of now.committed) askReveal(ctx, lease)
+    return
+  }
   if (now.committed.length === 0 || hidden.length + now.revealed.length <= f) return
   if (task.stragglersUntil === null) {
     const slowest = Math.max(...hidden.map((lease) => lease.committedAt - lease.issued))
@@ -193,6 +203,8 @@ function close(ctx: Context, index: number, task: TaskRecord, outcome: TaskOutco
 function accept(ctx: Context, index: number, task: TaskRecord, winners: readonly LeaseRecord[]): void {
   const vote = winners[0]?.vote
   if (vote === null || vote === undefined) return
+  const times = winners.flatMap(({ progress }) => progress?.cpuTime ?? [])
+  if (times.length > 0) task.cpuTime = Math.min(...times)
   const checked = winners[0]?.check?.verdict === 'right'
   close(ctx, index, task, {
     kind: 'accepted',
@@ -273,7 +285,9 @@ function countEngine(ctx: Context, index: number, task: TaskRecord, engine: Engi
 /** The others were decisive without it: a node that had its time and is silent or slow gets less from now on. */
 function letStragglerGo(ctx: Context, lease: LeaseRecord): void {
   const { id, node } = lease
-  const late = !lease.away && ctx.now - lease.issued >= ctx.state.config.policy.stragglerFloor
+  // A replica that reports progress is slower or throttled, which is its owner's right.
+  const isIdle = !lease.away && (lease.progress?.spent ?? 0) === 0
+  const late = isIdle && ctx.now - lease.issued >= ctx.state.config.policy.stragglerFloor
   loseLease(ctx, lease, late ? 'straggler' : 'not-needed', late ? 'strike' : 'none')
   ctx.state.unsettled[id] = { node, outcome: 'cancelled', credit: '0', receipt: null }
   ctx.changes.add(`settlement/${id}`)

@@ -5,7 +5,7 @@ import type { SavedProgress } from '../protocol/messages.ts'
 import type { CheckVerdict } from './checks.ts'
 import type { Disputants, DisputeEnd } from './disputes.ts'
 import type { EngineName } from './engines.ts'
-import type { AccusationRecord, SettlementRecord, Vote } from './state.ts'
+import type { AccusationRecord, AgreedCheckpoint, SettlementRecord, Vote } from './state.ts'
 
 /** What happens to a campaign. Names are the actions of the specification. */
 export type CoordinatorEvent =
@@ -87,6 +87,23 @@ export type CoordinatorEvent =
       readonly node: NodeId
       readonly lease: LeaseId
       readonly saved: SavedProgress
+    }
+  /** A node reported the progress of a running task. */
+  | {
+      readonly type: 'advanced'
+      readonly now: Timestamp
+      readonly node: NodeId
+      readonly lease: LeaseId
+      readonly cpuTime: Milliseconds
+      /** Decimal. */
+      readonly fuel: string
+    }
+  /** The requester has downloaded a checkpoint that f+1 nodes agreed on. */
+  | {
+      readonly type: 'checkpoint-stored'
+      readonly now: Timestamp
+      readonly task: number
+      readonly checkpoint: AgreedCheckpoint
     }
   /** Two answers to a task were compared step by step. */
   | ({
@@ -173,6 +190,8 @@ export type CoordinatorEffect =
     }
   /** Committed, and its node cannot be reached: its heartbeats must name it when it is back. */
   | { readonly type: 'watch'; readonly lease: LeaseId; readonly node: NodeId }
+  /** The task advanced, which earns its lease up to this much more time. */
+  | { readonly type: 'renew'; readonly lease: LeaseId; readonly by: Milliseconds }
   /** Heartbeats about the lease are awaited no more. */
   | { readonly type: 'unwatch'; readonly lease: LeaseId }
   | { readonly type: 'finished' }

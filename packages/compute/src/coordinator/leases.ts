@@ -1,11 +1,12 @@
-import type { LeaseId, NodeId } from '@askee/core'
-import { type Blame, blameOf } from './blame.ts'
+import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
+import { type Blame, blameOf, isBlameless } from './blame.ts'
 import type { Context } from './context.ts'
+import { recordFailure } from './failures.ts'
 import { noteFailure, noteMisfit, rest, strike } from './pool.ts'
-import type { LeaseRecord, SettlementRecord } from './state.ts'
+import type { LeaseRecord, SettlementRecord, TaskRecord } from './state.ts'
 
-/** Ways to be away that say nothing about how reliable a node is. */
-const BLAMELESS: ReadonlySet<string> = new Set(['frozen'])
+/** Longest wait for an absent replica before another node gets its task. */
+const MAX_AWAITED: Milliseconds = 600_000
 
 /** A lease that this node holds; anything else, however well signed, is nobody's. */
 export function leaseOf(ctx: Context, lease: LeaseId, node: NodeId): LeaseRecord | undefined {
@@ -43,26 +44,31 @@ function removeLease(ctx: Context, lease: LeaseRecord): void {
 export function loseLease(
   ctx: Context,
   lease: LeaseRecord,
-  reason: string,
-  blame: Blame = blameOf(reason),
+  cause: string,
+  blame: Blame = blameOf(cause),
 ): void {
+  const isInterrupted = blame === 'away' && cause !== 'frozen' && lease.progress !== undefined
+  const reason = isInterrupted ? 'interrupted' : cause
   const task = ctx.state.tasks[lease.task]
   const node = ctx.state.nodes[lease.node]
   const isNews = !lease.away
-  if (blame === 'away' && task?.outcome === null) setAway(ctx, lease)
+  if (blame === 'away' && task?.outcome === null) setAway(ctx, task, lease, reason === 'frozen')
   else {
     noteSecret(ctx, lease)
     removeLease(ctx, lease)
   }
-  if (task !== undefined && blame === 'failure') noteFailure(ctx, task, lease)
+  if (task !== undefined) recordFailure(ctx, task, lease, reason)
+  if (task !== undefined && blame === 'failure') noteFailure(ctx, task, lease, reason)
   if (node !== undefined) {
-    if (task !== undefined && blame === 'misfit') noteMisfit(ctx, task, lease.task, node)
-    if (blame === 'failure' || blame === 'strike' || blame === 'misfit') strike(ctx, node)
-    else if (blame === 'away' && isNews && !BLAMELESS.has(reason)) strike(ctx, node)
-    else if (blame === 'rest') rest(ctx, node)
+    if (task !== undefined && blame === 'misfit') noteMisfit(ctx, task, lease.task, node, reason)
+    if (blame === 'away') {
+      if (isNews && !isBlameless(reason)) strike(ctx, node)
+    } else if (blame === 'rest' || isBlameless(reason)) rest(ctx, node)
+    else if (blame !== 'none') strike(ctx, node)
     // Without consent nothing more is asked of it; when there is one again, it offers itself again.
     if (reason.startsWith('consent/') && blame === 'none') {
       node.present = false
+      if (reason === 'consent/suspended') node.paused = true
       ctx.changes.add(`node/${node.id}`)
     }
   }
@@ -81,8 +87,14 @@ function noteSecret({ state, changes }: Context, { node: id, commitment }: Lease
   changes.add(`node/${id}`)
 }
 
-function setAway(ctx: Context, lease: LeaseRecord): void {
+function setAway(ctx: Context, task: TaskRecord, lease: LeaseRecord, isFrozen: boolean): void {
   if (lease.away) return
+  if (isFrozen) lease.frozen = true
+  if (lease.stage === 'live' && lease.progress !== undefined) {
+    // Waits as long as a replacement would need to catch up. A frozen task usually continues soon, so it gets longer.
+    const saved = isFrozen ? 0 : (task.agreedCheckpoint?.cpuTime ?? 0)
+    lease.awaitedUntil = ctx.now + Math.min(MAX_AWAITED, lease.progress.cpuTime - saved)
+  }
   if (lease.stage === 'live') changeLoad(ctx, lease.node, -1)
   else {
     // It is asked for its result again when it comes back. Until then only its heartbeats tell whether it still has it.
@@ -98,8 +110,14 @@ export function comeBack(ctx: Context, lease: LeaseRecord): void {
   if (!lease.away) return
   if (lease.stage === 'live') changeLoad(ctx, lease.node, 1)
   else ctx.effects.push({ type: 'unwatch', lease: lease.id })
-  delete lease.away
+  clearAbsence(lease)
   ctx.changes.add(`lease/${lease.id}`)
+}
+
+export function clearAbsence(lease: LeaseRecord): void {
+  delete lease.away
+  delete lease.awaitedUntil
+  delete lease.frozen
 }
 
 /** Ends a lease with a word to its worker. */

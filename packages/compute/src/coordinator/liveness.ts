@@ -59,6 +59,16 @@ export function unwatch(state: LivenessState, lease: LeaseId): void {
   state.leases.delete(lease)
 }
 
+/** How far ahead a renewal puts the end of a lease, at most. */
+const MAX_RENEWAL: Milliseconds = 600_000
+
+/** The lease's task advanced, however slowly a throttled machine computes it. */
+export function renew(state: LivenessState, id: LeaseId, by: Milliseconds, now: number): void {
+  const lease = state.leases.get(id)
+  if (lease !== undefined)
+    lease.expires = Math.max(lease.expires, Math.min(lease.expires + by, now + MAX_RENEWAL))
+}
+
 /** The node gave a sign of life. */
 export function contacted({ nodes, silence }: LivenessState, node: NodeId, now: number): void {
   const contact = nodes.get(node)

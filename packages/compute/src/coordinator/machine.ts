@@ -1,5 +1,6 @@
 import type { LeaseId } from '@askee/core'
 import { fromHex } from '@askee/core'
+import { MEMORY_GUARD_TRAP } from '../protocol/memory-guard.ts'
 import { commitmentOf } from '../protocol/result.ts'
 import { assign } from './assignment.ts'
 import { askCheck, noteCheck } from './checks.ts'
@@ -8,8 +9,10 @@ import { breakCommitment, dropLive, evaluate } from './decision.ts'
 import { endDispute } from './dispute-end.ts'
 import { cancel } from './ending.ts'
 import type { CoordinatorEffect, CoordinatorEvent } from './events.ts'
-import { comeBack, endLive, leaseOf, loseLease } from './leases.ts'
-import { offered, rewardCommit } from './pool.ts'
+import { OVER_VOLUNTEER_MEMORY, OVER_VOLUNTEER_TIME } from './failures.ts'
+import { clearAbsence, comeBack, endLive, leaseOf, loseLease } from './leases.ts'
+import { baseTermsFor, offered, rewardCommit } from './pool.ts'
+import { cancelSurplus, recordCheckpoint, recordProgress, renewCampaign } from './progress.ts'
 import type { RecordKey } from './records.ts'
 import { type CoordinatorState, DEADLINE_PASSED } from './state.ts'
 import { sweep } from './sweep.ts'
@@ -71,6 +74,12 @@ function apply(ctx: Context, event: CoordinatorEvent): void {
     case 'saved':
       saved(ctx, event)
       return
+    case 'advanced':
+      recordProgress(ctx, event)
+      return
+    case 'checkpoint-stored':
+      recordCheckpoint(ctx, event)
+      return
     case 'disputed':
       endDispute(ctx, event)
       return
@@ -109,7 +118,7 @@ function committed(ctx: Context, event: CoordinatorEvent & { type: 'committed' }
     const lease = leaseOf(ctx, id, event.node)
     if (lease?.stage !== 'live' || node === undefined) continue
     endLive(ctx, lease)
-    delete lease.away
+    clearAbsence(lease)
     lease.stage = 'committed'
     lease.commitment = { hash, document: event.document }
     lease.committedAt = ctx.now
@@ -117,6 +126,7 @@ function committed(ctx: Context, event: CoordinatorEvent & { type: 'committed' }
     const took = ctx.now - lease.issued
     ctx.effects.push({ type: 'committed', task: lease.task, node: event.node, lease: id, took })
     rewardCommit(ctx, node, took)
+    renewCampaign(ctx)
     evaluate(ctx, lease.task)
   }
 }
@@ -130,11 +140,15 @@ function revealed(ctx: Context, event: CoordinatorEvent & { type: 'revealed' }):
     lease.receipt = event.document
     ctx.changes.add(`lease/${lease.id}`)
     const hash = commitmentOf(reveal.claim, fromHex(reveal.nonce), event.node, lease.id)
-    if (hash === lease.commitment.hash) {
+    if (hash !== lease.commitment.hash) breakCommitment(ctx, lease)
+    else if (reveal.vote.trap === MEMORY_GUARD_TRAP && baseTermsFor(ctx.state, lease.node)?.hasLessMemory) {
+      // Not a result: with the memory that it declares, the module would have continued.
+      loseLease(ctx, lease, OVER_VOLUNTEER_MEMORY)
+    } else {
       lease.stage = 'revealed'
       lease.vote = reveal.vote
       askCheck(ctx, lease)
-    } else breakCommitment(ctx, lease)
+    }
   }
   for (const index of touched) evaluate(ctx, index)
 }
@@ -161,7 +175,11 @@ function lost(ctx: Context, event: CoordinatorEvent & { type: 'lost' }): void {
   for (const { lease: id, node, reason } of event.losses) {
     const lease = leaseOf(ctx, id, node)
     if (lease === undefined || lease.stage === 'revealed') continue
-    loseLease(ctx, lease, reason)
+    const base = baseTermsFor(ctx.state, node)
+    // An older node has a lower time limit and an earlier deadline than the campaign.
+    if (base !== undefined && reason === 'fault/wall-time') loseLease(ctx, lease, OVER_VOLUNTEER_TIME)
+    else if (base !== undefined && ctx.now >= base.deadline) loseLease(ctx, lease, 'not-needed')
+    else loseLease(ctx, lease, reason)
     evaluate(ctx, lease.task)
   }
 }
@@ -170,6 +188,7 @@ function departed(ctx: Context, event: CoordinatorEvent & { type: 'departed' }):
   const node = ctx.state.nodes[event.node]
   if (node === undefined) return
   node.present = false
+  delete node.paused
   ctx.changes.add(`node/${event.node}`)
   dropLive(ctx, event.node, event.reason)
 }
@@ -190,7 +209,10 @@ function returned(ctx: Context, event: CoordinatorEvent & { type: 'returned' }):
     if (lease?.away === undefined || node === undefined) continue
     comeBack(ctx, lease)
     node.present = true
+    delete node.paused
     ctx.changes.add(`node/${event.node}`)
+    const task = ctx.state.tasks[lease.task]
+    if (task !== undefined) cancelSurplus(ctx, task)
     evaluate(ctx, lease.task)
   }
 }
@@ -201,6 +223,8 @@ function returned(ctx: Context, event: CoordinatorEvent & { type: 'returned' }):
  */
 function resumed(ctx: Context): void {
   const { state, now } = ctx
+  // No task could advance while the requester was down.
+  if (state.phase === 'running') renewCampaign(ctx)
   for (const lease of state.leases.values()) {
     askCheck(ctx, lease)
     if (lease.stage !== 'asked') continue

@@ -1,14 +1,15 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Context } from './context.ts'
 import type { CoordinatorEvent } from './events.ts'
+import { attemptsUsedBy, isVolunteerLimit, MAX_ATTEMPTS } from './failures.ts'
 import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 
 /** Most tasks that a node is believed to run at once, whatever it says. */
 const MAX_SLOTS = 64
 /** Most leases that a node holds uncommitted, however quick it is: one that then keeps them all holds up so many tasks. */
 const MAX_WINDOW = 256
-/** Failures of its own that one node may have at one task. */
-const TRIES = 4
+/** Time that a consent must have left where the time limit is only a ceiling: most tasks are shorter, and checkpoints save the rest. */
+const MIN_CONSENT_LEFT: Milliseconds = 60_000
 
 /** Registers a node with its capabilities, or renews what is known of it (CMP-10). */
 export function offered(ctx: Context, event: CoordinatorEvent & { type: 'offered' }): void {
@@ -65,12 +66,22 @@ function forget({ state, changes }: Context, id: NodeId): void {
 
 /** Whether the node could work for this campaign, now or after a back-off. */
 export function isPotential(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
+  const { base, wallTime } = state.config
   return (
     node.present &&
     !node.accused &&
     node.reputation >= state.config.minReputation &&
-    node.consentExpires > now + state.config.wallTime
+    node.consentExpires > now + (base === undefined ? wallTime : Math.min(wallTime, MIN_CONSENT_LEFT)) &&
+    now < (baseTermsFor(state, node.id)?.deadline ?? Number.POSITIVE_INFINITY)
   )
+}
+
+/** The terms of a node that does not know the campaign's extension; undefined if it does, or there is none. */
+export function baseTermsFor(
+  { config, nodes }: CoordinatorState,
+  node: NodeId,
+): CoordinatorState['config']['base'] {
+  return config.base === undefined || nodes[node]?.features?.includes('long-tasks') ? undefined : config.base
 }
 
 /** Whether the node can be given work now. */
@@ -89,7 +100,7 @@ export function anyNode(ctx: Context, fits: (node: NodeRecord) => boolean): bool
 
 /** Whether the node may ever have a replica of this task: one vote a node, not again what it failed repeatedly or can never do. */
 export function couldTake(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
-  if ((task.tried[node]?.failures ?? 0) >= TRIES) return false
+  if ((task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS) return false
   const misfit = task.misfits?.[node]
   if (misfit !== undefined && misfit === state.nodes[node]?.consent) return false
   return !task.leases.some((lease) => state.leases.get(lease)?.node === node)
@@ -108,9 +119,10 @@ export function noteFailure(
   { state, now, changes }: Context,
   task: TaskRecord,
   { node, task: index }: LeaseRecord,
+  code: string,
 ): void {
   const { policy, f } = state.config
-  const failures = (task.tried[node]?.failures ?? 0) + 1
+  const failures = (task.tried[node]?.failures ?? 0) + attemptsUsedBy(code)
   task.tried[node] = { failures, until: now + backoff(policy, failures) }
   task.losses++
   const beyond = task.losses - policy.lossFactor * (2 * f + 1)
@@ -118,10 +130,16 @@ export function noteFailure(
   changes.add(`task/${index}`)
 }
 
-/** Under its consent now the node can never do this task: its module or its input is too large. */
-export function noteMisfit({ changes }: Context, task: TaskRecord, index: number, node: NodeRecord): void {
+/** Under its consent now the node can never do this task: it needs too much disk, memory or time. */
+export function noteMisfit(
+  { changes }: Context,
+  task: TaskRecord,
+  index: number,
+  node: NodeRecord,
+  code: string,
+): void {
   task.misfits = { ...task.misfits, [node.id]: node.consent }
-  node.cramped = true
+  if (!isVolunteerLimit(code)) node.cramped = true
   changes.add(`task/${index}`).add(`node/${node.id}`)
 }
 

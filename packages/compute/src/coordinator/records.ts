@@ -60,7 +60,17 @@ function partAt(state: CoordinatorState, key: RecordKey): unknown {
   switch (kind) {
     case 'campaign': {
       const { phase, cancelled, nextFresh, poolChangedAt, stuckSince, isCheckerProven, slowestRight } = state
-      return { phase, cancelled, nextFresh, poolChangedAt, stuckSince, isCheckerProven, slowestRight }
+      const { advancedAt } = state
+      return {
+        phase,
+        cancelled,
+        nextFresh,
+        poolChangedAt,
+        stuckSince,
+        isCheckerProven,
+        slowestRight,
+        advancedAt,
+      }
     }
     case 'task':
       return state.tasks[Number(id)]

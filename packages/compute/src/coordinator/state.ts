@@ -36,6 +36,8 @@ export interface CoordinatorState {
   isCheckerProven?: true
   /** The longest that a node took for an answer that the checker found right; missing before the first. */
   slowestRight?: Milliseconds
+  /** When a task last advanced; missing unless the campaign has a `stallTimeout`. */
+  advancedAt?: Timestamp
   readonly accusations: AccusationRecord[]
   /** Decimal fuel by node. */
   readonly credit: Record<NodeId, string>
@@ -50,6 +52,14 @@ export interface CoordinatorConfig {
   readonly f: number
   readonly count: number
   readonly deadline: Timestamp
+  /** The campaign also expires when no task advances for this long. */
+  readonly stallTimeout?: Milliseconds
+  /** Present if the campaign has an extension: what applies instead to nodes without the feature `long-tasks`. */
+  readonly base?: {
+    readonly deadline: Timestamp
+    /** Whether they give the module less memory than it declares. */
+    readonly hasLessMemory: boolean
+  }
   readonly minReputation: number
   readonly wallTime: Milliseconds
   /** Missing in journals from before it was kept, which means `any`. */
@@ -92,6 +102,12 @@ export interface CoordinatorPolicy {
   readonly quickTurnaround: Milliseconds
   /** One later than this says that it has too many. */
   readonly slowTurnaround: Milliseconds
+  /** How long a task that failed on every volunteer waits for a new one. Missing in older journals, like the next two. */
+  readonly failureGrace: Milliseconds
+  /** The same where it only exceeded the volunteers' own limits, or some volunteer completed it. */
+  readonly misfitGrace: Milliseconds
+  /** The same while a volunteer that has not failed at it is offline or paused. */
+  readonly absenceGrace: Milliseconds
 }
 
 export const DEFAULT_POLICY: CoordinatorPolicy = {
@@ -108,6 +124,9 @@ export const DEFAULT_POLICY: CoordinatorPolicy = {
   prefetch: 1,
   quickTurnaround: 300,
   slowTurnaround: 1500,
+  failureGrace: 15_000,
+  misfitGrace: 300_000,
+  absenceGrace: 12 * 3_600_000,
 }
 
 export interface TaskRecord {
@@ -134,10 +153,30 @@ export interface TaskRecord {
   dispute?: Disputants | 'over'
   /** The lease of a trusted node on whose word alone the task rests, or rested when it was accepted; missing where f+1 decide. */
   single?: LeaseId
-  /** Where its last node left it; missing while nobody saved it. */
+  /** The newest checkpoint from a node without the feature `long-tasks`. */
   checkpoint?: SavedProgress
+  /** The newest checkpoint that f+1 nodes agreed on and that the requester has downloaded. */
+  agreedCheckpoint?: AgreedCheckpoint
+  /** The last failure that each node reported. */
+  failures?: Record<NodeId, FailureRecord>
+  /** CPU time of the accepted result, if a node reported it. */
+  cpuTime?: Milliseconds
   /** How many votes for the accepted result came from each engine; missing while there is none. */
   agreed?: Readonly<Partial<Record<EngineName, number>>>
+}
+
+export interface AgreedCheckpoint {
+  /** Digest of the block that lists its chunks. */
+  readonly index: Digest
+  /** Decimal. */
+  readonly fuel: string
+  readonly cpuTime: Milliseconds
+  readonly bytes: number
+}
+
+export interface FailureRecord {
+  readonly code: string
+  readonly cpuTime?: Milliseconds
 }
 
 export type TaskOutcome =
@@ -184,6 +223,18 @@ export interface LeaseRecord {
    * comes back before the decision.
    */
   away?: true
+  /** While it is away: no replacement is assigned before this time. */
+  awaitedUntil?: Timestamp
+  /** While it is away: its task is frozen because a person uses the machine. */
+  frozen?: true
+  /** The node's last report; missing for short tasks and older nodes. */
+  progress?: {
+    readonly cpuTime: Milliseconds
+    /** Decimal. */
+    readonly fuel: string
+    /** The sum of all increases of `cpuTime`. */
+    readonly spent: Milliseconds
+  }
   /** The commitment and the digest of the signed document that holds it. */
   commitment: { readonly hash: Digest; readonly document: Digest } | null
   committedAt: Timestamp
@@ -227,6 +278,8 @@ export interface NodeRecord {
   backoffUntil: Timestamp
   /** Its consent allows too little disk for the last task that it tried; missing while that is not so. */
   cramped?: true
+  /** It is not present because its owner or its rules paused it. */
+  paused?: true
 }
 
 export interface AccusationRecord {

@@ -1,24 +1,40 @@
 import type { Context } from './context.ts'
-import { evaluate } from './decision.ts'
+import { evaluate, undecidable } from './decision.ts'
 import { expire } from './ending.ts'
+import { describeFailure, failureOf, hasFailed } from './failures.ts'
 import { loseLease } from './leases.ts'
+import { isExpired, renewCampaign } from './progress.ts'
 import { watchForHelp, watchFreshTasks } from './shortage.ts'
 
 /** What time alone changes: the deadline, withheld reveals, stragglers, tasks that nobody can take. */
 export function sweep(ctx: Context): void {
-  const { state, now } = ctx
-  if (state.phase === 'running' && now >= state.config.deadline) {
+  const { state } = ctx
+  if (state.advancedAt === undefined) renewCampaign(ctx)
+  if (state.phase === 'running' && isExpired(ctx)) {
     expire(ctx)
     return
   }
   loseWithheld(ctx)
+  stopAwaiting(ctx)
   for (const key of Object.keys(state.active)) {
     const index = Number(key)
     evaluate(ctx, index)
     const task = state.tasks[index]
-    if (task?.outcome === null && task.single === undefined) watchForHelp(ctx, index, task)
+    if (task?.outcome !== null || task.single !== undefined) continue
+    watchForHelp(ctx, index, task)
+    const failure = hasFailed(ctx, task) ? failureOf(task) : undefined
+    if (failure !== undefined) undecidable(ctx, index, describeFailure(failure))
   }
   watchFreshTasks(ctx)
+}
+
+/** Absent replicas that did not return in time are replaced. They still count if they return before the decision. */
+function stopAwaiting({ state, now, changes }: Context): void {
+  for (const lease of state.leases.values()) {
+    if (lease.awaitedUntil === undefined || now < lease.awaitedUntil) continue
+    delete lease.awaitedUntil
+    changes.add(`lease/${lease.id}`)
+  }
 }
 
 function loseWithheld(ctx: Context): void {

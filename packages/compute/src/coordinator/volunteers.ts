@@ -1,5 +1,6 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { type EngineName, onlyEngine } from './engines.ts'
+import { isVolunteerLimit } from './failures.ts'
 import { isPotential } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 
@@ -21,10 +22,16 @@ export interface Volunteers {
   readonly disreputable: number
   /** Who do not claim the software that the campaign asks for. */
   readonly unattested: number
+  /** Of those that are `gone`: paused by their owners or rules. Missing when 0, like the next two. */
+  readonly paused?: number
+  /** Of those that are `ready`: their tasks are frozen while a person uses the machine. */
+  readonly frozen?: number
+  /** Of those that are `ready`: an undecided task needs more memory or time than they allow. */
+  readonly limited?: number
 }
 
 /** Why a node was turned away that could work for other campaigns. */
-export type TurnedAway = 'disreputable' | 'unattested'
+export type TurnedAway = 'disreputable' | 'unattested' | 'paused'
 
 /** @param turnedAway who offered themselves in vain */
 export function volunteersOf(
@@ -33,22 +40,39 @@ export function volunteersOf(
   turnedAway: ReadonlyMap<NodeId, TurnedAway> = new Map(),
 ): Volunteers {
   const count = { ready: 0, gone: 0, accused: 0, ending: 0, cramped: 0, disreputable: 0, unattested: 0 }
-  for (const [node, why] of turnedAway) if (!Object.hasOwn(state.nodes, node)) count[why]++
+  const detail = { paused: 0, frozen: 0, limited: 0 }
+  for (const [node, why] of turnedAway) {
+    if (Object.hasOwn(state.nodes, node)) continue
+    count[why === 'paused' ? 'gone' : why]++
+    if (why === 'paused') detail.paused++
+  }
+  const frozen = new Set(state.leases.values().flatMap(({ frozen, node }) => (frozen ? [node] : [])))
+  const limited = limitedNodes(state)
   const engines: Partial<Record<EngineName, number>> = {}
   for (const node of Object.values(state.nodes)) {
     const standing = standingOf(state, node, now)
     count[standing]++
+    if (standing === 'gone' && (node.paused || turnedAway.get(node.id) === 'paused')) detail.paused++
+    if (standing === 'ready' && frozen.has(node.id)) detail.frozen++
+    if (standing === 'ready' && limited.has(node.id)) detail.limited++
     if (node.engine === null || standing !== 'ready') continue
     engines[node.engine] = (engines[node.engine] ?? 0) + 1
   }
-  return { ...count, engines }
+  return { ...count, engines, ...Object.fromEntries(Object.entries(detail).filter(([, n]) => n > 0)) }
+}
+
+function limitedNodes({ active, tasks }: CoordinatorState): ReadonlySet<string> {
+  const failures = Object.keys(active).flatMap((index) =>
+    Object.entries(tasks[Number(index)]?.failures ?? {}),
+  )
+  return new Set(failures.filter(([, { code }]) => isVolunteerLimit(code)).map(([node]) => node))
 }
 
 function standingOf(
   state: CoordinatorState,
   node: NodeRecord,
   now: Timestamp,
-): Exclude<keyof Volunteers, 'engines'> {
+): Exclude<keyof Volunteers, 'engines' | 'paused' | 'frozen' | 'limited'> {
   if (isPotential(state, node, now)) return node.cramped === true ? 'cramped' : 'ready'
   if (node.accused) return 'accused'
   if (!node.present) return 'gone'

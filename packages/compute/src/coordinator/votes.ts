@@ -24,9 +24,12 @@ export function standing(state: CoordinatorState, task: TaskRecord): Standing {
   return out
 }
 
-/** Replicas that the task lacks, counting those on their way but not those of nodes that are away. */
+/** Replicas that the task lacks, counting those on their way, and absent ones while they are awaited. */
 export function missingReplicas(state: CoordinatorState, task: TaskRecord): number {
-  const present = task.leases.filter((lease) => state.leases.get(lease)?.away === undefined)
+  const present = task.leases.filter((id) => {
+    const lease = state.leases.get(id)
+    return lease?.away === undefined || lease.awaitedUntil !== undefined
+  })
   return task.wanted - present.length
 }
 

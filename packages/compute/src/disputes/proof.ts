@@ -119,6 +119,7 @@ function placesAfter(
     return [next]
   }
   const { value } = verifyReceipts(document, about.node)
+  if (value.v !== 1) throw nothing('the result came from a checkpoint of another node')
   const isOurs =
     value.campaign === about.campaign && value.module === about.module && value.node === about.node
   const receipts = value.receipts.filter(({ input }) => isOurs && input === about.input)

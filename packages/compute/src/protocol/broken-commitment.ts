@@ -23,7 +23,8 @@ export function verifyBrokenCommitment(documents: readonly Uint8Array[]): {
   }
   const node = signerOf(first)
   const commitment = verifyCommitment(first, node).value
-  const { campaign, module, receipts } = verifyReceipts(second, node).value
+  const { v, campaign, module, receipts } = verifyReceipts(second, node).value
+  if (v !== 1) throw new AskeeError('compute/no-proof', 'the results came from checkpoints of other nodes')
   if (commitment.v !== 2) {
     throw new AskeeError('compute/no-proof', 'a commitment of version 1 does not name its task')
   }

@@ -50,7 +50,8 @@ const provableCommitmentSchema = z.strictObject({
 const commitmentSchema = z.discriminatedUnion('v', [plainCommitmentSchema, provableCommitmentSchema])
 
 const receiptsSchema = z.strictObject({
-  v: z.literal(1),
+  /** 2: the tasks resumed from checkpoints of other nodes. A requester could have forged those, so the receipts prove nothing to others. */
+  v: z.literal([1, 2]),
   campaign: campaignField,
   node: nodeField,
   consent: consentField,

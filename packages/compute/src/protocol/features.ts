@@ -25,6 +25,8 @@ export const FEATURES = [
   FACTORS_STATEMENT,
   /** Says with its signature which software it is. */
   'claims',
+  /** Campaign extensions, progress reports, and checkpoints that f+1 replicas agree on. */
+  'long-tasks',
 ] as const satisfies readonly string[]
 
 export type Feature = (typeof FEATURES)[number]

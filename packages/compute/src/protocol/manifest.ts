@@ -5,18 +5,21 @@ import { FACTORS_STATEMENT } from '@askee/proofs'
 import { z } from 'zod'
 import type { EnginePolicy } from '../coordinator/engines.ts'
 import { type Feature, MAX_FEATURE_LENGTH, MAX_FEATURES, missingFeatures } from './features.ts'
-import { bytesField, digestField, fuelField, nodeField } from './fields.ts'
+import { blobField, bytesField, digestField, fuelField, nodeField } from './fields.ts'
 
 const DOMAIN = 'askee/campaign/1'
 export const MAX_MANIFEST_BYTES = 8192
 const HOUR = 3_600_000
 
-/** Longest time from creation to deadline of each approved kind (CMP-1). Milliseconds. */
+/** Longest task of each approved kind (CMP-1), and the longest campaign without an extension. Milliseconds. */
 export const KIND_DEADLINES: Readonly<Record<TaskKind, number>> = {
   'ml-training': 24 * HOUR,
   'data-processing': 8 * HOUR,
   'scientific-compute': 48 * HOUR,
 }
+
+/** Longest campaign. Milliseconds. */
+export const MAX_CAMPAIGN_DURATION = 90 * 24 * HOUR
 
 const MAX_TASKS = 100_000
 /** 21 replicas a task: more cost more than they could protect. */
@@ -71,7 +74,33 @@ const manifestSchema = z
     message: 'expected a deadline within the maximum for this kind of work',
   })
 
-export type Manifest = z.output<typeof manifestSchema>
+type BaseManifest = z.output<typeof manifestSchema>
+
+/** The terms of a campaign, with its extension applied if it has one. */
+export type Manifest = BaseManifest & { readonly ceilings?: boolean }
+
+/**
+ * Replaces the deadline and time limit of the signed manifest that it contains, for nodes with the feature `long-tasks`. Older nodes
+ * work under the contained manifest, and forward the extension like any manifest that needs a newer version.
+ */
+const extensionSchema = z
+  .strictObject({
+    v: z.literal(4),
+    requester: nodeField,
+    created: common.created,
+    deadline: common.deadline,
+    needs: z.tuple([z.literal('long-tasks' satisfies Feature)]),
+    manifest: blobField(MAX_MANIFEST_BYTES),
+    wallTime: common.resources.shape.wallTime,
+    /** Whether a node whose own limits are lower may take tasks, and hand back those that exceed them. */
+    ceilings: z.boolean(),
+  })
+  .refine((e) => e.deadline > e.created && e.deadline - e.created <= MAX_CAMPAIGN_DURATION, {
+    path: ['deadline'],
+    message: 'expected a deadline within 90 days',
+  })
+
+type Extension = z.output<typeof extensionSchema>
 
 /** What can be read of a manifest that needs a newer version of this program. */
 const newerSchema = z.object({
@@ -85,7 +114,7 @@ const newerSchema = z.object({
   ),
 })
 
-const announcedSchema = z.union([newerSchema, manifestSchema])
+const announcedSchema = z.union([newerSchema, extensionSchema, manifestSchema])
 
 /** The version of a manifest with its own fields: the lowest that can say this. */
 export function manifestVersion(
@@ -100,8 +129,8 @@ export function manifestVersion(
 const LONG_TASK = 300_000
 
 /**
- * Whether a task may go on from another node's checkpoint: where one node's word decides. With f ≥ 1 each vote must be whole
- * from one node, or a liar would speak through an honest one.
+ * Whether a task may resume from the checkpoint of a single other node, under the feature `checkpoints`. With f ≥ 1 a liar could
+ * then vote through an honest node.
  */
 export function goesOnElsewhere(manifest: Manifest): boolean {
   const { f, resources } = manifest
@@ -130,6 +159,13 @@ export interface SignedManifest {
   readonly id: CampaignId
   readonly manifest: Manifest
   readonly bytes: Uint8Array
+  /** Present if `bytes` is an extension: the manifest that it contains. That one gives the campaign its id. */
+  readonly base?: SignedManifest
+}
+
+/** The manifest that nodes without the feature `long-tasks` work under. */
+export function baseOf(signed: SignedManifest): SignedManifest {
+  return signed.base ?? signed
 }
 
 /**
@@ -137,13 +173,45 @@ export interface SignedManifest {
  * @throws AskeeError `compute/spec` naming the field that is out of range
  */
 export function signManifest(identity: Identity, manifest: Manifest): SignedManifest {
-  const checked = manifestSchema.safeParse(manifest)
-  if (!checked.success) {
-    const issue = checked.error.issues[0]
-    throw new AskeeError('compute/spec', `${issue?.path.join('.') ?? 'manifest'}: ${issue?.message ?? ''}`)
-  }
-  const bytes = signDocument(identity, DOMAIN, manifest)
+  const bytes = signChecked(identity, manifestSchema, manifest)
   return { id: campaignIdOf(bytes), manifest, bytes }
+}
+
+/**
+ * Signs an extension of a manifest.
+ * @throws AskeeError `compute/spec` naming the field that is out of range
+ */
+export function extendManifest(
+  identity: Identity,
+  base: SignedManifest,
+  terms: Pick<Extension, 'deadline' | 'wallTime' | 'ceilings'>,
+): SignedManifest {
+  const { requester, created } = base.manifest
+  const extension = { v: 4, requester, created, needs: ['long-tasks'], manifest: base.bytes, ...terms }
+  return verifyManifest(signChecked(identity, extensionSchema, extension))
+}
+
+function signChecked(identity: Identity, schema: z.ZodType, value: object): Uint8Array {
+  const issue = schema.safeParse(value).error?.issues[0]
+  if (issue !== undefined) throw new AskeeError('compute/spec', `${issue.path.join('.')}: ${issue.message}`)
+  return signDocument(identity, DOMAIN, value)
+}
+
+function applyExtension(extension: Extension, bytes: Uint8Array): SignedManifest {
+  const { requester, created, deadline, wallTime, ceilings } = extension
+  const limits = { maxBytes: MAX_MANIFEST_BYTES, signer: requester }
+  const { value } = verifyDocument(extension.manifest, DOMAIN, manifestSchema, limits)
+  assertSigner(value.requester, requester)
+  if (value.created !== created)
+    throw new AskeeError('compute/spec', 'created: expected that of the manifest')
+  const longest = KIND_DEADLINES[value.kind]
+  if (wallTime > longest) {
+    const text = `resources.wallTime: expected at most ${longest / HOUR} hours for a task of ${value.kind}`
+    throw new AskeeError('compute/spec', text)
+  }
+  const base = { id: campaignIdOf(extension.manifest), manifest: value, bytes: extension.manifest }
+  const manifest = { ...value, deadline, resources: { ...value.resources, wallTime }, ceilings }
+  return { id: base.id, manifest, bytes, base }
 }
 
 /**
@@ -153,6 +221,7 @@ export function signManifest(identity: Identity, manifest: Manifest): SignedMani
 export function verifyManifest(bytes: Uint8Array): SignedManifest {
   const manifest = verifyAnnouncement(bytes)
   if ('module' in manifest) return { id: campaignIdOf(bytes), manifest, bytes }
+  if ('manifest' in manifest) return applyExtension(manifest, bytes)
   const names = missingFeatures(manifest.needs).join(', ')
   throw new AskeeError(
     'compute/needs',
@@ -164,7 +233,7 @@ export function verifyManifest(bytes: Uint8Array): SignedManifest {
  * The same for whoever only passes it on: a manifest that needs features unknown here is checked as far as it can be read.
  * @throws AskeeError `codec/*`, `signature/*`
  */
-export function verifyAnnouncement(bytes: Uint8Array): Manifest | z.output<typeof newerSchema> {
+export function verifyAnnouncement(bytes: Uint8Array): z.output<typeof announcedSchema> {
   const document = verifyDocument(bytes, DOMAIN, announcedSchema, { maxBytes: MAX_MANIFEST_BYTES })
   assertSigner(document.value.requester, document.signer)
   return document.value

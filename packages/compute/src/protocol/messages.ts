@@ -74,6 +74,17 @@ export const savedAssignSchema = z.strictObject({
   /** `saved`: where another node left the task, or null. */
   leases: batch(assignedLease.extend({ saved: savedProgress.nullable() })),
 })
+/** `index`: digest of the block that lists its chunks. `cpuTime`: milliseconds from the start of the task. */
+const chunkedCheckpoint = z.strictObject({
+  index: digestField,
+  fuel: fuelField,
+  cpuTime: z.number().int().nonnegative(),
+})
+export const resumeAssignSchema = z.strictObject({
+  v: z.literal(3),
+  ...assignFields,
+  leases: batch(assignedLease.extend({ checkpoint: chunkedCheckpoint.nullable() })),
+})
 export const assignAnswerSchema = z.strictObject({ accepted: leases, refused: refusals })
 
 export const heartbeatSchema = z.strictObject({
@@ -117,6 +128,25 @@ export const checkpointSchema = z.strictObject({
   saved: savedProgress,
 })
 
+export const progressSchema = z.strictObject({
+  v: z.literal(1),
+  campaign: campaignField,
+  lease: leaseField,
+  /** Milliseconds from the start of the task. */
+  cpuTime: z.number().int().nonnegative(),
+  fuel: fuelField,
+  /** A new checkpoint, which the requester may download. */
+  checkpoint: chunkedCheckpoint.nullable(),
+})
+/** `keep`: the index of the checkpoint that the requester is downloading from this lease. */
+export const progressAnswerSchema = z.strictObject({ keep: digestField.nullable() })
+
+export const pausedSchema = z.strictObject({
+  v: z.literal(1),
+  campaign: campaignField,
+  token: offerFields.token,
+})
+
 export const traceQuestionSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignField,
@@ -145,7 +175,12 @@ export type TraceAnswer = z.output<typeof traceAnswerSchema>
 export type SavedProgress = z.output<typeof savedProgress>
 export type Offer = z.output<typeof offerSchema>
 export type FeaturedOffer = z.output<typeof featuredOfferSchema>
-export type Assign = z.output<typeof assignSchema> | z.output<typeof savedAssignSchema>
+export type Assign =
+  | z.output<typeof assignSchema>
+  | z.output<typeof savedAssignSchema>
+  | z.output<typeof resumeAssignSchema>
+export type ChunkedCheckpoint = z.output<typeof chunkedCheckpoint>
+export type ProgressReport = z.output<typeof progressSchema>
 export type Commit = z.output<typeof commitSchema>
 export type Heartbeat = z.output<typeof heartbeatSchema>
 export type AssignAnswer = z.output<typeof assignAnswerSchema>

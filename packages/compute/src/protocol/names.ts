@@ -13,6 +13,12 @@ export const PROTOCOLS = {
   assign: '/askee/compute/assign/1',
   /** The same where another node left one of the tasks half done, and from where it goes on. Of the feature `checkpoints`. */
   savedAssign: '/askee/compute/assign/2',
+  /** The same with checkpoints that f+1 replicas agreed on. Of the feature `long-tasks`. */
+  resumeAssign: '/askee/compute/assign/3',
+  /** worker → requester: the CPU time and newest checkpoint of a running task. Of the feature `long-tasks`. */
+  progress: '/askee/compute/progress/1',
+  /** worker → requester: a consent covers the campaign, but the machine takes no work now. Of the feature `long-tasks`. */
+  paused: '/askee/compute/paused/1',
   /** worker → requester: leases still held. */
   heartbeat: '/askee/compute/heartbeat/1',
   /** The same of tasks that stand still for now. Of the feature `frozen-tasks`. */
@@ -46,7 +52,7 @@ export const MAX_MESSAGE_BYTES = MIB
 export const STRANGE_ASSIGN_BYTES = 16 * 1024
 /** Outputs that the receipts of one reveal may name together, fetched or not. Bytes; one output is always let through. */
 export const REVEAL_OUTPUT_BYTES = 16 * MIB
-/** Larger checkpoints stay on the machine that made them. */
+/** Largest checkpoint that travels as one block, to or from nodes without the feature `long-tasks`. */
 export const MAX_CHECKPOINT_BYTES = 64 * MIB
 /** Tasks with a larger state between two steps are not disputed about. */
 export const MAX_STATE_BYTES = 16 * MIB
@@ -78,6 +84,9 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof PROTOCOLS, ProtocolLi
   },
   assign: BATCHES,
   savedAssign: BATCHES,
+  resumeAssign: BATCHES,
+  progress: { maxRequestBytes: 1024, maxResponseBytes: 256, ratePerSecond: 100, burst: 200, concurrency: 64 },
+  paused: { maxRequestBytes: 16 * 1024, maxResponseBytes: 256, ratePerSecond: 5, burst: 50, concurrency: 8 },
   heartbeat: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
   frozen: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
   commit: BATCHES,

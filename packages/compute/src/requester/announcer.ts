@@ -1,6 +1,6 @@
 import { type Clock, errorText, type Logger, type Mesh, type Milliseconds, type Timers } from '@askee/core'
-import type { SignedManifest } from '../protocol/manifest.ts'
-import { topicOf } from '../protocol/topic.ts'
+import { baseOf, isPast, type SignedManifest } from '../protocol/manifest.ts'
+import { FEATURED_CAMPAIGN_TOPIC, topicOf } from '../protocol/topic.ts'
 
 export interface AnnouncerComponents {
   readonly mesh: Mesh
@@ -30,7 +30,7 @@ export interface Announcement {
 export function announce(
   { mesh, clock, timers, logger }: AnnouncerComponents,
   { first, longest }: AnnouncerInit,
-  { manifest, bytes }: Pick<SignedManifest, 'manifest' | 'bytes'>,
+  signed: SignedManifest,
 ): Announcement {
   let origin = clock.monotonic()
   let cancel = (): void => {}
@@ -41,9 +41,12 @@ export function announce(
     cancel = timers.after(delay, publish)
   }
   const publish = (): void => {
-    mesh
-      .publish(topicOf(manifest), bytes)
-      .catch((error: unknown) => logger.debug({ error: errorText(error) }, 'not announced'))
+    const failed = (error: unknown): void => logger.debug({ error: errorText(error) }, 'not announced')
+    const base = baseOf(signed)
+    if (base !== signed) mesh.publish(FEATURED_CAMPAIGN_TOPIC, signed.bytes).catch(failed)
+    if (base === signed || !isPast(base.manifest, clock.now())) {
+      mesh.publish(topicOf(base.manifest), base.bytes).catch(failed)
+    }
     if (!ended) schedule()
   }
   const hurry = (): void => {

@@ -105,7 +105,9 @@ export class Attendance {
       this.#waits.delete(cancel)
       if (mesh.peers().includes(peer)) return
       for (const campaign of this.#running()) {
-        if (!campaign.state.nodes[peer]?.present) continue
+        if (campaign.turnedAway.get(peer) === 'paused') campaign.turnedAway.delete(peer)
+        const node = campaign.state.nodes[peer]
+        if (!node?.present && !node?.paused) continue
         loop.post(campaign, { type: 'departed', now: clock.now(), node: peer, reason: 'disconnected' })
         announcementOf(campaign)?.hurry()
       }

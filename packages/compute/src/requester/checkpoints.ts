@@ -30,8 +30,8 @@ export interface CheckpointsComponents {
 }
 
 /**
- * The newest checkpoint of each long task, for another node to go on from when the first does not come back. Only where one
- * node's word decides (f = 0): elsewhere a liar's checkpoint would speak through an honest node.
+ * Checkpoints of workers without the feature `long-tasks`: one block, from one node. Used only with f = 0, because a liar could
+ * otherwise vote through the honest node that resumes from its checkpoint.
  */
 export class Checkpoints {
   readonly #components: CheckpointsComponents

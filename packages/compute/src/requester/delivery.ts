@@ -11,8 +11,9 @@ import {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
-import { unwatch, watch } from '../coordinator/liveness.ts'
+import { renew, unwatch, watch } from '../coordinator/liveness.ts'
 import { MAX_RECEIPTS, signSettlement } from '../protocol/documents.ts'
+import { baseOf } from '../protocol/manifest.ts'
 import { assignAnswerSchema } from '../protocol/messages.ts'
 import {
   BATCH_PAYLOAD_BYTES,
@@ -22,6 +23,7 @@ import {
   PROTOCOLS,
 } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
+import type { AgreedCheckpoints } from './agreed-checkpoints.ts'
 import type { Campaign } from './campaign.ts'
 import type { Checkpoints } from './checkpoints.ts'
 import type { Journal } from './journal.ts'
@@ -36,6 +38,7 @@ export interface DeliveryComponents {
   readonly journal: Journal
   readonly outputs: Outputs
   readonly checkpoints: Checkpoints
+  readonly agreedCheckpoints: AgreedCheckpoints
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -87,6 +90,8 @@ export class Delivery {
       else if (effect.type === 'reveal') this.#lanesOf(campaign, effect.node).reveal.push(effect.lease)
       else if (effect.type === 'settle') this.#lanesOf(campaign, effect.node).settle.push(effect)
       else if (effect.type === 'unwatch') unwatch(campaign.liveness, effect.lease)
+      else if (effect.type === 'renew')
+        renew(campaign.liveness, effect.lease, effect.by, this.#components.clock.monotonic())
       else if (effect.type === 'watch') {
         const now = this.#components.clock.monotonic()
         watch(campaign.liveness, effect.lease, effect.node, now, Number.POSITIVE_INFINITY)
@@ -139,7 +144,12 @@ export class Delivery {
     const first = batch[0]
     if (first === undefined) return
     const now = this.#components.clock.now()
-    const about = { manifest: campaign.signed.bytes, consent: first.effect.consent }
+    const isCurrent = campaign.state.nodes[node]?.features?.includes('long-tasks') === true
+    const signed = isCurrent ? campaign.signed : baseOf(campaign.signed)
+    const agreed = batch.map(({ effect }) =>
+      isCurrent ? this.#components.agreedCheckpoints.lend(campaign, effect) : null,
+    )
+    const about = { manifest: signed.bytes, consent: first.effect.consent }
     const leases = batch.map(({ effect, bytes }) => ({
       lease: effect.lease,
       task: effect.task,
@@ -149,14 +159,14 @@ export class Delivery {
     }))
     const asked = this.#components.clock.monotonic()
     try {
-      const sent =
-        saved.size === 0
-          ? this.#request(campaign, node, PROTOCOLS.assign, { v: 1, ...about, leases })
-          : this.#request(campaign, node, PROTOCOLS.savedAssign, {
-              v: 2,
-              ...about,
-              leases: leases.map((lease) => ({ ...lease, saved: saved.get(lease.task) ?? null })),
-            })
+      let sent: Promise<Uint8Array>
+      if (agreed.some((checkpoint) => checkpoint !== null)) {
+        const resumed = leases.map((lease, i) => ({ ...lease, checkpoint: agreed[i] }))
+        sent = this.#request(campaign, node, PROTOCOLS.resumeAssign, { v: 3, ...about, leases: resumed })
+      } else if (saved.size > 0) {
+        const resumed = leases.map((lease) => ({ ...lease, saved: saved.get(lease.task) ?? null }))
+        sent = this.#request(campaign, node, PROTOCOLS.savedAssign, { v: 2, ...about, leases: resumed })
+      } else sent = this.#request(campaign, node, PROTOCOLS.assign, { v: 1, ...about, leases })
       const answer = decode(await sent, assignAnswerSchema, MAX_MESSAGE_BYTES)
       campaign.routes.reached(node, this.#components.clock.monotonic() - asked)
       if (answer.refused.length > 0) {

@@ -20,7 +20,7 @@ import type { TurnedAway } from '../coordinator/volunteers.ts'
 import { assertClaimed, CHALLENGE_BYTES } from '../protocol/claims.ts'
 import { type ProvableCommitment, verifyCommitment } from '../protocol/documents.ts'
 import { CONDUCT_TOLD, FEATURES, type Feature, knownFeatures, missingFeatures } from '../protocol/features.ts'
-import { isFromFuture, needsOf } from '../protocol/manifest.ts'
+import { baseOf, isFromFuture, needsOf } from '../protocol/manifest.ts'
 import {
   type Commit,
   commitSchema,
@@ -28,8 +28,10 @@ import {
   featuredOfferSchema,
   heartbeatSchema,
   offerSchema,
+  pausedSchema,
 } from '../protocol/messages.ts'
 import { MAX_MESSAGE_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import { requiredLimits } from '../protocol/task-limits.ts'
 import type { Campaign } from './campaign.ts'
 import type { Loop } from './loop.ts'
 import type { ReputationSource } from './reputation.ts'
@@ -72,6 +74,13 @@ export function openRequesterDoors(components: DoorComponents): () => void {
       await takeOffer(components, from, decode(body, featuredOfferSchema, maxRequestBytes))
       return encode({ features: [...FEATURES] })
     }),
+    mesh.handle(PROTOCOLS.paused, PROTOCOL_LIMITS.paused, async ({ from, body }) => {
+      const notice = decode(body, pausedSchema, PROTOCOL_LIMITS.paused.maxRequestBytes)
+      const { turnedAway } = running(components, notice.campaign)
+      await components.verifyToken(notice.token, { subject: from, audience: mesh.self })
+      if (turnedAway.size < components.maxNodes) turnedAway.set(from, 'paused')
+      return encode({})
+    }),
     mesh.handle(PROTOCOLS.commit, PROTOCOL_LIMITS.commit, ({ from, body }) =>
       takeCommit(components, from, body),
     ),
@@ -104,11 +113,12 @@ async function takeOffer(
   offer: Omit<FeaturedOffer, 'v'>,
 ): Promise<void> {
   const campaign = running(components, offer.campaign)
-  const { manifest } = campaign.signed
+  const { manifest } = offer.features.includes('long-tasks') ? campaign.signed : baseOf(campaign.signed)
+  const required = requiredLimits(manifest)
   if (isFromFuture(manifest, components.clock.now())) {
     throw new AskeeError('compute/future', 'the campaign was created in the future: a clock was set back')
   }
-  if (offer.capabilities.memoryBytes < manifest.resources.memoryBytes) {
+  if (offer.capabilities.memoryBytes < required.memoryBytes) {
     throw new AskeeError('compute/capability', 'the node has less memory than a task needs')
   }
   const missing = missingFeatures(needsOf(manifest), offer.features)
@@ -134,8 +144,7 @@ async function takeOffer(
     requester: components.mesh.self,
     kind: manifest.kind,
     purpose: manifest.purpose,
-    memoryBytes: manifest.resources.memoryBytes,
-    durationMs: manifest.resources.wallTime,
+    ...required,
     // What the volunteer thinks of the requester is for the volunteer to judge.
     requesterReputation: 1,
   })
@@ -257,7 +266,7 @@ function assertAbout(
     const lease = state.leases.get(id)
     return lease === undefined || inputs[lease.task] === input
   })
-  if (isTrue && deadline === signed.manifest.deadline) return
+  if (isTrue && deadline === baseOf(signed).manifest.deadline) return
   throw new AskeeError('compute/campaign', 'the commitment names another deadline or input than its task has')
 }
 

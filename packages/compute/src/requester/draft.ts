@@ -64,7 +64,14 @@ export async function draftCampaign(
     }
     const checker = check === undefined ? [] : [[digestOf(check), check] as const]
     const disputes = isDisputable(spec, admission, largest) && checkExecutor !== undefined
-    const more = { adaptive, check: checker[0]?.[0], disputes, claims: spec.claims }
+    const more = {
+      adaptive,
+      check: checker[0]?.[0],
+      disputes,
+      claims: spec.claims,
+      stallTimeout: spec.deadlineFrom === 'progress' ? spec.deadline : undefined,
+      hasLessMemory: signed.manifest.resources.memoryBytes < spec.resources.memoryBytes,
+    }
     const config = configOf(signed, policy, largest, more)
     const blobs = [[signed.manifest.inputs, list] as const, ...checker, ...small]
     return { signed, submitted, config, inputs: digests, blobs, unpin }

@@ -27,6 +27,8 @@ export interface RequesterInit {
   readonly announceLongest?: Milliseconds
   /** Nodes registered for one campaign at most. Default 10,000. */
   readonly maxNodes?: number
+  /** Bytes of the block store that checkpoints may take; beyond that tasks keep their older ones. Default 512 MiB. */
+  readonly checkpointBytes?: number
 }
 
 type Resolved = Required<Omit<RequesterInit, 'policy'>> & { readonly policy: CoordinatorPolicy }
@@ -45,6 +47,7 @@ export function resolveRequesterInit(init: RequesterInit): Resolved {
     announceFirst: 1000,
     announceLongest: 60_000,
     maxNodes: 10_000,
+    checkpointBytes: 512 * 1024 ** 2,
     ...init,
     policy: { ...DEFAULT_POLICY, ...init.policy },
   }

@@ -1,6 +1,6 @@
 import type { Timestamp } from '@askee/core'
 import type { CampaignRoutes } from '@askee/routing'
-import { type Blame, blameOf } from '../coordinator/blame.ts'
+import { type Blame, blameOf, isBlameless } from '../coordinator/blame.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 
 /** Losses after which others are asked first, whoever is at fault: somebody waited for an answer that did not come. */
@@ -16,7 +16,7 @@ export function learnFrom(
     if (effect.type === 'assign') routes.handedOut(effect.lease, effect.node)
     else if (effect.type === 'committed') routes.answered(effect.lease, effect.node, effect.took)
     else if (effect.type === 'lease-lost') {
-      if (IN_VAIN.has(blameOf(effect.reason)) && effect.reason !== 'frozen') routes.failed(effect.lease, now)
+      if (IN_VAIN.has(blameOf(effect.reason)) && !isBlameless(effect.reason)) routes.failed(effect.lease, now)
       else routes.returned(effect.lease)
     }
   }

@@ -5,11 +5,14 @@ import type {
   CampaignReport,
   CampaignSummary,
   TaskOverview,
+  TaskProgress,
   TaskReport,
 } from '../api.ts'
 import { refusedAnswers } from '../coordinator/checks.ts'
+import { failureOf } from '../coordinator/failures.ts'
+import { progressOf } from '../coordinator/progress.ts'
 import { assuranceOf, isProvisional } from '../coordinator/provisional.ts'
-import type { AccusationRecord, TaskRecord, Vote } from '../coordinator/state.ts'
+import type { AccusationRecord, CoordinatorState, TaskRecord, Vote } from '../coordinator/state.ts'
 import { volunteersOf } from '../coordinator/volunteers.ts'
 import { enginesOf } from '../protocol/manifest.ts'
 import { taskIdOf } from '../protocol/task-id.ts'
@@ -25,6 +28,12 @@ export function summaryOf(
   { signed, state, submitted, turnedAway }: Reported,
   now: Timestamp,
 ): CampaignSummary {
+  const failing = state.tasks.filter(({ failures, outcome }) => failures && outcome?.kind !== 'accepted')
+  const failed = failing.filter(({ outcome }) => outcome !== null).length
+  const failure = failing[0] && failureOf(failing[0])
+  const [progress] = Object.keys(state.active)
+    .flatMap((index) => taskProgress(state, state.tasks[Number(index)] as TaskRecord) ?? [])
+    .sort((a, b) => b.cpuTimeMs - a.cpuTimeMs)
   return {
     id: signed.id,
     purpose: signed.manifest.purpose,
@@ -37,6 +46,9 @@ export function summaryOf(
     provisional: state.tasks.filter((task) => isProvisional(state, task)).length,
     refused: refusedAnswers(state),
     undecided: state.tasks.filter((task) => task.outcome?.kind === 'undecidable').length,
+    ...(failed > 0 && { failed }),
+    ...(failure && { failure }),
+    ...(progress && { progress }),
   }
 }
 
@@ -83,6 +95,8 @@ export function taskOf(
 ): TaskOverview {
   const { outcome } = task
   const undecided = task.replicas > 0 ? 'running' : 'pending'
+  const failure = failureOf(task)
+  const progress = taskProgress(campaign.state, task)
   return {
     id: taskIdOf(campaign.signed.id, index),
     index,
@@ -93,7 +107,19 @@ export function taskOf(
     replicas: task.replicas,
     engines: { ...task.agreed },
     reason: outcome?.kind === 'undecidable' ? outcome.reason : null,
+    ...(failure && { failure }),
+    ...(progress && { progress }),
+    ...(task.cpuTime !== undefined && { cpuTimeMs: task.cpuTime }),
   }
+}
+
+function taskProgress(state: CoordinatorState, task: TaskRecord): TaskProgress | undefined {
+  const progress = progressOf(state, task)
+  if (progress === undefined) return undefined
+  const { cpuTime: cpuTimeMs, fuel, running } = progress
+  const saved = task.agreedCheckpoint
+  const checkpoint = saved && { cpuTimeMs: saved.cpuTime, fuel: saved.fuel, bytes: saved.bytes }
+  return { cpuTimeMs, fuel, running, ...(checkpoint && { checkpoint }) }
 }
 
 function resultOf({ output, trap, fuel }: Vote): NonNullable<TaskOverview['result']> {

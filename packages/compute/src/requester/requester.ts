@@ -15,6 +15,7 @@ import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { watch } from '../coordinator/liveness.ts'
 import { initialState } from '../coordinator/state.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
+import { AgreedCheckpoints } from './agreed-checkpoints.ts'
 import { type Announcement, announce } from './announcer.ts'
 import { Artefacts } from './artefacts.ts'
 import { Attendance } from './attendance.ts'
@@ -84,18 +85,26 @@ class JournalingRequester implements Requester {
     const find = (id: CampaignId): Campaign | undefined => this.#campaigns.current(id)
     const isRegistered = (node: NodeId): boolean => this.#registered.has(node)
     const checkpoints = new Checkpoints({ ...this.#components, loop, find, isRegistered })
+    const agreedCheckpoints = new AgreedCheckpoints(
+      { ...this.#components, loop, find, isRegistered },
+      this.#init,
+    )
     const announcementOf = (campaign: Campaign) => this.#announcements.get(campaign)
     const attendance = new Attendance(
       { ...this.#components, loop, campaigns: this.#campaigns, announcementOf },
       this.#init,
     )
-    const delivery = new Delivery({ ...this.#components, journal, outputs, checkpoints }, this.#init, loop)
+    const delivery = new Delivery(
+      { ...this.#components, journal, outputs, checkpoints, agreedCheckpoints },
+      this.#init,
+      loop,
+    )
     const checking = new Checking({ ...this.#components, journal, outputs, loop })
     const disputing = new Disputing(
       { ...this.#components, journal, loop, executor: () => checking.executor() },
       this.#init,
     )
-    const parts = { delivery, checkpoints, attendance, checking, disputing }
+    const parts = { delivery, checkpoints, agreedCheckpoints, attendance, checking, disputing }
     this.#live = { database, log, journal, outputs, loop, ...parts }
     // What a crash left between an output and its entry in the journal.
     await outputs.tidy()
@@ -118,6 +127,7 @@ class JournalingRequester implements Requester {
         isRegistered,
       }),
       checkpoints.open(),
+      agreedCheckpoints.open(),
       () => attendance.stop(),
       revocations?.onRevoked(({ tokens }) => attendance.revoked(tokens)) ?? (() => {}),
       mesh.onPeer((peer, state) => {
@@ -256,7 +266,8 @@ class JournalingRequester implements Requester {
   mayFetch(peer: NodeId, digest: Digest): boolean {
     return (
       this.#artefacts.isFor(peer, digest, this.#components.clock.now()) ||
-      (this.#live?.checkpoints.isFor(peer, digest) ?? false)
+      (this.#live?.checkpoints.isFor(peer, digest) ?? false) ||
+      (this.#live?.agreedCheckpoints.isFor(peer, digest) ?? false)
     )
   }
 
@@ -271,7 +282,7 @@ class JournalingRequester implements Requester {
 
   /** A campaign from the journal goes on where its last durable event left it. */
   async #resume(held: JournaledCampaign): Promise<void> {
-    const { journal, loop } = this.#started()
+    const { journal, loop, agreedCheckpoints } = this.#started()
     const signed = verifyManifest(held.manifest)
     const list =
       journal.blob(signed.id, signed.manifest.inputs) ??
@@ -293,6 +304,7 @@ class JournalingRequester implements Requester {
       for (const digest of new Set([module, list, ...this.#largeInputs(campaign)])) {
         campaign.unpin.push(this.#components.blocks.pin(digest))
       }
+      await agreedCheckpoints.restore(campaign)
       this.#open(campaign)
       const now = this.#components.clock.monotonic()
       for (const lease of state.leases.values()) {
@@ -324,6 +336,7 @@ class JournalingRequester implements Requester {
     const live = this.#live
     if (live === null) return
     live.delivery.carryOut(campaign, effects)
+    live.agreedCheckpoints.carryOut(campaign, effects)
     live.checking.carryOut(campaign, effects)
     live.disputing.carryOut(campaign, effects)
     for (const effect of effects) {
@@ -386,6 +399,7 @@ interface Live {
   readonly loop: Loop
   readonly delivery: Delivery
   readonly checkpoints: Checkpoints
+  readonly agreedCheckpoints: AgreedCheckpoints
   readonly checking: Checking
   readonly disputing: Disputing
 }

@@ -15,13 +15,25 @@ import type { CampaignSpec } from '../api.ts'
 import type { AdaptivePolicy } from '../coordinator/provisional.ts'
 import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
 import type { Feature } from '../protocol/features.ts'
-import { enginesOf, manifestVersion, type SignedManifest, signManifest } from '../protocol/manifest.ts'
+import {
+  enginesOf,
+  extendManifest,
+  KIND_DEADLINES,
+  MAX_CAMPAIGN_DURATION,
+  manifestVersion,
+  type SignedManifest,
+  signManifest,
+} from '../protocol/manifest.ts'
+import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import { COMMON_INPUT_BYTES, MAX_MODULE_BYTES } from '../protocol/names.ts'
 
 type Spec = Omit<CampaignSpec, 'inputs'>
 
 /** The slowest line that an input is sent over. Bytes a millisecond (1 Mbit/s). */
 const SLOWEST_LINE = 125
+
+/** Nodes without the feature `long-tasks` offer no more memory than this. */
+const OLDER_NODE_MEMORY = 1024 ** 3
 
 /** @throws AskeeError `compute/spec`, or what admission says of a module that no node would run */
 export async function checkModule({
@@ -45,17 +57,24 @@ export function prepare(
   components: { identity: Identity; random: Random },
   spec: Spec,
   inputs: { readonly list: Digest; readonly count: number; readonly largest: number },
-  { deepStack }: Pick<Admission, 'deepStack'>,
+  admission: Pick<Admission, 'deepStack'> & Partial<Pick<Admission, 'memory'>>,
   now: number,
   secret?: string,
 ): SignedManifest {
-  const { fuel, memoryBytes, outputBytes, wallTime } = spec.resources
+  const { fuel, outputBytes, wallTime } = spec.resources
+  const ceilings = spec.limits === 'ceilings'
+  const longest = KIND_DEADLINES[spec.kind]
+  const isRenewed = spec.deadlineFrom === 'progress'
+  const duration = isRenewed ? Math.max(spec.deadline, MAX_CAMPAIGN_DURATION) : spec.deadline
+  // A proof names the manifest's deadline, so a proven campaign cannot be extended.
+  const isExtended = spec.prove === undefined && (ceilings || duration > longest)
+  const base = isExtended && ceilings ? baselineOf(spec, admission) : spec.resources
   const created = Math.floor(now)
   const needs: Feature[] = []
   if (inputs.largest > COMMON_INPUT_BYTES) needs.push('large-inputs')
-  if (deepStack) needs.push('deep-stack')
+  if (admission.deepStack) needs.push('deep-stack')
   if (spec.prove === 'factors') needs.push(FACTORS_STATEMENT)
-  return signManifest(components.identity, {
+  const signed = signManifest(components.identity, {
     ...manifestVersion(spec.engines ?? 'any', needs),
     requester: components.identity.id as NodeId,
     purpose: spec.purpose,
@@ -63,13 +82,27 @@ export function prepare(
     module: digestOf(spec.module),
     inputs: inputs.list,
     count: inputs.count,
-    resources: { fuel, memoryBytes, outputBytes, wallTime },
+    resources: { fuel, memoryBytes: base.memoryBytes, outputBytes, wallTime: base.wallTime },
     f: spec.f,
     created,
-    deadline: created + spec.deadline,
+    deadline: created + (isExtended || isRenewed ? Math.min(duration, longest) : duration),
     minReputation: spec.minReputation,
     nonce: secret === undefined ? components.random.bytes(16) : nonceOf(secret),
   })
+  if (!isExtended) return signed
+  return extendManifest(components.identity, signed, { deadline: created + duration, wallTime, ceilings })
+}
+
+/** The limits for nodes that do not know extensions. Less memory would change the results of a module without a guard. */
+function baselineOf(
+  { module, resources, baseline = resources }: Spec,
+  admission: Partial<Pick<Admission, 'memory'>>,
+): NonNullable<Spec['baseline']> {
+  const wallTime = Math.min(baseline.wallTime, resources.wallTime)
+  const lower = Math.min(baseline.memoryBytes, resources.memoryBytes, OLDER_NODE_MEMORY)
+  const guarded = guardedMemoryBytes(module) ?? Number.POSITIVE_INFINITY
+  const mayLower = guarded <= resources.memoryBytes && (admission.memory?.min ?? 0) * 65_536 <= lower
+  return { memoryBytes: mayLower ? lower : resources.memoryBytes, wallTime }
 }
 
 /**
@@ -175,7 +208,7 @@ export function adaptivePolicyOf(
  * @param largest bytes of the largest input, which has to reach its worker within the time of its lease
  */
 export function configOf(
-  { id, manifest }: SignedManifest,
+  { id, manifest, base }: SignedManifest,
   policy: CoordinatorPolicy,
   largest: number,
   {
@@ -183,11 +216,15 @@ export function configOf(
     check,
     disputes = false,
     claims = false,
+    stallTimeout,
+    hasLessMemory = false,
   }: {
     readonly adaptive?: AdaptivePolicy | undefined
     readonly check?: Digest | undefined
     readonly disputes?: boolean
     readonly claims?: boolean | undefined
+    readonly stallTimeout?: number | undefined
+    readonly hasLessMemory?: boolean
   } = {},
 ): CoordinatorConfig {
   return {
@@ -195,6 +232,8 @@ export function configOf(
     f: manifest.f,
     count: manifest.count,
     deadline: manifest.deadline,
+    ...(stallTimeout !== undefined && { stallTimeout }),
+    ...(base && { base: { deadline: base.manifest.deadline, hasLessMemory } }),
     minReputation: manifest.minReputation,
     wallTime: manifest.resources.wallTime,
     engines: enginesOf(manifest),

@@ -2,6 +2,7 @@ import type { Clock, NodeId } from '@askee/core'
 import type { AdmittedWork } from '../api.ts'
 import { isFromFuture, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
 import type { Assign, AssignAnswer } from '../protocol/messages.ts'
+import { reservedOutputBytes } from '../protocol/task-limits.ts'
 import { NOT_NOW } from './admitted.ts'
 import type { ConsentDoor } from './consent-door.ts'
 import type { ConsentStorage } from './consent-storage.ts'
@@ -32,7 +33,7 @@ export class Assigning {
     const { manifest, id: campaign } = signed
     const now = clock.now()
     const known = new Set(leases.all().map(({ id }) => id))
-    const each = storage.resultBytes(manifest.resources.outputBytes)
+    const each = storage.resultBytes(reservedOutputBytes(manifest))
     const room = storage.room(message.consent)
     const effects = leases.decide({
       type: 'assigned',
@@ -51,16 +52,16 @@ export class Assigning {
       disk: { room, each },
       module: manifest.module,
       wallTime: manifest.resources.wallTime,
-      outputBytes: manifest.resources.outputBytes,
+      outputBytes: reservedOutputBytes(manifest),
       leases: message.leases.map((offered) => ({ ...offered, inputBytes: offered.bytes?.byteLength ?? 0 })),
     })
     const answer = effects.find((effect) => effect.type === 'answer')
     const accepted = new Set(answer?.accepted)
-    for (const { lease, input, bytes, ...more } of message.leases) {
+    for (const { lease, task, input, bytes, ...more } of message.leases) {
       if (!accepted.has(lease) || known.has(lease)) continue
       storage.promise(lease, message.consent, each)
-      const saved = 'saved' in more ? more.saved : null
-      holdings.add(lease, { signed, consent: message.consent, input, bytes, saved })
+      const saved = 'saved' in more ? more.saved : 'checkpoint' in more ? more.checkpoint : null
+      holdings.add(lease, { signed, consent: message.consent, task, input, bytes, saved })
     }
     leases.carryOut(effects)
     return { accepted: [...accepted], refused: [...(answer?.refused ?? [])] }
@@ -74,7 +75,7 @@ export class Assigning {
       const leases = [{ lease, task, input, bytes, expiresIn: left }]
       const { requester } = signed.manifest
       const { accepted } = this.take(requester, signed, { v: 1, manifest, consent, leases })
-      if (accepted.length === 0) saved.forget(lease)
+      if (accepted.length === 0) saved.detach({ campaign: signed.id, task })
     }
   }
 }

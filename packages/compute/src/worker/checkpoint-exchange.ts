@@ -1,11 +1,39 @@
-import { encode, errorText, type LeaseId, type Logger, type Mesh, type NodeId } from '@askee/core'
+import {
+  AskeeError,
+  type Digest,
+  decode,
+  encode,
+  errorCode,
+  errorText,
+  type Fuel,
+  type LeaseId,
+  type Logger,
+  type Mesh,
+  type Milliseconds,
+  type NodeId,
+} from '@askee/core'
+import { OVER_VOLUNTEER_MEMORY } from '../coordinator/failures.ts'
+import {
+  decodeIndex,
+  joinCheckpoint,
+  MAX_CHUNK_BYTES,
+  MAX_INDEX_BYTES,
+  totalBytes,
+} from '../protocol/checkpoint-index.ts'
 import type { Feature } from '../protocol/features.ts'
-import { goesOnElsewhere } from '../protocol/manifest.ts'
-import type { checkpointSchema, SavedProgress } from '../protocol/messages.ts'
-import { MAX_CHECKPOINT_BYTES, PROTOCOLS } from '../protocol/names.ts'
+import { goesOnElsewhere, isProven } from '../protocol/manifest.ts'
+import {
+  type ChunkedCheckpoint,
+  type ProgressReport,
+  progressAnswerSchema,
+  type SavedProgress,
+} from '../protocol/messages.ts'
+import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
 import type { Holdings } from './holdings.ts'
+import type { Progress } from './saved-tasks.ts'
 
 export interface CheckpointExchangeComponents {
   readonly mesh: Mesh
@@ -17,54 +45,154 @@ export interface CheckpointExchangeComponents {
   readonly knows: (requester: NodeId, feature: Feature) => boolean
 }
 
-/** A question or its answer, at most about. */
-const MESSAGE_BYTES = 1024
+/** A report and its answer, roughly. */
+const MESSAGE_BYTES = 512
+/** A result waits for its last progress report, so that one must not take long. */
+const REPORT_TIMEOUT: Milliseconds = 5000
 
-/** Gives checkpoints to the requester and goes on from those of others, where one node's word decides. */
+/** Reports progress to requesters, lets them download checkpoints, and downloads the checkpoints of other nodes. */
 export class CheckpointExchange {
   readonly #components: CheckpointExchangeComponents
+  /** The checkpoints of each lease that its requester may download, by index, oldest first, with what withdraws them. */
+  readonly #offered = new Map<LeaseId, Map<Digest, () => void>>()
 
   constructor(components: CheckpointExchangeComponents) {
     this.#components = components
   }
 
-  /** What another node saved of the task, or undefined: it begins anew. Never rejects. */
-  async fetch(
+  /** Whether the campaign's requester takes progress reports and renews leases. */
+  takesProgress({ manifest }: Pick<Permit, 'manifest'>): boolean {
+    return manifest.ceilings !== undefined || this.#components.knows(manifest.requester, 'long-tasks')
+  }
+
+  /** `whole` if an older requester would download a checkpoint of this size, which it does as one block. */
+  formOf(permit: Permit, bytes: number): 'chunks' | 'whole' {
+    const { manifest } = permit
+    const isWanted = goesOnElsewhere(manifest) && this.#components.knows(manifest.requester, 'checkpoints')
+    return isWanted && !this.takesProgress(permit) && bytes <= MAX_CHECKPOINT_BYTES ? 'whole' : 'chunks'
+  }
+
+  /**
+   * Downloads the checkpoint that an assignment names; undefined if the requester has lost it or it is damaged.
+   * @param maxBytes the memory that a task may use here
+   * @throws AskeeError `mesh/*` if the requester cannot be reached, `consent/*`
+   */
+  async download(
     permit: Permit,
-    saved: SavedProgress,
-    signal: AbortSignal,
-  ): Promise<{ checkpoint: Uint8Array; spent: number } | undefined> {
-    if (!goesOnElsewhere(permit.manifest)) return undefined
+    saved: SavedProgress | ChunkedCheckpoint,
+    { maxBytes, signal }: { readonly maxBytes: number; readonly signal: AbortSignal },
+  ): Promise<Progress | undefined> {
+    const { gated, logger } = this.#components
+    const fetch = (digest: Digest, maxBytes: number) =>
+      gated.fetch(permit, digest, { maxBytes, signal, keep: false })
     try {
-      const limits = { maxBytes: MAX_CHECKPOINT_BYTES, signal }
-      const checkpoint = await this.#components.gated.fetch(permit, saved.checkpoint, limits)
-      // The time that a task may take is a machine's own.
-      return { checkpoint, spent: 0 }
+      // Machines differ in speed, so the time that others spent does not count against the limit here.
+      if ('checkpoint' in saved) {
+        const checkpoint = await fetch(saved.checkpoint, MAX_CHECKPOINT_BYTES)
+        return { checkpoint, fuel: 0n as Fuel, spent: 0, inherited: null }
+      }
+      const chunks = decodeIndex(await fetch(saved.index, MAX_INDEX_BYTES))
+      if (totalBytes(chunks) > maxBytes) {
+        throw new AskeeError(OVER_VOLUNTEER_MEMORY, 'the checkpoint is larger than the memory of a task')
+      }
+      const checkpoint = await joinCheckpoint(chunks, ({ digest }) => fetch(digest, MAX_CHUNK_BYTES))
+      return { checkpoint, fuel: saved.fuel, spent: 0, inherited: saved.cpuTime }
     } catch (error) {
-      this.#components.logger.debug({ error: errorText(error) }, 'a task starts again')
+      if (!['mesh/not-found', 'mesh/too-large', 'compute/checkpoint'].includes(errorCode(error) ?? ''))
+        throw error
+      logger.warn(
+        { error: errorText(error) },
+        "the requester's checkpoint is missing or damaged and is not used",
+      )
       return undefined
     }
   }
 
-  /** Lets the requester fetch a checkpoint that is kept here, until the returned function is called. */
-  offer(permit: Permit, lease: LeaseId, saved: SavedProgress, signal: AbortSignal): () => void {
-    const { holdings, logger } = this.#components
-    const { requester } = permit.manifest
-    const isWanted = goesOnElsewhere(permit.manifest) && this.#components.knows(requester, 'checkpoints')
-    if (!isWanted || saved.bytes > MAX_CHECKPOINT_BYTES) return () => {}
-    holdings.outputs.add(requester, saved.checkpoint, permit.consent)
-    this.#tell(permit, lease, saved, signal).catch((error: unknown) =>
-      logger.debug({ lease, error: errorText(error) }, 'a checkpoint was not sent to the requester'),
-    )
-    return () => holdings.outputs.remove(requester, saved.checkpoint, permit.consent)
+  /** Lets the requester download a new checkpoint and notifies it. Never rejects. */
+  async offer(
+    permit: Permit,
+    lease: LeaseId,
+    stored: StoredCheckpoint,
+    { fuel, cpuTime }: Pick<ChunkedCheckpoint, 'fuel' | 'cpuTime'>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { index, chunks } = stored
+    const bytes = totalBytes(chunks)
+    // A checkpoint would reveal what is only to be proven.
+    if (isProven(permit.manifest) || signal.aborted) return
+    let keep: Digest | null = null
+    if (this.takesProgress(permit)) {
+      this.#share(permit, lease, stored)
+      keep = await this.report(permit, { lease, fuel, cpuTime, checkpoint: { index, fuel, cpuTime } }, signal)
+    } else if (chunks.length === 1 && this.formOf(permit, bytes) === 'whole') {
+      this.#share(permit, lease, stored)
+      const saved = { checkpoint: chunks[0]?.digest, bytes, spent: cpuTime }
+      await this.#send(permit, 'checkpoint', { lease, saved }, signal).catch(() => undefined)
+    }
+    const offered = this.#offered.get(lease) ?? new Map()
+    for (const [digest, withdraw] of offered) {
+      if (digest === index) break
+      if (digest === keep) continue
+      offered.delete(digest)
+      withdraw()
+    }
   }
 
-  async #tell(permit: Permit, lease: LeaseId, saved: SavedProgress, signal: AbortSignal): Promise<void> {
+  /** Sends a progress report. Never rejects. @returns the checkpoint that the requester is downloading from this lease */
+  async report(
+    permit: Permit,
+    report: Omit<ProgressReport, 'v' | 'campaign'>,
+    signal: AbortSignal,
+  ): Promise<Digest | null> {
+    if (!this.takesProgress(permit) || signal.aborted) return null
+    // The fuel of a proven task would reveal something about its answer.
+    const fuel = isProven(permit.manifest) ? 0n : report.fuel
+    try {
+      const answer = await this.#send(permit, 'progress', { ...report, fuel }, signal)
+      return decode(answer, progressAnswerSchema, PROTOCOL_LIMITS.progress.maxResponseBytes).keep
+    } catch (error) {
+      this.#components.logger.debug(
+        { lease: report.lease, error: errorText(error) },
+        'progress was not reported',
+      )
+      return null
+    }
+  }
+
+  /** The lease no longer runs. Blocks that the task's saved checkpoint needs stay pinned by it. */
+  withdraw(lease: LeaseId): void {
+    for (const withdraw of this.#offered.get(lease)?.values() ?? []) withdraw()
+    this.#offered.delete(lease)
+  }
+
+  #share({ consent, manifest: { requester } }: Permit, lease: LeaseId, stored: StoredCheckpoint): void {
+    const { outputs } = this.#components.holdings
+    const offered = this.#offered.get(lease) ?? new Map()
+    if (offered.has(stored.index)) return
+    const digests = [stored.index, ...stored.chunks.map(({ digest }) => digest)]
+    stored.retain()
+    for (const digest of digests) outputs.add(requester, digest, consent)
+    offered.set(stored.index, () => {
+      for (const digest of digests) outputs.remove(requester, digest, consent)
+      stored.release('delete')
+    })
+    this.#offered.set(lease, offered)
+  }
+
+  async #send(
+    permit: Permit,
+    protocol: 'progress' | 'checkpoint',
+    fields: object,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
     const { mesh, gated, bandwidth } = this.#components
     const { consent, campaign, manifest } = permit
-    await bandwidth.take(consent, MESSAGE_BYTES, 'message', { signal })
+    await bandwidth.take(consent, MESSAGE_BYTES, 'message', { signal, within: REPORT_TIMEOUT })
     gated.check(permit)
-    const body = { v: 1, campaign, lease, saved } satisfies ReturnType<typeof checkpointSchema.parse>
-    await mesh.request(manifest.requester, PROTOCOLS.checkpoint, encode(body), { signal })
+    const body = encode({ v: 1, campaign, ...fields })
+    return await mesh.request(manifest.requester, PROTOCOLS[protocol], body, {
+      signal,
+      timeout: REPORT_TIMEOUT,
+    })
   }
 }

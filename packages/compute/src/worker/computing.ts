@@ -1,4 +1,5 @@
 import { errorCode, errorText, type LeaseId, type Logger } from '@askee/core'
+import { causeOf } from '../coordinator/failures.ts'
 import type { ConsentStorage } from './consent-storage.ts'
 import { type ExecutionComponents, execute } from './execution.ts'
 import type { Holdings } from './holdings.ts'
@@ -15,9 +16,11 @@ export interface ComputingComponents extends ExecutionComponents {
   readonly running: Running
 }
 
-/** Computes the tasks of leases, and has the machine hear how each ended. */
+/** Computes the tasks of leases and reports each outcome to the state machine. */
 export class Computing {
   readonly #components: ComputingComponents
+  /** Leases whose tasks are under way, and why each ended if it has. */
+  readonly #active = new Map<Materials, { readonly lease: WorkerLease; reason: string | null }>()
 
   constructor(components: ComputingComponents) {
     this.#components = components
@@ -28,21 +31,49 @@ export class Computing {
     const materials = holdings.get(id)
     const lease = leases.get(id)
     if (materials === undefined || lease === undefined) return
+    this.#active.set(materials, { lease, reason: null })
     running.add(lease.consent, this.#run(lease, materials))
+  }
+
+  /** Lets these tasks save a checkpoint when their leases are aborted next, instead of being killed. Default: all. */
+  suspend(leases?: ReadonlySet<LeaseId>): void {
+    for (const [materials, { lease }] of this.#active) {
+      if (leases?.has(lease.id) ?? true) materials.suspension ??= new AbortController()
+    }
+  }
+
+  /** Kills the tasks of ended consents that are still saving a checkpoint. */
+  kill(consents: readonly string[]): void {
+    for (const { consent, suspension } of this.#active.keys())
+      if (consents.includes(consent)) suspension?.abort()
+  }
+
+  /** The lease has ended. Its checkpoint is dealt with once its task has stopped. */
+  ended(lease: Pick<WorkerLease, 'campaign' | 'task'>, materials: Materials, reason: string): void {
+    const active = this.#active.get(materials)
+    if (active !== undefined) active.reason = reason
+    else if (materials.result === null) this.#releaseCheckpoint(lease, reason)
+  }
+
+  /** Keeps the checkpoint unless this node will not get the task again. */
+  #releaseCheckpoint(lease: Pick<WorkerLease, 'campaign' | 'task'>, reason: string): void {
+    const { saved } = this.#components
+    if (reason === 'cancelled' || (causeOf(reason) ?? 'engine') !== 'engine') saved.forget(lease)
+    else saved.detach(lease)
   }
 
   async #run(lease: WorkerLease, materials: Materials): Promise<void> {
     const { id } = lease
     const { clock, logger, leases, holdings, saved, storage } = this.#components
     try {
-      const result = await execute(this.#components, lease, materials, () =>
-        leases.step({ type: 'started', now: clock.now(), lease: id }),
-      )
-      // Before anything is promised: a second run of it would break the promise of the first.
-      saved.forget(id)
-      // Meanwhile the lease may have ended.
+      const result = await execute(this.#components, lease, materials, () => {
+        if (lease.stage === 'fetching') leases.step({ type: 'started', now: clock.now(), lease: id })
+      })
+      // The lease may have ended meanwhile.
       storage.withdraw(id)
       if (!holdings.complete(id, materials, result)) return
+      // Before the commitment: a second run under this lease could contradict it.
+      saved.forget(lease)
       const { outputBytes, fuel } = result
       leases.step({ type: 'computed', now: clock.now(), lease: id, outputBytes, fuel })
     } catch (error) {
@@ -50,6 +81,10 @@ export class Computing {
       logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')
       const code = errorCode(error) ?? 'compute/internal'
       leases.step({ type: 'failed', now: clock.now(), lease: id, code })
+    } finally {
+      const reason = this.#active.get(materials)?.reason
+      this.#active.delete(materials)
+      if (reason != null) this.#releaseCheckpoint(lease, reason)
     }
   }
 }

@@ -1,6 +1,7 @@
 import type { ConsentGate } from '@askee/consent'
 import { errorCode, type LeaseId, type NodeId } from '@askee/core'
 import type { Manifest, SignedManifest } from '../protocol/manifest.ts'
+import { reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentStorage } from './consent-storage.ts'
 import { questionOf } from './gated-work.ts'
@@ -38,7 +39,7 @@ export class ConsentDoor {
     const { id } = covering.claims
     if (!bandwidth.isOpen(id)) return undefined
     // Its module has to be kept as well, however small.
-    return storage.room(id) < storage.leastBytes(manifest.resources.outputBytes) ? undefined : covering
+    return storage.room(id) < storage.leastBytes(reservedOutputBytes(manifest)) ? undefined : covering
   }
 
   /** Null when the door is open, else the code of the refusal. */
@@ -48,7 +49,7 @@ export class ConsentDoor {
       const { bandwidth, storage } = this.#limits
       if (!bandwidth.isOpen(consent)) return 'consent/bandwidth'
       // It may have been narrowed since it was offered.
-      return storage.couldHold(consent, manifest.resources.outputBytes) ? null : 'consent/storage-never'
+      return storage.couldHold(consent, reservedOutputBytes(manifest)) ? null : 'consent/storage-never'
     } catch (error) {
       return errorCode(error) ?? 'consent/internal'
     }

@@ -140,6 +140,17 @@ export class ConsentStorage {
       .catch(() => undefined)
   }
 
+  /** Deletes a block of the consent unless it is reserved. */
+  async discard(token: string, digest: Digest): Promise<void> {
+    const limits = this.#components.consents.limitsOf(token)
+    if (limits !== undefined) await this.#shares.get(limits.consent)?.discard(limits, digest)
+  }
+
+  /** Resolves when every write and deletion that has begun is counted. */
+  async settled(): Promise<void> {
+    await Promise.all([...this.#shares.values()].map((share) => share.settled()))
+  }
+
   /** What a consent takes now, and may. Undefined when it is not held here. */
   async use(token: string): Promise<StorageUse | undefined> {
     const limits = this.#components.consents.limitsOf(token)

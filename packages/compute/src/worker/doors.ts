@@ -15,6 +15,7 @@ import {
   type AssignAnswer,
   assignSchema,
   type RevealAnswer,
+  resumeAssignSchema,
   revealSchema,
   savedAssignSchema,
   settleSchema,
@@ -47,7 +48,10 @@ export interface WorkerDoorHandlers {
 /** Opens the worker's doors to requesters; the returned function closes them. */
 export function openWorkerDoors(mesh: Mesh, handlers: WorkerDoorHandlers): () => void {
   const manifests = new RecentManifest()
-  const openAssign = (name: 'assign' | 'savedAssign', schema: z.ZodType<Assign>): (() => void) =>
+  const openAssign = (
+    name: 'assign' | 'savedAssign' | 'resumeAssign',
+    schema: z.ZodType<Assign>,
+  ): (() => void) =>
     mesh.handle(PROTOCOLS[name], PROTOCOL_LIMITS[name], async ({ from, body, signal }) => {
       return paced(handlers, { from, body, signal }, async (cite) => {
         if (
@@ -65,6 +69,7 @@ export function openWorkerDoors(mesh: Mesh, handlers: WorkerDoorHandlers): () =>
   const closers = [
     openAssign('assign', assignSchema),
     openAssign('savedAssign', savedAssignSchema),
+    openAssign('resumeAssign', resumeAssignSchema),
     mesh.handle(PROTOCOLS.reveal, PROTOCOL_LIMITS.reveal, async ({ from, body, signal }) => {
       let shown: readonly LeaseId[] = []
       const bytes = await paced(handlers, { from, body, signal }, async (cite) => {

@@ -88,6 +88,8 @@ export type WorkerEvent =
     }
   /** The machine slept, or its clock was set: `span` milliseconds passed in which nothing could run here. */
   | { readonly type: 'slept'; readonly now: Timestamp; readonly span: number }
+  /** The requesters of these leases renew them while their tasks advance. */
+  | { readonly type: 'renewable'; readonly now: Timestamp; readonly leases: readonly LeaseId[] }
   /** Looks at what time alone changes. */
   | { readonly type: 'sweep'; readonly now: Timestamp }
 

@@ -1,42 +1,30 @@
-import {
-  AskeeError,
-  type Clock,
-  digestOf,
-  errorCode,
-  type LeaseId,
-  type Mesh,
-  type Milliseconds,
-  type Timers,
-} from '@askee/core'
+import { AskeeError, digestOf, type LeaseId, type Mesh, type Milliseconds } from '@askee/core'
 import type { Execution, ExecutionOutcome, TaskResult } from '@askee/sandbox'
 import type { Budget } from '../budget.ts'
 import type { Replayed } from '../disputes/replay.ts'
 import { isProven } from '../protocol/manifest.ts'
 import { INLINE_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 import { claimDigest, commitmentOf } from '../protocol/result.ts'
-import type { Executions } from './executions.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
 import type { CommittedResult, Materials } from './materials.ts'
-import type { InstrumentedModule, Modules } from './modules.ts'
+import type { Modules } from './modules.ts'
 import type { Nonces } from './nonces.ts'
-import type { ProcessorTime } from './processor-time.ts'
-import type { Progress, SavedTasks } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
+import {
+  type RunnableTask,
+  requestCheckpoint,
+  startTask,
+  supervise,
+  TaskRun,
+  type TaskRunComponents,
+} from './task-run.ts'
 
-export interface ExecutionComponents {
+export interface ExecutionComponents extends TaskRunComponents {
   readonly mesh: Mesh
-  readonly gated: GatedWork
   readonly nonces: Nonces
   readonly modules: Modules
   /** Of tasks run at once. */
   readonly slots: Budget
-  readonly executions: Executions
-  readonly saved: SavedTasks
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly processorTime: ProcessorTime
-  /** Between two checkpoints of a task. */
-  readonly checkpointPeriod: Milliseconds
 }
 
 /**
@@ -62,29 +50,17 @@ export async function execute(
   const input = await inputOf(gated, permit, materials)
   abort.signal.throwIfAborted()
   const task = { permit, lease, materials, ...module, input }
-  const run = async (): Promise<TaskResult> => {
-    const { outcome, spent } = await runToEnd(components, task, onStart)
+  const run = async (): Promise<TaskResult & { isResumed: boolean }> => {
+    const { outcome, spent, isResumed } = await new TaskRun(components, task).run(onStart)
     const result = resultOf(outcome)
-    return isProven(manifest) ? proven(components, task, result, manifest.resources.wallTime - spent) : result
+    if (!isProven(manifest)) return { ...result, isResumed }
+    return { ...(await proven(components, task, result, manifest.resources.wallTime - spent)), isResumed }
   }
-  const result = await components.slots.use(1, run, abort.signal)
-  return committed(components, lease.id, permit, materials, result)
-}
-
-interface Ended {
-  readonly outcome: ExecutionOutcome
-  /** Milliseconds that the task has run. */
-  readonly spent: Milliseconds
-}
-
-interface RunnableTask {
-  readonly bytes: Uint8Array
-  /** Under which compiled code of it is kept; null: none is. */
-  readonly digest: InstrumentedModule['digest'] | null
-  readonly permit: Permit
-  readonly lease: WorkerLease
-  readonly materials: Materials
-  readonly input: Uint8Array
+  const result = await components.saved.exclusively(lease, () => components.slots.use(1, run, abort.signal))
+  return {
+    ...(await committed(components, lease.id, permit, materials, result)),
+    isResumed: result.isResumed,
+  }
 }
 
 /**
@@ -103,43 +79,30 @@ export async function replayedTask(
   const permit: Permit = { consent: lease.consent, campaign, manifest }
   const module = await components.modules.get(permit, signal)
   const input = await inputOf(components.gated, permit, materials)
-  const stopping = { ...components, checkpointPeriod: 0 }
   return {
     module: manifest.module,
     bytes: module.bytes,
     input,
     fuel: manifest.resources.fuel,
     async run(variant, checkpoint) {
-      const task = { permit, lease, materials, input, bytes: variant, digest: null }
-      const progress = checkpoint && { checkpoint, spent: 0 }
-      const run = () => runOnce(stopping, task, progress, () => {})
+      // Whoever checks a trace uses the manifest's memory limit.
+      const { memoryBytes } = manifest.resources
+      const task = { permit, lease, materials, input, memoryBytes, bytes: variant, digest: null }
+      const run = async () => {
+        const { cpuTime } = components.gated.limitsOf(permit)
+        const execution = await startTask(
+          components.gated,
+          task,
+          cpuTime,
+          checkpoint ? { resumeFrom: checkpoint } : {},
+        )
+        requestCheckpoint(execution).catch(() => undefined)
+        return supervise(components, task, execution)
+      }
       const { outcome } = await components.slots.use(1, run, signal)
       signal.throwIfAborted()
       return outcome
     },
-  }
-}
-
-/** Runs the task from where it was saved last, and saves it again every few minutes. */
-async function runToEnd(
-  components: ExecutionComponents,
-  task: RunnableTask,
-  onStart: () => void,
-): Promise<Ended> {
-  const { saved } = components
-  const { permit, lease, materials } = task
-  let progress = await saved.progressOf(permit, lease.id, materials)
-  for (;;) {
-    const ended = await runOnce(components, task, progress, onStart)
-    const { outcome, spent } = ended
-    if (outcome.kind === 'fault' && outcome.code === 'fault/bad-checkpoint' && progress !== undefined) {
-      // Another version of the engine or of the determinism pass made it.
-      progress = undefined
-    } else if (outcome.kind === 'checkpointed') {
-      progress = { checkpoint: outcome.checkpoint, spent }
-      await saved.save(permit, lease, materials, progress)
-      materials.abort.signal.throwIfAborted()
-    } else return ended
   }
 }
 
@@ -159,72 +122,9 @@ async function proven(
   const claim = { campaign, task: lease.task, input, node: components.mesh.self, deadline }
   const answer = trap === null ? output : new Uint8Array()
   const follow = async (execution: Execution): Promise<Uint8Array> =>
-    resultOf((await followed(components, lease, materials, execution)).outcome).output
+    resultOf((await supervise(components, { lease, materials }, execution)).outcome).output
   const proof = await components.gated.prove(permit, claim, answer, Math.max(1, wallTime), follow)
   return { output: proof, trap: null, fuel: resources.fuel }
-}
-
-/** Runs the task until it is over or due to be saved, and its process gone. */
-async function runOnce(
-  components: ExecutionComponents,
-  { permit, lease, materials, ...task }: RunnableTask,
-  progress: Progress | undefined,
-  onStart: () => void,
-): Promise<Ended> {
-  const { gated, clock, timers, checkpointPeriod } = components
-  const { fuel, memoryBytes, outputBytes, wallTime } = permit.manifest.resources
-  const before = progress?.spent ?? 0
-  const left = Math.max(1, wallTime - before)
-  const execution = await gated.run(permit, task.digest, {
-    module: task.bytes,
-    input: task.input,
-    limits: { fuel, memoryBytes, outputBytes, wallTime: left },
-    ...(progress === undefined ? {} : { resumeFrom: progress.checkpoint }),
-  })
-  materials.ends = clock.now() + left
-  onStart()
-  void execution.outcome.then(timers.after(checkpointPeriod, () => void suspend(execution)))
-  const { outcome, spent } = await followed(components, lease, materials, execution)
-  return { outcome, spent: before + spent }
-}
-
-/** Holds the process to what its person wants and its consent allows, until it has ended. */
-async function followed(
-  { executions, processorTime }: ExecutionComponents,
-  lease: WorkerLease,
-  materials: Materials,
-  execution: Execution,
-): Promise<Ended> {
-  const { signal } = materials.abort
-  const countRest = processorTime.count(lease.requester, execution)
-  let killed: Promise<void> | null = null
-  const kill = (): void => {
-    killed = execution.kill(String(signal.reason)).catch(() => undefined)
-  }
-  let isUnstoppable = false
-  const over = executions.add(lease.consent, execution, () => {
-    isUnstoppable = true
-    kill()
-  })
-  if (signal.aborted) kill()
-  else signal.addEventListener('abort', kill, { once: true })
-  const outcome = await execution.outcome
-  signal.removeEventListener('abort', kill)
-  over()
-  await killed
-  if (isUnstoppable && outcome.kind === 'killed') {
-    throw new AskeeError('consent/suspended', 'the task must pause now, and this system cannot freeze it')
-  }
-  return { outcome, spent: (await countRest()).wallTime }
-}
-
-/** Asks for a checkpoint after the current step. A module with `run()` has none, and runs on. */
-async function suspend(execution: Execution): Promise<void> {
-  try {
-    await execution.checkpoint()
-  } catch (error) {
-    if (errorCode(error) !== 'sandbox/not-stepwise') throw error
-  }
 }
 
 async function inputOf(
@@ -260,7 +160,7 @@ async function committed(
   permit: Permit,
   { input }: Materials,
   { output, trap, fuel }: TaskResult,
-): Promise<CommittedResult> {
+): Promise<Omit<CommittedResult, 'isResumed'>> {
   const { campaign, manifest } = permit
   const { module } = manifest
   const outputDigest = digestOf(output)

@@ -68,6 +68,11 @@ export class Executions {
     this.#settle()
   }
 
+  /** Whether the governor has frozen all tasks. */
+  get isFrozen(): boolean {
+    return this.#shallStand
+  }
+
   /** All tasks together keep no more processors busy than this, on average. */
   limit(processors: number): void {
     this.#processors = processors

@@ -23,11 +23,13 @@ import type { Claim, Prover } from '@askee/proofs'
 import { type Execution, type ExecutionRequest, type Executor, MIN_PROCESS_BYTES } from '@askee/sandbox'
 import { putPinned } from '../pinned-block.ts'
 import { enginesOf, type Manifest } from '../protocol/manifest.ts'
+import { requiredLimits, reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentStorage, Reservation } from './consent-storage.ts'
 import { processorShare } from './processor-share.ts'
 
 const MIB = 1024 * 1024
+const HOUR = 3_600_000
 /** Tells developers what runs: nobody listens in life. */
 const runs = channel('askee:consent')
 
@@ -51,6 +53,8 @@ export interface GatedWorkComponents {
   /** Tasks run at once, and processors of this machine. */
   readonly slots: number
   readonly processors: number
+  /** Memory that this machine gives one task at most. Default: what the consent allows. */
+  readonly memoryBytes?: number
 }
 
 /** On whose behalf something is done here, and under which consent. */
@@ -61,18 +65,9 @@ export interface Permit {
 }
 
 /** What a consent is asked about a campaign's tasks. */
-export function questionOf(
-  { requester, kind, purpose, resources }: Manifest,
-  reputation: (requester: NodeId) => number,
-): ConsentQuestion {
-  return {
-    requester,
-    kind,
-    purpose,
-    memoryBytes: resources.memoryBytes,
-    durationMs: resources.wallTime,
-    requesterReputation: reputation(requester),
-  }
+export function questionOf(manifest: Manifest, reputation: (requester: NodeId) => number): ConsentQuestion {
+  const { requester, kind, purpose } = manifest
+  return { requester, kind, purpose, ...requiredLimits(manifest), requesterReputation: reputation(requester) }
 }
 
 /**
@@ -94,27 +89,43 @@ export class GatedWork {
     )
   }
 
+  /** What one task may use here: the lowest of the campaign's, the consent's and the machine's limits. @throws as `check` */
+  limitsOf(permit: Permit): { readonly cpuTime: Milliseconds; readonly processBytes: number } {
+    const { resources, tasks } = this.check(permit)
+    const memory = Math.min(
+      resources.ramMbMax * MIB,
+      this.#components.memoryBytes ?? Number.POSITIVE_INFINITY,
+    )
+    return {
+      cpuTime: Math.min(permit.manifest.resources.wallTime, Math.ceil(tasks.maxDurationHours * HOUR)),
+      // The engine counts as part of the task.
+      processBytes: Math.max(MIN_PROCESS_BYTES, Math.floor(memory)),
+    }
+  }
+
   /**
    * A block of the campaign, from here or from its requester.
-   * @param options `signal` ends with the last task that wants it, and so with the consent
+   * @param options `signal` ends with the last task that wants it, and so with the consent; `keep: false` stores nothing
    */
   async fetch(
     permit: Permit,
     digest: Digest,
-    options: { readonly maxBytes: number; readonly signal: AbortSignal },
+    options: { readonly maxBytes: number; readonly signal: AbortSignal; readonly keep?: boolean },
   ): Promise<Uint8Array> {
     this.check(permit)
     const { mesh, storage, bandwidth } = this.#components
     const { consent, manifest } = permit
-    const { maxBytes, signal } = options
+    const { maxBytes, signal, keep = true } = options
     let reservation: Reservation | undefined
     try {
       return await mesh.getBlock(digest, {
         providers: [manifest.requester],
         maxBytes,
         signal,
+        keep,
         admit: async (bytes) => {
-          reservation ??= await storage.fetched(consent, digest, bytes, manifest.resources.outputBytes)
+          if (keep)
+            reservation ??= await storage.fetched(consent, digest, bytes, reservedOutputBytes(manifest))
         },
         pace: async (bytes) => {
           await bandwidth.take(consent, bytes, 'block', { signal })
@@ -160,6 +171,13 @@ export class GatedWork {
     return release
   }
 
+  /** Deletes a block that `keep` stored, unless something still holds it. */
+  discard(consent: string, digest: Digest): void {
+    this.#components.storage.discard(consent, digest).catch((error: unknown) => {
+      this.#components.logger.warn({ error: errorText(error) }, 'an old checkpoint could not be deleted')
+    })
+  }
+
   /** What `keep` kept here, if it is still there. */
   async kept(permit: Permit, digest: Digest): Promise<Uint8Array | undefined> {
     this.check(permit)
@@ -191,15 +209,16 @@ export class GatedWork {
     this.check(permit)
     uses.used(permit.consent, { campaign: permit.campaign, purpose: permit.manifest.purpose })
     const cpuPercent = processorShare(resources.cpuPercentMax, slots, processors)
-    // A consent speaks of each task: its engine and compiler are within that, not beside it.
-    const processBytes = Math.max(MIN_PROCESS_BYTES, resources.ramMbMax * MIB)
+    const { processBytes } = this.limitsOf(permit)
     const limits = { ...request.limits, cpuPercent, processBytes }
     const compiled = reservation === undefined ? 'not-kept' : 'kept'
     // Its vote counts for the engine that this node offered.
     const engine = enginesOf(permit.manifest) === 'diverse' ? { engine: 'described' as const } : {}
     try {
       const { mayFollow, requesterReputation } = this.#components
-      const isApart = mayFollow?.(questionOf(permit.manifest, requesterReputation)) === false
+      const { memoryBytes } = permit.manifest.resources
+      const isApart =
+        mayFollow?.({ ...questionOf(permit.manifest, requesterReputation), memoryBytes }) === false
       const series = isApart ? {} : { series: permit.consent }
       const consent = this.#components.consents.limitsOf(permit.consent)?.consent
       runs.publish({ consent, act: 'begun', request })

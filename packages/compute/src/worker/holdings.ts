@@ -1,5 +1,5 @@
 import { AskeeError, type Digest, type LeaseId, type NodeId } from '@askee/core'
-import { goesOnElsewhere } from '../protocol/manifest.ts'
+import { baseOf, goesOnElsewhere, isProven } from '../protocol/manifest.ts'
 import type { CommittedResult, Materials } from './materials.ts'
 import { ShownOutputs } from './shown-outputs.ts'
 
@@ -13,10 +13,24 @@ export class Holdings {
     return this.#materials.get(lease)
   }
 
-  add(lease: LeaseId, about: Pick<Materials, 'signed' | 'consent' | 'input' | 'bytes' | 'saved'>): void {
-    // Where others vote too, a checkpoint from elsewhere could make this node sign two results of one task.
-    const saved = goesOnElsewhere(about.signed.manifest) ? about.saved : null
-    this.#materials.set(lease, { ...about, saved, abort: new AbortController(), ends: null, result: null })
+  add(
+    lease: LeaseId,
+    about: Pick<Materials, 'signed' | 'consent' | 'task' | 'input' | 'bytes' | 'saved'>,
+  ): void {
+    const { manifest } = about.signed
+    // A foreign checkpoint could make this node sign two results of one task, so it is taken only where they prove nothing.
+    const isAgreed = about.saved !== null && 'index' in about.saved
+    const saved = (isAgreed ? !isProven(manifest) : goesOnElsewhere(baseOf(about.signed).manifest))
+      ? about.saved
+      : null
+    this.#materials.set(lease, {
+      ...about,
+      saved,
+      abort: new AbortController(),
+      suspension: null,
+      ends: null,
+      result: null,
+    })
   }
 
   /** The task ended. Whether the lease still stands; the result of one that does not is released. */

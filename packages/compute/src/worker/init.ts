@@ -1,4 +1,4 @@
-import { availableParallelism } from 'node:os'
+import { availableParallelism, totalmem } from 'node:os'
 import type { Milliseconds, NodeId } from '@askee/core'
 
 /** Options of a worker. Times in milliseconds. */
@@ -21,7 +21,7 @@ export interface WorkerInit {
   readonly share?: number
   /** How much longer a lease may last than its turn in the queue. Default 1 minute. */
   readonly leaseSlack?: Milliseconds
-  /** Memory that one task may have, at most. Default 1 GiB. */
+  /** Memory that one task may have, at most. Default: three quarters of the machine's. */
   readonly memoryBytes?: number
   /** What this node knows of a requester's conduct, 0 to 1. Default: 0, a stranger. */
   readonly requesterReputation?: (requester: NodeId) => number
@@ -37,8 +37,14 @@ export interface WorkerInit {
   readonly requestTimeout?: Milliseconds
   /** How long a result is kept for its reveal after the campaign's deadline. Default 10 minutes. */
   readonly retention?: Milliseconds
-  /** How often a task with `step()` is saved. Default 5 minutes. */
+  /** CPU time after which a task with a small checkpoint is saved at the latest. Default 50,000. */
   readonly checkpointPeriod?: Milliseconds
+  /** Tasks are also saved at the multiples of this fuel, where replicas compare checkpoints. Default 2^38, about 30 s. */
+  readonly checkpointFuel?: bigint
+  /** Shortest time between two progress reports of a task. Default 5,000. */
+  readonly progressPeriod?: Milliseconds
+  /** A lease that waits this long behind running tasks is handed back, so that an idle node can take it. Default 30,000. */
+  readonly queueTimeout?: Milliseconds
   /** Instrumented modules kept, and their bytes together. Defaults 16 and 128 MiB. */
   readonly modules?: number
   readonly moduleBytes?: number
@@ -56,7 +62,7 @@ export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
     heldBytes: 512 * 1024 ** 2,
     share: 0.5,
     leaseSlack: 60_000,
-    memoryBytes: 1024 ** 3,
+    memoryBytes: Math.floor(0.75 * totalmem()),
     requesterReputation: () => 0,
     heartbeatPeriod: 1000,
     offerJitter: 100,
@@ -64,7 +70,10 @@ export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
     retryDelay: 1000,
     requestTimeout: 5000,
     retention: 600_000,
-    checkpointPeriod: 300_000,
+    checkpointPeriod: 50_000,
+    checkpointFuel: 2n ** 38n,
+    progressPeriod: 5000,
+    queueTimeout: 30_000,
     modules: 16,
     moduleBytes: 128 * 1024 ** 2,
     ...init,

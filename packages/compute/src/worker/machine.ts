@@ -55,6 +55,12 @@ export function step(state: WorkerState, event: WorkerEvent): WorkerStep {
     case 'slept':
       for (const lease of state.leases.values()) if (isLive(lease)) lease.expires += event.span
       break
+    case 'renewable':
+      for (const id of event.leases) {
+        const lease = state.leases.get(id)
+        if (lease !== undefined) lease.isRenewable = true
+      }
+      break
     case 'sweep':
       sweep(state, event, effects)
       break
@@ -169,7 +175,10 @@ function failed(state: WorkerState, event: Of<'failed'>, effects: WorkerEffect[]
 
 function fail(state: WorkerState, lease: WorkerLease, code: string, effects: WorkerEffect[]): void {
   // Neither its owner's no nor a wait that was too long is a failure of the task.
-  const isNobodys = code.startsWith('consent/') || (code === 'compute/expired' && lease.stage !== 'running')
+  const isNobodys =
+    code.startsWith('consent/') ||
+    code === 'compute/queued' ||
+    (code === 'compute/expired' && lease.stage !== 'running')
   if (!isNobodys) state.failed++
   vacate(state, lease)
   const { id, campaign, requester, consent, expires } = lease
@@ -239,11 +248,24 @@ function creditFor(
 function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]): void {
   for (const lease of [...state.leases.values()]) {
     if (isLive(lease)) {
-      if (event.now >= lease.expires) fail(state, lease, 'compute/expired', effects)
+      const code = expiryOf(state, lease, event.now)
+      if (code !== null) fail(state, lease, code, effects)
     } else if (event.now >= lease.expires + state.config.retention) {
       drop(state, lease.requester, lease.id, 'expired', effects)
     }
   }
+}
+
+/** The code with which a live lease ends now, or null. Renews the lease of a running task. */
+function expiryOf({ config }: WorkerState, lease: WorkerLease, now: number): string | null {
+  if (!lease.isRenewable) return now >= lease.expires ? 'compute/expired' : null
+  if (lease.stage === 'running') {
+    lease.expires = Math.min(lease.deadline, Math.max(lease.expires, now + config.leaseSlack))
+    return now >= lease.deadline ? 'compute/expired' : null
+  }
+  const hasWaited = now - lease.since >= (config.queueTimeout ?? Number.POSITIVE_INFINITY)
+  if (lease.stage === 'queued' && hasWaited) return 'compute/queued'
+  return now >= lease.expires ? 'compute/expired' : null
 }
 
 /** No requester has more begun than there are slots, but each as many: one whose data come slowly holds up nobody else. */

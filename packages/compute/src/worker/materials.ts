@@ -1,7 +1,7 @@
 import type { Digest, Fuel, Timestamp } from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
 import type { SignedManifest } from '../protocol/manifest.ts'
-import type { SavedProgress } from '../protocol/messages.ts'
+import type { ChunkedCheckpoint, SavedProgress } from '../protocol/messages.ts'
 
 /** What a lease is about, beside what its machine must know. */
 export interface Materials {
@@ -11,10 +11,13 @@ export interface Materials {
   readonly input: Digest
   /** The input when it came with the assignment; dropped once there is a result. */
   bytes: Uint8Array | null
-  /** Where another node left the task, or null: it begins anew. */
-  readonly saved: SavedProgress | null
+  readonly task: number
+  /** The checkpoint of other nodes that the assignment names. */
+  readonly saved: SavedProgress | ChunkedCheckpoint | null
   /** Ends fetching and execution. */
   readonly abort: AbortController
+  /** Set before `abort` if the task may save a checkpoint first. Aborting this one kills it after all. */
+  suspension: AbortController | null
   /** While it runs: when it has used all the time that it may take. */
   ends: Timestamp | null
   result: CommittedResult | null
@@ -31,6 +34,8 @@ export interface CommittedResult {
   /** 32 bytes. */
   readonly nonce: Uint8Array
   readonly commitment: Digest
+  /** Whether the task resumed from an agreed checkpoint of other nodes. */
+  readonly isResumed?: boolean
   /** Lets the block store drop what it keeps of it. */
   readonly release: () => void
 }

@@ -1,6 +1,7 @@
 import { type Digest, digestOf } from '@askee/core'
 import { instrumentInThread } from '@askee/wasm'
 import { Budget } from '../budget.ts'
+import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
 import { LruCache } from './lru-cache.ts'
@@ -9,6 +10,8 @@ import { LruCache } from './lru-cache.ts'
 export interface InstrumentedModule {
   readonly bytes: Uint8Array
   readonly digest: Digest
+  /** The limit of its linear memory. */
+  readonly memoryBytes: number
 }
 
 /** Modules that are instrumented at once: each may take a thread and much memory. */
@@ -52,10 +55,12 @@ export class Modules {
   async #make(permit: Permit, signal: AbortSignal): Promise<InstrumentedModule> {
     const { module, resources } = permit.manifest
     const fetched = await this.#gated.fetch(permit, module, { maxBytes: MAX_MODULE_BYTES, signal })
-    const options = { abi: 'askee', maxMemoryBytes: resources.memoryBytes } as const
+    // A guarded module's manifest may state less, for older nodes. The consent bounds the process either way.
+    const memoryBytes = Math.max(resources.memoryBytes, guardedMemoryBytes(fetched) ?? 0)
+    const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints: true } as const
     // A fetch takes as long as a requester wants: only what this machine does is done in turn.
     const pass = () => instrumentInThread(fetched, options, signal)
     const { bytes } = await this.#passes.use(1, pass, signal)
-    return { bytes, digest: digestOf(bytes) }
+    return { bytes, digest: digestOf(bytes), memoryBytes }
   }
 }

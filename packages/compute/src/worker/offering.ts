@@ -20,6 +20,7 @@ import {
   type SignedManifest,
   verifyManifest,
 } from '../protocol/manifest.ts'
+import { requiredLimits } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentDoor } from './consent-door.ts'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
@@ -43,6 +44,8 @@ export interface OfferingComponents {
   readonly stopping: () => AbortSignal
   /** Tasks run at once now. */
   readonly slots: () => number
+  /** Whether the governor admits no new work. */
+  readonly isPaused: () => boolean
 }
 
 type OfferingInit = Pick<
@@ -60,6 +63,7 @@ const CLOCKS_DIFFER = /^(?:envelope|session)\/(?:future|stale)$/
 const ANNOUNCED_MS = 150_000
 /** Anybody can announce. */
 const MAX_UNCOVERED = 256
+const MAX_EXTENSIONS = 256
 
 /** Hears of campaigns and offers this node to those that a consent covers. */
 export class Offering {
@@ -68,6 +72,9 @@ export class Offering {
   readonly #offers: Offers
   /** What each requester last announced that no consent covered, the latest last. */
   readonly #uncovered = new Map<NodeId, { readonly manifest: Manifest; readonly heard: Timestamp }>()
+
+  /** Extensions of covered campaigns. Their manifests are also announced alone, for older nodes. */
+  readonly #extensions = new Map<CampaignId, SignedManifest>()
 
   /** Campaigns to which an offer is under way. Each is announced again and again. */
   readonly #underWay = new Set<CampaignId>()
@@ -118,10 +125,17 @@ export class Offering {
       logger.debug({ error: errorText(error) }, 'a campaign announcement was not understood')
       return
     }
+    if (signed.base === undefined) signed = this.#extensions.get(signed.id) ?? signed
     const { manifest, id: campaign } = signed
     const now = clock.now()
     if (manifest.requester === mesh.self || isPast(manifest, now) || isFromFuture(manifest, now)) return
     const covering = consents.covering(manifest)
+    if (covering !== undefined && signed.base !== undefined) this.#rememberExtension(signed)
+    if (this.#components.isPaused()) {
+      const takesNotice = signed.base !== undefined || this.knows(manifest.requester, 'long-tasks')
+      if (covering !== undefined && takesNotice) void this.#offer(signed)
+      return
+    }
     if (covering === undefined) this.#missed(manifest)
     const effects = step({
       type: 'announced',
@@ -138,13 +152,23 @@ export class Offering {
   }
 
   #isCapable({ id, manifest }: SignedManifest): boolean {
-    if (manifest.resources.memoryBytes > this.#init.memoryBytes) return false
+    if (requiredLimits(manifest).memoryBytes > this.#init.memoryBytes) return false
     const { prover, logger } = this.#components
     const hindrance = isProven(manifest) ? prover?.hindrance() : null
     if (hindrance === null) return true
     if (this.#unproven !== id) logger.warn({ campaign: id }, `no answers can be proven here: ${hindrance}`)
     this.#unproven = id
     return false
+  }
+
+  #rememberExtension(signed: SignedManifest): void {
+    const { requester, created } = signed.manifest
+    // The manifest alone may have arrived first.
+    if (this.#uncovered.get(requester)?.manifest.created === created) this.#uncovered.delete(requester)
+    this.#extensions.delete(signed.id)
+    this.#extensions.set(signed.id, signed)
+    const [oldest] = this.#extensions.keys()
+    if (oldest !== undefined && this.#extensions.size > MAX_EXTENSIONS) this.#extensions.delete(oldest)
   }
 
   #missed(manifest: Manifest): void {
@@ -177,7 +201,10 @@ export class Offering {
     }
   }
 
-  async #send({ id: campaign, manifest }: SignedManifest, signal: AbortSignal): Promise<'over' | 'unknown'> {
+  async #send(
+    { id: campaign, manifest, base }: SignedManifest,
+    signal: AbortSignal,
+  ): Promise<'over' | 'unknown'> {
     const { executor, consents, bandwidth, slots } = this.#components
     const { memoryBytes, requestTimeout: timeout } = this.#init
     const waiting = consents.covering(manifest)
@@ -187,6 +214,15 @@ export class Offering {
     // CON-1: the consent may have ended meanwhile, and then nothing is sent, itself least of all.
     const covering = consents.covering(manifest)
     if (covering === undefined) return 'over'
+    if (this.#components.isPaused()) {
+      if (base === undefined && !this.knows(manifest.requester, 'long-tasks')) return 'over'
+      await this.#offers.sendPaused(
+        manifest.requester,
+        { campaign, token: covering.token },
+        { timeout, signal },
+      )
+      return 'over'
+    }
     const { engine, tier } = executor.describe()
     const queue = Math.max(1, Math.floor(this.#init.queue * this.#init.share))
     const capabilities = { engine, tier, slots: slots(), queue, memoryBytes }

@@ -53,6 +53,15 @@ export class Offers {
     }
   }
 
+  /** Notifies a requester with the feature `long-tasks` that this node is paused. @throws AskeeError `mesh/*` */
+  async sendPaused(
+    requester: NodeId,
+    notice: Pick<Offer, 'campaign' | 'token'>,
+    options: RequestOptions,
+  ): Promise<void> {
+    await this.#mesh.request(requester, PROTOCOLS.paused, encode({ v: 1, ...notice }), options)
+  }
+
   /** Whether an offer to this requester is under way. */
   isOffering(requester: NodeId): boolean {
     return this.#asked.includes(requester)

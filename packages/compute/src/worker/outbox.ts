@@ -168,7 +168,9 @@ export class Outbox {
 
   #commitmentTo(notices: readonly (Notice & { type: 'commitment' })[]): Commitment {
     const campaign = this.#campaign
-    const deadline = notices[0]?.deadline ?? null
+    const deadline = notices.some((notice) => notice.deadline === null)
+      ? null
+      : (notices[0]?.deadline ?? null)
     // A batch that was made before the requester said what it takes may be too long.
     if (deadline === null || !this.#takesProvable() || notices.length > MAX_PROVABLE) {
       return { v: 1, campaign, commitments: notices.map(({ lease, hash }) => ({ lease, hash })) }

@@ -1,6 +1,6 @@
 import type { CampaignId, LeaseId, NodeId } from '@askee/core'
 import type { Feature } from '../protocol/features.ts'
-import { goesOnElsewhere } from '../protocol/manifest.ts'
+import { baseOf, goesOnElsewhere } from '../protocol/manifest.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { WorkerEffect } from './events.ts'
 import type { Materials } from './materials.ts'
@@ -68,7 +68,8 @@ export class Outboxes {
   ): void {
     if (held === undefined || held.result === null) return
     const { input, result, signed } = held
-    const deadline = goesOnElsewhere(signed.manifest) ? null : signed.manifest.deadline
+    const { manifest } = baseOf(signed)
+    const deadline = result.isResumed || goesOnElsewhere(manifest) ? null : manifest.deadline
     const hash = result.commitment
     this.of(campaign, requester, consent).push({ type: 'commitment', lease, input, hash, deadline, until })
   }

@@ -31,8 +31,8 @@ export async function revealOf(
   let size = 0
   let total = 0
   for (const { lease, materials, result } of held) {
-    // A document cites one consent.
-    if (lease.consent !== first.lease.consent) continue
+    // A document has one consent and one version.
+    if (lease.consent !== first.lease.consent || result.isResumed !== first.result.isResumed) continue
     const { output, outputBytes, outputDigest, trap, fuel, nonce } = result
     const inline = outputBytes <= INLINE_OUTPUT_BYTES
     size += inline ? outputBytes : 0
@@ -53,7 +53,7 @@ export async function revealOf(
     reveals.push({ lease: lease.id, output: inline ? output : null })
   }
   const document = signReceipts(identity, {
-    v: 1,
+    v: first.result.isResumed ? 2 : 1,
     campaign,
     node: identity.id,
     consent: first.lease.consent,

@@ -1,17 +1,33 @@
-import { type Clock, decode, digestOf, encode, errorText, type LeaseId, type Logger } from '@askee/core'
+import {
+  type CampaignId,
+  type Clock,
+  type Digest,
+  decode,
+  digestOf,
+  encode,
+  errorText,
+  type Fuel,
+  type Logger,
+  type Milliseconds,
+} from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
 import { z } from 'zod'
-import { blobField, consentField, digestField, leaseField } from '../protocol/fields.ts'
-import { MAX_MANIFEST_BYTES } from '../protocol/manifest.ts'
+import { decodeIndex, encodeIndex, joinCheckpoint, MAX_INDEX_BYTES } from '../protocol/checkpoint-index.ts'
+import { blobField, consentField, digestField, fuelField, leaseField } from '../protocol/fields.ts'
+import { MAX_MANIFEST_BYTES, verifyManifest } from '../protocol/manifest.ts'
 import { INLINE_INPUT_BYTES } from '../protocol/names.ts'
-import type { CheckpointExchange } from './checkpoint-exchange.ts'
+import type { CheckpointStore, StoredCheckpoint } from './checkpoint-store.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
 import type { Ledger } from './ledger.ts'
 import type { Materials } from './materials.ts'
 import type { WorkerLease } from './state.ts'
 
 const ENVELOPE = 256
-const MAX_SAVED_BYTES = MAX_MANIFEST_BYTES + INLINE_INPUT_BYTES + 4096
+const MAX_SAVED_BYTES = MAX_MANIFEST_BYTES + INLINE_INPUT_BYTES + MAX_INDEX_BYTES + 4096
+/** How long a checkpoint waits for a new lease of its task. */
+const RETENTION: Milliseconds = 7 * 24 * 3_600_000
+/** A lease that is resumed after a restart has at least this long to start running. */
+const MIN_LEASE_LEFT: Milliseconds = 60_000
 
 const savedSchema = z.strictObject({
   lease: leaseField,
@@ -22,9 +38,14 @@ const savedSchema = z.strictObject({
   bytes: blobField(INLINE_INPUT_BYTES).nullable(),
   /** Milliseconds that were left of the lease. */
   left: z.number().int().positive(),
+  /** Digest of the index; in records of older versions, which have no `index`, of the whole checkpoint. */
   checkpoint: digestField,
-  /** Milliseconds that the task has run. */
+  index: blobField(MAX_INDEX_BYTES).optional(),
   spent: z.number().nonnegative(),
+  fuel: fuelField.default(0n as Fuel),
+  inherited: z.number().nonnegative().nullable().default(null),
+  /** Set once the lease has ended: when the checkpoint is deleted unless a new lease uses it. */
+  expires: z.number().optional(),
 })
 
 export type SavedTask = z.output<typeof savedSchema>
@@ -32,101 +53,185 @@ export type SavedTask = z.output<typeof savedSchema>
 /** A task between two steps. */
 export interface Progress {
   readonly checkpoint: Checkpoint
-  /** Milliseconds that it has run. */
-  readonly spent: number
+  readonly fuel: Fuel
+  /** CPU time on this machine, which counts against the time limit. */
+  readonly spent: Milliseconds
+  /** CPU time on other machines, if the task resumed from an agreed checkpoint of theirs. */
+  readonly inherited: Milliseconds | null
 }
 
 export interface SavedTasksComponents {
   readonly gated: GatedWork
-  readonly exchange: CheckpointExchange
+  readonly store: CheckpointStore
   readonly clock: Clock
   readonly logger: Logger
   readonly ledger: () => Ledger | null
 }
 
-/**
- * Tasks that were stopped between two steps and go on from there after a restart. A checkpoint leaves this machine only where
- * one node's word decides (`goesOnElsewhere`): nobody could check one of a stranger.
- */
+interface Entry {
+  record: SavedTask
+  /** Null once the blocks may be evicted: after a restart, and while no lease needs them. */
+  stored: StoredCheckpoint | null
+}
+
+type Task = Pick<WorkerLease, 'campaign' | 'task'>
+
+/** The newest local checkpoint of each task. It outlives restarts and its lease, so a new lease of the task resumes from it too. */
 export class SavedTasks {
   readonly #components: SavedTasksComponents
-  /** Lets the block store drop the checkpoint of each lease. */
-  readonly #releases = new Map<LeaseId, () => void>()
-  /** What is on disk: most tasks are over before they are saved, and cost no look at it. */
-  readonly #saved = new Map<LeaseId, SavedTask>()
+  readonly #entries = new Map<string, Entry>()
+  /** The run of each task that may still write a checkpoint. */
+  readonly #runs = new Map<string, Promise<unknown>>()
 
   constructor(components: SavedTasksComponents) {
     this.#components = components
   }
 
-  /** Those of earlier runs. What cannot be read is forgotten. */
+  /** Loads the records of earlier runs and returns those whose leases had not ended. Unreadable ones are deleted. */
   read(): SavedTask[] {
     const ledger = this.#components.ledger()
-    this.#saved.clear()
     for (const { lease, task } of ledger?.savedTasks() ?? []) {
       try {
-        this.#saved.set(lease, decode(task, savedSchema, MAX_SAVED_BYTES))
+        const record = decode(task, savedSchema, MAX_SAVED_BYTES)
+        const key = keyOf({ campaign: verifyManifest(record.manifest).id, task: record.task })
+        // A crash may leave the record of an earlier lease behind.
+        if ((this.#entries.get(key)?.record.fuel ?? -1n) > record.fuel) ledger?.forgetTask(lease)
+        else this.#replace(key, { record, stored: null })
       } catch {
         ledger?.forgetTask(lease)
       }
     }
-    return [...this.#saved.values()]
+    return [...this.#entries.values()]
+      .map(({ record }) => record)
+      .filter(({ expires }) => expires === undefined)
   }
 
-  /** Never rejects: without room for it the task goes on unsaved. */
-  async save(permit: Permit, lease: WorkerLease, materials: Materials, progress: Progress): Promise<void> {
-    const { gated, exchange, clock, logger, ledger } = this.#components
-    const { id, task, consent } = lease
-    const { checkpoint, spent } = progress
-    const left = Math.floor(lease.expires - clock.now())
-    if (left <= 0) return
+  /** Runs `run` once the task's previous lease has written its last checkpoint. */
+  async exclusively<T>(task: Task, run: () => Promise<T>): Promise<T> {
+    const key = keyOf(task)
+    const result = this.#runs.get(key)?.then(run, run) ?? run()
+    this.#runs.set(key, result)
     try {
-      const release = await gated.keep(permit, null, checkpoint)
-      if (materials.abort.signal.aborted) {
-        release()
-        return
-      }
-      const { signed, input, bytes } = materials
-      const about = { lease: id, task, consent, manifest: signed.bytes, input, bytes, left, spent }
-      const saved: SavedTask = { ...about, checkpoint: digestOf(checkpoint) }
-      ledger()?.saveTask(id, encode(saved))
-      this.#saved.set(id, saved)
-      this.#releases.get(id)?.()
-      const { checkpoint: digest } = saved
-      const told = { checkpoint: digest, bytes: checkpoint.byteLength, spent: Math.floor(spent) }
-      const hide = exchange.offer(permit, id, told, materials.abort.signal)
-      this.#releases.set(id, () => {
-        hide()
-        release()
-      })
-    } catch (error) {
-      logger.debug({ lease: id, error: errorText(error) }, 'a task could not be saved')
+      return await result
+    } finally {
+      if (this.#runs.get(key) === result) this.#runs.delete(key)
     }
   }
 
-  /** Where the task was when it was saved last, here or elsewhere, or undefined: it begins anew. */
-  async progressOf(permit: Permit, lease: LeaseId, materials: Materials): Promise<Progress | undefined> {
-    const { gated, exchange } = this.#components
-    const saved = this.#saved.get(lease)
-    const own = saved && (await gated.kept(permit, saved.checkpoint))
-    if (saved !== undefined && own !== undefined) return { checkpoint: own, spent: saved.spent }
-    return materials.saved === null
-      ? undefined
-      : exchange.fetch(permit, materials.saved, materials.abort.signal)
+  /** Never rejects: if there is no room or the disk fails, the task keeps its older checkpoint and continues. */
+  async save(
+    permit: Permit,
+    lease: WorkerLease,
+    { signed, input, bytes }: Materials,
+    { checkpoint, ...progress }: Progress,
+    form: 'chunks' | 'whole',
+  ): Promise<StoredCheckpoint | undefined> {
+    const { store, clock, logger, ledger } = this.#components
+    const { id, task, consent } = lease
+    let stored: StoredCheckpoint | undefined
+    try {
+      stored = await store.write(permit, checkpoint, form)
+      const left = Math.max(MIN_LEASE_LEFT, Math.floor(lease.expires - clock.now()))
+      const about = { lease: id, task, consent, manifest: signed.bytes, input, bytes, left }
+      const record = { ...about, ...progress, checkpoint: stored.index, index: encodeIndex(stored.chunks) }
+      ledger()?.saveTask(id, encode(record))
+      this.#replace(keyOf(lease), { record, stored })
+      return stored
+    } catch (error) {
+      stored?.release('delete')
+      logger.warn(
+        { lease: id, error: errorText(error) },
+        'a checkpoint could not be saved; the task continues',
+      )
+      return undefined
+    }
   }
 
-  /** The task is done, or nobody wants it any more. */
-  forget(lease: LeaseId): void {
-    if (!this.#saved.delete(lease)) return
-    this.#components.ledger()?.forgetTask(lease)
-    this.#releases.get(lease)?.()
-    this.#releases.delete(lease)
+  /** Fuel used at the task's local checkpoint, if it has one. */
+  fuelOf(task: Task): Fuel | undefined {
+    return this.#entries.get(keyOf(task))?.record.fuel
   }
 
-  /** The worker stops. What is on disk stays there. */
+  /** The task's local checkpoint. One that is damaged or partly evicted is deleted instead. */
+  async load(permit: Permit, task: Task): Promise<Progress | undefined> {
+    const { gated, logger } = this.#components
+    const record = this.#entries.get(keyOf(task))?.record
+    if (record === undefined) return undefined
+    const read = ({ digest }: { digest: Digest }) => gated.kept(permit, digest)
+    const checkpoint = await (record.index === undefined
+      ? read({ digest: record.checkpoint })
+      : joinCheckpoint(decodeIndex(record.index), read)
+    ).catch(() => undefined)
+    const { fuel, spent, inherited } = record
+    const isIntact = record.index === undefined || digestOf(record.index) === record.checkpoint
+    if (checkpoint !== undefined && isIntact) return { checkpoint, fuel, spent, inherited }
+    // A suspended consent says nothing about the checkpoint.
+    gated.check(permit)
+    logger.warn({ lease: record.lease }, 'a checkpoint is damaged or incomplete and is not used')
+    this.forget(task)
+    return undefined
+  }
+
+  /** The lease has ended, but the task may come back under another one. */
+  detach(task: Task): void {
+    const entry = this.#entries.get(keyOf(task))
+    if (entry === undefined || entry.record.expires !== undefined) return
+    entry.stored?.release('keep')
+    entry.stored = null
+    entry.record = { ...entry.record, expires: this.#components.clock.now() + RETENTION }
+    this.#write((ledger) => ledger.saveTask(entry.record.lease, encode(entry.record)))
+  }
+
+  /** Deletes the task's checkpoint. */
+  forget(task: Task): void {
+    this.#replace(keyOf(task), undefined)
+  }
+
+  /** Deletes the checkpoints of ended consents, and those that no lease came back for. */
+  prune(hasEnded: (consent: string) => boolean): void {
+    const now = this.#components.clock.now()
+    for (const [key, { record }] of this.#entries) {
+      const isExpired = record.expires !== undefined && now >= record.expires && !this.#runs.has(key)
+      if (isExpired || hasEnded(record.consent)) this.#replace(key, undefined)
+    }
+  }
+
+  /** The worker stops. Checkpoints stay on disk. */
   clear(): void {
-    for (const release of this.#releases.values()) release()
-    this.#releases.clear()
-    this.#saved.clear()
+    for (const { stored } of this.#entries.values()) stored?.release('keep')
+    this.#entries.clear()
   }
+
+  #replace(key: string, next: Entry | undefined): void {
+    const previous = this.#entries.get(key)
+    if (next === undefined) this.#entries.delete(key)
+    else this.#entries.set(key, next)
+    if (previous === undefined) return
+    const { record, stored } = previous
+    if (record.lease !== next?.record.lease) this.#write((ledger) => ledger.forgetTask(record.lease))
+    if (stored !== null) stored.release('delete')
+    else {
+      const chunks = record.index === undefined ? [] : decodeIndex(record.index)
+      for (const digest of [record.checkpoint, ...chunks.map((chunk) => chunk.digest)]) {
+        this.#components.gated.discard(record.consent, digest)
+      }
+    }
+  }
+
+  /** A stale record is harmless, so a full disk must not fail the task. */
+  #write(change: (ledger: Ledger) => void): void {
+    const ledger = this.#components.ledger()
+    try {
+      if (ledger !== null) change(ledger)
+    } catch (error) {
+      this.#components.logger.warn(
+        { error: errorText(error) },
+        'the record of a checkpoint could not be updated',
+      )
+    }
+  }
+}
+
+function keyOf({ campaign, task }: { readonly campaign: CampaignId; readonly task: number }): string {
+  return `${campaign}/${task}`
 }

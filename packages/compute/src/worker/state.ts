@@ -1,7 +1,7 @@
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { noUsage, type Usage } from './room.ts'
 
-/** The worker's memory. In memory only: after a restart its leases are lost and given to others. */
+/** The worker's memory. In memory only: after a restart only leases with a checkpoint continue. */
 export interface WorkerState {
   readonly config: WorkerConfig
   readonly leases: Map<LeaseId, WorkerLease>
@@ -31,6 +31,8 @@ export interface WorkerConfig {
   readonly share: number
   /** Added to the longest time that a lease may last. */
   readonly leaseSlack: Milliseconds
+  /** How long a renewable lease may wait for a slot before it is handed back. Default: until it expires. */
+  readonly queueTimeout?: Milliseconds
   /** How long a result is kept for its reveal after the lease has ended. */
   readonly retention: Milliseconds
 }
@@ -53,6 +55,8 @@ export interface WorkerLease {
   fuel: Fuel | null
   /** Signed documents with its receipt that were shown, the newest last. */
   receipts: readonly Digest[]
+  /** Its requester renews it while the task advances, so only the task's own limits and the deadline end it. */
+  isRenewable?: true
   stage: WorkerStage
   since: Timestamp
 }

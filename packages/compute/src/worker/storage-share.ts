@@ -104,6 +104,18 @@ export class StorageShare {
     })
   }
 
+  /** Deletes a block unless it is reserved. */
+  discard(limits: ConsentLimits, digest: Digest): Promise<void> {
+    return this.#inTurn(async () => {
+      const piece = this.#pieces.get(keyOf('block', digest))
+      if (piece?.holders === 0 && (await this.#erase(limits, piece))) this.#delete(limits, piece)
+    })
+  }
+
+  async settled(): Promise<void> {
+    await this.#lastTurn
+  }
+
   #holdOn(limits: ConsentLimits, piece: Piece): Reservation {
     let settled: Promise<void> | undefined
     return {

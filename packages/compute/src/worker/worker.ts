@@ -7,6 +7,7 @@ import { CAMPAIGN_TOPIC, FEATURED_CAMPAIGN_TOPIC } from '../protocol/topic.ts'
 import { endedBy, NOT_NOW } from './admitted.ts'
 import { Assigning } from './assigning.ts'
 import { CheckpointExchange } from './checkpoint-exchange.ts'
+import { CheckpointStore } from './checkpoint-store.ts'
 import { openClaimsDoor } from './claims-door.ts'
 import type { WorkerComponents } from './components.ts'
 import { Computing } from './computing.ts'
@@ -58,6 +59,7 @@ class VolunteerWorker implements Worker {
   readonly #revealing: Revealing
   readonly #consentEnds: ConsentEnds
   readonly #saved: SavedTasks
+  readonly #exchange: CheckpointExchange
   readonly #holdings = new Holdings()
   readonly #running = new Running()
   readonly #processorTime: ProcessorTime
@@ -76,22 +78,31 @@ class VolunteerWorker implements Worker {
   constructor(components: WorkerComponents, init: Required<WorkerInit>) {
     this.#components = components
     this.#init = init
-    const { slots, processors, checkpointPeriod, requesterReputation } = init
+    const { slots, processors, memoryBytes, requesterReputation } = init
+    const { checkpointPeriod, checkpointFuel, progressPeriod } = init
     const leases = new Leases(init, (effect) => this.#carryOut(effect))
     const bandwidth = new ConsentBandwidth(components)
     const storage = new ConsentStorage(components)
     const limits = { bandwidth, storage }
-    const gated = new GatedWork({ ...components, ...limits, requesterReputation, slots, processors })
+    const gated = new GatedWork({
+      ...components,
+      ...limits,
+      requesterReputation,
+      slots,
+      processors,
+      memoryBytes,
+    })
     const knows = (requester: NodeId, feature: Feature) => this.#offering.knows(requester, feature)
     const parts = { ...components, ...limits, leases, holdings: this.#holdings, gated, knows }
     const exchange = new CheckpointExchange(parts)
-    const saved = new SavedTasks({ ...parts, exchange, ledger: () => this.#ledger })
+    const saved = new SavedTasks({ ...parts, store: new CheckpointStore(parts), ledger: () => this.#ledger })
     const consents = new ConsentDoor(components.consents, requesterReputation, limits)
     const modules = new Modules(gated, init)
     this.#leases = leases
     this.#bandwidth = bandwidth
     this.#storage = storage
     this.#saved = saved
+    this.#exchange = exchange
     this.#slots = new Budget(slots)
     this.#executions = new Executions(components)
     this.#processorTime = new ProcessorTime(components)
@@ -104,7 +115,10 @@ class VolunteerWorker implements Worker {
       executions: this.#executions,
       running: this.#running,
       processorTime: this.#processorTime,
+      exchange,
       checkpointPeriod,
+      checkpointFuel,
+      progressPeriod,
       nonces: noncesOf(components.identity),
     }
     this.#computing = new Computing(execution)
@@ -130,6 +144,7 @@ class VolunteerWorker implements Worker {
         onOffer: (requester) => void this.#offeredTo.add(requester),
         step: (event) => leases.step(event),
         slots: () => leases.state.config.slots,
+        isPaused: () => this.#admitted !== 'all',
       },
       init,
     )
@@ -164,15 +179,17 @@ class VolunteerWorker implements Worker {
         assertShown: (from, leases) => this.#revealing.assertShown(from, leases),
       }),
       ...[CAMPAIGN_TOPIC, FEATURED_CAMPAIGN_TOPIC].map((topic) =>
-        mesh.subscribe(topic, ({ body }) => {
-          if (this.#admitted === 'all') this.#offering.hear(body)
-        }),
+        mesh.subscribe(topic, ({ body }) => this.#offering.hear(body)),
       ),
       mesh.onPeer((peer, state) => {
         if (state === 'disconnected') this.#offering.forget(peer)
       }),
       timers.every(this.#init.heartbeatPeriod, () => this.#beat()),
-      endings.onEnded((ended) => this.#consentEnds.ended(ended)),
+      endings.onEnded((ended) => {
+        this.#computing.kill(ended.tokens)
+        this.#consentEnds.ended(ended)
+        this.#pruneCheckpoints()
+      }),
     )
     this.#assigning.goOn()
   }
@@ -180,13 +197,17 @@ class VolunteerWorker implements Worker {
   async stop(): Promise<void> {
     for (const clean of this.#cleanup.splice(0)) clean()
     this.#abort.abort(new AskeeError('compute/stopped', 'the worker has stopped'))
+    this.#computing.suspend()
+    this.#executions.stand(false)
+    this.#components.thaw?.()
     this.#holdings.clear(this.#abort.signal.reason)
-    this.#saved.clear()
     this.#outboxes.clear()
     this.#lastBeat = null
     this.#leases.clear()
     // Until its process is gone a task takes time, and may write.
     await this.#running.settled()
+    this.#saved.clear()
+    await this.#storage.settled()
     this.#processorTime.stop()
     this.#ledger?.close()
     this.#ledger = null
@@ -236,6 +257,7 @@ class VolunteerWorker implements Worker {
     this.#retracing.admit(work)
     const leases = endedBy(work, this.#leases.all())
     if (leases.length === 0) return
+    this.#computing.suspend(new Set(leases))
     this.#leases.step({ type: 'consent-ended', now: this.#components.clock.now(), leases, code: NOT_NOW })
   }
 
@@ -277,9 +299,10 @@ class VolunteerWorker implements Worker {
       case 'forget': {
         const held = this.#holdings.forget(effect.lease, effect.reason)
         this.#storage.withdraw(effect.lease)
-        this.#saved.forget(effect.lease)
         this.#retracing.forget(effect.lease)
-        if (held !== undefined) this.#outboxes.cancel(held.signed.id, held.consent, effect.lease)
+        if (held === undefined) return
+        this.#computing.ended({ campaign: held.signed.id, task: held.task }, held, effect.reason)
+        this.#outboxes.cancel(held.signed.id, held.consent, effect.lease)
         return
       }
       default:
@@ -302,6 +325,10 @@ class VolunteerWorker implements Worker {
       this.#leases.step({ type: 'dropped', now: this.#components.clock.now(), from, leases })
   }
 
+  #pruneCheckpoints(): void {
+    this.#saved.prune((consent) => this.#components.consents.hasEnded(consent))
+  }
+
   /** Says what is held, checks what runs, forgets what is over. */
   #beat(): void {
     const now = this.#components.clock.now()
@@ -313,7 +340,13 @@ class VolunteerWorker implements Worker {
     const span = slept + (this.#admitted === 'frozen' ? this.#init.heartbeatPeriod : 0)
     if (span !== 0) this.#leases.step({ type: 'slept', now, span })
     this.#consentEnds.check(this.#leases.all())
+    const leases = this.#leases.all().flatMap(({ id, isRenewable }) => {
+      const signed = isRenewable ? undefined : this.#holdings.get(id)?.signed
+      return signed !== undefined && this.#exchange.takesProgress(signed) ? [id] : []
+    })
+    if (leases.length > 0) this.#leases.step({ type: 'renewable', now, leases })
     this.#leases.step({ type: 'sweep', now })
+    this.#pruneCheckpoints()
     void this.#storage.trim().catch((error: unknown) => {
       this.#components.logger.warn(
         { error: errorText(error) },

@@ -1,0 +1,72 @@
+import type { Digest, Milliseconds, NodeId } from '@askee/core'
+import { areDiverse, type EngineName } from './engines.ts'
+import type { CoordinatorState, LeaseRecord } from './state.ts'
+
+/** A checkpoint as one replica reports it. */
+export interface ReportedCheckpoint {
+  /** Digest of its index. */
+  readonly index: Digest
+  readonly fuel: bigint
+  readonly cpuTime: Milliseconds
+}
+
+interface Vote extends ReportedCheckpoint {
+  readonly engine: EngineName | null
+}
+
+/** Reports remembered per node and task: a replica may be most of a day ahead of the others. */
+const MAX_VOTES = 2048
+/** After an upload a node is not asked again for this multiple of its duration, so uploads take a quarter of the time at most. */
+const UPLOAD_PAUSE = 3
+
+/**
+ * Decides which checkpoints of a campaign the requester downloads: those that f+1 distinct nodes reported, since one of them is
+ * honest. Not journaled: after a restart the replicas agree on a later checkpoint.
+ */
+export class CheckpointVotes {
+  readonly #votes = new Map<number, Map<NodeId, Vote[]>>()
+  /** Tasks with a download under way, and when it began. */
+  readonly #downloads = new Map<number, Milliseconds>()
+  readonly #busyUntil = new Map<NodeId, Milliseconds>()
+
+  /**
+   * Counts a report.
+   * @param now monotonic
+   * @returns the checkpoint if it should be downloaded from this lease's node now; the caller then calls `downloaded`
+   */
+  add(
+    state: CoordinatorState,
+    { task, node, engine }: LeaseRecord,
+    report: ReportedCheckpoint,
+    now: Milliseconds,
+  ): ReportedCheckpoint | undefined {
+    const stored = BigInt(state.tasks[task]?.agreedCheckpoint?.fuel ?? 0)
+    if (report.fuel <= stored) return undefined
+    const byNode = this.#votes.get(task) ?? new Map<NodeId, Vote[]>()
+    const earlier = (byNode.get(node) ?? []).filter(({ fuel }) => fuel > stored && fuel !== report.fuel)
+    this.#votes.set(task, byNode.set(node, [...earlier.slice(1 - MAX_VOTES), { ...report, engine }]))
+
+    const equal = [...byNode].flatMap(([voter, votes]) =>
+      state.nodes[voter]?.accused
+        ? []
+        : votes.filter(({ fuel, index }) => fuel === report.fuel && index === report.index),
+    )
+    if (equal.length <= state.config.f || !areDiverse(state.config, equal)) return undefined
+    if (this.#downloads.has(task) || now < (this.#busyUntil.get(node) ?? now)) return undefined
+    this.#downloads.set(task, now)
+    this.#busyUntil.set(node, Number.POSITIVE_INFINITY)
+    // A liar can only lower the minimum, and nothing but the progress display depends on it.
+    return { ...report, cpuTime: Math.min(...equal.map(({ cpuTime }) => cpuTime)) }
+  }
+
+  /** The download has ended, whether or not it succeeded. */
+  downloaded({ task, node }: Pick<LeaseRecord, 'task' | 'node'>, now: Milliseconds): void {
+    this.#busyUntil.set(node, now + UPLOAD_PAUSE * (now - (this.#downloads.get(task) ?? now)))
+    this.#downloads.delete(task)
+  }
+
+  /** The task is decided. */
+  forget(task: number): void {
+    this.#votes.delete(task)
+  }
+}

@@ -1,0 +1,86 @@
+import { createHash } from 'node:crypto'
+import { AskeeError, type Digest, fromHex, toHex } from '@askee/core'
+
+/** One block of a checkpoint. */
+export interface Chunk {
+  readonly digest: Digest
+  readonly bytes: number
+}
+
+const MIB = 1024 * 1024
+const MIN_CHUNK_BYTES = MIB
+export const MAX_CHUNK_BYTES = 4 * MIB
+/** A digest and a size. */
+const ENTRY_BYTES = 36
+/** Enough for 4 GiB of memory and the largest output, in chunks of the minimum size. */
+export const MAX_INDEX_BYTES = 4200 * ENTRY_BYTES
+
+/** The table of the rolling hash: the first four bytes of the SHA-256 of each byte value. */
+const GEAR = Int32Array.from({ length: 256 }, (_, byte) =>
+  createHash('sha256').update(Uint8Array.of(byte)).digest().readInt32BE(0),
+)
+
+/**
+ * Splits a checkpoint into views of it. Boundaries depend on the content, so that memory that did not change gives the same chunks
+ * even when it moves within the checkpoint. Every node must split alike: replicas compare the digests of their indexes.
+ */
+export function* splitCheckpoint(checkpoint: Uint8Array): Generator<Uint8Array> {
+  for (let start = 0; start < checkpoint.byteLength; ) {
+    const limit = Math.min(checkpoint.byteLength, start + MAX_CHUNK_BYTES)
+    let end = Math.min(limit, start + MIN_CHUNK_BYTES)
+    for (let hash = -1; end < limit && hash >>> 14 !== 0; end++) {
+      hash = ((hash << 1) + (GEAR[checkpoint[end] as number] as number)) | 0
+    }
+    yield checkpoint.subarray(start, end)
+    start = end
+  }
+}
+
+/** The block that lists a checkpoint's chunks in order. Its digest identifies the checkpoint. */
+export function encodeIndex(chunks: readonly Chunk[]): Uint8Array {
+  const index = Buffer.alloc(chunks.length * ENTRY_BYTES)
+  for (const [i, { digest, bytes }] of chunks.entries()) {
+    index.set(fromHex(digest), i * ENTRY_BYTES)
+    index.writeUInt32BE(bytes, i * ENTRY_BYTES + 32)
+  }
+  return new Uint8Array(index)
+}
+
+/** @throws AskeeError `compute/checkpoint` */
+export function decodeIndex(index: Uint8Array): Chunk[] {
+  const { byteLength } = index
+  if (byteLength === 0 || byteLength > MAX_INDEX_BYTES || byteLength % ENTRY_BYTES !== 0) {
+    throw new AskeeError('compute/checkpoint', `${byteLength} bytes are not the index of a checkpoint`)
+  }
+  const view = new DataView(index.buffer, index.byteOffset, byteLength)
+  return Array.from({ length: byteLength / ENTRY_BYTES }, (_, i) => ({
+    digest: toHex(index.subarray(i * ENTRY_BYTES, i * ENTRY_BYTES + 32)) as Digest,
+    bytes: view.getUint32(i * ENTRY_BYTES + 32),
+  }))
+}
+
+export function totalBytes(chunks: readonly Chunk[]): number {
+  return chunks.reduce((sum, { bytes }) => sum + bytes, 0)
+}
+
+/**
+ * Reads a checkpoint one chunk at a time.
+ * @param read returns a block that it has verified against its digest, or undefined
+ * @throws AskeeError `compute/checkpoint` when a chunk is missing or has another size
+ */
+export async function joinCheckpoint(
+  chunks: readonly Chunk[],
+  read: (chunk: Chunk) => Promise<Uint8Array | undefined>,
+): Promise<Uint8Array> {
+  const checkpoint = new Uint8Array(totalBytes(chunks))
+  let offset = 0
+  for (const chunk of chunks) {
+    const bytes = await read(chunk)
+    if (bytes?.byteLength !== chunk.bytes) {
+      throw new AskeeError('compute/checkpoint', `chunk ${chunk.digest} is missing or damaged`)
+    }
+    checkpoint.set(bytes, offset)
+    offset += chunk.bytes
+  }
+  return checkpoint
+}

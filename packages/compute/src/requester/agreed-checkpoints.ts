@@ -1,0 +1,242 @@
+import {
+  AskeeError,
+  type BlockStore,
+  type CampaignId,
+  type Clock,
+  type Digest,
+  decode,
+  encode,
+  errorText,
+  type Fuel,
+  type LeaseId,
+  type Logger,
+  type Mesh,
+  type NodeId,
+  type Timers,
+} from '@askee/core'
+import { CheckpointVotes, type ReportedCheckpoint } from '../coordinator/checkpoint-votes.ts'
+import type { CoordinatorEffect } from '../coordinator/events.ts'
+import type { LeaseRecord } from '../coordinator/state.ts'
+import { putPinned } from '../pinned-block.ts'
+import { decodeIndex, MAX_CHUNK_BYTES, MAX_INDEX_BYTES, totalBytes } from '../protocol/checkpoint-index.ts'
+import { isProven } from '../protocol/manifest.ts'
+import { type ChunkedCheckpoint, type ProgressReport, progressSchema } from '../protocol/messages.ts'
+import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import type { Campaign } from './campaign.ts'
+import type { Loop } from './loop.ts'
+
+export interface AgreedCheckpointsComponents {
+  readonly mesh: Mesh
+  readonly blocks: BlockStore
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly logger: Logger
+  readonly loop: Loop
+  readonly find: (id: CampaignId) => Campaign | undefined
+  /** Whether the node registered for any campaign here. Constant time. */
+  readonly isRegistered: (node: NodeId) => boolean
+}
+
+/** The blocks of one checkpoint, pinned while its task or a downloading replica needs them. */
+interface Pinned {
+  readonly pins: Map<Digest, () => void>
+  bytes: number
+  users: number
+}
+
+/** A download slower than this is abandoned, so that one node cannot block a task's checkpoints. Bytes a millisecond (0.25 Mbit/s). */
+const MIN_DOWNLOAD_RATE = 31
+const DOWNLOAD_SLACK = 60_000
+
+/** Receives progress reports, downloads the checkpoints that f+1 replicas agree on, and serves them to replacements. */
+export class AgreedCheckpoints {
+  readonly #components: AgreedCheckpointsComponents
+  readonly #maxBytes: number
+  readonly #votes = new WeakMap<Campaign, CheckpointVotes>()
+  /** The newest checkpoint of each task, by `keyOf`. */
+  readonly #current = new Map<string, Pinned>()
+  /** Checkpoints that replacements are downloading. */
+  readonly #lent = new Map<NodeId, Map<LeaseId, Pinned>>()
+  readonly #borrowers = new Map<LeaseId, NodeId>()
+  /** The index that is being downloaded from each lease. */
+  readonly #downloads = new Map<LeaseId, Digest>()
+  readonly #all = new Set<Pinned>()
+  #bytes = 0
+
+  constructor(components: AgreedCheckpointsComponents, init: { readonly checkpointBytes: number }) {
+    this.#components = components
+    this.#maxBytes = init.checkpointBytes
+  }
+
+  /** Handles progress reports until the returned function is called. Blocks then stay on disk for the next start. */
+  open(): () => void {
+    const limits = PROTOCOL_LIMITS.progress
+    const close = this.#components.mesh.handle(PROTOCOLS.progress, limits, async ({ from, body }) => {
+      if (!this.#components.isRegistered(from)) {
+        throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
+      }
+      const report = decode(body, progressSchema, limits.maxRequestBytes)
+      this.#receive(from, report)
+      return encode({ keep: this.#downloads.get(report.lease) ?? null })
+    })
+    return () => {
+      close()
+      for (const { pins } of this.#all) for (const unpin of pins.values()) unpin()
+      this.#all.clear()
+    }
+  }
+
+  /** Pins the checkpoints that the journal names. A task whose index is lost or damaged waits for its next checkpoint. */
+  async restore(campaign: Campaign): Promise<void> {
+    const { blocks } = this.#components
+    const { active, tasks } = campaign.state
+    for (const task of Object.keys(active).map(Number)) {
+      const checkpoint = tasks[task]?.agreedCheckpoint
+      const index = checkpoint && (await blocks.get(checkpoint.index))
+      if (checkpoint === undefined || index === undefined) continue
+      const pinned = this.#create(checkpoint.bytes)
+      for (const digest of new Set([checkpoint.index, ...decodeIndex(index).map((chunk) => chunk.digest)])) {
+        pinned.pins.set(digest, blocks.pin(digest))
+      }
+      this.#current.set(keyOf(campaign, task), pinned)
+    }
+  }
+
+  /** The checkpoint that a new lease resumes from, if any. Its node may download it until it reports progress. */
+  lend(
+    campaign: Campaign,
+    { lease, node, task }: { readonly lease: LeaseId; readonly node: NodeId; readonly task: number },
+  ): ChunkedCheckpoint | null {
+    const checkpoint = campaign.state.tasks[task]?.agreedCheckpoint
+    const pinned = this.#current.get(keyOf(campaign, task))
+    if (checkpoint === undefined || !pinned?.pins.has(checkpoint.index)) return null
+    pinned.users++
+    this.#lent.set(node, (this.#lent.get(node) ?? new Map()).set(lease, pinned))
+    this.#borrowers.set(lease, node)
+    return { index: checkpoint.index, fuel: BigInt(checkpoint.fuel) as Fuel, cpuTime: checkpoint.cpuTime }
+  }
+
+  /** Whether the block belongs to a checkpoint that was lent to the peer. */
+  isFor(peer: NodeId, digest: Digest): boolean {
+    return (
+      this.#lent
+        .get(peer)
+        ?.values()
+        .some(({ pins }) => pins.has(digest)) ?? false
+    )
+  }
+
+  /** Deletes what decided tasks and ended leases no longer need. */
+  carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
+    for (const effect of effects) {
+      if (effect.type === 'unwatch') this.#reclaim(effect.lease)
+      if (effect.type !== 'accepted' && effect.type !== 'undecidable') continue
+      this.#votes.get(campaign)?.forget(effect.task)
+      this.#release(this.#current.get(keyOf(campaign, effect.task)))
+      this.#current.delete(keyOf(campaign, effect.task))
+    }
+  }
+
+  #receive(node: NodeId, { campaign: id, lease: leaseId, cpuTime, fuel, checkpoint }: ProgressReport): void {
+    const { find, loop, clock } = this.#components
+    const campaign = find(id)
+    const lease = campaign?.state.leases.get(leaseId)
+    if (campaign === undefined || lease?.node !== node) {
+      throw new AskeeError('compute/no-lease', 'the node has no such lease')
+    }
+    this.#reclaim(leaseId)
+    loop.post(campaign, {
+      type: 'advanced',
+      now: clock.now(),
+      node,
+      lease: leaseId,
+      cpuTime,
+      fuel: `${fuel}`,
+    })
+    if (checkpoint === null || lease.stage !== 'live' || isProven(campaign.signed.manifest)) return
+    const votes = this.#votes.get(campaign) ?? new CheckpointVotes()
+    this.#votes.set(campaign, votes)
+    const agreed = votes.add(campaign.state, lease, checkpoint, clock.monotonic())
+    if (agreed === undefined) return
+    this.#downloads.set(leaseId, checkpoint.index)
+    void this.#download(campaign, lease, agreed).finally(() => {
+      this.#downloads.delete(leaseId)
+      votes.downloaded(lease, clock.monotonic())
+    })
+  }
+
+  /** Never rejects: after a failure the task keeps its older checkpoint. Chunks that are here already are not downloaded again. */
+  async #download(
+    campaign: Campaign,
+    { id, node, task }: LeaseRecord,
+    agreed: ReportedCheckpoint,
+  ): Promise<void> {
+    const { mesh, blocks, clock, timers, loop, logger } = this.#components
+    const timeout = new AbortController()
+    const signal = AbortSignal.any([campaign.abort.signal, timeout.signal])
+    const pinned = this.#create(0)
+    const fetch = async (digest: Digest, maxBytes: number): Promise<Uint8Array> => {
+      // The mesh verifies each block against its digest.
+      const bytes = await mesh.getBlock(digest, { providers: [node], maxBytes, signal, keep: false })
+      if (!pinned.pins.has(digest)) pinned.pins.set(digest, await putPinned(blocks, bytes))
+      return bytes
+    }
+    let cancelTimeout = (): void => {}
+    try {
+      const chunks = decodeIndex(await fetch(agreed.index, MAX_INDEX_BYTES))
+      const bytes = totalBytes(chunks)
+      const key = keyOf(campaign, task)
+      if (this.#bytes - (this.#current.get(key)?.bytes ?? 0) + bytes > this.#maxBytes) {
+        throw new AskeeError('blocks/full', 'checkpoints have used up their share of the storage')
+      }
+      pinned.bytes = bytes
+      this.#bytes += bytes
+      cancelTimeout = timers.after(DOWNLOAD_SLACK + bytes / MIN_DOWNLOAD_RATE, () => timeout.abort())
+      for (const chunk of chunks) {
+        if ((await fetch(chunk.digest, MAX_CHUNK_BYTES)).byteLength === chunk.bytes) continue
+        throw new AskeeError('compute/checkpoint', 'a chunk has another size than its index states')
+      }
+      const checkpoint = { ...agreed, fuel: `${agreed.fuel}`, bytes }
+      await loop.feed(campaign, { type: 'checkpoint-stored', now: clock.now(), task, checkpoint })
+      if (campaign.state.tasks[task]?.outcome !== null) return
+      this.#release(this.#current.get(key))
+      this.#current.set(key, pinned)
+      pinned.users++
+    } catch (error) {
+      logger.debug({ lease: id, error: errorText(error) }, 'a checkpoint could not be downloaded')
+    } finally {
+      cancelTimeout()
+      this.#release(pinned)
+    }
+  }
+
+  #create(bytes: number): Pinned {
+    const pinned = { pins: new Map(), bytes, users: 1 }
+    this.#all.add(pinned)
+    this.#bytes += bytes
+    return pinned
+  }
+
+  #reclaim(lease: LeaseId): void {
+    const node = this.#borrowers.get(lease)
+    if (node === undefined) return
+    const lent = this.#lent.get(node)
+    this.#release(lent?.get(lease))
+    this.#borrowers.delete(lease)
+    if (lent?.delete(lease) && lent.size === 0) this.#lent.delete(node)
+  }
+
+  #release(pinned: Pinned | undefined): void {
+    if (pinned === undefined || --pinned.users > 0 || !this.#all.delete(pinned)) return
+    this.#bytes -= pinned.bytes
+    for (const [digest, unpin] of pinned.pins) {
+      unpin()
+      // A block that another checkpoint has pinned stays. One that cannot be removed is evicted later.
+      this.#components.blocks.remove(digest).catch(() => undefined)
+    }
+  }
+}
+
+function keyOf({ signed }: Campaign, task: number): string {
+  return `${signed.id}/${task}`
+}

@@ -1,0 +1,76 @@
+import { type Clock, type Digest, digestOf, type Timers, TurnLimit } from '@askee/core'
+import type { Checkpoint } from '@askee/sandbox'
+import { type Chunk, encodeIndex, splitCheckpoint } from '../protocol/checkpoint-index.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
+
+/** A checkpoint in the block store. Its blocks are pinned until every holder has released it. */
+export interface StoredCheckpoint {
+  readonly index: Digest
+  readonly chunks: readonly Chunk[]
+  /** Adds a holder. */
+  retain(): void
+  /** @param blocks `keep`: they stay on disk until the consent needs the room */
+  release(blocks: 'delete' | 'keep'): void
+}
+
+/** Writes checkpoints as blocks under their consent. A chunk that an earlier checkpoint still holds is not written again. */
+export class CheckpointStore {
+  readonly #components: { readonly gated: GatedWork; readonly clock: Clock; readonly timers: Timers }
+  /** Pinned blocks by consent and digest. */
+  readonly #pinned = new Map<string, { holders: number; readonly unpin: () => void }>()
+
+  constructor(components: { readonly gated: GatedWork; readonly clock: Clock; readonly timers: Timers }) {
+    this.#components = components
+  }
+
+  /**
+   * @param form `whole` for a requester that downloads checkpoints as one block
+   * @throws AskeeError `consent/*`, `blocks/full`, or the disk's error; nothing of the checkpoint stays then
+   */
+  async write(permit: Permit, checkpoint: Checkpoint, form: 'chunks' | 'whole'): Promise<StoredCheckpoint> {
+    const turn = new TurnLimit(this.#components)
+    const digests: Digest[] = []
+    const put = async (bytes: Uint8Array): Promise<Digest> => {
+      const digest = await this.#pin(permit, bytes)
+      digests.push(digest)
+      await turn.pause()
+      return digest
+    }
+    let holders = 1
+    const release: StoredCheckpoint['release'] = (blocks) => {
+      if (--holders === 0) for (const digest of digests) this.#unpin(permit.consent, digest, blocks)
+    }
+    try {
+      const chunks: Chunk[] = []
+      for (const bytes of form === 'whole' ? [checkpoint] : splitCheckpoint(checkpoint)) {
+        chunks.push({ digest: await put(bytes), bytes: bytes.byteLength })
+      }
+      return { index: await put(encodeIndex(chunks)), chunks, retain: () => void holders++, release }
+    } catch (error) {
+      release('delete')
+      throw error
+    }
+  }
+
+  async #pin(permit: Permit, bytes: Uint8Array): Promise<Digest> {
+    const digest = digestOf(bytes)
+    const key = `${permit.consent}/${digest}`
+    if (!this.#pinned.has(key)) {
+      const unpin = await this.#components.gated.keep(permit, null, bytes)
+      // Another task may have written the same chunk meanwhile.
+      if (this.#pinned.has(key)) unpin()
+      else this.#pinned.set(key, { holders: 0, unpin })
+    }
+    ;(this.#pinned.get(key) as { holders: number }).holders++
+    return digest
+  }
+
+  #unpin(consent: string, digest: Digest, blocks: 'delete' | 'keep'): void {
+    const key = `${consent}/${digest}`
+    const pinned = this.#pinned.get(key)
+    if (pinned === undefined || --pinned.holders > 0) return
+    this.#pinned.delete(key)
+    pinned.unpin()
+    if (blocks === 'delete') this.#components.gated.discard(consent, digest)
+  }
+}

@@ -1,0 +1,259 @@
+import { AskeeError, type Clock, errorCode, type Fuel, type Milliseconds, type Timers } from '@askee/core'
+import type { Execution, ExecutionOutcome, ExecutionRequest } from '@askee/sandbox'
+import { OVER_VOLUNTEER_MEMORY, OVER_VOLUNTEER_TIME } from '../coordinator/failures.ts'
+import type { CheckpointExchange } from './checkpoint-exchange.ts'
+import { type CheckpointPolicy, MIN_UNSAVED, nextCheckpoint } from './checkpoint-policy.ts'
+import type { Executions } from './executions.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
+import type { Materials } from './materials.ts'
+import type { InstrumentedModule } from './modules.ts'
+import type { ProcessorTime } from './processor-time.ts'
+import type { Progress, SavedTasks } from './saved-tasks.ts'
+import type { WorkerLease } from './state.ts'
+
+export interface TaskRunComponents extends CheckpointPolicy {
+  readonly gated: GatedWork
+  readonly executions: Executions
+  readonly saved: SavedTasks
+  readonly exchange: CheckpointExchange
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly processorTime: ProcessorTime
+  /** Shortest time between two progress reports. */
+  readonly progressPeriod: Milliseconds
+}
+
+export interface RunnableTask extends Omit<InstrumentedModule, 'digest'> {
+  /** The key of its compiled code on disk; null if none is stored. */
+  readonly digest: InstrumentedModule['digest'] | null
+  readonly permit: Permit
+  readonly lease: WorkerLease
+  readonly materials: Materials
+  readonly input: Uint8Array
+}
+
+export interface Ended {
+  readonly outcome: ExecutionOutcome
+  /** CPU time on this machine. */
+  readonly spent: Milliseconds
+}
+
+/** Between two checks of a running task's CPU time. */
+const POLL_PERIOD: Milliseconds = 1000
+/** Reports get rarer as a task gets older, up to this interval. */
+const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
+/** The CPU time of shorter tasks is not worth a message. */
+const MIN_REPORTED: Milliseconds = 1000
+/** How long an interrupted task may take to deliver its checkpoint before it is killed. */
+const SUSPEND_TIMEOUT: Milliseconds = 20_000
+
+/** Runs the task of one lease to its end: resumes it from the best checkpoint, saves it regularly, and reports its progress. */
+export class TaskRun {
+  readonly #components: TaskRunComponents
+  readonly #task: RunnableTask
+  readonly #started: Milliseconds
+  #reported: Milliseconds
+  #progress: Progress | undefined
+  #fuel = 0n as Fuel
+
+  constructor(components: TaskRunComponents, task: RunnableTask) {
+    this.#components = components
+    this.#task = task
+    this.#started = components.clock.monotonic()
+    this.#reported = this.#started
+  }
+
+  /**
+   * @param onStart called whenever a process of the task starts
+   * @returns `isResumed`: whether the outcome depends on an agreed checkpoint of other nodes
+   * @throws AskeeError `consent/*`, `mesh/*`, or the reason for which the lease was aborted
+   */
+  async run(onStart: () => void): Promise<Ended & { readonly isResumed: boolean }> {
+    const { saved, exchange } = this.#components
+    const { permit, lease, materials } = this.#task
+    const { signal } = materials.abort
+    try {
+      this.#progress = await this.#load()
+      for (;;) {
+        signal.throwIfAborted()
+        const { outcome, spent } = await this.#runSegment(onStart)
+        if (outcome.kind === 'checkpointed') await this.#save(outcome, spent)
+        else if (outcome.kind === 'fault' && outcome.code === 'fault/bad-checkpoint' && this.#progress) {
+          // It is damaged, or another version of the determinism pass made it.
+          saved.forget(lease)
+          this.#progress = undefined
+        } else {
+          const { cpuTime, fuel } = this.#position(spent)
+          const report = { lease: lease.id, cpuTime, fuel, checkpoint: null }
+          if (cpuTime >= MIN_REPORTED) await exchange.report(permit, report, signal)
+          if (outcome.kind === 'fault') this.#assertWithinOwnLimits(outcome.code)
+          return { outcome, spent, isResumed: (this.#progress?.inherited ?? null) !== null }
+        }
+      }
+    } finally {
+      exchange.withdraw(lease.id)
+    }
+  }
+
+  /** The local checkpoint or the requester's, whichever is further. */
+  async #load(): Promise<Progress | undefined> {
+    const { saved, exchange, gated } = this.#components
+    const { permit, lease, materials, memoryBytes } = this.#task
+    const remote = materials.saved
+    const download = async (): Promise<Progress | undefined> => {
+      if (remote === null) return undefined
+      // Beside the memory a checkpoint has the output so far and the call stack.
+      const maxBytes = gated.limitsOf(permit).processBytes + permit.manifest.resources.outputBytes
+      const limit = Math.min(maxBytes, 2 * memoryBytes + 64 * 1024 ** 2)
+      return exchange.download(permit, remote, { maxBytes: limit, signal: materials.abort.signal })
+    }
+    const isRemoteAhead = remote !== null && 'fuel' in remote && remote.fuel > (saved.fuelOf(lease) ?? 0n)
+    if (isRemoteAhead) return (await download()) ?? saved.load(permit, lease)
+    return (await saved.load(permit, lease)) ?? download()
+  }
+
+  /** Runs one process of the task, until the task ends or the next checkpoint is due. */
+  async #runSegment(onStart: () => void): Promise<Ended> {
+    const { gated, clock, timers, exchange, progressPeriod, checkpointPeriod } = this.#components
+    const { permit, lease, materials } = this.#task
+    const from = this.#progress
+    const before = from?.spent ?? 0
+    const limits = gated.limitsOf(permit)
+    const left = Math.max(1, Math.ceil(limits.cpuTime - before))
+    const last = from && { fuel: from.fuel, bytes: from.checkpoint.byteLength }
+    const { stopAt, period } = nextCheckpoint(this.#components, last)
+    this.#fuel = from?.fuel ?? (0n as Fuel)
+    const execution = await startTask(gated, this.#task, left, {
+      ...(stopAt < permit.manifest.resources.fuel && { stopAt }),
+      ...(from && { resumeFrom: from.checkpoint }),
+      onProgress: ({ fuel }) => {
+        this.#fuel = fuel
+      },
+    })
+    // The executor has the bytes now; a second reference would keep up to gigabytes alive.
+    if (from !== undefined) this.#progress = { ...from, checkpoint: new Uint8Array() }
+    materials.ends = clock.now() + left
+    onStart()
+    const poll = async (): Promise<void> => {
+      const { cpuTime } = await execution.usage()
+      const current = gated.limitsOf(permit)
+      // Limits that the owner has lowered meanwhile apply from the next process on.
+      const isNarrowed = current.cpuTime < limits.cpuTime || current.processBytes < limits.processBytes
+      if (cpuTime >= period || isNarrowed) {
+        if (!(await requestCheckpoint(execution)) && isNarrowed)
+          await execution.kill('the consent was narrowed')
+      }
+      const now = clock.monotonic()
+      const interval = Math.min(MAX_PROGRESS_PERIOD, Math.max(progressPeriod, (now - this.#started) / 120))
+      if (now - this.#reported < interval || cpuTime === 0 || this.#components.executions.isFrozen) return
+      this.#reported = now
+      const report = { lease: lease.id, ...this.#position(before + cpuTime), checkpoint: null }
+      await exchange.report(permit, report, materials.abort.signal)
+    }
+    const every = Math.min(POLL_PERIOD, checkpointPeriod, progressPeriod)
+    // A poll fails only when the process or the consent has ended, which ends the segment too.
+    const stopPolling = timers.every(every, () => void poll().catch(() => undefined))
+    try {
+      const { outcome, spent } = await supervise(this.#components, this.#task, execution)
+      return { outcome, spent: before + spent }
+    } finally {
+      stopPolling()
+    }
+  }
+
+  async #save(
+    { checkpoint, fuel }: ExecutionOutcome & { kind: 'checkpointed' },
+    spent: Milliseconds,
+  ): Promise<void> {
+    const { saved, exchange } = this.#components
+    const { permit, lease, materials } = this.#task
+    this.#progress = { checkpoint, fuel, spent, inherited: this.#progress?.inherited ?? null }
+    this.#fuel = fuel
+    const form = exchange.formOf(permit, checkpoint.byteLength)
+    const stored = await saved.save(permit, lease, materials, this.#progress, form)
+    if (stored === undefined) return
+    void exchange.offer(permit, lease.id, stored, this.#position(spent), materials.abort.signal)
+  }
+
+  #position(spent: Milliseconds): { readonly cpuTime: Milliseconds; readonly fuel: Fuel } {
+    return { cpuTime: Math.floor(spent + (this.#progress?.inherited ?? 0)), fuel: this.#fuel }
+  }
+
+  /** @throws AskeeError if the task hit a limit of this volunteer that is below the campaign's */
+  #assertWithinOwnLimits(code: string): void {
+    const { permit, memoryBytes } = this.#task
+    const { ceilings, resources } = permit.manifest
+    if (!ceilings) return
+    const own = this.#components.gated.limitsOf(permit)
+    if (code === 'fault/wall-time' && own.cpuTime < resources.wallTime) {
+      throw new AskeeError(OVER_VOLUNTEER_TIME, 'the task needs more time than the consent allows')
+    }
+    if (code === 'fault/host-memory' && own.processBytes < memoryBytes) {
+      throw new AskeeError(OVER_VOLUNTEER_MEMORY, 'the task needs more memory than this machine allows')
+    }
+  }
+}
+
+/** Starts one process of a task. @param cpuTime that the task has left */
+export function startTask(
+  gated: GatedWork,
+  { permit, digest, bytes, input, memoryBytes }: RunnableTask,
+  cpuTime: Milliseconds,
+  options: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt' | 'onProgress'>,
+): Promise<Execution> {
+  const { fuel, outputBytes } = permit.manifest.resources
+  const limits = { fuel, memoryBytes, outputBytes, wallTime: cpuTime }
+  return gated.run(permit, digest, { module: bytes, input, limits, ...options })
+}
+
+/** Applies the governor and the end of the lease to a process, until the process is gone. */
+export async function supervise(
+  { executions, processorTime, timers }: TaskRunComponents,
+  { lease, materials }: Pick<RunnableTask, 'lease' | 'materials'>,
+  execution: Execution,
+): Promise<Ended> {
+  const { signal } = materials.abort
+  const countRest = processorTime.count(lease.requester, execution)
+  let killed: Promise<void> | null = null
+  const kill = (): void => {
+    killed = execution.kill(String(signal.reason)).catch(() => undefined)
+  }
+  const suspend = async (): Promise<void> => {
+    void execution.outcome.then(timers.after(SUSPEND_TIMEOUT, kill))
+    const { cpuTime } = await execution.usage()
+    if (cpuTime < MIN_UNSAVED || !(await requestCheckpoint(execution))) kill()
+  }
+  const onAbort = (): void => {
+    if (materials.suspension === null) kill()
+    else {
+      materials.suspension.signal.addEventListener('abort', kill, { once: true })
+      suspend().catch(kill)
+    }
+  }
+  let isUnstoppable = false
+  const over = executions.add(lease.consent, execution, () => {
+    isUnstoppable = true
+    kill()
+  })
+  if (signal.aborted) kill()
+  else signal.addEventListener('abort', onAbort, { once: true })
+  const outcome = await execution.outcome
+  signal.removeEventListener('abort', onAbort)
+  over()
+  await killed
+  if (isUnstoppable && outcome.kind === 'killed') {
+    throw new AskeeError('consent/suspended', 'the task must pause now, and this system cannot freeze it')
+  }
+  return { outcome, spent: (await countRest()).cpuTime }
+}
+
+/** Asks for a checkpoint after the current step. False for a module that has none. */
+export async function requestCheckpoint(execution: Execution): Promise<boolean> {
+  try {
+    await execution.checkpoint()
+    return true
+  } catch (error) {
+    if (errorCode(error) !== 'sandbox/not-stepwise') throw error
+    return false
+  }
+}

@@ -1,0 +1,41 @@
+import {
+  CheckpointVotes,
+  type CoordinatorEvent,
+  type CoordinatorState,
+  type LeaseRecord,
+  type ReportedCheckpoint,
+} from '@askee/compute/machines'
+import type { LeaseId, Milliseconds } from '@askee/core'
+import { CHECKPOINT_BYTES } from './long-tasks.ts'
+
+/** A requester's downloads of agreed checkpoints, chosen by the product's rules. Lost when the requester restarts. */
+export class Downloads {
+  readonly #votes = new CheckpointVotes()
+  readonly #running = new Map<LeaseId, { readonly lease: LeaseRecord; readonly agreed: ReportedCheckpoint }>()
+
+  /** @returns whether a download from this lease begins */
+  report(
+    state: CoordinatorState,
+    lease: LeaseRecord,
+    checkpoint: ReportedCheckpoint,
+    now: Milliseconds,
+  ): boolean {
+    const agreed = this.#votes.add(state, lease, checkpoint, now)
+    if (agreed !== undefined) this.#running.set(lease.id, { lease, agreed })
+    return agreed !== undefined
+  }
+
+  /** Ends a download. @returns the event for the coordinator, to be fed if it succeeded */
+  end(
+    id: LeaseId,
+    now: Milliseconds,
+  ): Omit<CoordinatorEvent & { type: 'checkpoint-stored' }, 'now'> | undefined {
+    const download = this.#running.get(id)
+    if (download === undefined) return undefined
+    const { lease, agreed } = download
+    this.#running.delete(id)
+    this.#votes.downloaded(lease, now)
+    const checkpoint = { ...agreed, fuel: `${agreed.fuel}`, bytes: CHECKPOINT_BYTES }
+    return { type: 'checkpoint-stored', task: lease.task, checkpoint }
+  }
+}

@@ -1,0 +1,137 @@
+import {
+  nextCheckpoint,
+  type ReportedCheckpoint,
+  resolveWorkerInit,
+  type WorkerLease,
+} from '@askee/compute/machines'
+import type { Digest, Milliseconds } from '@askee/core'
+import {
+  CHECKPOINT_BYTES,
+  CHECKPOINT_COST,
+  CPU_SHARE,
+  type DonatedTime,
+  FUEL_RATE,
+  type LongTasksInit,
+  TRANSFER_TIME,
+} from './long-tasks.ts'
+
+const POLICY = resolveWorkerInit({})
+
+/** A task's local checkpoint. */
+interface Saved {
+  readonly fuel: number
+  readonly cpuTime: Milliseconds
+  readonly lease: WorkerLease
+  /** Whether the lease is resumed after a restart. */
+  isHeld: boolean
+}
+
+/** The stretch between two checkpoints that is being computed. */
+interface Segment {
+  readonly lease: WorkerLease
+  readonly fuel: number
+  readonly cpuTime: Milliseconds
+  readonly target: number
+}
+
+/** One machine's work on long tasks, saved by the product's checkpoint policy. Its checkpoints outlive restarts. */
+export class LongRunner {
+  readonly #init: LongTasksInit
+  readonly #donated: DonatedTime
+  /** Fuel per millisecond of CPU time. */
+  readonly #rate: number
+  readonly #saved = new Map<string, Saved>()
+  #segment: Segment | null = null
+
+  /** @param speed relative to the median machine */
+  constructor(init: LongTasksInit, donated: DonatedTime, speed: number) {
+    this.#init = init
+    this.#donated = donated
+    this.#rate = FUEL_RATE * speed
+  }
+
+  /** Leases to resume after a restart. */
+  held(): WorkerLease[] {
+    return [...this.#saved.values()].filter(({ isHeld }) => isHeld).map(({ lease }) => lease)
+  }
+
+  /** Starts from the local or the offered checkpoint, whichever is further. @returns the time until the first stop */
+  begin(lease: WorkerLease, offered: ReportedCheckpoint | undefined): Milliseconds {
+    const local = this.#saved.get(keyOf(lease)) ?? { fuel: 0, cpuTime: 0 }
+    if (offered === undefined || offered.fuel <= local.fuel)
+      return this.#plan(lease, local.fuel, local.cpuTime)
+    return TRANSFER_TIME + this.#plan(lease, Number(offered.fuel), offered.cpuTime)
+  }
+
+  /** The task reached a stop. @returns what to report and the time until the next stop, or null there if it is complete */
+  advance(): { readonly report: ReportedCheckpoint; readonly next: Milliseconds | null } {
+    const { lease, target } = this.#segment as Segment
+    const cpuTime = this.#account(target)
+    const report = { index: `${lease.task}/${target}` as Digest, fuel: BigInt(target), cpuTime }
+    if (target >= this.#total) {
+      this.#saved.delete(keyOf(lease))
+      return { report, next: null }
+    }
+    const saving = this.#save(lease, target, cpuTime)
+    return { report, next: saving + this.#plan(lease, target, cpuTime) }
+  }
+
+  /**
+   * The task stops early, if one is running.
+   * @param left time that it still needed until its next stop
+   */
+  interrupt(left: Milliseconds, how: 'saved' | 'killed'): void {
+    if (this.#segment === null) return
+    const { lease, fuel, target } = this.#segment
+    const reached = Math.max(fuel, Math.floor(target - left * CPU_SHARE * this.#rate))
+    const cpuTime = this.#account(reached)
+    if (how === 'saved' && reached > fuel) this.#save(lease, reached, cpuTime)
+  }
+
+  /** The lease has ended; its checkpoint stays for a new lease unless the task was cancelled. */
+  release(id: WorkerLease['id'], reason: string): void {
+    for (const [key, saved] of this.#saved) {
+      if (saved.lease.id !== id) continue
+      if (reason === 'cancelled') this.#saved.delete(key)
+      else saved.isHeld = false
+    }
+  }
+
+  /** The consent has ended. */
+  erase(): void {
+    this.#saved.clear()
+  }
+
+  get #total(): number {
+    return this.#init.cpuTime * FUEL_RATE
+  }
+
+  #plan(lease: WorkerLease, fuel: number, cpuTime: Milliseconds): Milliseconds {
+    const last = fuel === 0 ? undefined : { fuel: BigInt(fuel), bytes: CHECKPOINT_BYTES }
+    const { stopAt, period } = nextCheckpoint(POLICY, last)
+    const target = Math.min(this.#total, Number(stopAt), fuel + Math.ceil(period * this.#rate))
+    this.#segment = { lease, fuel, cpuTime, target }
+    return (target - fuel) / this.#rate / CPU_SHARE
+  }
+
+  /** Ends the segment at this fuel. @returns the task's CPU time by then */
+  #account(reached: number): Milliseconds {
+    const { lease, fuel, cpuTime } = this.#segment as Segment
+    const spent = (reached - fuel) / this.#rate
+    this.#donated.computed(lease.campaign, lease.task, { from: fuel, to: reached, cpuTime: spent })
+    this.#segment = null
+    return cpuTime + spent
+  }
+
+  /** @returns the time that it takes */
+  #save(lease: WorkerLease, fuel: number, cpuTime: Milliseconds): Milliseconds {
+    if (this.#init.checkpoints === 'off') return 0
+    this.#saved.set(keyOf(lease), { fuel, cpuTime, lease, isHeld: true })
+    this.#donated.checkpointed()
+    return CHECKPOINT_COST / CPU_SHARE
+  }
+}
+
+function keyOf({ campaign, task }: WorkerLease): string {
+  return `${campaign}/${task}`
+}

@@ -1,0 +1,67 @@
+import type { CampaignId, Milliseconds } from '@askee/core'
+
+/** Tasks of hours in place of the usual ones of minutes. */
+export interface LongTasksInit {
+  /** CPU time of each task on a machine of median speed. */
+  readonly cpuTime: Milliseconds
+  /** `off` is the control: an interrupted task starts again. */
+  readonly checkpoints: 'on' | 'off'
+}
+
+/** Fuel per millisecond of CPU time on a machine of median speed. */
+export const FUEL_RATE = 1e7
+/** The CPU share of a default invitation. */
+export const CPU_SHARE = 0.5
+/** Every checkpoint has this size and is transferred whole, as if all of its memory had changed. */
+export const CHECKPOINT_BYTES = 64 * 1024 ** 2
+/** CPU time to write one and to start the next process. */
+export const CHECKPOINT_COST: Milliseconds = 1000
+/** The time that one takes at a default invitation's 10 Mbit/s. */
+export const TRANSFER_TIME: Milliseconds = CHECKPOINT_BYTES / 1250
+
+/** A stretch of a task that one machine computed. */
+interface Stretch {
+  readonly from: number
+  readonly to: number
+  readonly cpuTime: Milliseconds
+}
+
+/** Accounts for the CPU time that volunteers donate to long tasks. */
+export class DonatedTime {
+  readonly #stretches = new Map<string, Stretch[]>()
+  #overhead: Milliseconds = 0
+
+  /** A machine computed the task from one amount of fuel to another. */
+  computed(campaign: CampaignId, task: number, stretch: Stretch): void {
+    const key = `${campaign}/${task}`
+    const stretches = this.#stretches.get(key) ?? []
+    if (stretch.to > stretch.from) stretches.push(stretch)
+    this.#stretches.set(key, stretches)
+  }
+
+  checkpointed(): void {
+    this.#overhead += CHECKPOINT_COST
+  }
+
+  /**
+   * Lost time is the time spent on checkpoints, and on any part of a task that was already computed `replicas` times.
+   * @param replicas how often the campaign wants each task computed
+   */
+  totals(replicas: number): { readonly donated: Milliseconds; readonly lost: Milliseconds } {
+    let [donated, lost] = [this.#overhead, this.#overhead]
+    for (const stretches of this.#stretches.values()) {
+      const edges = stretches.flatMap(({ from, to, cpuTime }) => [
+        { at: from, count: 1, cost: cpuTime / (to - from) },
+        { at: to, count: -1, cost: -cpuTime / (to - from) },
+      ])
+      let [at, count, cost] = [0, 0, 0]
+      for (const edge of edges.sort((a, b) => a.at - b.at)) {
+        const time = (edge.at - at) * cost
+        donated += time
+        if (count > replicas) lost += (time * (count - replicas)) / count
+        ;[at, count, cost] = [edge.at, count + edge.count, cost + edge.cost]
+      }
+    }
+    return { donated, lost }
+  }
+}
