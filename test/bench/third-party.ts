@@ -40,7 +40,7 @@ export interface ThirdPartyOptions {
   readonly programs: readonly string[]
 }
 
-/** @throws Error if an output differs from the native one */
+/** @throws Error if an output differs from the native one, or a program cannot have checkpoints */
 export async function thirdPartyMeasures(
   log: Log,
   { rounds, programs }: ThirdPartyOptions,
@@ -123,7 +123,12 @@ async function createRunners(program: BuiltProgram, job: Job, folder: string): P
     input: 'described',
     stack: 'deep',
   })
-  const module = instrument(task.module, { maxMemoryBytes: memoryBytes, checkpoints: true }).bytes
+  const { bytes: module, withoutCheckpoints } = instrument(task.module, {
+    maxMemoryBytes: memoryBytes,
+    checkpoints: true,
+  })
+  if (withoutCheckpoints !== undefined)
+    throw new Error(`${program.name} has no checkpoints: ${withoutCheckpoints}`)
   const input = describeInput({
     args: [program.name, ...job.args],
     files: Object.entries(job.files).map(([path, text]) => ({ path, bytes: utf8(text) })),
