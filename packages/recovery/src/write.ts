@@ -1,5 +1,5 @@
 import { AskeeError, errorCode, type NodeId, type Timestamp } from '@askee/core'
-import { cut } from '@askee/store'
+import { splitStream } from '@askee/store'
 import {
   type BackupEntry,
   encodeContents,
@@ -77,7 +77,7 @@ export async function writeGeneration(init: WriteInit): Promise<BackupStats> {
   for (const source of sources) {
     let size = 0
     const counted = async function* () {
-      for await (const piece of cut(source.read(), PIECE_BYTES)) {
+      for await (const piece of splitStream(source.read(), PIECE_BYTES)) {
         size += piece.byteLength
         yield piece
       }
@@ -86,7 +86,7 @@ export async function writeGeneration(init: WriteInit): Promise<BackupStats> {
     entries.push({ name: source.name, bytes: size, pieces: packNames(pieces) })
     bytes += size
   }
-  const contents = await keepPieces(cut([encodeContents(entries)], PIECE_BYTES))
+  const contents = await keepPieces(splitStream([encodeContents(entries)], PIECE_BYTES))
   // Check again, because the upload may have taken days. If the node was restored elsewhere meanwhile, pruning would
   // delete its pieces.
   await assertNotSuperseded(init)

@@ -1,4 +1,4 @@
-/** Sealed blocks beside plain ones, in megabytes a second of processor time. `node packages/store/bench/blocks.ts`. */
+/** Compares encrypted and plaintext blocks, in MB per CPU second. `node packages/store/bench/blocks.ts`. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

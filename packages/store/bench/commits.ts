@@ -1,13 +1,13 @@
 /**
- * How long a commit holds the event loop while three others write and synchronise files of 1 MiB on the same disk.
- * node packages/store/bench/commits.ts [SECONDS]
+ * Measures how long a commit blocks the event loop while three writers sync files of 1 MiB on the same disk.
+ * `node packages/store/bench/commits.ts [SECONDS]`
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createLateLog, openDatabase } from '../src/index.ts'
+import { createDeferredSync, openDatabase } from '../src/index.ts'
 
 const WRITERS = 3
 const ROW = Buffer.alloc(3000, 1)
@@ -16,7 +16,7 @@ const directory = mkdtempSync(join(tmpdir(), 'askee-commits-'))
 const database = openDatabase(join(directory, 'rows.db'), [
   { version: 1, sql: 'CREATE TABLE rows (row BLOB)' },
 ])
-const log = createLateLog(database)
+const log = createDeferredSync(database)
 const insert = database.prepare('INSERT INTO rows VALUES (?)')
 const add = database.transaction(() => {
   for (let i = 0; i < 5; i++) insert.run(ROW)

@@ -1,6 +1,6 @@
 /**
- * An encrypted database beside a plain one of the same run: processor time of rows written in batches, of rows read, and of
- * rows read with a page cache too small for them. Controls: each cipher that was not chosen. `node packages/store/bench/databases.ts`.
+ * Compares the CPU time of encrypted and plaintext databases for batched inserts, cached reads and uncached reads.
+ * The ciphers that were not chosen serve as controls. `node packages/store/bench/databases.ts`.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,13 +10,13 @@ import { openDatabase } from '../src/index.ts'
 
 type Kind = 'plain' | 'sealed' | 'chacha20' | 'sqlcipher'
 
-/** Operations a second of processor time. */
+/** Operations per CPU second. */
 export interface DatabaseRates {
   readonly insert: number
   readonly get: number
-  /** With 100 pages in memory: nearly every read decrypts. */
+  /** Reads with a cache of 100 pages, so that nearly every read decrypts. */
   readonly coldGet: number
-  /** Transactions of one row; most of their time is the disk's and not counted here. */
+  /** Single-row transactions. Time spent waiting for the disk is not counted. */
   readonly commit: number
 }
 
@@ -26,10 +26,10 @@ const BATCH = 1_000
 const VALUE = new Uint8Array(200).fill(7)
 const KEY = new Uint8Array(32).fill(7)
 const SCHEMA = [{ version: 1, sql: 'CREATE TABLE pairs (key TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT' }]
-/** Coprime with `ROWS`: visits every row, never one after its neighbour. */
+/** Coprime with `ROWS`, so that stepping visits every row in a scattered order. */
 const STEP = 7_919
 
-/** One round of a kind, in a database of its own. */
+/** Runs one round of the benchmark on a new database. */
 export function measureDatabase(kind: Kind): DatabaseRates {
   const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   const database = open(kind, join(folder, 'bench.db'))
@@ -82,7 +82,7 @@ function rate(operations: number, body: () => void): number {
 export const median = (values: readonly number[]): number =>
   [...values].sort((a, b) => a - b)[values.length >> 1] as number
 
-/** Medians of `rounds` rounds in which all kinds take turns. */
+/** Medians over `rounds` rounds, with the kinds interleaved. */
 export function measureDatabases(
   rounds: number,
   kinds: readonly Kind[] = ['plain', 'sealed'],

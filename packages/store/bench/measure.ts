@@ -1,14 +1,14 @@
 import { type DatabaseRates, measureDatabases } from './databases.ts'
 
 /**
- * STO-1: processor time of an encrypted database ÷ that of a plain one in the same run; geometric mean of rows written and of
- * rows read past the page cache.
+ * STO-1: the CPU time of an encrypted database divided by that of a plaintext one, as the geometric mean of inserts
+ * and uncached reads.
  */
 export function measureEncryption(rounds = 5): {
   readonly ratio: number
-  /** The same for ChaCha20-Poly1305, the other cipher that authenticates pages. */
+  /** The same ratio for ChaCha20-Poly1305, the other cipher that authenticates pages. */
   readonly chacha20: number
-  /** Rows in one batch ÷ rows in transactions of their own: a measure that does not see this sees nothing. */
+  /** The control: batched inserts against single-row transactions, a slowdown that the benchmark must detect. */
   readonly rowByRow: number
 } {
   const rates = measureDatabases(rounds, ['plain', 'sealed', 'chacha20'])

@@ -1,21 +1,22 @@
 import { createCipheriv, createDecipheriv, createSecretKey } from 'node:crypto'
 import { concat } from '@askee/core'
 
-/** AES-256-GCM (NIST SP 800-38D) with 12-byte nonces and whole tags of 16 bytes. */
+/** Nonce length for AES-256-GCM (NIST SP 800-38D). */
 export const NONCE_BYTES = 12
 export const TAG_BYTES = 16
 const ALGORITHM = 'aes-256-gcm'
-/** Without it node takes a tag of four bytes for a whole one. */
+/** Without this option, Node accepts a truncated tag of four bytes. */
 const OPTIONS = { authTagLength: TAG_BYTES }
 
-// Node takes three times as long for a key in bytes as for one that was made a KeyObject first, the making included.
+// Keys are passed as KeyObjects: even including their creation, Node is three times faster with them than with raw
+// bytes.
 
-/** Ciphertext with its tag behind it. A nonce never serves twice with one key. */
+/** Encrypts and returns the ciphertext followed by its tag. A nonce must never be reused with the same key. */
 export function seal(key: Uint8Array, nonce: Uint8Array, context: Uint8Array, plain: Uint8Array): Uint8Array {
   return concat(...sealParts(key, nonce, context, plain))
 }
 
-/** Ciphertext and tag, which stands behind it: for who writes them one after the other. */
+/** Like `seal`, but returns ciphertext and tag separately, which saves a copy. */
 export function sealParts(
   key: Uint8Array,
   nonce: Uint8Array,
@@ -23,13 +24,13 @@ export function sealParts(
   plain: Uint8Array,
 ): readonly [Uint8Array, Uint8Array] {
   const cipher = createCipheriv(ALGORITHM, createSecretKey(key), nonce, OPTIONS).setAAD(context)
-  // In GCM update gives all bytes at once, and final none.
+  // In GCM, `update` returns all the ciphertext and `final` returns none.
   const sealed = cipher.update(plain)
   cipher.final()
   return [sealed, cipher.getAuthTag()]
 }
 
-/** What was sealed, or undefined when key, nonce, context or a single bit differ. */
+/** Decrypts, or returns undefined if authentication fails. */
 export function unseal(
   key: Uint8Array,
   nonce: Uint8Array,

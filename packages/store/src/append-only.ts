@@ -4,7 +4,7 @@ import type { Database } from './database.ts'
 const NAME = /^[a-z][a-z0-9_]{0,62}$/
 const MAX_REASON = 500
 
-/** A purge that was carried out. */
+/** The permanent record of one purge. */
 export interface PurgeRecord {
   readonly sequence: number
   readonly table: string
@@ -14,9 +14,9 @@ export interface PurgeRecord {
 }
 
 /**
- * SQL for a migration, after the table was made: from then on rows of it can be added and read; `UPDATE`, `DELETE` and
- * `REPLACE` are refused, but for `purge`. This holds off mistakes, not somebody who can drop triggers.
- * @param table lower-case letters, digits and underscores
+ * Returns migration SQL that makes an existing table append-only: `UPDATE`, `DELETE` and `REPLACE` fail, except
+ * through `purge`. This prevents mistakes, not an attacker who can drop triggers.
+ * @param table lowercase letters, digits and underscores
  */
 export function appendOnly(table: string): string {
   checkName(table)
@@ -34,10 +34,10 @@ export function appendOnly(table: string): string {
 }
 
 /**
- * Deletes rows of an append-only table, and writes down that it did, in one transaction.
- * @param where SQL over the table's columns, from the program and never from outside; its values in `parameters`
- * @param reason 1 to 500 characters, without personal data: it is kept for ever
- * @returns how many rows went
+ * Deletes rows from an append-only table and records the purge, in one transaction.
+ * @param where a trusted SQL condition, with its values in `parameters`
+ * @param reason 1 to 500 characters. It is stored for ever, so it must contain no personal data
+ * @returns the number of deleted rows
  * @throws AskeeError `store/purge`
  */
 export function purge(
@@ -61,7 +61,7 @@ export function purge(
 }
 
 /** All purges of a database, oldest first. */
-export function purges(database: Database): PurgeRecord[] {
+export function listPurges(database: Database): PurgeRecord[] {
   return database
     .prepare('SELECT sequence, table_name AS "table", reason, rows, at FROM store_purges ORDER BY sequence')
     .all() as PurgeRecord[]

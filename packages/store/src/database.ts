@@ -9,24 +9,23 @@ import type { Fingerprint } from './generations/fingerprint.ts'
 
 export type Database = SQLite
 
-/** One numbered step of a schema; once released it never changes. */
+/** One numbered schema migration. It must never change after its release. */
 export interface Migration {
-  /** 1, 2, 3 … without gaps. */
+  /** Consecutive, starting at 1. */
   readonly version: number
   readonly sql: string
-  /** Turns what stands in the database into its new form, after `sql` and in the same transaction. */
+  /** Converts existing data. It runs after `sql`, in the same transaction. */
   readonly convert?: (database: Database) => void
 }
 
 /**
- * Opens (or makes) a database and brings it to the newest schema, in one transaction: after a failure the version before still opens it.
- * Write-ahead log with full synchronisation: what a committed transaction holds survives kill -9 and loss of power.
- *
- * With `sealing` all of it is encrypted and authenticated; a plain database that stands there is refused. Before it
- * returns, every page has been authenticated: by the digest taken when it was closed, after a crash one by one.
- * @param path file, or `:memory:`, which is never sealed
- * @throws AskeeError `store/newer-schema` when the file was written by a later version, `store/damaged`; with `sealing` also
- * `store/wrong-key`, `store/swapped`, `store/rolled-back`, `store/not-encrypted`
+ * Opens or creates a database and migrates it in one transaction, so the previous version can still open it after a
+ * failure. Commits survive kill -9 and power loss (write-ahead log with full sync).
+ * With `sealing` the file is encrypted and authenticated, and an existing plaintext database is rejected. All pages
+ * are verified before this returns: by the digest recorded at close, or one by one after a crash.
+ * @param path a file, or `:memory:`, which is never encrypted
+ * @throws AskeeError `store/newer-schema` when the file was written by a later version, `store/damaged`; with
+ * `sealing` also `store/wrong-key`, `store/swapped`, `store/rolled-back`, `store/not-encrypted`
  */
 export function openDatabase(path: string, migrations: readonly Migration[], sealing?: Sealing): Database {
   if (path !== ':memory:') mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
@@ -34,7 +33,7 @@ export function openDatabase(path: string, migrations: readonly Migration[], sea
   try {
     makeDurable(database)
     database.pragma('foreign_keys = ON')
-    // Without it REPLACE deletes rows past the triggers that refuse deletion.
+    // Otherwise REPLACE would delete rows without firing the append-only triggers.
     database.pragma('recursive_triggers = ON')
     migrate(database, path, migrations)
   } catch (error) {
@@ -45,16 +44,16 @@ export function openDatabase(path: string, migrations: readonly Migration[], sea
 }
 
 /**
- * Judges what stands at a path as `openDatabase` would, and leaves its schema alone; what is accepted, or plain and to be
- * encrypted, is so after it.
- * @throws AskeeError as `openDatabase`, but for `store/newer-schema`
+ * Runs the checks of `openDatabase` without migrating. An accepted restore or a requested encryption does take
+ * effect.
+ * @throws AskeeError as `openDatabase`, except `store/newer-schema`
  */
 export function checkDatabase(path: string, sealing: Sealing): void {
   open(path, sealing).close()
 }
 
 /**
- * The state of a sealed database, to be kept outside of this disk and given to `checkNotOlder` later.
+ * The current state of an encrypted database, to be stored on another machine and later passed to `checkNotOlder`.
  * @throws AskeeError `store/not-sealed`
  */
 export function fingerprint(database: Database): Fingerprint {
@@ -62,16 +61,17 @@ export function fingerprint(database: Database): Fingerprint {
 }
 
 /**
- * Raises the generation of a sealed database: from now on a copy taken earlier is older. Two synchronised writes.
+ * Increments the generation of an encrypted database, so that earlier copies are detected as rollbacks. Costs two
+ * synced writes.
  * @throws AskeeError `store/not-sealed`, `store/in-transaction`
  */
-export function advance(database: Database): Fingerprint {
+export function advanceGeneration(database: Database): Fingerprint {
   return sealed(database).advance()
 }
 
 /**
- * Compares a sealed database with a fingerprint that was kept elsewhere.
- * @throws AskeeError `store/rolled-back` when it is older, made anew or of another history; `store/swapped` when it is another
+ * Checks an encrypted database against a fingerprint that was stored elsewhere.
+ * @throws AskeeError `store/rolled-back` if it is older, recreated or forked; `store/swapped` if it is another
  * database; `store/not-sealed`
  */
 export function checkNotOlder(database: Database, expected: Fingerprint): void {

@@ -1,14 +1,14 @@
 import { hkdfSync } from 'node:crypto'
 import { AskeeError } from '@askee/core'
 
-/** Bytes of the store key and of every key derived from it. */
+/** Length of the store key and of every derived key. */
 export const KEY_BYTES = 32
 
 /**
- * A key of its own for each use, from the one key of the store: HKDF-SHA256 (RFC 5869) without salt, the store key being
- * uniformly random. Who has a derived key learns nothing of the store key or of its other children.
+ * Derives an independent key from the store key with HKDF-SHA256 (RFC 5869). No salt is needed, because the store
+ * key is uniformly random.
  * @param storeKey 32 bytes
- * @param label what the key is for; the same label gives the same key
+ * @param label the key's purpose; the same label gives the same key
  * @throws AskeeError `store/key` when the store key is not 32 bytes
  */
 export function deriveKey(storeKey: Uint8Array, label: string): Uint8Array {

@@ -2,20 +2,23 @@ import { accessSync, constants, statfsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { type AskeeError, fileError } from '@askee/core'
 
-/** Less than this is a full disk: SQLite takes 32 KiB at once for the index of its log, and calls the refusal an I/O error. */
-const FULL_BYTES = 128 * 1024
+/**
+ * With less free space than this, the disk counts as full. SQLite allocates 32 KiB at once for its WAL index and
+ * reports that failure as an I/O error.
+ */
+const MIN_FREE_BYTES = 128 * 1024
 
 /**
- * What hindered SQLite at a file. The driver says only that it cannot open, read or write it; the file system says why. The file
- * is not opened for that: closing it again would drop the locks that this process has on it.
+ * Finds the real cause of an SQLite I/O error by querying the file system. It does not open the file, because
+ * closing it would drop this process's locks.
  */
 export function driverError(path: string, error: unknown): AskeeError | undefined {
   const known = fileError(error, path)
   if (known === undefined || known.code === 'file/disk-full') return known
-  return fileError(refusalAt(path), path) ?? known
+  return fileError(accessErrorAt(path), path) ?? known
 }
 
-function refusalAt(path: string): unknown {
+function accessErrorAt(path: string): unknown {
   try {
     const folder = dirname(path)
     accessSync(folder, constants.W_OK)
@@ -23,7 +26,7 @@ function refusalAt(path: string): unknown {
     if (found?.isDirectory() === true) return { code: 'EISDIR' }
     if (found !== undefined) accessSync(path, constants.R_OK | constants.W_OK)
     const { bavail, bsize } = statfsSync(folder)
-    return bavail * bsize < FULL_BYTES ? { code: 'ENOSPC' } : undefined
+    return bavail * bsize < MIN_FREE_BYTES ? { code: 'ENOSPC' } : undefined
   } catch (refusal) {
     return refusal
   }

@@ -1,6 +1,6 @@
 import type SQLite from 'better-sqlite3-multiple-ciphers'
 
-/** Makes what a committed transaction holds survive kill -9 and loss of power. */
+/** Configures a connection so that commits survive kill -9 and power loss. */
 export function makeDurable(database: SQLite): void {
   database.pragma('journal_mode = WAL')
   database.pragma('synchronous = FULL')

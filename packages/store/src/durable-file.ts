@@ -3,8 +3,8 @@ import { dirname } from 'node:path'
 import { fileError } from '@askee/core'
 
 /**
- * Writes a whole file so that a crash leaves the old one or the new one, and the new one once this returns.
- * @throws AskeeError `file/*` naming the file and what hindered
+ * Replaces a file atomically and durably: a crash leaves either the old or the new contents.
+ * @throws AskeeError `file/*` with the path and the cause
  */
 export function writeDurably(path: string, bytes: Uint8Array): void {
   try {
@@ -29,9 +29,9 @@ function write(path: string, bytes: Uint8Array): void {
   syncDirectory(dirname(path))
 }
 
-/** Makes what a folder says of its files outlive a loss of power. */
+/** Syncs a directory, so that renames and deletions in it survive a power loss. */
 export function syncDirectory(path: string): void {
-  // Windows lets nobody open a folder; NTFS journals renames by itself.
+  // Windows cannot open a directory; NTFS journals renames by itself.
   if (process.platform === 'win32') return
   const folder = openSync(path, 'r')
   try {

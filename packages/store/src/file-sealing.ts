@@ -4,22 +4,26 @@ import { deriveKey } from './derive-key.ts'
 
 const CHECK_BYTES = 16
 
-/** Seals whole small files of one kind: what is written each time anew and read at once. */
+/** Authenticated encryption for small files of one kind that are written and read whole. */
 export interface FileSealing {
-  /** @param name of the file: no other of this kind can stand in its place */
+  /**
+   * Encrypts a file's contents.
+   * @param name is authenticated, so that no other file can be substituted
+   */
   seal(name: string, plain: Uint8Array): Uint8Array
   /**
-   * What was sealed under that name.
-   * @throws AskeeError `store/wrong-key` when another store wrote it, `store/damaged` when it was changed, cut, or is something else
+   * Decrypts a file's contents.
+   * @throws AskeeError `store/wrong-key` if another store wrote it, `store/damaged` if it is modified, truncated or
+   * of another kind
    */
   open(name: string, sealed: Uint8Array): Uint8Array
 }
 
 /**
- * AES-256-GCM under a key derived from the store key. Format: `askee-KIND-1` and a line feed, 16 bytes that tell the key from
- * others, nonce (12), ciphertext, tag (16); the tag covers all of it and the name. An older file of the same name is not told from
- * the newest one.
- * @param kind lower case letters; one kind, one key
+ * Encrypts files with AES-256-GCM under a key derived from the store key. Format: `askee-KIND-1` and a line feed,
+ * key check (16 bytes), nonce (12), ciphertext, tag (16). The tag also covers the header and the name. A rollback to
+ * an older file of the same name is not detected.
+ * @param kind lowercase letters; each kind has its own key
  * @throws AskeeError `store/key`
  */
 export function fileSealing(random: Random, storeKey: Uint8Array, kind: string): FileSealing {
@@ -28,12 +32,12 @@ export function fileSealing(random: Random, storeKey: Uint8Array, kind: string):
   const header = concat(magic, deriveKey(storeKey, `${kind}-check`).subarray(0, CHECK_BYTES))
 
   const refusal = (found: Uint8Array, name: string): AskeeError => {
-    const alike = found.filter((byte, i) => i >= magic.byteLength && byte === header[i]).length
+    const matching = found.filter((byte, i) => i >= magic.byteLength && byte === header[i]).length
     const isOfOthers =
       found.byteLength === header.byteLength &&
       bytesEqual(found.subarray(0, magic.byteLength), magic) &&
-      // A flipped bit leaves most of the check as it was, another key almost nothing.
-      alike < CHECK_BYTES / 2
+      // A flipped bit leaves most of the key check intact, whereas another key changes almost all of it.
+      matching < CHECK_BYTES / 2
     return isOfOthers
       ? new AskeeError('store/wrong-key', `"${name}" was encrypted with another key`)
       : new AskeeError('store/damaged', `"${name}" is damaged, or is not a file of ${kind}`)

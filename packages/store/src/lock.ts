@@ -5,10 +5,10 @@ import SQLite from 'better-sqlite3-multiple-ciphers'
 import { asStoreError } from './encryption/integrity.ts'
 
 /**
- * Takes a directory for this process alone. The operating system lets go of it when the process ends, however it
- * ends: the lock is one that SQLite holds on a file in the directory.
- * @returns gives the directory back
- * @throws AskeeError `store/in-use` when another process has it, `file/*` when the disk or a permission hinders
+ * Locks a directory for this process. It uses an SQLite file lock, which the operating system releases however the
+ * process ends.
+ * @returns a function that releases the lock
+ * @throws AskeeError `store/in-use` if another process holds it, `file/*` for disk and permission errors
  */
 export function lockDirectory(directory: string): () => void {
   mkdirSync(directory, { recursive: true, mode: 0o700 })

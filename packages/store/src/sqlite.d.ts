@@ -12,13 +12,13 @@ declare module 'better-sqlite3-multiple-ciphers' {
     get(...parameters: unknown[]): unknown
     all(...parameters: unknown[]): unknown[]
     iterate(...parameters: unknown[]): IterableIterator<unknown>
-    /** Only the first column of each row. */
+    /** Makes the statement return only the first column of each row. */
     pluck(): this
   }
   export default class Database {
     constructor(path: string, options?: { readonly?: boolean; fileMustExist?: boolean; timeout?: number })
     readonly open: boolean
-    /** Its file. */
+    /** The path of the database file. */
     readonly name: string
     readonly memory: boolean
     readonly inTransaction: boolean
@@ -26,9 +26,9 @@ declare module 'better-sqlite3-multiple-ciphers' {
     exec(sql: string): this
     pragma(source: string, options?: { simple?: boolean }): unknown
     transaction<A extends unknown[], R>(body: (...args: A) => R): (...args: A) => R
-    /** The key of a file that is encrypted, or is to be; before anything is read. */
+    /** Sets the encryption key. It must be called before any read. */
     key(key: Buffer): number
-    /** Encrypts all of an open file with another key. */
+    /** Re-encrypts the open database with another key. */
     rekey(key: Buffer): number
     close(): this
   }

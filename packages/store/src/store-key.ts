@@ -5,13 +5,13 @@ import { writeDurably } from './durable-file.ts'
 import type { KeyWrapping } from './vault/epochs.ts'
 
 const CONTEXT = 'askee/store/key/1'
-/** Far more than any device key adds to 32 bytes. */
+/** Upper bound for the wrapped key file, far above any device key's overhead. */
 const MAX_FILE_BYTES = 65_536
 
 /**
- * The one key of a store, from which all its others are derived: read from `path`, where it stands wrapped by the device key,
- * or made. Whoever loses the file or the device key loses the store.
- * @throws AskeeError `store/damaged`, and what `unwrap` throws for another device key or a changed file
+ * Loads or creates the store key, from which all other keys are derived. It is stored at `path`, wrapped by the
+ * device key. Losing either makes the store unreadable.
+ * @throws AskeeError `store/damaged`, and whatever `unwrap` throws for another device key or a modified file
  */
 export async function openStoreKey(
   components: { deviceKey: KeyWrapping; random: Random },
@@ -30,7 +30,7 @@ export async function openStoreKey(
   throw new AskeeError('store/damaged', `${path} holds no store key. Restore it from a backup.`, { path })
 }
 
-/** The device key knows no files: its errors keep their code and gain the name. */
+/** Unwraps the store key, adding the file's path to errors. */
 async function unwrap(deviceKey: KeyWrapping, path: string, wrapped: Uint8Array): Promise<Uint8Array> {
   try {
     return await deviceKey.unwrap(wrapped, CONTEXT)
@@ -40,7 +40,7 @@ async function unwrap(deviceKey: KeyWrapping, path: string, wrapped: Uint8Array)
   }
 }
 
-/** Wraps the key with another device key; on disk when it resolves, the old file whole until then. */
+/** Wraps the store key with a device key and replaces its file atomically and durably. */
 export async function saveStoreKey(deviceKey: KeyWrapping, path: string, key: Uint8Array): Promise<void> {
   writeDurably(path, await deviceKey.wrap(key, CONTEXT))
 }

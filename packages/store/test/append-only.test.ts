@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { appendOnly, type Database, openDatabase, purge, purges } from '../src/index.ts'
+import { appendOnly, type Database, listPurges, openDatabase, purge } from '../src/index.ts'
 import { codeOf } from './support/folder.ts'
 
 const SCHEMA = [
@@ -37,27 +37,29 @@ describe('an append-only table', () => {
     expect(ids(database)).toHaveLength(6)
   })
 
-  it('AUD-2 purges by name, with a reason that is kept for ever', () => {
+  it('AUD-2 deletes rows through `purge` and records the reason permanently', () => {
     const database = filled()
     const order = { table: 'acts', where: 'at < ?', parameters: [30], reason: 'older than 90 days', at: 100 }
     expect(purge(database, order)).toBe(2)
     expect(ids(database)).toEqual([3, 4, 5])
-    expect(purges(database)).toEqual([{ sequence: 1, table: 'acts', reason: order.reason, rows: 2, at: 100 }])
+    expect(listPurges(database)).toEqual([
+      { sequence: 1, table: 'acts', reason: order.reason, rows: 2, at: 100 },
+    ])
     expect(() => database.exec('DELETE FROM acts')).toThrow('append-only')
     for (const sql of ['DELETE FROM store_purges', "UPDATE store_purges SET reason = 'none'"]) {
       expect(() => database.exec(sql)).toThrow('store_purges is append-only')
     }
   })
 
-  it('AUD-2 leaves no open door when a purge fails', () => {
+  it('AUD-2 stays append-only after a failed purge', () => {
     const database = filled()
     const order = { table: 'acts', where: 'no_such_column = 1', parameters: [], reason: 'test', at: 1 }
     expect(() => purge(database, order)).toThrow(/no such column/)
     expect(() => database.exec('DELETE FROM acts')).toThrow('append-only')
-    expect(purges(database)).toEqual([])
+    expect(listPurges(database)).toEqual([])
   })
 
-  it('AUD-2 refuses a purge without a reason or of no proper name', () => {
+  it('AUD-2 rejects a purge without a reason or with an invalid table name', () => {
     const database = filled()
     const order = { table: 'acts', where: 'TRUE', parameters: [], reason: 'test', at: 1 }
     expect(codeOf(() => purge(database, { ...order, reason: '' }))).toBe('store/purge')

@@ -32,8 +32,8 @@ const fill = (database: Database, rows = 200): void => {
 }
 const count = (database: Database): unknown => database.prepare('SELECT count(*) FROM people').pluck().get()
 
-describe('keys of a store', () => {
-  it('STO-1 derives one key for each label, none of which tells another', () => {
+describe('key derivation', () => {
+  it('STO-1 derives a distinct key for each label', () => {
     const a = deriveKey(KEY, 'a')
     expect(a).toEqual(deriveKey(KEY, 'a'))
     expect(a).toHaveLength(32)
@@ -42,8 +42,8 @@ describe('keys of a store', () => {
     expect(codeOf(() => deriveKey(new Uint8Array(31), 'a'))).toBe('store/key')
   })
 
-  it('STO-1 derives as RFC 5869 says', () => {
-    // Made with an implementation of HKDF from HMAC alone (Python's hmac module).
+  it('STO-1 matches an independent HKDF (RFC 5869) test vector', () => {
+    // Computed with Python's hmac module.
     expect(toHex(deriveKey(KEY, 'vector'))).toBe(
       'dd45409ed9496f55c78b8d923566148bd27c506d2709e489d3baf325ee8dcad4',
     )
@@ -51,7 +51,7 @@ describe('keys of a store', () => {
 })
 
 describe('an encrypted database', () => {
-  it('STO-1 leaves nothing in clear: file, write-ahead log, index, temporary files', () => {
+  it('STO-1 writes no plaintext to the database, write-ahead log, index or temporary files', () => {
     const path = place()
     const database = openDatabase(join(path, 'a.db'), SCHEMA, { key: KEY })
     fill(database)
@@ -66,14 +66,14 @@ describe('an encrypted database', () => {
     }
     expect(readdirSync(path)).toEqual(['a.db'])
     expect(database.open).toBe(false)
-    // The control: without a key the same bytes are found.
+    // Control: without a key, the same search finds the plaintext.
     const plain = openDatabase(join(path, 'plain.db'), SCHEMA)
     fill(plain)
     expect(readFileSync(join(path, 'plain.db-wal')).includes(SECRET)).toBe(true)
     plain.close()
   })
 
-  it('STO-1 leaves nothing in clear in a rollback journal either', () => {
+  it('STO-1 writes no plaintext to a rollback journal', () => {
     const path = place()
     const database = openDatabase(join(path, 'a.db'), SCHEMA, { key: KEY })
     fill(database)
@@ -87,7 +87,7 @@ describe('an encrypted database', () => {
     database.close()
   })
 
-  it('STO-1 opens again with its key, and sorts in memory', () => {
+  it('STO-1 reopens with its key and keeps temporary data in memory', () => {
     const path = join(place(), 'a.db')
     const database = openDatabase(path, SCHEMA, { key: KEY })
     fill(database)
@@ -98,7 +98,7 @@ describe('an encrypted database', () => {
     again.close()
   })
 
-  it('STO-1 names a wrong key and the file of another database', () => {
+  it('STO-1 distinguishes a wrong key from the file of another database', () => {
     const path = place()
     for (const name of ['a.db', 'b.db']) openDatabase(join(path, name), SCHEMA, { key: KEY }).close()
     const other = { key: new Uint8Array(32).fill(8) }
@@ -114,7 +114,7 @@ describe('an encrypted database', () => {
     expect(codeOf(() => openDatabase(join(path, 'b.db'), SCHEMA, { key: KEY }))).toBe('store/swapped')
   })
 
-  it('STO-1 names a file that was cut off', () => {
+  it('STO-1 reports a truncated file', () => {
     const path = join(place(), 'a.db')
     const database = openDatabase(path, SCHEMA, { key: KEY })
     fill(database)
@@ -130,7 +130,7 @@ describe('an encrypted database', () => {
     expect(() => openDatabase(path, SCHEMA, { key: KEY })).toThrow(path)
   })
 
-  it('STO-1 names a flipped byte wherever it is, without generations too', () => {
+  it('STO-1 detects a flipped byte anywhere, even without a generations file', () => {
     const path = join(place(), 'a.db')
     const database = openDatabase(path, SCHEMA, { key: KEY })
     fill(database, 20)
@@ -147,7 +147,7 @@ describe('an encrypted database', () => {
     }
   })
 
-  it('STO-2 refuses a newer schema as before, and stays usable', () => {
+  it('STO-2 rejects a newer schema and remains usable', () => {
     const path = join(place(), 'a.db')
     const newer = [...SCHEMA, { version: 2, sql: 'CREATE TABLE more (x INTEGER) STRICT' }]
     openDatabase(path, newer, { key: KEY }).close()
@@ -155,7 +155,7 @@ describe('an encrypted database', () => {
     openDatabase(path, newer, { key: KEY }).close()
   })
 
-  it('STO-1 keeps nothing of a database in memory', () => {
+  it('STO-1 does not encrypt or persist an in-memory database', () => {
     const database = openDatabase(':memory:', SCHEMA, { key: KEY })
     fill(database)
     expect(count(database)).toBe(200)
@@ -164,7 +164,7 @@ describe('an encrypted database', () => {
   })
 })
 
-describe('a plain database from before', () => {
+describe('an existing plaintext database', () => {
   const plain = (path: string): void => {
     const database = openDatabase(path, [
       ...SCHEMA,
@@ -179,7 +179,7 @@ describe('a plain database from before', () => {
   }
   const TWO = [...SCHEMA, { version: 2, sql: '' }]
 
-  it('STO-1 is refused, and stays as it is, unless the owner says that it is the own one', () => {
+  it('STO-1 is rejected and left unchanged by default', () => {
     const path = join(place(), 'a.db')
     plain(path)
     const before = readFileSync(path)
@@ -191,7 +191,7 @@ describe('a plain database from before', () => {
     expect(generations.names()).toEqual([])
   })
 
-  it('STO-1 is encrypted once, with all that is in it, when the owner says so', () => {
+  it('STO-1 is encrypted with all its data when the user vouches for it', () => {
     const path = join(place(), 'a.db')
     plain(path)
     const database = openDatabase(path, TWO, { key: KEY, plain: 'encrypt' })
@@ -206,11 +206,11 @@ describe('a plain database from before', () => {
     openDatabase(path, TWO, { key: KEY }).close()
   })
 
-  it('STO-1 is encrypted with what its write-ahead log still holds', () => {
+  it('STO-1 keeps the rows in its write-ahead log when it is encrypted', () => {
     const path = place()
     const source = openDatabase(join(path, 'source.db'), SCHEMA)
     fill(source)
-    // A copy while it is open: the rows are in the log alone, as after a crash.
+    // Copied while open, so the rows are only in the log, as after a crash.
     for (const end of ['', '-wal']) copyFileSync(join(path, `source.db${end}`), join(path, `a.db${end}`))
     source.close()
     const database = openDatabase(join(path, 'a.db'), SCHEMA, { key: KEY, plain: 'encrypt' })
@@ -218,11 +218,11 @@ describe('a plain database from before', () => {
     database.close()
   })
 
-  it('STO-2 goes on after a crash in the middle of it', () => {
+  it('STO-2 resumes encryption after a crash', () => {
     const path = place()
     const file = join(path, 'a.db')
     plain(file)
-    // What a crash leaves: half a copy, in clear or not.
+    // A crash leaves a partial copy.
     writeFileSync(`${file}.encrypting`, readFileSync(file).subarray(0, 5000))
     writeFileSync(`${file}.encrypting-journal`, 'half')
     const database = openDatabase(file, TWO, { key: KEY, plain: 'encrypt' })
@@ -231,14 +231,14 @@ describe('a plain database from before', () => {
     expect(readdirSync(path)).toEqual(['a.db'])
   })
 
-  it('STO-1 is not encrypted when it is damaged, and stays as it is', () => {
+  it('STO-1 is left unchanged and unencrypted if it is damaged', () => {
     const path = join(place(), 'a.db')
     plain(path)
     const bytes = readFileSync(path)
     bytes.fill(0xff, 4096, 8192)
     writeFileSync(path, bytes)
     expect(codeOf(() => openDatabase(path, TWO, { key: KEY, plain: 'encrypt' }))).toBe('store/damaged')
-    // All but the marks of the journal in its header.
+    // Only the journal mode in the header may differ.
     expect(readFileSync(path).subarray(100).equals(bytes.subarray(100))).toBe(true)
   })
 })

@@ -15,8 +15,8 @@ function codeOf(open: () => unknown): string {
   }
 }
 
-describe('sealed files', () => {
-  it('STO-1 come back under their name and key alone, and never look the same twice', () => {
+describe('file sealing', () => {
+  it('STO-1 decrypts only with the same name and key, and never repeats a ciphertext', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (plain) => {
         const sealed = sealing.seal('a', plain)
@@ -28,7 +28,7 @@ describe('sealed files', () => {
     )
   })
 
-  it('STO-1 say whether they are of another key, of another kind, or damaged', () => {
+  it('STO-1 distinguishes a wrong key, a wrong kind and damage', () => {
     const sealed = sealing.seal('a', utf8('plain'))
     const other = fileSealing(systemRandom, new Uint8Array(32).fill(2), 'peers')
     expect(codeOf(() => other.open('a', sealed))).toBe('store/wrong-key')

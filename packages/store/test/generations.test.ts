@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { encode, systemRandom, utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import {
-  advance,
+  advanceGeneration,
   checkDatabase,
   checkNotOlder,
   type Database,
@@ -20,7 +20,7 @@ const KEY = new Uint8Array(32).fill(7)
 const SCHEMA = [{ version: 1, sql: 'CREATE TABLE n (x INTEGER PRIMARY KEY, y INTEGER) STRICT' }]
 
 let number = 0
-/** A store in a folder of its own; every `open` remembers afresh, as another process would. */
+/** A store in its own folder. Every `open` rereads the generations file, as a new process would. */
 function newStore(): {
   path: string
   seen: string
@@ -36,8 +36,8 @@ function newStore(): {
   return { path: join(directory, 'a.db'), seen, generations, open }
 }
 
-describe('generations of a database', () => {
-  it('STO-2 closes on a full disk too; the next opening checks every page instead', () => {
+describe('database rollback detection', () => {
+  it('STO-2 closes on a full disk, and verifies every page at the next open', () => {
     const { path, generations, open } = newStore()
     const kept = generations()
     const full: Generations = {
@@ -55,12 +55,12 @@ describe('generations of a database', () => {
     again.close()
   })
 
-  it('STO-1 raises the generation at opening, at closing and when told, and links each to the one before', () => {
+  it('STO-1 increments and hash-chains the generation on open, close and request', () => {
     const { open } = newStore()
     const database = open()
     const first = fingerprint(database)
     expect(first).toMatchObject({ name: 'a.db', generation: 1 })
-    const second = advance(database)
+    const second = advanceGeneration(database)
     expect(second).toMatchObject({ epoch: first.epoch, generation: 2 })
     expect(second.digest).not.toBe(first.digest)
     database.close()
@@ -70,7 +70,7 @@ describe('generations of a database', () => {
     again.close()
   })
 
-  it('STO-1 finds an older copy, put back when the store is closed', () => {
+  it('STO-1 detects an older copy that replaced a closed database', () => {
     const { path, open } = newStore()
     open().close()
     copyFileSync(path, `${path}.old`)
@@ -82,7 +82,7 @@ describe('generations of a database', () => {
     open().close()
   })
 
-  it('STO-1 finds a copy of the same session, taken before it was closed', () => {
+  it('STO-1 detects a copy taken earlier in the same session', () => {
     const { path, open } = newStore()
     const database = open()
     database.pragma('wal_checkpoint(TRUNCATE)')
@@ -92,9 +92,9 @@ describe('generations of a database', () => {
     expect(codeOf(open)).toBe('store/rolled-back')
   })
 
-  it('STO-1 finds a single page of an older copy among newer ones', () => {
+  it('STO-1 detects a single page that was rolled back', () => {
     const { path, open } = newStore()
-    // The same rows at the same places, with other numbers in them: nothing but the digest tells the pages apart.
+    // Same layout with other values, so that only the digest distinguishes the pages.
     const fill = (from: number) => {
       const database = open()
       const write = database.prepare('REPLACE INTO n VALUES (?, ?)')
@@ -113,7 +113,7 @@ describe('generations of a database', () => {
       const mixed = Buffer.from(bytes)
       old.copy(mixed, at, at, at + 4096)
       writeFileSync(path, mixed)
-      // The page that holds the generation says the latter.
+      // Rolling back the page with the generation gives the second code.
       for (let i = 0; i < 2; i++) expect(['store/damaged', 'store/rolled-back']).toContain(codeOf(open))
       replaced++
     }
@@ -122,7 +122,7 @@ describe('generations of a database', () => {
     open().close()
   })
 
-  it('STO-1 finds a database that is gone, emptied, made anew, or plain in the place of an encrypted one', () => {
+  it('STO-1 detects a database that was deleted, emptied, recreated or replaced by plaintext', () => {
     const { path, open } = newStore()
     open().close()
     rmSync(path)
@@ -137,7 +137,7 @@ describe('generations of a database', () => {
     expect(codeOf(open)).toBe('store/not-encrypted')
   })
 
-  it('STO-1 finds that the file of generations is gone, older, damaged or of another store', () => {
+  it('STO-1 detects a generations file that is missing, older, damaged or from another store', () => {
     const { path, seen, generations, open } = newStore()
     const other = openGenerations(
       { random: systemRandom },
@@ -168,7 +168,7 @@ describe('generations of a database', () => {
     expect(existsSync(path)).toBe(true)
   })
 
-  it('STO-1 finds a journal that was put beside a database closed in order', () => {
+  it('STO-1 detects a journal planted beside a cleanly closed database', () => {
     const { path, open } = newStore()
     const database = open()
     copyFileSync(`${path}-wal`, `${path}.log`)
@@ -179,20 +179,20 @@ describe('generations of a database', () => {
     open().close()
   })
 
-  it('STO-1 tells a store that was rolled back whole by a fingerprint kept elsewhere, and a fork of it', () => {
+  it('STO-1 detects a rollback or fork of the whole store by an external fingerprint', () => {
     const { path, open } = newStore()
     const directory = join(path, '..')
     open().close()
     cpSync(directory, `${directory}.old`, { recursive: true })
     const database = open()
-    for (let i = 0; i < 4; i++) advance(database)
+    for (let i = 0; i < 4; i++) advanceGeneration(database)
     const kept = fingerprint(database)
     database.close()
     rmSync(directory, { recursive: true })
     cpSync(`${directory}.old`, directory, { recursive: true })
     const older = open()
     expect(codeOf(() => checkNotOlder(older, kept))).toBe('store/rolled-back')
-    while (fingerprint(older).generation < kept.generation + 3) advance(older)
+    while (fingerprint(older).generation < kept.generation + 3) advanceGeneration(older)
     expect(() => checkNotOlder(older, kept)).toThrow(/diverged from the history/)
     expect(codeOf(() => checkNotOlder(older, { ...fingerprint(older), name: 'b.db' }))).toBe('store/swapped')
     expect(codeOf(() => checkNotOlder(older, { ...fingerprint(older), epoch: '00'.repeat(16) }))).toBe(
@@ -201,7 +201,7 @@ describe('generations of a database', () => {
     older.close()
   })
 
-  it('STO-1 takes what a backup brought back when the owner says so, once', () => {
+  it('STO-1 accepts a restored backup once, after the user confirms it', () => {
     const { path, generations, open } = newStore()
     open().close()
     copyFileSync(path, `${path}.backup`)
@@ -213,7 +213,7 @@ describe('generations of a database', () => {
     expect(codeOf(open)).toBe('store/rolled-back')
   })
 
-  it('STO-1 forgets that it was told to take what proves to be no database of the store', () => {
+  it('STO-1 undoes an acceptance if the file does not belong to the store', () => {
     const { path, generations, open } = newStore()
     const whole = openDatabase(`${path}.whole`, SCHEMA, { key: KEY, name: 'a.db' })
     whole.close()
@@ -223,7 +223,7 @@ describe('generations of a database', () => {
     undo()
     expect(generations().names()).toEqual([])
     expect(codeOf(open)).toBe('store/rolled-back')
-    // Of one that was known, what was known.
+    // A known database gets its previous record back.
     rmSync(path)
     open().close()
     const known = generations().get('a.db')
@@ -231,14 +231,14 @@ describe('generations of a database', () => {
     expect(generations().get('a.db')).toEqual(known)
   })
 
-  it('STO-1 is there from the beginning, so that a store without it was emptied', () => {
+  it('STO-1 persists the generations file before any database exists', () => {
     const { seen, generations } = newStore()
     generations().persist()
     expect(existsSync(seen)).toBe(true)
     expect(generations().names()).toEqual([])
   })
 
-  it('STO-1 judges a database without its schema', () => {
+  it('STO-1 checks a database without migrating its schema', () => {
     const { path, generations, open } = newStore()
     open().close()
     copyFileSync(path, `${path}.old`)
@@ -250,21 +250,22 @@ describe('generations of a database', () => {
     )
   })
 
-  it('STO-2 raises no generation that a rolled-back transaction would take away again', () => {
+  it('STO-2 refuses to advance the generation inside a transaction', () => {
     const { open } = newStore()
     const database = open()
-    expect(codeOf(database.transaction(() => advance(database)))).toBe('store/in-transaction')
+    expect(codeOf(database.transaction(() => advanceGeneration(database)))).toBe('store/in-transaction')
     database.close()
     open().close()
   })
 
-  it('STO-1 has generations for encrypted databases alone', () => {
+  it('STO-1 refuses fingerprints for a plaintext database', () => {
     const plain = openDatabase(':memory:', SCHEMA)
-    for (const ask of [fingerprint, advance]) expect(codeOf(() => ask(plain))).toBe('store/not-sealed')
+    for (const ask of [fingerprint, advanceGeneration])
+      expect(codeOf(() => ask(plain))).toBe('store/not-sealed')
     plain.close()
   })
 
-  it('STO-2 closes with two connections open, and after a transaction that was left', () => {
+  it('STO-2 closes correctly with two connections, and with an open transaction', () => {
     const { open } = newStore()
     const first = open()
     const second = open()
@@ -280,11 +281,11 @@ describe('generations of a database', () => {
   })
 })
 
-describe('the record of a folder', () => {
+describe('folder rollback detection', () => {
   const files = (contents: Record<string, string>) =>
     new Map(Object.entries(contents).map(([name, text]) => [name, utf8(text)]))
 
-  it('STO-1 finds each file that is older, gone, or back, and takes what stands there at first', () => {
+  it('STO-1 adopts the initial files, then detects older, missing and resurrected ones', () => {
     const { generations } = newStore()
     const record = generations().folder('keys', 'e1')
     expect(record.check(files({ a: 'a1', b: 'b1' }))).toEqual([])
@@ -311,7 +312,7 @@ describe('the record of a folder', () => {
     expect(check({ a: 'a1' })).toBe('store/rolled-back')
   })
 
-  it('STO-2 takes either side of a change that was interrupted, and says which removals are to be ended', () => {
+  it('STO-2 accepts both states of an interrupted change and returns unfinished removals', () => {
     for (const found of ['a1', 'a2', 'a3']) {
       const { generations } = newStore()
       const record = generations().folder('keys', 'e1')
@@ -336,14 +337,14 @@ describe('the record of a folder', () => {
     }
   })
 
-  it('STO-2 lets no change begin that cannot be written down', () => {
+  it('STO-2 refuses a change that cannot be recorded', () => {
     const { seen, generations } = newStore()
     const record = generations().folder('keys', 'e1')
     record.check(files({ a: 'a1', gone: 'g1' }))
     mkdirSync(`${seen}.tmp`)
     writeFileSync(join(`${seen}.tmp`, 'in the way'), '')
     expect(() => record.changing('a', utf8('a2'))).toThrow()
-    // But what is to go may go all the same: the next writing says so.
+    // A removal may proceed anyway; the next write of the record includes it.
     expect(() => record.changing('gone', null)).toThrow()
     rmSync(`${seen}.tmp`, { recursive: true })
     record.changing('b', utf8('b1'))(utf8('b1'))
@@ -361,7 +362,7 @@ describe('the record of a folder', () => {
           .check(files({ a: 'a1', b: 'b1' })),
       ),
     ).toBeUndefined()
-    // And it is no removal that is still to be ended, once something else stands there.
+    // A new write cancels the pending removal.
     record.changing('gone', utf8('g2'))(utf8('g2'))
     expect(
       generations()
@@ -370,7 +371,7 @@ describe('the record of a folder', () => {
     ).toEqual([])
   })
 
-  it('STO-1 reads the file of generations of an earlier version, and finds an older one by the databases alone', () => {
+  it('STO-1 reads a version 1 generations file, and detects a rollback of that file from the databases', () => {
     const { seen, generations, open } = newStore()
     open().close()
     const entry = generations().get('a.db')
@@ -379,7 +380,7 @@ describe('the record of a folder', () => {
       seen,
       sealing.seal('', encode({ 'a.db': { epoch: entry?.epoch, generation: 0, file: null } })),
     )
-    // It is older than the database knows it.
+    // The file is older than the database's record of it.
     expect(codeOf(open)).toBe('store/rolled-back')
     expect(generations().names()).toEqual(['a.db'])
     generations().accept('a.db')

@@ -4,11 +4,11 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { temporaryFolder } from './support/folder.ts'
 import {
   flip,
-  type Judgement,
   judge,
-  makeStandings,
+  makeSnapshots,
   mayPass,
-  type Standing,
+  type Outcome,
+  type StoreSnapshot,
   sizesOf,
   stemOf,
 } from './support/hostile.ts'
@@ -18,62 +18,61 @@ import { oneDatabase } from './support/one-database.ts'
 const folder = temporaryFolder()
 const work = join(folder, 'work')
 /**
- * Bytes at the beginning and the end of each file that are all flipped: headers, and what the cipher leaves in clear. Most files
- * have no more.
+ * Every byte this close to either end of a file is flipped, which covers headers and plaintext parts. Most files are
+ * smaller.
  */
 const EDGE_BYTES = 400
-/** Places in the middle of a larger file, the same at every run: one digest, page or chunk covers them all alike. */
-const MIDDLE_PLACES = 500
-/** `ASKEE_FLIPS=all` tries every byte of every file, for as long as that takes. */
+/** Fixed sample positions in the middle of a larger file, where one digest, page or chunk covers all bytes alike. */
+const MIDDLE_POSITIONS = 500
+/** `ASKEE_FLIPS=all` flips every byte of every file, which is slow. */
 const ALL = process.env.ASKEE_FLIPS === 'all'
 
-/** The least of the store that has to be opened to judge a flip in this file. */
+/** Opens only the part of the store that is needed to check a flip in this file. */
 async function judgeOf(
-  standing: Standing,
+  stored: StoreSnapshot,
   file: string,
-): Promise<(at: number) => Judgement | Promise<Judgement>> {
+): Promise<(at: number) => Outcome | Promise<Outcome>> {
   if (file.startsWith('blocks')) {
-    const alone = await oneBlockStore(standing, work)
+    const alone = await oneBlockStore(stored, work)
     return (at) => alone.judge(file, at)
   }
-  if (!file.includes('.db')) return (at) => judge(standing, work, flip(file, at))
-  const bytes = readFileSync(join(standing.directory, file))
-  const alone = await oneDatabase(standing, stemOf(file), work)
+  if (!file.includes('.db')) return (at) => judge(stored, work, flip(file, at))
+  const bytes = readFileSync(join(stored.directory, file))
+  const alone = await oneDatabase(stored, stemOf(file), work)
   return (at) => alone.judge(file.slice(stemOf(file).length), at, bytes[at] as number)
 }
 
 function placesIn(size: number): number[] {
   const middle = size - 2 * EDGE_BYTES
-  // Odd, so that every place in a word, a row or a page comes up.
-  const stride = ALL ? 1 : Math.max(1, Math.ceil(middle / MIDDLE_PLACES)) | 1
+  // An odd stride reaches every offset within a word, row or page.
+  const stride = ALL ? 1 : Math.max(1, Math.ceil(middle / MIDDLE_POSITIONS)) | 1
   return Array.from({ length: size }, (_, at) => at).filter(
     (at) => at < EDGE_BYTES || at >= size - EDGE_BYTES || (at - EDGE_BYTES) % stride === 0,
   )
 }
 
-let standings: Readonly<Record<'closed' | 'crashed' | 'older', Standing>>
+let standings: Readonly<Record<'closed' | 'crashed' | 'older', StoreSnapshot>>
 beforeAll(async () => {
-  standings = await makeStandings(folder, 10)
+  standings = await makeSnapshots(folder, 10)
 })
 
-describe('a disk that lies, flip by flip', { timeout: 3_600_000 }, () => {
+describe('exhaustive bit flips on disk', { timeout: 3_600_000 }, () => {
   it.each(['closed', 'crashed'] as const)(
-    'STO-1 names every byte that is flipped in a store that was %s',
+    'STO-1 detects every flipped byte in a store that was %s',
     async (state) => {
-      const standing = standings[state]
-      for (const [file, size] of sizesOf(standing)) {
-        const one = await judgeOf(standing, file)
+      const stored = standings[state]
+      for (const [file, size] of sizesOf(stored)) {
+        const one = await judgeOf(stored, file)
         const counts: Record<string, number> = {}
         const places = placesIn(size)
         for (const at of places) {
-          const judgement = await one(at)
-          const told = judgement.kind === 'named' ? judgement.code : judgement.kind
+          const outcome = await one(at)
+          const told = outcome.kind === 'named' ? outcome.code : outcome.kind
           counts[told] = (counts[told] ?? 0) + 1
           const where = `${state} ${file} at ${at} of ${size}`
           const allowed = mayPass(state, file) ? ['named', 'whole'] : ['named']
-          if (!allowed.includes(judgement.kind))
-            expect({ where, ...judgement }).toEqual({ where, kind: allowed })
-          if (judgement.kind === 'named') expect(judgement.text).toContain(stemOf(file))
+          if (!allowed.includes(outcome.kind)) expect({ where, ...outcome }).toEqual({ where, kind: allowed })
+          if (outcome.kind === 'named') expect(outcome.text).toContain(stemOf(file))
         }
         process.stdout.write(
           `${state} ${file}, ${places.length} of ${size} bytes: ${JSON.stringify(counts)}\n`,

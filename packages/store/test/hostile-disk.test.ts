@@ -5,44 +5,44 @@ import { temporaryFolder } from './support/folder.ts'
 import {
   cut,
   flip,
-  type Judgement,
   judge,
-  makeStandings,
+  makeSnapshots,
   mayPass,
-  type Standing,
-  samplePlaces,
+  type Outcome,
+  type StoreSnapshot,
+  samplePositions,
   sizesOf,
   stemOf,
 } from './support/hostile.ts'
 
 const folder = temporaryFolder()
 const work = join(folder, 'work')
-/** Places in each file; hostile-disk.heavy.test.ts takes hundreds. */
+/** Sample positions per file. hostile-disk.heavy.test.ts uses hundreds. */
 const SAMPLES = 2
-/** Other places at every run. */
-const SEED = process.pid
+/** Selects the sample positions. */
+const SEED = 26
 
-let standings: Readonly<Record<'closed' | 'crashed' | 'older', Standing>>
+let standings: Readonly<Record<'closed' | 'crashed' | 'older', StoreSnapshot>>
 beforeAll(async () => {
-  standings = await makeStandings(folder, 40)
+  standings = await makeSnapshots(folder, 40)
 })
 
-/** What was done must be named, or have changed nothing where that may be. */
-function expectNamed(state: 'closed' | 'crashed', file: string, where: string, judgement: Judgement): void {
+/** The corruption must be reported, unless it is harmless in this file. */
+function expectNamed(state: 'closed' | 'crashed', file: string, where: string, outcome: Outcome): void {
   const expected = mayPass(state, file) ? ['named', 'whole'] : ['named']
-  expect({ state, where, ...judgement }).toEqual({
+  expect({ state, where, ...outcome }).toEqual({
     state,
     where,
-    ...judgement,
+    ...outcome,
     kind: expect.toBeOneOf(expected),
   })
-  if (judgement.kind === 'named') expect(judgement.text).toContain(stemOf(file))
+  if (outcome.kind === 'named') expect(outcome.text).toContain(stemOf(file))
 }
 
-describe('a disk that lies', { timeout: 300_000 }, () => {
-  it('STO-1 has all that was written, closed in order or crashed', async () => {
-    for (const standing of Object.values(standings)) {
-      expect(await judge(standing, work, () => undefined)).toEqual({ kind: 'whole' })
+describe('disk corruption', { timeout: 300_000 }, () => {
+  it('STO-1 reads back all data after a clean close and after a crash', async () => {
+    for (const stored of Object.values(standings)) {
+      expect(await judge(stored, work, () => undefined)).toEqual({ kind: 'whole' })
     }
     expect(sizesOf(standings.crashed).map(([file]) => file)).toEqual(
       expect.arrayContaining(['rows.db-wal', 'rows.db-shm', 'generations', 'store-key', 'blocks/key-check']),
@@ -50,52 +50,52 @@ describe('a disk that lies', { timeout: 300_000 }, () => {
   })
 
   it.each(['closed', 'crashed'] as const)(
-    'STO-1 names flipped bytes of a store that was %s',
+    'STO-1 reports flipped bytes in a store that was %s',
     async (state) => {
       for (const [file, size] of sizesOf(standings[state])) {
-        for (const at of samplePlaces(size, SAMPLES, SEED)) {
-          const judgement = await judge(standings[state], work, flip(file, at))
-          expectNamed(state, file, `${file} at ${at} of ${size}`, judgement)
+        for (const at of samplePositions(size, SAMPLES, SEED)) {
+          const outcome = await judge(standings[state], work, flip(file, at))
+          expectNamed(state, file, `${file} at ${at} of ${size}`, outcome)
         }
       }
     },
   )
 
   it.each(['closed', 'crashed'] as const)(
-    'STO-1 names files cut off in a store that was %s',
+    'STO-1 reports truncated files in a store that was %s',
     async (state) => {
       for (const [file, size] of sizesOf(standings[state])) {
         for (const length of new Set([0, 1, size >> 1, size - 4096, size - 1].filter((one) => one >= 0))) {
-          const judgement = await judge(standings[state], work, cut(file, length))
-          expectNamed(state, file, `${file} to ${length} of ${size}`, judgement)
+          const outcome = await judge(standings[state], work, cut(file, length))
+          expectNamed(state, file, `${file} to ${length} of ${size}`, outcome)
         }
       }
     },
   )
 
   it.each(['closed', 'crashed'] as const)(
-    'STO-1 names missing files of a store that was %s',
+    'STO-1 reports missing files in a store that was %s',
     async (state) => {
       for (const [file] of sizesOf(standings[state])) {
-        const judgement = await judge(standings[state], work, (directory) => rmSync(join(directory, file)))
-        // Blocks are a cache: nothing says which ones there were.
-        if (file.endsWith('.sealed')) expect(judgement).toEqual({ kind: 'lost' })
-        else if (mayPass(state, file)) expect(judgement.kind).toBeOneOf(['whole', 'named'])
-        else expect([file, judgement]).toEqual([file, expect.objectContaining({ kind: 'named' })])
+        const outcome = await judge(standings[state], work, (directory) => rmSync(join(directory, file)))
+        // Blocks are a cache, so there is no record of which ones existed.
+        if (file.endsWith('.sealed')) expect(outcome).toEqual({ kind: 'lost' })
+        else if (mayPass(state, file)) expect(outcome.kind).toBeOneOf(['whole', 'named'])
+        else expect([file, outcome]).toEqual([file, expect.objectContaining({ kind: 'named' })])
       }
     },
   )
 
   it.each(['closed', 'crashed'] as const)(
-    'STO-1 names files rolled back alone and databases exchanged in a store that was %s',
+    'STO-1 reports rolled-back files and swapped databases in a store that was %s',
     async (state) => {
-      const standing = standings[state]
+      const stored = standings[state]
       for (const file of ['rows.db', 'fields.db', 'generations']) {
-        const judgement = await judge(standing, work, (directory) => {
+        const outcome = await judge(stored, work, (directory) => {
           cpSync(join(standings.older.directory, file), join(directory, file))
           for (const end of ['-wal', '-shm']) rmSync(join(directory, `${file}${end}`), { force: true })
         })
-        expect([file, judgement]).toEqual([file, expect.objectContaining({ kind: 'named' })])
+        expect([file, outcome]).toEqual([file, expect.objectContaining({ kind: 'named' })])
       }
       const swap = (directory: string): void => {
         for (const end of state === 'crashed' ? ['', '-wal', '-shm'] : ['']) {
@@ -104,7 +104,7 @@ describe('a disk that lies', { timeout: 300_000 }, () => {
           renameSync(join(directory, 'x'), join(directory, `fields.db${end}`))
         }
       }
-      expect(await judge(standing, work, swap)).toMatchObject({ kind: 'named', code: 'store/swapped' })
+      expect(await judge(stored, work, swap)).toMatchObject({ kind: 'named', code: 'store/swapped' })
     },
   )
 })

@@ -4,9 +4,9 @@ import { CHILD, killEncrypters, programIn } from './support/kill-rounds.ts'
 
 const folder = temporaryFolder()
 
-// 500 times in the middle of writing, with the audit log beside: test/e2e/killed-writers.heavy.test.ts
+// test/e2e/killed-writers.heavy.test.ts kills writers 500 times, together with the audit log.
 describe('kill -9', { timeout: 3_600_000 }, () => {
-  it('STO-2 leaves a whole database, 50 times in the middle of encrypting one', async () => {
+  it('STO-2 leaves an intact database after 50 kills during encryption', async () => {
     const { lost, interrupted } = await killEncrypters(
       folder,
       await programIn(folder, CHILD),

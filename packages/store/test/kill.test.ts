@@ -8,15 +8,15 @@ beforeAll(async () => {
   program = await programIn(folder, CHILD)
 })
 
-// Hundreds of times: kill.heavy.test.ts and test/e2e/killed-writers.heavy.test.ts
+// kill.heavy.test.ts and test/e2e/killed-writers.heavy.test.ts run hundreds of rounds.
 describe('kill -9', { timeout: 600_000 }, () => {
-  it('STO-2 loses nothing acknowledged, 8 times in the middle of writing', async () => {
+  it('STO-2 loses no acknowledged write in 8 kills', async () => {
     const { acknowledged, lost } = await killWriters(folder, program, 8, Math.random)
     expect(lost).toEqual([])
     expect(acknowledged).toBeGreaterThan(10)
   })
 
-  it('STO-2 leaves a whole database, plain or encrypted, in the middle of encrypting one', async () => {
+  it('STO-2 leaves an intact plaintext or encrypted database when killed during encryption', async () => {
     const { lost } = await killEncrypters(folder, program, 2, Math.random)
     expect(lost).toEqual([])
   })

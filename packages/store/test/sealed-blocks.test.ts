@@ -14,7 +14,7 @@ const CHUNK = 256 * 1024
 
 let number = 0
 const place = (): string => join(folder, `${number++}`)
-/** What was reported as damaged, in the order of reports. */
+/** The damage reports, in order. */
 const reports: AskeeError[] = []
 const open = (directory: string, maxBytes = 2 ** 30, key: Uint8Array | undefined = KEY) =>
   createBlockStore(
@@ -66,7 +66,7 @@ describe('sealed blocks', () => {
     expect(store.size()).toBe(store.diskBytes(text.byteLength) + 4096)
   })
 
-  it('STO-1 keeps a block that comes in pieces of any size as if it came whole', async () => {
+  it('STO-1 stores a streamed block identically for any chunk sizes', async () => {
     const store = await open(place())
     await fc.assert(
       fc.asyncProperty(
@@ -87,7 +87,7 @@ describe('sealed blocks', () => {
     )
   })
 
-  it('STO-2 keeps nothing of a block that is not what its sender named', async () => {
+  it('STO-2 stores nothing if a stream does not match its digest or length', async () => {
     const directory = place()
     const store = await open(directory)
     const digest = digestOf(block(1))
@@ -107,7 +107,7 @@ describe('sealed blocks', () => {
     ]).toEqual([0, false, []])
   })
 
-  it('STO-2 counts a block that is on its way, and lets others be kept meanwhile', async () => {
+  it('STO-2 reserves space for a block in transit without blocking other puts', async () => {
     const store = await open(place(), 2 * SMALL_BLOCK)
     const { promise: rest, resolve: goOn } = Promise.withResolvers<void>()
     const slow = async function* () {
@@ -123,13 +123,13 @@ describe('sealed blocks', () => {
     expect([await store.has(digestOf(block(1, 600))), store.size()]).toEqual([true, SMALL_BLOCK])
   })
 
-  it('CON-5 drops every block that is neither pinned nor named, of those that a start found too', async () => {
+  it('CON-5 removes all blocks that are neither pinned nor listed, including those found at startup', async () => {
     const directory = place()
     const before = await open(directory)
     const [named, pinned, rest] = await Promise.all([1, 2, 3].map((fill) => before.put(block(fill))))
     const store = await open(directory)
     store.pin(pinned!)
-    // Asked only when the put before it is done.
+    // The list is evaluated only after the earlier put has finished.
     const put = store.put(block(4))
     const kept = () => [named!, digestOf(block(4))]
     expect(await store.removeAllBut(kept)).toBe(1)
@@ -138,7 +138,7 @@ describe('sealed blocks', () => {
     expect([files(directory).length, store.size()]).toEqual([3, 3 * SMALL_BLOCK])
   })
 
-  it('STO-1 gives every range of a block of any length', async () => {
+  it('STO-1 reads any range of a block of any length', async () => {
     const store = await open(place())
     const pattern = Uint8Array.from({ length: 5 * CHUNK + 256 }, (_, i) => (i * 31 + (i >> 8)) & 255)
     const length = fc.oneof(
@@ -165,7 +165,7 @@ describe('sealed blocks', () => {
     )
   })
 
-  it('STO-1 finds every flipped byte and every cut of a block file, names the file and drops it', async () => {
+  it('STO-1 detects every flipped byte and truncation, reports the file and deletes it', async () => {
     const directory = place()
     const bytes = block(3, 70)
     const digest = await (await open(directory)).put(bytes)
@@ -181,7 +181,7 @@ describe('sealed blocks', () => {
       writeFileSync(path, contents)
       reports.length = 0
       const store = await open(directory)
-      // Both read all of a block first: every other byte and cut for each is enough.
+      // Both methods verify the whole block first, so they can share the cases.
       const read = i % 4 < 2 ? store.get(digest) : store.readRange(digest, 0, 1)
       expect(await read).toBeUndefined()
       expect(reports.map(errorCode)).toEqual(['blocks/damaged'])
@@ -192,7 +192,7 @@ describe('sealed blocks', () => {
     expect(await (await open(directory)).get(digest)).toEqual(bytes)
   })
 
-  it('STO-1 finds chunks that were left out, exchanged, or brought from another block', async () => {
+  it('STO-1 detects chunks that are missing, reordered or taken from another block', async () => {
     const directory = place()
     const store = await open(directory)
     const bytes = Uint8Array.from({ length: 3 * CHUNK }, (_, i) => (i * 7) & 255)
@@ -228,7 +228,7 @@ describe('sealed blocks', () => {
     expect([await swapped.get(digest), await swapped.readRange(other, 0, 9)]).toEqual([undefined, undefined])
   })
 
-  it('STO-1 notices that a range was changed after the block was found sound', async () => {
+  it('STO-1 detects a range that was modified after the block was verified', async () => {
     const directory = place()
     const store = await open(directory)
     const digest = await store.put(block(1, 2 * CHUNK))
@@ -240,7 +240,7 @@ describe('sealed blocks', () => {
     expect(await store.readRange(digest, CHUNK, 10)).toEqual(block(1, 10))
   })
 
-  it('STO-2 what was put is there, though a damaged file stood in its place since before the start', async () => {
+  it('STO-2 replaces a damaged file from before startup when the block is put again', async () => {
     const directory = place()
     const digest = await (await open(directory)).put(block(1))
     const [path = ''] = files(directory)
@@ -253,7 +253,7 @@ describe('sealed blocks', () => {
     expect(store.size()).toBe(SMALL_BLOCK)
   })
 
-  it('STO-1 names a wrong key and a missing one, and leaves the blocks', async () => {
+  it('STO-1 reports a wrong or missing key and keeps the blocks', async () => {
     const directory = place()
     const digest = await (await open(directory)).put(block(1))
     const other = new Uint8Array(32).fill(8)
@@ -265,7 +265,7 @@ describe('sealed blocks', () => {
     }
   })
 
-  it('STO-1 seals the blocks that stand there in clear, once, and drops those that are damaged', async () => {
+  it('STO-1 encrypts existing plaintext blocks at startup and deletes damaged ones', async () => {
     const directory = place()
     const plain = await open(directory, 2 ** 30, PLAIN)
     const text = utf8('in clear until now')
@@ -280,7 +280,7 @@ describe('sealed blocks', () => {
     expect(store.size()).toBe(SMALL_BLOCK + store.diskBytes(CHUNK + 1) + 4096)
   })
 
-  it('CMP-9 stays within its limit, and removes what a crash left half written', async () => {
+  it('CMP-9 stays within its limit and removes partial files at startup', async () => {
     const directory = place()
     const store = await open(directory, 3 * SMALL_BLOCK)
     const first = await store.put(block(1))

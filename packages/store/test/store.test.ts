@@ -49,22 +49,22 @@ describe('database', () => {
     openDatabase(path, [first]).close()
     const bad = { version: 3, sql: 'CREATE TABLE b (x INTEGER); CREATE TABLE a (x INTEGER)' }
     expect(() => openDatabase(path, [first, second, bad])).toThrow(/already exists/)
-    // As the version does that knows the first alone.
+    // Open it as a version that knows only the first migration.
     const tables = openDatabase(path, [first])
       .prepare("SELECT name FROM sqlite_master WHERE type = 'table'")
       .all()
     expect(tables).toEqual([{ name: 'a' }])
   })
 
-  it('STO-2 names a file that is no database', () => {
+  it('STO-2 reports a file that is not a database as damaged', () => {
     const path = join(folder, 'text.db')
     writeFileSync(path, 'not a database, but long enough to be looked at '.repeat(100))
     expect(codeOf(() => openDatabase(path, [first]))).toBe('store/damaged')
   })
 })
 
-describe('lock of a directory', () => {
-  it('STO-2 lets one process at a time have a directory, and the next one after kill -9', async () => {
+describe('directory lock', () => {
+  it('STO-2 excludes a second process, and is released by kill -9', async () => {
     const path = join(folder, 'locked')
     const script = `
       import { lockDirectory } from ${JSON.stringify(new URL('../src/index.ts', import.meta.url).href)}
@@ -94,7 +94,7 @@ describe('block store', () => {
     createBlockStore({ clock }, { directory, maxBytes })
   const block = (fill: number, length = 300) => new Uint8Array(length).fill(fill)
 
-  it('CMP-9 names a block by its content and gives it back, also after a restart', async () => {
+  it('CMP-9 returns a block by its digest, also after a restart', async () => {
     const directory = join(folder, 'again')
     const digest = await (await open(directory)).put(block(1))
     expect(digest).toBe(digestOf(block(1)))
@@ -104,7 +104,7 @@ describe('block store', () => {
     expect(await store.get(digestOf(block(9)))).toBeUndefined()
   })
 
-  it('CMP-9 drops a damaged block instead of giving it', async () => {
+  it('CMP-9 deletes a damaged block instead of returning it', async () => {
     const directory = join(folder, 'damaged')
     const store = await open(directory)
     const digest = await store.put(block(2))
@@ -114,7 +114,7 @@ describe('block store', () => {
     expect(store.size()).toBe(0)
   })
 
-  it('CMP-9 gives ranges of a block, verified once after a start, and its size without reading', async () => {
+  it('CMP-9 reads ranges after verifying the block once, and returns its size without reading it', async () => {
     const directory = join(folder, 'ranges')
     const bytes = Uint8Array.from({ length: 300 }, (_, i) => i)
     const digest = await (await open(directory)).put(bytes)
@@ -129,7 +129,7 @@ describe('block store', () => {
     expect(await store.readRange(damaged, 0, 10)).toBeUndefined()
     expect(await store.has(damaged)).toBe(false)
     expect(await store.sizeOf(damaged)).toBeUndefined()
-    // Changed after its check: the reader of all ranges notices, this store no longer does.
+    // The store does not notice a change after verification; the reader of all ranges must.
     writeFileSync(path(digest), block(1))
     expect(await store.readRange(digest, 0, 3)).toEqual(Uint8Array.of(1, 1, 1))
     writeFileSync(path(digest), block(1, 5))
@@ -138,20 +138,24 @@ describe('block store', () => {
     expect(await store.readRange(digest, 0, 30)).toBeUndefined()
   })
 
-  it('CMP-9 verifies a large block without holding up the event loop', async () => {
+  it('CMP-9 verifies a large block without blocking the event loop', async () => {
     const directory = join(folder, 'large')
     const size = 48 * 1024 * 1024
     const digest = await (await open(directory, 2 ** 30)).put(block(1, size))
     const store = await open(directory, 2 ** 30)
     let turns = 0
-    const counter = setInterval(() => turns++, 1)
+    const count = (): void => {
+      turns++
+      counter = setImmediate(count)
+    }
+    let counter = setImmediate(count)
     const ranges = await Promise.all([store.readRange(digest, 0, 2), store.readRange(digest, size - 2, 9)])
-    clearInterval(counter)
+    clearImmediate(counter)
     expect(ranges).toEqual([block(1, 2), block(1, 2)])
-    expect(turns).toBeGreaterThan(5)
+    expect(turns).toBeGreaterThanOrEqual(size / 2 ** 20)
   })
 
-  it('CON-5 a block that the disk does not give up is still there for who asks again', async () => {
+  it('CON-5 keeps a block indexed if deleting its file fails', async () => {
     const directory = join(folder, 'stubborn')
     const store = await open(directory)
     const digest = await store.put(block(1, 100))
@@ -168,7 +172,7 @@ describe('block store', () => {
     expect(store.size()).toBe(0)
   })
 
-  it('CON-5 removes a block from the disk when told, and none that is pinned', async () => {
+  it('CON-5 removes a block from disk unless it is pinned', async () => {
     const directory = join(folder, 'removed')
     const store = await open(directory)
     const digest = await store.put(block(1, 100))
@@ -186,7 +190,7 @@ describe('block store', () => {
     expect(store.size()).toBe(0)
   })
 
-  it('CMP-9 stays within its limit, least recently used first, pinned blocks kept', async () => {
+  it('CMP-9 evicts the least recently used unpinned blocks to stay within its limit', async () => {
     const store = await open()
     const a = await store.put(block(1))
     const unpin = store.pin(a)
@@ -209,7 +213,7 @@ describe('block store', () => {
     await store.put(block(5, 20_000))
   })
 
-  it('CMP-9 keeps a block that is pinned while others make room', async () => {
+  it('CMP-9 keeps a block that is pinned while an eviction is in progress', async () => {
     const store = await open(undefined, 40 * SMALL_BLOCK)
     const held = []
     for (let i = 0; i < 40; i++) held.push(await store.put(block(i, 10)))
@@ -223,7 +227,7 @@ describe('block store', () => {
     expect(await store.has(held[20]!)).toBe(false)
   })
 
-  it('CMP-9 removes what a crash left half written', async () => {
+  it('CMP-9 removes partial files at startup', async () => {
     const directory = join(folder, 'crashed')
     mkdirSync(join(directory, 'aa'), { recursive: true })
     writeFileSync(join(directory, 'aa', `${'a'.repeat(64)}.0.tmp`), 'half')
@@ -251,7 +255,7 @@ describe('block store', () => {
     expect(await store.get(digest)).toEqual(block(1))
   })
 
-  it('CMP-9 takes the same block from many writers at once', async () => {
+  it('CMP-9 stores a block once when many writers put it concurrently', async () => {
     const store = await open()
     const digests = await Promise.all(Array.from({ length: 20 }, () => store.put(block(7))))
     expect(new Set(digests).size).toBe(1)

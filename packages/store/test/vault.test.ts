@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest'
 import {
   createVault,
   type Database,
-  type FieldPlace,
+  type FieldLocation,
   openDatabase,
   openStoreKey,
   saveStoreKey,
@@ -26,7 +26,7 @@ const device = (name = 'device') =>
 const create = async (database: Database): Promise<Vault> =>
   createVault({ database, deviceKey: await device(), clock, random: systemRandom, timers: systemTimers })
 const inMemory = () => openDatabase(':memory:', VAULT_MIGRATIONS)
-const PLACE: FieldPlace = { record: 'people/1', path: 'name', version: 3 }
+const PLACE: FieldLocation = { record: 'people/1', path: 'name', version: 3 }
 const wrappedOf = (database: Database, subject: string): Buffer =>
   database.prepare('SELECT wrapped FROM vault_keys WHERE subject = ?').pluck().get(subject) as Buffer
 
@@ -37,13 +37,13 @@ const place = (): string => {
   return path
 }
 
-describe('fields of a vault', () => {
-  it('STO-1 opens a field in its place alone', async () => {
+describe('vault fields', () => {
+  it('STO-1 decrypts a field only at the location that it was encrypted for', async () => {
     const vault = await create(inMemory())
     const sealed = vault.seal('anna', PLACE, utf8('Anna'))
     expect(vault.open('anna', PLACE, sealed)).toEqual(utf8('Anna'))
     vault.seal('berta', PLACE, utf8('Berta'))
-    const elsewhere: [string, FieldPlace][] = [
+    const elsewhere: [string, FieldLocation][] = [
       ['anna', { ...PLACE, record: 'people/2' }],
       ['anna', { ...PLACE, path: 'address' }],
       ['anna', { ...PLACE, version: 2 }],
@@ -55,7 +55,7 @@ describe('fields of a vault', () => {
     }
   })
 
-  it('STO-1 does not let record and path run into each other', async () => {
+  it('STO-1 keeps record and path unambiguous in the associated data', async () => {
     const vault = await create(inMemory())
     const text = fc.string({ maxLength: 8 })
     const anywhere = fc.record({ record: text, path: text, version: fc.nat(3) })
@@ -70,7 +70,7 @@ describe('fields of a vault', () => {
     )
   })
 
-  it('STO-1 refuses a field with any byte changed, and what is no field', async () => {
+  it('STO-1 rejects a field with any byte changed, and data that is not a field', async () => {
     const vault = await create(inMemory())
     const sealed = vault.seal('anna', PLACE, utf8('Anna'))
     const allowed = ['store/field-format', 'store/field-refused', 'store/unknown-key']
@@ -92,7 +92,7 @@ describe('fields of a vault', () => {
     }
   })
 
-  it('STO-1 opens after a restart, and with no other device key', async () => {
+  it('STO-1 decrypts after a restart, but not with another device key', async () => {
     const database = inMemory()
     const first = await create(database)
     const sealed = first.seal('anna', PLACE, utf8('Anna'))
@@ -108,7 +108,7 @@ describe('fields of a vault', () => {
     await expect(createVault(other)).rejects.toMatchObject({ code: 'keys/wrong-key' })
   })
 
-  it('STO-1 refuses a data key whose row was given to another subject', async () => {
+  it('STO-1 rejects a data key whose row was moved to another subject', async () => {
     const database = inMemory()
     const vault = await create(database)
     vault.seal('anna', PLACE, utf8('Anna'))
@@ -117,7 +117,7 @@ describe('fields of a vault', () => {
     expect(codeOf(() => again.seal('mallory', PLACE, utf8('x')))).toBe('store/vault-damaged')
   })
 
-  it('STO-1 puts a damaged key away, goes on with a new one, and loses neither silently', async () => {
+  it('STO-1 quarantines and reports a damaged key, and continues with a new one', async () => {
     const database = inMemory()
     const vault = await create(database)
     const sealed = vault.seal('anna', PLACE, utf8('Anna'))
@@ -141,7 +141,7 @@ describe('fields of a vault', () => {
     expect([damaged?.subject, more]).toEqual(['anna', []])
     vault.told(damaged?.kid as Uint8Array)
     expect(vault.damaged(10)).toEqual([])
-    // What is damaged may be whole in part: erasing destroys it too.
+    // A damaged key may be partly recoverable, so erasing destroys it too.
     expect(vault.erase('anna')).toBe(true)
     for (const field of [sealed, again])
       expect(codeOf(() => vault.open('anna', PLACE, field))).toBe('store/erased')
@@ -156,7 +156,7 @@ describe('fields of a vault', () => {
       "PRAGMA foreign_keys = OFF; UPDATE vault_keys SET epoch = 'x' WHERE subject = 'anna'",
     ],
     ['a row with another name', "UPDATE vault_keys SET kid = x'00' WHERE subject = 'anna'"],
-  ])('STO-1 puts %s away in a rotation, and wraps all others', async (_, sql) => {
+  ])('STO-1 quarantines %s during a rotation and rewraps all other keys', async (_, sql) => {
     const database = inMemory()
     const vault = await create(database)
     const sealed = vault.seal('anna', PLACE, utf8('Anna'))
@@ -172,7 +172,7 @@ describe('fields of a vault', () => {
     expect(codeOf(() => later.open('anna', PLACE, sealed))).toMatch(/^store\/(vault-damaged|unknown-key)$/)
   })
 
-  it('STO-2 makes no key that a rolled-back transaction takes away again', async () => {
+  it('STO-2 never uses a key whose creation was rolled back', async () => {
     const database = inMemory()
     const vault = await create(database)
     const undone = database.transaction(() => {
@@ -222,7 +222,7 @@ describe('erasing a subject', () => {
     },
   )
 
-  it('AUD-2 is refused within a transaction, and names a reader that holds the old page', async () => {
+  it('AUD-2 refuses to erase in a transaction, and reports a reader that holds the old page', async () => {
     const path = join(place(), 'vault.db')
     const database = openDatabase(path, VAULT_MIGRATIONS)
     database.pragma('busy_timeout = 20')
@@ -241,7 +241,7 @@ describe('erasing a subject', () => {
 })
 
 describe('rotating the epoch', () => {
-  it('KEY-1 wraps every data key again, destroys the old epoch key, and touches no field', async () => {
+  it('KEY-1 rewraps every data key and destroys the old epoch key without changing any field', async () => {
     const database = inMemory()
     const vault = await create(database)
     const fields = Array.from({ length: 600 }, (_, i) => vault.seal(`s${i}`, PLACE, utf8(`field ${i}`)))
@@ -263,7 +263,7 @@ describe('rotating the epoch', () => {
     }
   })
 
-  it('KEY-1 leaves no byte of the old epoch key, nor of what it wrapped, in the files', async () => {
+  it('KEY-1 leaves no trace of the old epoch key or the old wrapped keys in the files', async () => {
     const directory = place()
     const database = openDatabase(join(directory, 'vault.db'), VAULT_MIGRATIONS)
     const vault = await create(database)
@@ -279,7 +279,7 @@ describe('rotating the epoch', () => {
     database.close()
   })
 
-  it('KEY-1 ends a rotation that a crash interrupted', async () => {
+  it('KEY-1 completes a rotation that a crash interrupted', async () => {
     const path = join(place(), 'vault.db')
     const database = openDatabase(path, VAULT_MIGRATIONS)
     let batches = 0
@@ -308,8 +308,8 @@ describe('rotating the epoch', () => {
   })
 })
 
-describe('the key of a store', () => {
-  it('STO-1 is made once, stands wrapped on disk, and moves to another device key', async () => {
+describe('the store key', () => {
+  it('STO-1 is created once, stored wrapped, and can be rewrapped with another device key', async () => {
     const path = join(place(), 'store-key')
     const key = await openStoreKey({ deviceKey: await device(), random: systemRandom }, { path })
     expect(key).toHaveLength(32)
@@ -322,7 +322,7 @@ describe('the key of a store', () => {
     expect(existsSync(`${path}.tmp`)).toBe(false)
   })
 
-  it('STO-1 names a file that holds another secret or nothing', async () => {
+  it('STO-1 reports a key file that is empty or holds another secret', async () => {
     const path = join(place(), 'store-key')
     const deviceKey = await device()
     await saveStoreKey(deviceKey, path, new Uint8Array(31))

@@ -18,7 +18,7 @@ import { BlockFiles, removeIfEmpty } from './block-files.ts'
 import { BlockIndex, type IndexEntry } from './block-index.ts'
 import type { BlockFormat } from './format.ts'
 import { checkBlockKey } from './key-check.ts'
-import { appendTo, checked, type Pieces } from './pieces.ts'
+import { appendTo, type Pieces, verifyStream } from './pieces.ts'
 import { plainFormat } from './plain-format.ts'
 import { sealedFormat } from './sealed-format.ts'
 
@@ -152,7 +152,7 @@ class FileBlockStore implements BlockStore {
     const name = this.#format.nameOf(digest)
     // Not queued with the puts: a slow sender must not delay other writers.
     if (await this.#isIntact(name, digest)) for await (const _ of pieces);
-    else await this.#store(name, digest, length, checked(digest, length, pieces))
+    else await this.#store(name, digest, length, verifyStream(digest, length, pieces))
   }
 
   remove(digest: Digest): Promise<'removed' | 'pinned' | 'absent'> {

@@ -3,16 +3,16 @@ import { join } from 'node:path'
 import { AskeeError, bytesEqual, concat, utf8 } from '@askee/core'
 import { deriveKey } from '../derive-key.ts'
 import { writeDurably } from '../durable-file.ts'
-import { SEALED_END } from './sealed-format.ts'
+import { SEALED_SUFFIX } from './sealed-format.ts'
 
 const FILE_NAME = 'key-check'
 const MAGIC = utf8('askee-blocks-1\n')
 const CHECK_BYTES = 16
 
 /**
- * A folder of sealed blocks says which key they were sealed with, by a value that gives nothing of the key away. The file
- * is made when missing, and again when it is damaged: each block is authenticated by itself.
- * @returns what is wrong where the file is damaged, or missing beside sealed blocks
+ * Compares the key with the key check value in a block directory, which reveals nothing about the key. A missing or
+ * damaged check file is recreated, which is safe because every block is authenticated separately.
+ * @returns an error to report if the file was damaged, or missing beside encrypted blocks
  * @throws AskeeError `store/wrong-key`
  */
 export async function checkBlockKey(
@@ -41,7 +41,7 @@ export async function checkBlockKey(
 
 async function hasSealedBlocks(directory: string): Promise<boolean> {
   const names = await readdir(directory, { recursive: true })
-  return names.some((name) => name.endsWith(SEALED_END))
+  return names.some((name) => name.endsWith(SEALED_SUFFIX))
 }
 
 function wrongKey(path: string, why: string): AskeeError {

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import { AskeeError, type Digest } from '@askee/core'
 
-/** Bytes in order, as they come. */
+/** A byte stream, in chunks of any size. */
 export type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 
-/** Puts pieces one after the other into `bytes`. */
+/** Returns a function that copies successive chunks into `bytes`. */
 export function appendTo(bytes: Uint8Array): (piece: Uint8Array) => void {
   let at = 0
   return (piece) => {
@@ -13,8 +13,15 @@ export function appendTo(bytes: Uint8Array): (piece: Uint8Array) => void {
   }
 }
 
-/** Passes a block on. @throws AskeeError `blocks/other-bytes` at its end, or as soon as it is too long */
-export async function* checked(digest: Digest, length: number, pieces: Pieces): AsyncGenerator<Uint8Array> {
+/**
+ * Passes a stream through while verifying its length and digest.
+ * @throws AskeeError `blocks/other-bytes` at the end, or as soon as it is too long
+ */
+export async function* verifyStream(
+  digest: Digest,
+  length: number,
+  pieces: Pieces,
+): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256')
   let received = 0
   const refuse = (what: string): never => {
@@ -33,8 +40,8 @@ export async function* checked(digest: Digest, length: number, pieces: Pieces): 
   if (hash.digest('hex') !== digest) refuse('other bytes')
 }
 
-/** The same bytes cut anew: each piece `size` bytes long but the last, and at least one. */
-export async function* cut(pieces: Pieces, size: number): AsyncGenerator<Uint8Array> {
+/** Splits a stream into chunks of `size` bytes. The last may be shorter, and an empty stream gives one empty chunk. */
+export async function* splitStream(pieces: Pieces, size: number): AsyncGenerator<Uint8Array> {
   let kept: Uint8Array[] = []
   let length = 0
   let isEmpty = true

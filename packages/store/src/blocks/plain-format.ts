@@ -1,7 +1,7 @@
 import { isDigest } from '@askee/core'
 import { type BlockFormat, PIECE_BYTES, readFully } from './format.ts'
 
-/** A block as it is, in a file named by its digest. */
+/** Stores a block unencrypted, in a file named by its digest. */
 export const plainFormat: BlockFormat = {
   nameOf: (digest) => digest,
   owns: isDigest,

@@ -4,24 +4,24 @@ import { AskeeError, bytesEqual, concat, type Digest, digestBytes, type Random, 
 import { NONCE_BYTES, sealParts, TAG_BYTES, unseal } from '../aead.ts'
 import { deriveKey } from '../derive-key.ts'
 import { type BlockFormat, PIECE_BYTES, readFully } from './format.ts'
-import { cut } from './pieces.ts'
+import { splitStream } from './pieces.ts'
 
 const MAGIC = utf8('askeebl1')
 const SALT_BYTES = 16
 const HEADER_BYTES = MAGIC.byteLength + SALT_BYTES
-/** Sealed and read as one: what is read of a block is authenticated without reading all of it. */
+/** The unit of encryption, so that a range can be authenticated without reading the whole block. */
 const CHUNK_BYTES = 256 * 1024
 const CHUNKS_AT_ONCE = PIECE_BYTES / CHUNK_BYTES
 const SEALED_CHUNK_BYTES = CHUNK_BYTES + TAG_BYTES
-/** Every file of a sealed block ends so. */
-export const SEALED_END = '.sealed'
+/** File name suffix of encrypted blocks. */
+export const SEALED_SUFFIX = '.sealed'
 const NAME = /^[0-9a-f]{64}\.sealed$/
 
 /**
- * Blocks in chunks of AES-256-GCM. A file has a key of its own, from the store key, the block's digest and a salt, so the
- * number of the chunk serves as nonce; digest and length of the block are authenticated with each chunk, so chunks can
- * be neither moved, nor left out, nor taken from another block. A file's name is a keyed hash of the digest: whoever
- * has the disk alone cannot tell which blocks it holds.
+ * Encrypts blocks in chunks with AES-256-GCM. Each file has its own key, derived from the store key, the digest and
+ * a salt, so the chunk index can serve as the nonce. Each chunk authenticates the block's digest and length, so
+ * chunks cannot be reordered, dropped or taken from another block. File names are keyed hashes of the digests and do
+ * not reveal which blocks are stored.
  */
 export function sealedFormat(storeKey: Uint8Array, random: Random): BlockFormat {
   const nameKey = createSecretKey(deriveKey(storeKey, 'block-names'))
@@ -31,7 +31,7 @@ export function sealedFormat(storeKey: Uint8Array, random: Random): BlockFormat 
 
   return {
     nameOf: (digest) =>
-      `${createHmac('sha256', nameKey).update(digestBytes(digest)).digest('hex')}${SEALED_END}`,
+      `${createHmac('sha256', nameKey).update(digestBytes(digest)).digest('hex')}${SEALED_SUFFIX}`,
     owns: (name) => NAME.test(name),
     contentBytes: contentBytesOf,
     fileBytes: (bytes) => HEADER_BYTES + bytes + Math.max(1, Math.ceil(bytes / CHUNK_BYTES)) * TAG_BYTES,
@@ -42,7 +42,7 @@ export function sealedFormat(storeKey: Uint8Array, random: Random): BlockFormat 
       const context = contextOf(digest, length)
       let pending: Uint8Array[] = [concat(MAGIC, salt)]
       let i = 0
-      for await (const chunk of cut(pieces, CHUNK_BYTES)) {
+      for await (const chunk of splitStream(pieces, CHUNK_BYTES)) {
         pending.push(...sealParts(key, nonceOf(i++), context, chunk))
         if (i % CHUNKS_AT_ONCE > 0) continue
         yield pending

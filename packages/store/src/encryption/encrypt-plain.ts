@@ -20,23 +20,23 @@ import { checkIntegrity } from './integrity.ts'
 const ZEROS = new Uint8Array(1024 * 1024)
 
 /**
- * Turns a plain database into an encrypted one: a copy is encrypted, compared with the original row by row, synchronised and
- * put in its place. A crash at any point leaves the plain one or the encrypted one, whole; the next opening goes on.
- * The plain bytes are overwritten afterwards; what the file system or the drive keeps of them is out of reach.
+ * Encrypts a plaintext database: a copy is encrypted, compared row by row with the original, synced and renamed over
+ * it. A crash leaves one of the two intact, and the next open resumes. The plaintext is then overwritten, but the
+ * file system or drive may retain copies.
  * @throws AskeeError `store/damaged`
  */
 export function encryptPlain(path: string, key: DatabaseKey): void {
   const copy = `${path}.encrypting`
   discardCopy(path)
   const before = inspect(path, (plain) => {
-    // Leaves no write-ahead log that the encrypted file would inherit.
+    // Remove the write-ahead log, which the encrypted file would otherwise inherit.
     plain.pragma('journal_mode = DELETE')
     checkIntegrity(plain, path)
     return contents(plain)
   })
   copyFileSync(path, copy)
   inspect(copy, (database) => {
-    // A copy that a crash interrupts is thrown away: it needs no journal, which would hold pages in clear.
+    // An interrupted copy is discarded, so it needs no journal on disk, which would hold plaintext pages.
     database.pragma('journal_mode = MEMORY')
     if (database.pragma('page_size', { simple: true }) !== PAGE_BYTES) {
       database.pragma(`page_size = ${PAGE_BYTES}`)
@@ -62,7 +62,7 @@ export function encryptPlain(path: string, key: DatabaseKey): void {
   replace(path, copy)
 }
 
-/** What a crash left of an earlier attempt. */
+/** Deletes the leftovers of an interrupted encryption. */
 export function discardCopy(path: string): void {
   for (const end of ['', '-journal', '-wal', '-shm']) rmSync(`${path}.encrypting${end}`, { force: true })
 }
@@ -76,7 +76,7 @@ function inspect<T>(path: string, body: (database: SQLite) => T): T {
   }
 }
 
-/** Digest over the schema and every row of every table, in the order of their keys. */
+/** A digest of the schema and of every row of every table. */
 function contents(database: SQLite): string {
   const hash = createHash('sha256')
   const schema = database
@@ -99,7 +99,7 @@ function contents(database: SQLite): string {
 
 function replace(path: string, copy: string): void {
   sync(copy)
-  // Windows renames over no open file: there the plain bytes are only unlinked.
+  // Windows cannot rename over an open file, so there the plaintext is only unlinked.
   const plain = process.platform === 'win32' ? undefined : openSync(path, 'r+')
   try {
     renameSync(copy, path)

@@ -7,16 +7,20 @@ export const PAGE_BYTES = 4096
 const HEADER_BYTES = 24
 const PLAIN = Buffer.from('SQLite format 3\0')
 /**
- * Bytes 16 to 23, which SQLite needs in clear: page size 4096, format of writing and reading, 64 bytes of each page for
- * nonce and tag, payload fractions. The cipher does not authenticate them; they are constants, so they are compared.
+ * Header bytes 16 to 23, which SQLite needs in plaintext: page size 4096, write and read format, 64 reserved bytes
+ * per page for nonce and tag, and payload fractions. The cipher does not authenticate them, so they are compared
+ * with these constants.
  */
 const SETTINGS = Buffer.from('1000ffff40402020', 'hex')
-/** 1: journal, while the file is made; 2: write-ahead log. */
+/** Valid format bytes: 1 for a rollback journal, while the file is created, and 2 for a write-ahead log. */
 const FORMATS = [1, 2]
-/** So many of 16 check bytes agree by chance once in 10^13 times: fewer are another key, more are damage. */
-const ALIKE = 8
+/**
+ * If at least this many of the 16 check bytes match, the header is damaged; otherwise the key is wrong. A chance
+ * match has a probability of about 10^-13.
+ */
+const MIN_MATCHING_BYTES = 8
 
-/** What stands at a path, judged by its first bytes. */
+/** The kind of file at a path, by its first bytes. */
 export type FileKind = 'missing' | 'empty' | 'plain' | 'other'
 
 export function kindOf(path: string): FileKind {
@@ -27,8 +31,9 @@ export function kindOf(path: string): FileKind {
 }
 
 /**
- * Refuses a file that the key does not open, before SQLite sees it.
- * @throws AskeeError `store/wrong-key`, `store/swapped` when it is another database of the same store, `store/damaged`
+ * Rejects a file that does not match the key, before SQLite opens it.
+ * @throws AskeeError `store/wrong-key`, `store/swapped` when it is another database of the same store,
+ * `store/damaged`
  */
 export function checkHeader(path: string, key: DatabaseKey, storeKey: Uint8Array): void {
   const { header, size } = readHeader(path)
@@ -39,8 +44,8 @@ export function checkHeader(path: string, key: DatabaseKey, storeKey: Uint8Array
       { path },
     )
   }
-  const alike = key.check.filter((byte, i) => byte === header[i]).length
-  if (alike < ALIKE) refuseStranger(path, header, storeKey)
+  const matching = key.check.filter((byte, i) => byte === header[i]).length
+  if (matching < MIN_MATCHING_BYTES) rejectForeignFile(path, header, storeKey)
   const settings = Uint8Array.from(SETTINGS)
   for (const at of [2, 3])
     if (FORMATS.includes(header[16 + at] ?? 0)) settings[at] = header[16 + at] as number
@@ -53,7 +58,7 @@ export function checkHeader(path: string, key: DatabaseKey, storeKey: Uint8Array
   }
 }
 
-function refuseStranger(path: string, header: Uint8Array, storeKey: Uint8Array): never {
+function rejectForeignFile(path: string, header: Uint8Array, storeKey: Uint8Array): never {
   for (const name of readdirSync(dirname(path))) {
     if (name === basename(path) || !existsSync(join(dirname(path), name))) continue
     if (!bytesEqual(databaseKey(storeKey, name).check, header.subarray(0, 16))) continue

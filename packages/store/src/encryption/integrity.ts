@@ -3,7 +3,7 @@ import type SQLite from 'better-sqlite3-multiple-ciphers'
 import { driverError } from '../driver-errors.ts'
 
 /**
- * Reads every page in use, so that each is authenticated, and compares tables with their indices.
+ * Reads, and thereby authenticates, every page in use, and checks tables against their indexes.
  * @throws AskeeError `store/damaged` naming the file
  */
 export function checkIntegrity(database: SQLite, path: string): void {
@@ -11,7 +11,7 @@ export function checkIntegrity(database: SQLite, path: string): void {
   if (found !== 'ok') throw damaged(path, `its contents are inconsistent: ${found}`)
 }
 
-/** A file that cannot be used as it is. */
+/** Creates a `store/damaged` error. */
 export function damaged(path: string, why: string, cause?: unknown): AskeeError {
   return new AskeeError(
     'store/damaged',
@@ -21,7 +21,7 @@ export function damaged(path: string, why: string, cause?: unknown): AskeeError 
   )
 }
 
-/** The driver's errors under our codes where they mean damage or a hindrance at the file; all others as they are. */
+/** Maps driver errors for corruption and file system failures to Askee's codes, and returns other errors unchanged. */
 export function asStoreError(path: string, error: unknown): unknown {
   if (error instanceof AskeeError) return error
   const code = (error as { code?: string }).code ?? ''

@@ -3,17 +3,17 @@ import { basename } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { makeDurable } from '../durability.ts'
-import { ACCEPT } from '../generations/accept.ts'
+import { ACCEPT_RESTORED_COMMAND } from '../generations/accept.ts'
 import {
+  appendGeneration,
   compareFingerprints,
   type Fingerprint,
   hasGenerations,
   prepareGenerations,
-  raiseGeneration,
   readFingerprint,
-  seenCount,
+  recordedWriteCount,
 } from '../generations/fingerprint.ts'
-import type { Generations, SeenGeneration } from '../generations/generations.ts'
+import type { Generations, RecordedGeneration } from '../generations/generations.ts'
 import { type DatabaseKey, databaseKey, unlock } from './cipher.ts'
 import { discardCopy, encryptPlain } from './encrypt-plain.ts'
 import { digestOfFile, type FileDigest } from './file-digest.ts'
@@ -22,24 +22,24 @@ import { asStoreError, checkIntegrity, damaged } from './integrity.ts'
 import { committedFrames, hasJournal } from './wal.ts'
 
 export interface Sealing {
-  /** The store's key, 32 bytes; the key of this database is derived from it and from the name. */
+  /** The 32-byte store key. The database's key is derived from it and from `name`. */
   readonly key: Uint8Array
-  /** Default: the file's name. Another name is another key; no two databases of a store share one. */
+  /** Unique within the store, because it selects the key. Default: the file name. */
   readonly name?: string
-  /** Where the newest generation is remembered. Without it an older copy of the file is taken for the newest. */
+  /** The record of the newest generations. Without it, a rollback to an older copy goes undetected. */
   readonly generations?: Generations
   /**
-   * What to do with a plain database that stands there and was never seen encrypted. It may be anybody's: only an owner who
-   * says that it is the own one of before has it encrypted. Default: `refuse`.
+   * What to do with a plaintext database that was never seen encrypted. Anyone could have written it, so it is
+   * encrypted only if the user vouches for it. Default: `refuse`.
    */
   readonly plain?: 'refuse' | 'encrypt'
-  /** Whether some commits reach the disk later (`createLateLog`): the last of them may be gone after a loss of power. */
+  /** Set this if the database is used with `createDeferredSync`, whose last commits may be lost in a power failure. */
   readonly late?: boolean
 }
 
 /**
- * A connection to an encrypted file. Opening checks the file before SQLite may use it; closing raises the generation and
- * remembers the file's digest.
+ * A connection to an encrypted database. Opening verifies the file before SQLite uses it. Closing increments the
+ * generation and records the file's digest.
  */
 export class SealedDatabase extends SQLite {
   readonly #path: string
@@ -54,24 +54,25 @@ export class SealedDatabase extends SQLite {
   }
 
   /**
-   * Opens a file, or makes it.
-   * @throws AskeeError `store/wrong-key`, `store/swapped`, `store/damaged`, `store/rolled-back`, `store/not-encrypted`
+   * Opens or creates a database file.
+   * @throws AskeeError `store/wrong-key`, `store/swapped`, `store/damaged`, `store/rolled-back`,
+   * `store/not-encrypted`
    */
   static openFile(path: string, sealing: Sealing): SealedDatabase {
     const { generations, name = basename(path) } = sealing
     const key = databaseKey(sealing.key, name)
     const seen = generations?.get(name)
-    const judged = judgeFile(path, key, sealing, seen)
-    // From here on the file may change, and its digest no longer says anything. One that differs already, or is not known at
-    // all, is only looked at, to say what happened to it.
-    const refused = judged.digest === 'differs' || (judged.kind === 'sealed' && seen === undefined)
+    const inspection = inspectFile(path, key, sealing, seen)
+    // The file may change from here on, so clear its recorded digest. A file that already differs, or is unknown, is
+    // opened only to diagnose it.
+    const refused = inspection.digest === 'differs' || (inspection.kind === 'sealed' && seen === undefined)
     if (generations !== undefined && !refused && seen?.file !== null) {
       generations.record(name, { ...(seen ?? { epoch: '', generation: 0 }), file: null })
     }
-    if (judged.kind === 'plain') encryptPlain(path, key)
+    if (inspection.kind === 'plain') encryptPlain(path, key)
     const database = new SealedDatabase(path, name, generations)
     try {
-      database.#prepare(key, judged, seen)
+      database.#prepare(key, inspection, seen)
       return database
     } catch (error) {
       database.#abandon()
@@ -84,53 +85,57 @@ export class SealedDatabase extends SQLite {
   }
 
   /**
-   * @returns the new fingerprint; what was committed before is at least as new
+   * Increments the generation.
+   * @returns the new fingerprint, which covers all earlier commits
    * @throws AskeeError `store/in-transaction`
    */
   advance(): Fingerprint {
     if (this.inTransaction) {
-      // The generation would be remembered, and a transaction that is rolled back would take it away again.
+      // A rollback of the transaction would undo a generation that is already recorded.
       throw new AskeeError('store/in-transaction', 'the generation is raised only outside of a transaction')
     }
-    const next = raiseGeneration(this, this.#generations?.count())
+    const next = appendGeneration(this, this.#generations?.count())
     this.#record(next, null)
     return next
   }
 
-  /** @throws AskeeError `store/rolled-back`, `store/swapped` */
+  /**
+   * Checks the database against an earlier fingerprint.
+   * @throws AskeeError `store/rolled-back`, `store/swapped`
+   */
   checkNotOlder(expected: Fingerprint): void {
     compareFingerprints(this, this.#path, expected)
   }
 
-  /** Closes in order. A connection that is in a transaction leaves the file as a crash would. */
+  /** Closes cleanly. Closing within a transaction leaves the file as a crash would. */
   override close(): this {
-    const last = this.open && !this.inTransaction ? this.#settle() : undefined
+    const last = this.open && !this.inTransaction ? this.#checkpointForClose() : undefined
     super.close()
-    // A log that is still there belongs to another connection, which settles the file when it closes.
+    // A remaining log belongs to another connection, which records the digest when it closes.
     if (last !== undefined && !existsSync(`${this.#path}-wal`)) {
-      this.#rememberClosed(last)
+      this.#recordClosed(last)
     }
     return this
   }
 
-  #prepare(key: DatabaseKey, judged: Judged, seen: SeenGeneration | undefined): void {
+  #prepare(key: DatabaseKey, inspection: FileInspection, seen: RecordedGeneration | undefined): void {
     unlock(this, key)
-    // Sorting must not write rows in clear into files for temporary things.
+    // Sorting must not spill plaintext rows into temporary files.
     this.pragma('temp_store = MEMORY')
     makeDurable(this)
     const frames = (this.pragma('wal_checkpoint(PASSIVE)') as { log: number }[])[0]?.log ?? 0
-    if (judged.frames > 0 && frames < judged.frames) {
-      throw damaged(`${this.#path}-wal`, `${judged.frames} frames were committed, ${frames} can be read`)
+    if (inspection.frames > 0 && frames < inspection.frames) {
+      throw damaged(`${this.#path}-wal`, `${inspection.frames} frames were committed, ${frames} can be read`)
     }
-    if (judged.digest === 'unknown') checkIntegrity(this, this.#path)
+    if (inspection.digest === 'unknown') checkIntegrity(this, this.#path)
     if (hasGenerations(this)) this.#compare(seen)
     else if (seen !== undefined && seen.epoch !== '') throw rolledBack(this.#path, 'has lost its generations')
-    if (judged.digest === 'differs') throw damaged(this.#path, 'it has changed since it was closed')
+    if (inspection.digest === 'differs') throw damaged(this.#path, 'it has changed since it was closed')
     prepareGenerations(this, this.#name)
     this.advance()
   }
 
-  #compare(seen: SeenGeneration | undefined): void {
+  #compare(seen: RecordedGeneration | undefined): void {
     if (this.#generations === undefined || seen?.epoch === '') return
     if (seen === undefined) {
       throw rolledBack(
@@ -143,26 +148,26 @@ export class SealedDatabase extends SQLite {
     if (found.generation < seen.generation) {
       throw rolledBack(this.#path, `is at generation ${found.generation}, older than ${seen.generation}`)
     }
-    const counted = seenCount(this)
+    const counted = recordedWriteCount(this)
     if (counted > this.#generations.count()) {
       const what = `is older than ${this.#name}: written ${this.#generations.count()} times, not ${counted}`
       throw rolledBack(this.#generations.path, what)
     }
   }
 
-  #settle(): Fingerprint | undefined {
+  #checkpointForClose(): Fingerprint | undefined {
     try {
-      const last = raiseGeneration(this, this.#generations?.count())
+      const last = appendGeneration(this, this.#generations?.count())
       const [busy] = this.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
       return busy?.busy === 0 ? last : undefined
     } catch {
-      // Closing must not fail: a damaged or full disk is found and named at the next opening.
+      // Closing must not fail. The next open detects and reports a damaged file or a full disk.
       return undefined
     }
   }
 
-  /** Without the digest the next opening looks at every page instead: closing must not fail on a full disk. */
-  #rememberClosed(last: Fingerprint): void {
+  /** Records the file's digest. If that fails, as on a full disk, the next open verifies every page instead. */
+  #recordClosed(last: Fingerprint): void {
     if (this.#generations === undefined) return
     try {
       this.#record(last, digestOfFile(this.#path))
@@ -178,21 +183,21 @@ export class SealedDatabase extends SQLite {
   }
 }
 
-interface Judged {
+interface FileInspection {
   readonly kind: 'new' | 'plain' | 'sealed'
-  /** Frames of the log that must be there. */
+  /** The number of write-ahead log frames that must be readable. */
   readonly frames: number
-  /** Of the whole file against the one remembered at closing. */
+  /** How the file's digest compares with the one recorded at close. */
   readonly digest: 'same' | 'differs' | 'unknown'
 }
 
-/** What can be said of a file without opening it. */
-function judgeFile(
+/** Runs the checks that do not need SQLite. */
+function inspectFile(
   path: string,
   key: DatabaseKey,
   { key: storeKey, plain = 'refuse', late = false }: Sealing,
-  seen: SeenGeneration | undefined,
-): Judged {
+  seen: RecordedGeneration | undefined,
+): FileInspection {
   discardCopy(path)
   const kind = kindOf(path)
   const known = seen !== undefined && seen.epoch !== ''
@@ -205,7 +210,7 @@ function judgeFile(
     if (plain === 'refuse') throw notEncrypted(path, 'is a plain database, which anybody could have written')
     return { kind: 'plain', frames: 0, digest: 'same' }
   }
-  // A power failure while the file was made: SQLite takes it back to nothing.
+  // Power failed while the file was being created; SQLite rolls it back to empty.
   if (seen?.epoch === '' && hasJournal(path)) return { kind: 'sealed', frames: 0, digest: 'unknown' }
   checkHeader(path, key, storeKey)
   if (seen === undefined || seen.file === null) {
@@ -220,7 +225,7 @@ function judgeFile(
 function rolledBack(path: string, why: string): AskeeError {
   return new AskeeError(
     'store/rolled-back',
-    `${path} ${why}. Put the newest copy back; if you put this one there yourself: ${ACCEPT}`,
+    `${path} ${why}. Put the newest copy back; if you put this one there yourself: ${ACCEPT_RESTORED_COMMAND}`,
     { path },
   )
 }
@@ -228,7 +233,7 @@ function rolledBack(path: string, why: string): AskeeError {
 function notEncrypted(path: string, why: string): AskeeError {
   return new AskeeError(
     'store/not-encrypted',
-    `${path} ${why}. Put the encrypted one back, or remove this one; if it is your own, from an earlier version: ${ACCEPT}`,
+    `${path} ${why}. Put the encrypted one back, or remove this one; if it is your own, from an earlier version: ${ACCEPT_RESTORED_COMMAND}`,
     { path },
   )
 }

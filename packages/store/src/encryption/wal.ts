@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { endianness, uptime } from 'node:os'
 import { bytesEqual } from '@askee/core'
 
-/** https://sqlite.org/walformat.html: sizes and places in the headers of the log and of its index. */
+/** Sizes and constants of the WAL and WAL index headers: https://sqlite.org/walformat.html */
 const WAL_HEADER_BYTES = 32
 const WAL_CHECKED_BYTES = 24
 const INDEX_HEADER_BYTES = 48
@@ -10,13 +10,14 @@ const INDEX_VERSION = 3007000
 const BIG_ENDIAN_MAGIC = 0x377f0683
 
 /**
- * How many frames of the write-ahead log were committed when the last process left it, by the log's index. SQLite takes a
- * damaged frame for the end of the log and drops it with all that follow, without a word; this number shows it.
- * @param late whether the index may have been on disk before the log was, as a loss of power then shows
- * @returns 0 when the index is missing, torn, or of an older log (then nothing is known)
+ * The number of committed frames according to the WAL index. SQLite silently treats a damaged frame as the end of
+ * the log, and this count exposes that.
+ * @param late whether the index may have reached the disk before the log, in which case it is not trusted after a
+ * reboot
+ * @returns 0 if the index is missing, torn or belongs to an older log
  */
 export function committedFrames(path: string, late: boolean): number {
-  if (late && existsSync(`${path}-shm`) && statSync(`${path}-shm`).mtimeMs < machineStart()) return 0
+  if (late && existsSync(`${path}-shm`) && statSync(`${path}-shm`).mtimeMs < bootTime()) return 0
   const index = readIfThere(`${path}-shm`)
   if (index === undefined || index.byteLength < 2 * INDEX_HEADER_BYTES) return 0
   const header = index.subarray(0, INDEX_HEADER_BYTES)
@@ -26,16 +27,16 @@ export function committedFrames(path: string, late: boolean): number {
   if (view.getUint32(0, little) !== INDEX_VERSION || header[12] !== 1) return 0
   const log = readIfThere(`${path}-wal`, WAL_HEADER_BYTES)
   const salts = header.subarray(32, 40)
-  if (log !== undefined && isWhole(log) && !bytesEqual(salts, log.subarray(16, 24))) return 0
+  if (log !== undefined && hasValidHeader(log) && !bytesEqual(salts, log.subarray(16, 24))) return 0
   return view.getUint32(16, little)
 }
 
-/** When this machine started, by the clock that files have. Milliseconds. */
-function machineStart(): number {
+/** The boot time in Unix milliseconds, comparable with file timestamps. */
+function bootTime(): number {
   return performance.timeOrigin + (process.uptime() - uptime()) * 1000
 }
 
-/** Whether something is in the write-ahead log or in a rollback journal beside the file. */
+/** Whether the database has a non-empty write-ahead log or rollback journal. */
 export function hasJournal(path: string): boolean {
   return ['-wal', '-journal'].some((end) => existsSync(path + end) && statSync(path + end).size > 0)
 }
@@ -50,8 +51,8 @@ function readIfThere(path: string, length?: number): Uint8Array | undefined {
   )
 }
 
-/** The checksum of the log's own header. */
-function isWhole(log: Uint8Array): boolean {
+/** Verifies the checksum of the WAL header. */
+function hasValidHeader(log: Uint8Array): boolean {
   if (log.byteLength < WAL_HEADER_BYTES) return false
   const view = new DataView(log.buffer, log.byteOffset, log.byteLength)
   const little = view.getUint32(0) !== BIG_ENDIAN_MAGIC

@@ -1,2 +1,2 @@
-/** What an owner does who put an older copy back on purpose. */
-export const ACCEPT = 'askee data accept-restored'
+/** The command by which the user accepts a deliberately restored copy. */
+export const ACCEPT_RESTORED_COMMAND = 'askee data accept-restored'

@@ -2,21 +2,21 @@ import { createHash } from 'node:crypto'
 import { AskeeError, toHex } from '@askee/core'
 import type SQLite from 'better-sqlite3-multiple-ciphers'
 
-/** So many past generations are remembered inside a database: a fingerprint within them also tells a fork. */
-const KEPT = 1_000
+/** Number of past generations that a database retains. A fork is detectable only within this window. */
+const RETAINED_GENERATIONS = 1_000
 
-/** One state of one database. Small enough to be cosigned by peers with every checkpoint. */
+/** Identifies one state of one database. It is small enough for peers to cosign with every checkpoint. */
 export interface Fingerprint {
   readonly name: string
-  /** 16 random bytes of the database's making, hexadecimal. */
+  /** 16 random bytes in hexadecimal, chosen when the database is created. */
   readonly epoch: string
-  /** Raised by every opening, closing and `advance`. */
+  /** Incremented by every open, close and `advanceGeneration`. */
   readonly generation: number
-  /** SHA-256 over the previous one and new entropy, hexadecimal: two histories never share it. */
+  /** SHA-256 of the previous digest and fresh entropy, in hexadecimal, so that forks differ. */
   readonly digest: string
 }
 
-/** Makes the tables of the generations where they are missing; the first generation of a new database is 0. */
+/** Creates the generation tables if they are missing. A new database starts at generation 0. */
 export function prepareGenerations(database: SQLite, name: string): void {
   database.transaction(() => {
     database.exec(`
@@ -32,7 +32,7 @@ export function prepareGenerations(database: SQLite, name: string): void {
   })()
 }
 
-/** Whether the database carries generations already. */
+/** Whether the database already has the generation tables. */
 export function hasGenerations(database: SQLite): boolean {
   return database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'store_identity'").get() !== undefined
 }
@@ -47,18 +47,18 @@ export function readFingerprint(database: SQLite): Fingerprint {
   return { ...row, epoch: toHex(row.epoch), digest: toHex(row.digest) }
 }
 
-/** How often the file of generations had been written when the database last raised its own; 0 where it never said. */
-export function seenCount(database: SQLite): number {
+/** The write counter of the generations file when this database last advanced, or 0 if none is recorded. */
+export function recordedWriteCount(database: SQLite): number {
   const isThere = database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'store_seen'").get()
   if (isThere === undefined) return 0
   return (database.prepare('SELECT count FROM store_seen').pluck().get() as number | undefined) ?? 0
 }
 
 /**
- * The next generation, in a transaction of its own.
- * @param count of the file of generations, which is on disk with it
+ * Appends the next generation in its own transaction.
+ * @param count the durable write counter of the generations file
  */
-export function raiseGeneration(database: SQLite, count: number | undefined): Fingerprint {
+export function appendGeneration(database: SQLite, count: number | undefined): Fingerprint {
   return database.transaction(() => {
     const last = readFingerprint(database)
     const entropy = database.prepare('SELECT randomblob(32)').pluck().get() as Uint8Array
@@ -68,16 +68,18 @@ export function raiseGeneration(database: SQLite, count: number | undefined): Fi
       .update(entropy)
       .digest()
     database.prepare('INSERT INTO store_generations VALUES (?, ?)').run(generation, digest)
-    database.prepare('DELETE FROM store_generations WHERE generation <= ?').run(generation - KEPT)
+    database
+      .prepare('DELETE FROM store_generations WHERE generation <= ?')
+      .run(generation - RETAINED_GENERATIONS)
     if (count !== undefined) database.prepare('REPLACE INTO store_seen VALUES (1, ?)').run(count)
     return { ...last, generation, digest: toHex(digest) }
   })()
 }
 
 /**
- * Whether what is open is `expected` or comes after it.
- * @throws AskeeError `store/swapped` when it is another database, `store/rolled-back` when it is older, of another epoch or
- * of a history that left the expected one
+ * Checks that the database is at `expected` or descends from it.
+ * @throws AskeeError `store/swapped` if it is another database, `store/rolled-back` if it is older, recreated or
+ * forked
  */
 export function compareFingerprints(database: SQLite, path: string, expected: Fingerprint): void {
   const found = readFingerprint(database)

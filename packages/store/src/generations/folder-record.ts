@@ -1,15 +1,18 @@
 import { createHash } from 'node:crypto'
 import { AskeeError } from '@askee/core'
 import { z } from 'zod'
-import { ACCEPT } from './accept.ts'
+import { ACCEPT_RESTORED_COMMAND } from './accept.ts'
 
-/** Far more than ever fail one after the other on one file. */
+/** Maximum number of allowed states per file, far more than consecutive failed writes produce. */
 const MAX_STATES = 64
 const STATE = z
   .string()
   .regex(/^[0-9a-f]{64}$/)
   .nullable()
-/** By file: SHA-256 of what may stand there, null for nothing; more than one while it is being changed, the newest last. */
+/**
+ * For each file, the SHA-256 of its allowed contents, or null for absent. During a change there are several, the
+ * newest last.
+ */
 const FILES = z.record(z.string().max(255), z.array(STATE).min(1).max(MAX_STATES))
 export const FOLDER = z.strictObject({ epoch: z.string().max(64), files: FILES })
 
@@ -18,38 +21,43 @@ type FileStates = z.output<typeof FILES>
 export type FolderStates = z.output<typeof FOLDER>
 
 /**
- * What must stand in a folder, file by file: one that was put back, alone or with all others, is found, and so is one that was
- * removed or is there again. Its owner tells of every change before it makes it.
+ * Rollback detection for a folder. It records each file's digest and detects files that were rolled back, removed or
+ * resurrected. The caller announces every change before making it.
  */
 export interface FolderRecord {
   /**
-   * What is known: this folder, nothing, or another one in its place. Whoever has one made anew sees to it that it is as new as it
-   * says.
+   * Whether the record belongs to this folder's epoch, is absent, or belongs to another epoch. In the last case the
+   * caller must verify that the folder is really new.
    */
   known(): 'this' | 'none' | 'another'
   /**
-   * Call before a file is written, or (null) removed, and after `check`; on disk when it returns: from then on a crash may leave
-   * either. Where it throws, a file may be removed all the same, and be told again afterwards.
-   * @returns call when it is done, with what stands there now
+   * Durably announces a write, or a removal if `next` is null, so that both the old and the new state are accepted
+   * after a crash. Call `check` first. If this throws, a removal may still proceed and be announced again
+   * afterwards.
+   * @returns a function to call after the change, with the file's actual contents
    */
   changing(file: string, next: Uint8Array | null): (now: Uint8Array | null) => void
   /**
-   * Compares what stands there with what was recorded; takes it as it is where nothing was, of this epoch.
-   * @param found every file of the folder with its bytes
-   * @returns files whose removal was begun: they must go now
-   * @throws AskeeError `store/rolled-back` naming the first file that is not the newest
+   * Compares the folder with the record. If there is no record for this epoch, it adopts the current contents.
+   * @param found the contents of every file in the folder
+   * @returns files whose removal was interrupted, which the caller must delete
+   * @throws AskeeError `store/rolled-back` for the first file that does not match
    */
   check(found: ReadonlyMap<string, Uint8Array>): string[]
-  /** Files that are not the newest, in order. */
+  /** The files that do not match the record, sorted by name. */
   differing(found: ReadonlyMap<string, Uint8Array>): string[]
-  /** What stands there at the next check is taken: after a restore, for the owner's command alone. On disk when it returns. */
+  /**
+   * Durably clears the record, so that the next check adopts the folder. Only for the user's command after a
+   * restore.
+   */
   forget(): void
 }
 
 /**
- * @param path of the folder, for the person who reads the error
- * @param epoch of the folder's making
- * @param kept `get` and `set` in memory, undefined while nothing is known of the folder; `persist` puts it on disk, or throws
+ * Creates the record of a folder.
+ * @param path the folder, for error messages
+ * @param epoch identifies this incarnation of the folder
+ * @param kept storage for the record: `get` and `set` work in memory, and `persist` writes it to disk or throws
  */
 export function folderRecord(
   path: string,
@@ -58,7 +66,7 @@ export function folderRecord(
 ): FolderRecord {
   const known = (): FileStates | undefined => (kept.get()?.epoch === epoch ? kept.get()?.files : undefined)
 
-  /** Changes under way, beside what was there before them. */
+  /** The target states of changes in progress, by file. */
   const pending = new Map<string, State[]>()
   const settled = new Map<string, State>()
 
@@ -92,12 +100,12 @@ export function folderRecord(
     known: () => (kept.get() === undefined ? 'none' : known() === undefined ? 'another' : 'this'),
     changing(file, next) {
       const state = digest(next ?? undefined)
-      // A removal that could not be written down is over once something new comes.
+      // A new change supersedes a removal that could not be recorded.
       const before = (pending.get(file) ?? []).filter((earlier) => earlier !== null)
       pending.set(file, [...before, state])
       note(file)
       persistOr(() => {
-        // What is to go may go all the same: the next writing says so.
+        // A removal may proceed anyway; the next write of the record includes it.
         if (state === null) return
         pending.set(file, before)
         note(file)
@@ -109,7 +117,7 @@ export function folderRecord(
         if (own >= 0) rest.splice(own, 1)
         settled.set(file, digest(now ?? undefined))
         note(file)
-        // That there was none before, the next writing says early enough: keys are made by the dozen at the first start.
+        // A new file's completion can wait for the next write of the record. The first start creates dozens of keys.
         if (!isFirst) kept.persist()
       }
     },
@@ -143,7 +151,7 @@ function rolledBack(path: string, isThere: boolean): AskeeError {
   const what = isThere ? 'differs from what was last written' : 'has disappeared'
   return new AskeeError(
     'store/rolled-back',
-    `${path} ${what}: an older copy was put back, or somebody removed it. Put the newest copy of the folder back; if you put this one there yourself: ${ACCEPT}`,
+    `${path} ${what}: an older copy was put back, or somebody removed it. Put the newest copy of the folder back; if you put this one there yourself: ${ACCEPT_RESTORED_COMMAND}`,
     { path },
   )
 }

@@ -6,7 +6,7 @@ import { writeDurably } from '../durable-file.ts'
 import { type FileSealing, fileSealing } from '../file-sealing.ts'
 import { FOLDER, type FolderRecord, folderRecord } from './folder-record.ts'
 
-/** There is one file of this kind. */
+/** The sealing kind of the generations file, of which there is only one. */
 const KIND = 'generations'
 const NAME = ''
 const MAX_BYTES = 1024 * 1024
@@ -14,16 +14,16 @@ const MAX_BYTES = 1024 * 1024
 const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`))
 
 const ENTRY = z.strictObject({
-  /** Empty while the database is being made: then whatever is found is taken. */
+  /** Empty while the database is being created, in which case any state is accepted. */
   epoch: z.union([hex(16), z.literal('')]),
   generation: z.int().min(0),
-  /** The whole file, when it was closed in order and nobody has opened it since. */
+  /** The file's digest after a clean close; null while it is open or after a crash. */
   file: z.strictObject({ bytes: z.int().min(0), sha256: hex(32) }).nullable(),
 })
 const DATABASES = z.record(z.string().max(255), ENTRY)
 const CONTENT = z.strictObject({
   v: z.literal(2),
-  /** Raised by every writing. Each database keeps the newest that it saw, so that an older copy of this file is found. */
+  /** Incremented by every write. Each database stores the latest value, which exposes a rollback of this file. */
   count: z.int().min(0),
   databases: DATABASES,
   folders: z.record(z.string().max(255), FOLDER),
@@ -34,38 +34,41 @@ const SCHEMA = z.union([
   DATABASES.transform((databases) => ({ v: 2 as const, count: 0, databases, folders: {} })),
 ])
 
-/** The last that was seen of one database. */
-export type SeenGeneration = z.output<typeof ENTRY>
+/** The last recorded state of one database. */
+export type RecordedGeneration = z.output<typeof ENTRY>
 
-/** How new each database of a store must at least be. One process at a time writes it (`lockDirectory`). */
+/**
+ * The minimum generation of each database in a store, for rollback detection. Only one process may write it
+ * (`lockDirectory`).
+ */
 export interface Generations {
-  get(name: string): SeenGeneration | undefined
-  /** On disk when it returns. */
-  record(name: string, seen: SeenGeneration): void
+  get(name: string): RecordedGeneration | undefined
+  /** Durably records the state of a database. */
+  record(name: string, seen: RecordedGeneration): void
   /**
-   * Lets the next opening take whatever stands there, as after a backup was put back: for the owner's command alone.
-   * @returns takes it back, for when what stands there turns out to be no database of this store
+   * Lets the next open accept any state of a database, as after a restore. Only for the user's explicit command.
+   * @returns a function that undoes it, in case the file turns out not to belong to this store
    */
   accept(name: string): () => void
-  /** How often the file was written, as far as it is on disk. */
+  /** The number of durable writes of the generations file. */
   count(): number
-  /** Where it stands. */
+  /** Path of the generations file. */
   readonly path: string
   /**
-   * The record of a folder's files; one for each folder while the store is open.
-   * @param epoch of the folder's making: one that was made anew is not the one that was known
+   * Returns the record of a folder. Call it once per folder while the store is open.
+   * @param epoch identifies this incarnation of the folder; a recreated folder has a new one
    */
   folder(name: string, epoch: string): FolderRecord
-  /** Databases that were seen, in order. */
+  /** The names of all recorded databases, sorted. */
   names(): readonly string[]
-  /** Writes the file although it says nothing yet: from then on its absence does. On disk when it returns. */
+  /** Durably writes the file even if it is empty, so that its absence later shows that the store was wiped. */
   persist(): void
 }
 
 /**
- * Opens (or makes) the file that remembers the newest generation of each database, encrypted with a key derived from the
- * store key. It finds a database that was rolled back alone. Rolled back together with all databases it finds nothing:
- * for that, fingerprints must be kept outside of this disk (`checkNotOlder`).
+ * Opens or creates the encrypted file that records the newest generation of each database. It detects the rollback
+ * of single databases. Detecting a rollback of the whole store needs a fingerprint that is kept elsewhere
+ * (`checkNotOlder`).
  * @throws AskeeError `store/wrong-key`, `store/damaged`
  */
 export function openGenerations(
@@ -85,7 +88,7 @@ export function openGenerations(
     writeDurably(path, sealing.seal(NAME, encode(next)))
     count++
   }
-  const put = (name: string, seen: SeenGeneration | undefined): void => {
+  const put = (name: string, seen: RecordedGeneration | undefined): void => {
     if (seen === undefined) entries.delete(name)
     else entries.set(name, seen)
     persist()

@@ -2,8 +2,8 @@ import type { Timestamp } from '@askee/core'
 import type { Database } from '../database.ts'
 
 /**
- * Keys that do not open are put here instead of holding up all others: nothing of them is lost. Made with the vault, as the vault's
- * migrations stand before those of others in one schema, whose numbers must not move.
+ * Quarantine for keys that cannot be decrypted, so that they block no others and are not lost. It is not a
+ * migration, because the vault's migrations precede those of other packages, whose numbers must not shift.
  */
 const TABLE = `
   CREATE TABLE IF NOT EXISTS vault_damaged (
@@ -14,15 +14,15 @@ const TABLE = `
   CREATE INDEX IF NOT EXISTS vault_damaged_untold ON vault_damaged (at, kid) WHERE told = 0;
 `
 
-/** A data key whose row was changed, or whose epoch is gone. What was sealed with it cannot be opened. */
+/** A data key whose row was modified or whose epoch key is gone. Its fields cannot be decrypted. */
 export interface DamagedKey {
   readonly kid: Uint8Array
   readonly subject: string
-  /** When it was found. */
+  /** When the damage was detected. */
   readonly at: Timestamp
 }
 
-/** The keys that were set aside. */
+/** The table of quarantined keys. */
 export class DamagedKeys {
   readonly #database: Database
 
@@ -41,7 +41,7 @@ export class DamagedKeys {
     this.#database.prepare('DELETE FROM vault_keys WHERE kid = ?').run(kid)
   }
 
-  /** The oldest of which nobody was told yet. */
+  /** The oldest quarantined keys that have not been reported yet. */
   untold(limit: number): DamagedKey[] {
     return this.#database
       .prepare('SELECT kid, subject, at FROM vault_damaged WHERE told = 0 ORDER BY at, kid LIMIT ?')
@@ -56,7 +56,7 @@ export class DamagedKeys {
     return this.#database.prepare('SELECT 1 FROM vault_damaged WHERE kid = ?').get(kid) !== undefined
   }
 
-  /** @returns the keys that went with their subject */
+  /** Deletes a subject's quarantined keys and returns their IDs. */
   erase(subject: string): Uint8Array[] {
     return this.#database
       .prepare('DELETE FROM vault_damaged WHERE subject = ? RETURNING kid')

@@ -3,13 +3,13 @@ import { NONCE_BYTES, seal, unseal } from '../aead.ts'
 import type { Database } from '../database.ts'
 import { KEY_BYTES } from '../derive-key.ts'
 
-/** The device key of `@askee/keys`, as far as it is needed here. */
+/** The part of `DeviceKey` from `@askee/keys` that this package needs. */
 export interface KeyWrapping {
   wrap(secret: Uint8Array, context: string): Promise<Uint8Array>
   unwrap(wrapped: Uint8Array, context: string): Promise<Uint8Array>
 }
 
-/** An epoch key in memory. */
+/** An unwrapped epoch key, which wraps the data keys. */
 export interface Epoch {
   readonly id: string
   readonly sequence: number
@@ -18,7 +18,7 @@ export interface Epoch {
 
 const contextOf = (id: string): string => `askee/store/epoch/${id}`
 
-/** All epochs on disk, unwrapped, the newest last; more than one only while a rotation goes on. */
+/** Unwraps all stored epoch keys, the newest last. There are several only during a rotation. */
 export async function loadEpochs(database: Database, device: KeyWrapping): Promise<Epoch[]> {
   const rows = database.prepare('SELECT id, sequence, wrapped FROM vault_epochs ORDER BY sequence').all() as {
     id: string
@@ -32,8 +32,8 @@ export async function loadEpochs(database: Database, device: KeyWrapping): Promi
   return epochs
 }
 
-/** A new epoch, on disk when it resolves. */
-export async function makeEpoch(
+/** Creates and durably stores a new epoch key. */
+export async function createEpoch(
   database: Database,
   device: KeyWrapping,
   { clock, random }: { clock: Clock; random: Random },
@@ -51,7 +51,7 @@ export async function makeEpoch(
   return { id, sequence, key }
 }
 
-/** A data key for its row: nonce ‖ ciphertext, bound to subject, kid and epoch. */
+/** Wraps a data key as nonce ‖ ciphertext, bound to its subject, key ID and epoch. */
 export function wrapDataKey(
   epoch: Epoch,
   row: { subject: string; kid: Uint8Array },
@@ -62,7 +62,10 @@ export function wrapDataKey(
   return concat(nonce, seal(epoch.key, nonce, rowContext(epoch, row), dataKey))
 }
 
-/** @throws AskeeError `store/vault-damaged` */
+/**
+ * Unwraps a data key.
+ * @throws AskeeError `store/vault-damaged`
+ */
 export function unwrapDataKey(
   epoch: Epoch,
   row: { subject: string; kid: Uint8Array; wrapped: Uint8Array },

@@ -3,34 +3,34 @@ import { AskeeError, concat, encode } from '@askee/core'
 import { NONCE_BYTES, seal, TAG_BYTES, unseal } from '../aead.ts'
 import { KEY_BYTES } from '../derive-key.ts'
 
-/** Where a field stands. It opens nowhere else. */
-export interface FieldPlace {
-  /** Table and key of the record, for instance; at most 255 characters. */
+/** The location that an encrypted field is bound to. It cannot be decrypted under any other. */
+export interface FieldLocation {
+  /** Identifies the record, for example by table and primary key. At most 255 characters. */
   readonly record: string
-  /** Of the field within the record; at most 255 characters. */
+  /** The field's path within the record. At most 255 characters. */
   readonly path: string
-  /** Of the record: an older value put back in the place of a newer one does not open. Integer from 0. */
+  /** The record's version, an integer from 0. It prevents replacing a value with an older one. */
   readonly version: number
 }
 
-/** Names a data key; stands in front of every field sealed with it. */
+/** Length of the data key ID that prefixes every encrypted field. */
 export const KID_BYTES = 16
-/** Largest field. */
+/** Maximum plaintext size of a field. */
 export const MAX_FIELD_BYTES = 1024 * 1024
 const MAX_TEXT = 255
 const FORMAT = 1
 const HEADER_BYTES = 1 + KID_BYTES + NONCE_BYTES
 
 /**
- * format(1) ‖ kid(16) ‖ nonce(12) ‖ AES-256-GCM under a key of the field's own path, with record, path, kid and version as
- * associated data.
+ * Encrypts a field as format(1) ‖ kid(16) ‖ nonce(12) ‖ AES-256-GCM ciphertext. The key is derived from the field's
+ * path; record, path, key ID and version are associated data.
  * @throws AskeeError `store/field-size`, `store/field-place`
  */
 export function sealField(
   dataKey: Uint8Array,
   kid: Uint8Array,
   nonce: Uint8Array,
-  place: FieldPlace,
+  place: FieldLocation,
   plain: Uint8Array,
 ): Uint8Array {
   if (plain.byteLength > MAX_FIELD_BYTES) {
@@ -44,7 +44,7 @@ export function sealField(
 }
 
 /**
- * The data key's name in a sealed field.
+ * The data key ID of an encrypted field.
  * @throws AskeeError `store/field-format`
  */
 export function kidOf(sealed: Uint8Array): Uint8Array {
@@ -62,10 +62,10 @@ export function kidOf(sealed: Uint8Array): Uint8Array {
   return sealed.subarray(1, 1 + KID_BYTES)
 }
 
-/** The field, or undefined when it was sealed for another place or key, or was changed. */
+/** Decrypts a field, or returns undefined if it was modified or encrypted for another location or key. */
 export function openField(
   dataKey: Uint8Array,
-  place: FieldPlace,
+  place: FieldLocation,
   sealed: Uint8Array,
 ): Uint8Array | undefined {
   const kid = kidOf(sealed)
@@ -78,7 +78,7 @@ function fieldKey(dataKey: Uint8Array, path: string): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', input, new Uint8Array(0), `field/v1${path}`, KEY_BYTES))
 }
 
-function contextOf(kid: Uint8Array, { record, path, version }: FieldPlace): Uint8Array {
+function contextOf(kid: Uint8Array, { record, path, version }: FieldLocation): Uint8Array {
   if (record.length > MAX_TEXT || path.length > MAX_TEXT || !Number.isSafeInteger(version) || version < 0) {
     throw new AskeeError(
       'store/field-place',

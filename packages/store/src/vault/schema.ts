@@ -1,6 +1,6 @@
 import type { Migration } from '../database.ts'
 
-/** The vault's tables, for a database of its own or as one migration of another's. */
+/** The vault's tables, for its own database or as the first migration of another. */
 export const VAULT_MIGRATIONS: readonly Migration[] = [
   {
     version: 1,

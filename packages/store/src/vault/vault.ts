@@ -3,17 +3,24 @@ import { NONCE_BYTES } from '../aead.ts'
 import type { Database } from '../database.ts'
 import { KEY_BYTES } from '../derive-key.ts'
 import { type DamagedKey, DamagedKeys } from './damaged.ts'
-import { type Epoch, type KeyWrapping, loadEpochs, makeEpoch, unwrapDataKey, wrapDataKey } from './epochs.ts'
-import { type FieldPlace, KID_BYTES, kidOf, openField, sealField } from './field.ts'
+import {
+  createEpoch,
+  type Epoch,
+  type KeyWrapping,
+  loadEpochs,
+  unwrapDataKey,
+  wrapDataKey,
+} from './epochs.ts'
+import { type FieldLocation, KID_BYTES, kidOf, openField, sealField } from './field.ts'
 
-/** Data keys kept unwrapped; others are unwrapped again when they are needed (some microseconds). */
+/** Size of the cache of unwrapped data keys. A miss costs a few microseconds. */
 const CACHED_KEYS = 1_000
-/** Re-wrapped between two turns of the event loop: some milliseconds. */
+/** Keys that are rewrapped per turn of the event loop: a few milliseconds of work. */
 const REWRAP_BATCH = 250
 const MAX_SUBJECT = 255
 
 export interface VaultComponents {
-  /** With the tables of `VAULT_MIGRATIONS`. The vault sets `secure_delete` on it. */
+  /** Must have the tables of `VAULT_MIGRATIONS`. The vault enables `secure_delete` on it. */
   readonly database: Database
   readonly deviceKey: KeyWrapping
   readonly clock: Clock
@@ -22,54 +29,59 @@ export interface VaultComponents {
 }
 
 /**
- * Fields that can be forgotten. Each subject has one data key, wrapped by the key of the epoch, which the device key wraps;
- * each field is encrypted under a key from its subject's data key and its own path. The fields themselves stand in the
- * caller's tables, here or elsewhere: without the data key all copies of them are noise.
+ * Field encryption with erasure by key destruction (crypto-shredding). Each subject has a data key, wrapped by the
+ * epoch key, which the device key wraps. Each field's key is derived from the data key and the field's path. The
+ * caller stores the encrypted fields; without the data key, every copy of them is unreadable.
  */
 export interface Vault {
-  /** A field for the caller's table. Makes the subject's data key when there is none. */
-  seal(subject: string, place: FieldPlace, plain: Uint8Array): Uint8Array
+  /** Encrypts a field, creating the subject's data key if needed. */
+  seal(subject: string, place: FieldLocation, plain: Uint8Array): Uint8Array
   /**
-   * @throws AskeeError `store/erased` when the key was destroyed, `store/unknown-key`, `store/field-refused` when the field was
-   * changed or sealed for another subject, record, path or version, `store/field-format`, `store/vault-damaged`
+   * Decrypts a field.
+   * @throws AskeeError `store/erased` when the key was destroyed, `store/unknown-key`, `store/field-refused` when
+   * the field was changed or sealed for another subject, record, path or version, `store/field-format`,
+   * `store/vault-damaged`
    */
-  open(subject: string, place: FieldPlace, sealed: Uint8Array): Uint8Array
+  open(subject: string, place: FieldLocation, sealed: Uint8Array): Uint8Array
   /**
-   * Destroys a subject's data key and leaves no old page with it in the files. Not within a transaction.
-   * @returns false when there was no key
-   * @throws AskeeError `store/in-transaction`, `store/not-settled` when another connection still reads the old page: the key
-   * is gone from the table, and the next `erase` or closing clears the file
+   * Destroys a subject's data key, including old pages in the database files. Must not be called in a transaction.
+   * @returns false if there was no key
+   * @throws AskeeError `store/in-transaction`; `store/not-settled` if another connection still reads the old page,
+   * in which case the row is deleted and the next `erase` or close clears the file
    */
   erase(subject: string): boolean
-  /** Whether the subject has a data key. @throws AskeeError `store/vault-damaged` when it has one that does not open */
+  /**
+   * Whether the subject has a data key.
+   * @throws AskeeError `store/vault-damaged` if its key cannot be decrypted
+   */
   has(subject: string): boolean
   /**
-   * Puts the subject's data key away when it does not open, so that a new one is made for what comes; what was sealed with
-   * it stays unreadable, as `store/vault-damaged`. Also within a transaction.
-   * @returns whether it was put away
+   * Quarantines the subject's data key if it cannot be decrypted, so that new fields get a new key. Its old fields
+   * fail with `store/vault-damaged`. May be called in a transaction.
+   * @returns whether the key was quarantined
    */
   setAside(subject: string): boolean
-  /** Keys that were put away, by `setAside` or a rotation, and that nobody called `told` for; the oldest, at most `limit`. */
+  /** The oldest `limit` quarantined keys that `told` has not marked as reported. */
   damaged(limit: number): readonly DamagedKey[]
-  /** That a key is damaged was written down elsewhere. */
+  /** Marks a quarantined key as reported. */
   told(kid: Uint8Array): void
-  /** Drops the keys in memory, so that each is asked from the disk again. */
+  /** Clears the key cache, so that keys are read from disk again. */
   reread(): void
   /**
-   * A new epoch key: all data keys are wrapped again, no field is touched, and the old epoch key is destroyed. Keys that do not
-   * open are put away.
+   * Creates a new epoch key, rewraps all data keys and destroys the old epoch key. Fields are unchanged. Keys that
+   * cannot be decrypted are quarantined.
    */
   rotate(): Promise<{ rewrapped: number }>
-  /** Overwrites the keys in memory, as far as the runtime lets it. */
+  /** Wipes the keys in memory, as far as the runtime allows. */
   close(): void
 }
 
-/** Ends a rotation that a crash interrupted. Errors of the device key pass through. */
+/** Opens a vault and completes an interrupted rotation. Errors of the device key propagate. */
 export async function createVault(components: VaultComponents): Promise<Vault> {
   const { database, deviceKey } = components
   database.pragma('secure_delete = ON')
   const epochs = await loadEpochs(database, deviceKey)
-  if (epochs.length === 0) epochs.push(await makeEpoch(database, deviceKey, components))
+  if (epochs.length === 0) epochs.push(await createEpoch(database, deviceKey, components))
   const vault = new DatabaseVault(components, epochs)
   if (epochs.length > 1) await vault.finishRotation()
   return vault
@@ -90,7 +102,7 @@ interface KeyRow {
 class DatabaseVault implements Vault {
   readonly #components: VaultComponents
   readonly #epochs: Map<string, Epoch>
-  /** By subject, least recently used first. */
+  /** Cached data keys by subject, least recently used first. */
   readonly #keys = new Map<string, DataKey>()
   readonly #damaged: DamagedKeys
   readonly #selectKey: ReturnType<Database['prepare']>
@@ -107,12 +119,12 @@ class DatabaseVault implements Vault {
     this.#current = epochs.at(-1) as Epoch
   }
 
-  seal(subject: string, place: FieldPlace, plain: Uint8Array): Uint8Array {
-    const { key, kid } = this.#find(subject) ?? this.#make(subject)
+  seal(subject: string, place: FieldLocation, plain: Uint8Array): Uint8Array {
+    const { key, kid } = this.#find(subject) ?? this.#create(subject)
     return sealField(key, kid, this.#components.random.bytes(NONCE_BYTES), place, plain)
   }
 
-  open(subject: string, place: FieldPlace, sealed: Uint8Array): Uint8Array {
+  open(subject: string, place: FieldLocation, sealed: Uint8Array): Uint8Array {
     const kid = kidOf(sealed)
     const held = this.#find(subject)
     if (held === undefined || !bytesEqual(held.kid, kid)) throw this.#explainMissing(kid)
@@ -130,7 +142,7 @@ class DatabaseVault implements Vault {
   }
 
   setAside(subject: string): boolean {
-    this.#forget(subject)
+    this.#evict(subject)
     const row = this.#row(subject)
     if (row === undefined || this.#tryUnwrap(row) !== undefined) return false
     this.#damaged.setAside(row.kid, this.#components.clock.now())
@@ -146,7 +158,7 @@ class DatabaseVault implements Vault {
   }
 
   reread(): void {
-    for (const subject of [...this.#keys.keys()]) this.#forget(subject)
+    for (const subject of [...this.#keys.keys()]) this.#evict(subject)
   }
 
   erase(subject: string): boolean {
@@ -154,13 +166,13 @@ class DatabaseVault implements Vault {
     if (database.inTransaction) {
       throw new AskeeError('store/in-transaction', 'a key can be destroyed only outside of a transaction')
     }
-    this.#forget(subject)
+    this.#evict(subject)
     const erased = database.transaction(() => {
       const kid = database
         .prepare('DELETE FROM vault_keys WHERE subject = ? RETURNING kid')
         .pluck()
         .get(subject)
-      // Damaged in part is not destroyed: these go as well.
+      // A damaged key may be partly recoverable, so destroy quarantined keys too.
       const kids = [...(kid === undefined ? [] : [kid]), ...this.#damaged.erase(subject)]
       const insert = database.prepare('INSERT OR IGNORE INTO vault_erased (kid, erased) VALUES (?, ?)')
       for (const gone of kids) insert.run(gone, clock.now())
@@ -172,7 +184,7 @@ class DatabaseVault implements Vault {
 
   rotate(): Promise<{ rewrapped: number }> {
     const rotation = this.#rotation.then(async () => {
-      const epoch = await makeEpoch(this.#components.database, this.#components.deviceKey, this.#components)
+      const epoch = await createEpoch(this.#components.database, this.#components.deviceKey, this.#components)
       this.#epochs.set(epoch.id, epoch)
       this.#current = epoch
       return { rewrapped: await this.finishRotation() }
@@ -181,7 +193,7 @@ class DatabaseVault implements Vault {
     return rotation
   }
 
-  /** Re-wraps in batches; new keys are of the current epoch meanwhile. */
+  /** Rewraps the data keys in batches. Keys created meanwhile already use the current epoch. */
   async finishRotation(): Promise<number> {
     const { database, timers } = this.#components
     let rewrapped = 0
@@ -217,14 +229,14 @@ class DatabaseVault implements Vault {
     }
     const row = this.#row(subject)
     if (row === undefined) return undefined
-    return this.#remember(subject, { kid: Uint8Array.from(row.kid), key: this.#unwrap(row) })
+    return this.#cache(subject, { kid: Uint8Array.from(row.kid), key: this.#unwrap(row) })
   }
 
   #row(subject: string): KeyRow | undefined {
     return this.#selectKey.get(subject) as KeyRow | undefined
   }
 
-  #make(subject: string): DataKey {
+  #create(subject: string): DataKey {
     if (subject.length === 0 || subject.length > MAX_SUBJECT) {
       throw new AskeeError(
         'store/subject',
@@ -237,18 +249,18 @@ class DatabaseVault implements Vault {
     database
       .prepare('INSERT INTO vault_keys (kid, subject, epoch, wrapped) VALUES (?, ?, ?, ?)')
       .run(made.kid, subject, this.#current.id, wrapped)
-    return this.#remember(subject, made)
+    return this.#cache(subject, made)
   }
 
-  #remember(subject: string, key: DataKey): DataKey {
-    // Within a caller's transaction the row may yet be undone: a key that is on no disk must not seal anything later.
+  #cache(subject: string, key: DataKey): DataKey {
+    // Do not cache within a transaction: if it rolls back, a key that is not on disk would encrypt later fields.
     if (this.#components.database.inTransaction) return key
     this.#keys.set(subject, key)
-    if (this.#keys.size > CACHED_KEYS) this.#forget(this.#keys.keys().next().value as string)
+    if (this.#keys.size > CACHED_KEYS) this.#evict(this.#keys.keys().next().value as string)
     return key
   }
 
-  #forget(subject: string): void {
+  #evict(subject: string): void {
     this.#keys.get(subject)?.key.fill(0)
     this.#keys.delete(subject)
   }
@@ -278,7 +290,7 @@ class DatabaseVault implements Vault {
       for (const row of rows) {
         const key = this.#tryUnwrap(row)
         if (key === undefined) {
-          // One that nobody can open must not keep the old epoch's key alive for all others.
+          // A damaged key must not keep the old epoch key alive.
           this.#damaged.setAside(row.kid, clock.now())
           continue
         }
@@ -289,7 +301,7 @@ class DatabaseVault implements Vault {
     })()
   }
 
-  /** `secure_delete` overwrites what was deleted in the new page; this brings that page over the old one and empties the log. */
+  /** Checkpoints and truncates the log, so that the page zeroed by `secure_delete` overwrites the old one. */
   #clearOldPages(): void {
     const [result] = this.#components.database.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
     if (result?.busy === 0) return

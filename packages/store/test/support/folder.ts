@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { errorCode } from '@askee/core'
 import { afterAll } from 'vitest'
 
-/** A folder of its own, removed when the test file ends. */
+/** Creates a temporary folder that is removed after the test file. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'askee-store-'))
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
   return folder
 }
 
-/** The code of what `body` throws, `undefined` when it does not throw, the text of what is no AskeeError. */
+/** The error code that `body` throws, undefined if it does not throw, or the text of a foreign error. */
 export function codeOf(body: () => unknown): string | undefined {
   try {
     body()
@@ -21,7 +21,7 @@ export function codeOf(body: () => unknown): string | undefined {
   }
 }
 
-/** All bytes of all files below a folder, or of one file, as one buffer. */
+/** The concatenated contents of all files under a folder. */
 export function allBytes(path: string): Buffer {
   if (!existsSync(path)) return Buffer.alloc(0)
   const names = readdirSync(path, { recursive: true, withFileTypes: true })

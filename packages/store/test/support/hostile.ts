@@ -3,19 +3,19 @@ import { join } from 'node:path'
 import { AskeeError, type Digest } from '@askee/core'
 import { contentsOf, filesOf, fill, openWholeStore, snapshot } from './whole-store.ts'
 
-/** A store as it stands on a disk at one moment, and what it must hold. */
-export interface Standing {
+/** A snapshot of a store on disk, with its expected contents. */
+export interface StoreSnapshot {
   readonly directory: string
   readonly device: string
   readonly digests: readonly Digest[]
   readonly contents: unknown
 }
 
-/** The same store twice: closed in order, and as a crash left it with its newest rows in the log alone. */
-export async function makeStandings(
+/** Snapshots of one store: cleanly closed, crashed with its newest rows only in the log, and at an older state. */
+export async function makeSnapshots(
   folder: string,
   rows: number,
-): Promise<{ closed: Standing; crashed: Standing; older: Standing }> {
+): Promise<{ closed: StoreSnapshot; crashed: StoreSnapshot; older: StoreSnapshot }> {
   const device = join(folder, 'device')
   const live = join(folder, 'live')
   const at = (name: string) => join(folder, name)
@@ -34,45 +34,45 @@ export async function makeStandings(
   store.close()
   snapshot(live, at('closed'))
 
-  const standing = (name: string, what: unknown) => ({ directory: at(name), device, digests, contents: what })
+  const stored = (name: string, what: unknown) => ({ directory: at(name), device, digests, contents: what })
   return {
-    closed: standing('closed', contents),
-    crashed: standing('crashed', contents),
-    older: standing('older', old),
+    closed: stored('closed', contents),
+    crashed: stored('crashed', contents),
+    older: stored('older', old),
   }
 }
 
-export type Judgement =
-  /** Refused, or a block dropped, with an error of ours that names the file. */
+export type Outcome =
+  /** An Askee error that names the file was thrown or reported. */
   | { readonly kind: 'named'; readonly code: string; readonly text: string }
-  /** Everything is there and right. */
+  /** All data is present and correct. */
   | { readonly kind: 'whole' }
-  /** A block is not held, and nobody says why. */
+  /** A block is missing without a report. */
   | { readonly kind: 'lost' }
-  /** What must never be. */
+  /** Wrong data or a foreign error, which must never happen. */
   | { readonly kind: 'failed'; readonly text: string }
 
-/** Opens a copy of `standing` after `change` was done to it, and says what came of it. */
+/** Applies `change` to a copy of the snapshot, opens it and classifies the outcome. */
 export async function judge(
-  standing: Standing,
+  stored: StoreSnapshot,
   work: string,
   change: (directory: string) => void,
-): Promise<Judgement> {
+): Promise<Outcome> {
   rmSync(work, { recursive: true, force: true })
-  cpSync(standing.directory, work, { recursive: true })
+  cpSync(stored.directory, work, { recursive: true })
   change(work)
-  const first = await read(standing, work)
+  const first = await read(stored, work)
   if (first.kind !== 'whole') return first
-  // What was taken for whole must still be so after it was closed in order.
-  const second = await read(standing, work)
+  // A store that seemed intact must still be intact after a clean close.
+  const second = await read(stored, work)
   return second.kind === 'whole' ? first : { kind: 'failed', text: `at the second opening: ${second.kind}` }
 }
 
-async function read(standing: Standing, directory: string): Promise<Judgement> {
+async function read(stored: StoreSnapshot, directory: string): Promise<Outcome> {
   try {
-    const store = await openWholeStore(directory, standing.device)
+    const store = await openWholeStore(directory, stored.device)
     try {
-      return compare(standing.contents, await contentsOf(store, standing.digests), store.reports)
+      return compare(stored.contents, await contentsOf(store, stored.digests), store.reports)
     } finally {
       store.close()
     }
@@ -82,7 +82,7 @@ async function read(standing: Standing, directory: string): Promise<Judgement> {
   }
 }
 
-function compare(expected: unknown, found: unknown, reports: readonly AskeeError[]): Judgement {
+function compare(expected: unknown, found: unknown, reports: readonly AskeeError[]): Outcome {
   const [a, b] = [expected, found] as { blocks: (string | null)[] }[]
   if (JSON.stringify({ ...a, blocks: 0 }) !== JSON.stringify({ ...b, blocks: 0 })) {
     return { kind: 'failed', text: `other rows or fields: ${JSON.stringify(b).slice(0, 300)}` }
@@ -110,20 +110,20 @@ export function cut(file: string, length: number): (directory: string) => void {
   }
 }
 
-/** Every file of a standing with its size; empty ones have nothing to flip. */
-export function sizesOf({ directory }: Standing): [file: string, size: number][] {
+/** The non-empty files of a snapshot, with their sizes. */
+export function sizesOf({ directory }: StoreSnapshot): [file: string, size: number][] {
   return filesOf(directory)
     .map((file): [string, number] => [file, statSync(join(directory, file)).size])
     .filter(([, size]) => size > 0)
 }
 
-/** The name that errors about a file carry: a log is named by its database. */
+/** The file name that errors use: a log is reported under its database's name. */
 export function stemOf(file: string): string {
   return file.replace(/-(wal|shm)$/, '')
 }
 
-/** About `count` places in a file: all of its beginning, its end, and places between, each time others. */
-export function samplePlaces(size: number, count: number, seed: number): number[] {
+/** About `count` byte positions in a file: its beginning, its end, and seeded positions in between. */
+export function samplePositions(size: number, count: number, seed: number): number[] {
   const places = new Set<number>([0, size - 1])
   const head = Math.min(size, Math.floor(count / 3))
   for (let i = 0; i < head; i++) places.add(i)
@@ -134,8 +134,8 @@ export function samplePlaces(size: number, count: number, seed: number): number[
 }
 
 /**
- * Whether a change may do nothing at all: to the index of the log, which is made anew; after a crash to pages of which the log
- * holds newer ones.
+ * Whether corruption may be harmless: in the WAL index, which is rebuilt, or after a crash in pages that the log
+ * supersedes.
  */
 export function mayPass(state: 'closed' | 'crashed', file: string): boolean {
   return /-shm$/.test(file) || (state === 'crashed' && file.endsWith('.db'))

@@ -1,10 +1,10 @@
 /**
- * Writes to a store until it is killed, and says on standard output what it was told is written: `row 7`, `field 3`.
- * Arguments: folder of the store, file of the device key, first number, mode (`write` | `encrypt`).
+ * Writes to a store until it is killed, printing each acknowledged write, such as `row 7` or `field 3`. Arguments:
+ * store folder, device key file, first number, mode (`write` or `encrypt`).
  */
 import { writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { advance, openDatabase } from '../../src/index.ts'
+import { advanceGeneration, openDatabase } from '../../src/index.ts'
 import { addField, addRow, openWholeStore, PLAIN_SCHEMA } from './whole-store.ts'
 
 const [directory, device, first, mode] = process.argv.slice(2) as [string, string, string, string]
@@ -27,7 +27,7 @@ if (mode === 'encrypt') {
       addField(store, `${i}`)
       say(`field ${i}`)
     }
-    if (i % 7 === 0) advance(store.rows)
+    if (i % 7 === 0) advanceGeneration(store.rows)
     if (i % 11 === 0) await store.vault.rotate()
     if (i % 13 === 0) await store.blocks.put(new Uint8Array(1000).fill(i))
   }

@@ -8,7 +8,7 @@ import { contentsOf, openWholeStore, PLAIN_SCHEMA } from './whole-store.ts'
 /** The program that is killed. */
 export const CHILD = 'packages/store/test/support/kill-child.ts'
 
-/** A program of this checkout, in a file of `folder`: it starts in a third of the time, and is started hundreds of times. */
+/** Bundles a program into `folder`. The bundle starts three times faster, which matters for hundreds of starts. */
 export async function programIn(folder: string, source: string): Promise<string> {
   const directory = join(folder, 'program')
   mkdirSync(directory, { recursive: true })
@@ -19,8 +19,8 @@ export async function programIn(folder: string, source: string): Promise<string>
 }
 
 /**
- * Runs a program until it has said so many lines, and so many milliseconds more, and kills it.
- * @returns the whole lines that it said
+ * Runs a program and kills it `delay` milliseconds after it has printed `lines` lines.
+ * @returns the complete lines that it printed
  */
 export function killedAfter(
   program: string,
@@ -44,16 +44,16 @@ export function killedAfter(
 
 export interface KillCount {
   rounds: number
-  /** Rows and fields that were said to be written, over all rounds. */
+  /** Acknowledged rows and fields over all rounds. */
   acknowledged: number
   /** Rounds in which the child died before its work was done. */
   interrupted: number
-  /** What was said and is not there, or is there and wrong. */
+  /** Acknowledged writes that are missing or wrong. */
   lost: string[]
 }
 
 /**
- * Writes to one store with kill -9 in the middle, `rounds` times; after each all that was ever acknowledged must be there.
+ * Kills a writer `rounds` times, and checks each time that every acknowledged write is present.
  * @param program `CHILD`, bundled
  */
 export async function killWriters(
@@ -69,7 +69,7 @@ export async function killWriters(
   const acknowledged = new Set<string>()
   let next = 1
   for (let round = 0; round < rounds; round++) {
-    // Every fourth one dies while it opens.
+    // Every fourth child is killed while it opens the store.
     const lines = round % 4 === 3 ? 1 : 2 + Math.floor(random() * 40)
     const args = [directory, device, `${next}`, 'write']
     for (const line of await killedAfter(program, args, lines, random() * 15)) {
@@ -94,7 +94,7 @@ export async function killWriters(
 }
 
 /**
- * Encrypts a plain database with kill -9 in the middle, `rounds` times; after each it opens with all its rows.
+ * Kills the encryption of a plaintext database `rounds` times, and checks each time that all rows survive.
  * @param program `CHILD`, bundled
  */
 export async function killEncrypters(

@@ -3,22 +3,25 @@ import { join } from 'node:path'
 import { AskeeError, systemClock, systemRandom } from '@askee/core'
 import { openSoftwareDeviceKey } from '@askee/keys'
 import { createBlockStore, openStoreKey } from '../../src/index.ts'
-import type { Judgement, Standing } from './hostile.ts'
+import type { Outcome, StoreSnapshot } from './hostile.ts'
 
-/** Judges changes to the files of the block store without opening the rest of the store: some milliseconds each. */
+/** Checks corruptions of the block store without opening the rest of the store, in milliseconds each. */
 export interface OneBlockStore {
-  /** @param file relative to the standing's directory */
-  judge(file: string, at: number): Promise<Judgement>
+  /**
+   * Flips one bit and classifies the outcome.
+   * @param file relative to the snapshot's directory
+   */
+  judge(file: string, at: number): Promise<Outcome>
 }
 
-export async function oneBlockStore(standing: Standing, work: string): Promise<OneBlockStore> {
+export async function oneBlockStore(stored: StoreSnapshot, work: string): Promise<OneBlockStore> {
   const random = systemRandom
-  const deviceKey = await openSoftwareDeviceKey({ path: standing.device, random })
-  const key = await openStoreKey({ deviceKey, random }, { path: join(standing.directory, 'store-key') })
-  const { blocks: expected } = standing.contents as { blocks: string[] }
+  const deviceKey = await openSoftwareDeviceKey({ path: stored.device, random })
+  const key = await openStoreKey({ deviceKey, random }, { path: join(stored.directory, 'store-key') })
+  const { blocks: expected } = stored.contents as { blocks: string[] }
   const restore = (): void => {
     rmSync(work, { recursive: true, force: true })
-    cpSync(join(standing.directory, 'blocks'), join(work, 'blocks'), { recursive: true })
+    cpSync(join(stored.directory, 'blocks'), join(work, 'blocks'), { recursive: true })
   }
 
   return {
@@ -38,7 +41,7 @@ export async function oneBlockStore(standing: Standing, work: string): Promise<O
             onDamaged: (error) => void reports.push(error),
           },
         )
-        for (const [i, digest] of standing.digests.entries()) {
+        for (const [i, digest] of stored.digests.entries()) {
           const held = await blocks.get(digest)
           if (held !== undefined && Buffer.from(held).toString('base64') !== expected[i]) {
             return { kind: 'failed', text: 'a wrong block' }

@@ -3,32 +3,32 @@ import { join } from 'node:path'
 import { AskeeError, systemRandom } from '@askee/core'
 import { openSoftwareDeviceKey } from '@askee/keys'
 import { type Database, openDatabase, openGenerations, openStoreKey } from '../../src/index.ts'
-import type { Judgement, Standing } from './hostile.ts'
+import type { Outcome, StoreSnapshot } from './hostile.ts'
 
 const ENDS = ['', '-wal', '-shm']
 
-/** Judges changes to the files of one database without opening the rest of the store: some milliseconds each. */
+/** Checks corruptions of one database without opening the rest of the store, in milliseconds each. */
 export interface OneDatabase {
-  judge(end: string, at: number, before: number): Judgement
+  judge(end: string, at: number, before: number): Outcome
 }
 
-export async function oneDatabase(standing: Standing, name: string, work: string): Promise<OneDatabase> {
+export async function oneDatabase(stored: StoreSnapshot, name: string, work: string): Promise<OneDatabase> {
   const random = systemRandom
-  const deviceKey = await openSoftwareDeviceKey({ path: standing.device, random })
-  const key = await openStoreKey({ deviceKey, random }, { path: join(standing.directory, 'store-key') })
+  const deviceKey = await openSoftwareDeviceKey({ path: stored.device, random })
+  const key = await openStoreKey({ deviceKey, random }, { path: join(stored.directory, 'store-key') })
   rmSync(work, { recursive: true, force: true })
   mkdirSync(work)
   const restore = (): void => {
     for (const end of ENDS) {
       rmSync(join(work, name + end), { force: true })
-      const from = join(standing.directory, name + end)
+      const from = join(stored.directory, name + end)
       if (existsSync(from)) copyFileSync(from, join(work, name + end))
     }
-    copyFileSync(join(standing.directory, 'generations'), join(work, 'generations'))
+    copyFileSync(join(stored.directory, 'generations'), join(work, 'generations'))
   }
   const read = (): string => {
     const generations = openGenerations({ random }, { path: join(work, 'generations'), key })
-    // As many migrations as the file has: nothing is to be migrated here.
+    // Placeholders for the file's migrations, so that none runs.
     const migrations = [1, 2].map((version) => ({ version, sql: '' }))
     const database = openDatabase(join(work, name), migrations, { key, generations })
     try {

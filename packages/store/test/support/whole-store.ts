@@ -24,20 +24,23 @@ const FIELDS = [
 const PLACE = { record: 'fields', path: 'name', version: 0 }
 const BLOCKS = [new Uint8Array(700).fill(1), new Uint8Array(300_000).fill(2)]
 
-/** All that this package writes, put together as an agent would. */
+/** All parts of this package, wired together as in an agent. */
 export interface WholeStore {
   readonly rows: Database
   readonly fields: Database
   readonly vault: Vault
   readonly blocks: Awaited<ReturnType<typeof createBlockStore>>
   readonly reports: AskeeError[]
-  /** For more databases beside these. */
+  /** For opening further databases in the same store. */
   readonly sealing: Sealing
   readonly deviceKey: Awaited<ReturnType<typeof openSoftwareDeviceKey>>
   close(): void
 }
 
-/** @param device file of the device key, which is not part of the store */
+/**
+ * Opens all parts of a store.
+ * @param device the device key's file, which is outside the store
+ */
 export async function openWholeStore(directory: string, device: string): Promise<WholeStore> {
   const random = systemRandom
   const deviceKey = await openSoftwareDeviceKey({ path: device, random })
@@ -95,7 +98,7 @@ export async function fill(store: WholeStore, count: number): Promise<Digest[]> 
   return Promise.all(BLOCKS.map((bytes) => store.blocks.put(bytes)))
 }
 
-/** What the store says it holds; blocks that are not given are null. */
+/** Reads everything in the store. Missing blocks are null. */
 export async function contentsOf(store: WholeStore, digests: readonly Digest[]): Promise<unknown> {
   const rows = store.rows.prepare('SELECT x, text FROM n ORDER BY x').all()
   const texts = store.rows.prepare('SELECT text FROM n INDEXED BY t ORDER BY text').pluck().all()
@@ -116,7 +119,7 @@ export async function contentsOf(store: WholeStore, digests: readonly Digest[]):
   return { rows, texts, fields, blocks }
 }
 
-/** Every file of a folder, relative to it. */
+/** The relative paths of all files under a folder. */
 export function filesOf(directory: string): string[] {
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((one) => one.isFile())
@@ -124,7 +127,7 @@ export function filesOf(directory: string): string[] {
     .sort()
 }
 
-/** The files as they stand now, an open store's too: what a crash at this moment would leave. */
+/** Copies the files as they are. For an open store, this is what a crash would leave. */
 export function snapshot(directory: string, to: string): void {
   cpSync(directory, to, { recursive: true })
 }

@@ -3,24 +3,23 @@ import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { databaseKey, unlock } from './encryption/cipher.ts'
 
-/** A database whose file does not change until it is released, while it is written as always. */
-export interface StillDatabase {
+/** A database whose main file stays unchanged until `release`, while writes continue in its log. */
+export interface FrozenDatabase {
   readonly path: string
   release(): void
 }
 
 /**
- * Holds the files of sealed databases as they are now, all of one moment, to be copied as they stand, encrypted. What is written
- * meanwhile waits in their write-ahead logs: a log that was emptied into its file cannot be emptied again while somebody reads past it
+ * Freezes the files of encrypted databases at one point in time, so that they can be copied as they are. New writes
+ * stay in the write-ahead logs, because an open read transaction blocks checkpoints
  * (https://sqlite.org/wal.html#ckpt).
- *
- * Their own connections must be of this process: to read a file of SQLite by hand takes away what this process holds against others
- * (https://sqlite.org/howtocorrupt.html, 2.2). `lockDirectory` keeps others out.
- * @param key of the store
- * @throws AskeeError `store/busy` when one is being read at the moment: try again soon. Then none is held
+ * All other connections must belong to this process: reading an SQLite file directly drops the process's locks
+ * (https://sqlite.org/howtocorrupt.html, 2.2). `lockDirectory` excludes other processes.
+ * @param key the store key
+ * @throws AskeeError `store/busy` if a database is being read. Then none is frozen; retry soon
  */
-export function holdStill(paths: readonly string[], key: Uint8Array): readonly StillDatabase[] {
-  const held: StillDatabase[] = []
+export function freezeDatabaseFiles(paths: readonly string[], key: Uint8Array): readonly FrozenDatabase[] {
+  const held: FrozenDatabase[] = []
   try {
     for (const path of paths) held.push(hold(path, key))
     return held
@@ -30,7 +29,7 @@ export function holdStill(paths: readonly string[], key: Uint8Array): readonly S
   }
 }
 
-function hold(path: string, key: Uint8Array): StillDatabase {
+function hold(path: string, key: Uint8Array): FrozenDatabase {
   const reader = new SQLite(path, { fileMustExist: true, timeout: 0 })
   try {
     unlock(reader, databaseKey(key, basename(path)))

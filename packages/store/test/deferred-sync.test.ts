@@ -1,7 +1,7 @@
 import { copyFileSync, existsSync, mkdirSync, statSync, truncateSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { createLateLog, type Database, openDatabase } from '../src/index.ts'
+import { createDeferredSync, type Database, openDatabase } from '../src/index.ts'
 import { codeOf, temporaryFolder } from './support/folder.ts'
 
 const folder = temporaryFolder()
@@ -13,7 +13,7 @@ const add = (database: Database, text: string): void => {
 }
 const all = (database: Database): unknown[] => database.prepare('SELECT text FROM notes').pluck().all()
 
-/** The files of an open database as they are now, under another folder. */
+/** Copies the files of an open database into another folder. */
 function copied(path: string, name: string, ends: readonly string[]): string {
   mkdirSync(join(folder, name))
   const copy = join(folder, name, 'notes.db')
@@ -21,11 +21,11 @@ function copied(path: string, name: string, ends: readonly string[]): string {
   return copy
 }
 
-describe('commits that reach the disk later', () => {
-  it('STO-2 opens without the last of them after a loss of power, and says so after anything else', async () => {
+describe('deferred sync', () => {
+  it('STO-2 tolerates lost unsynced commits after a reboot, and reports damage otherwise', async () => {
     const path = join(folder, 'notes.db')
     const database = openDatabase(path, SCHEMA, { key: KEY, late: true })
-    const log = createLateLog(database)
+    const log = createDeferredSync(database)
     log.late(() => add(database, 'on the disk'))
     await log.synced()
     const { size } = statSync(`${path}-wal`)
@@ -40,7 +40,7 @@ describe('commits that reach the disk later', () => {
       openDatabase(copy, SCHEMA, { key: KEY, name: 'notes.db', late })
     expect(codeOf(() => open(lost('running'), true))).toBe('store/damaged')
     const restarted = lost('restarted')
-    // Before the machine was started.
+    // A modification time before the last boot.
     utimesSync(`${restarted}-shm`, 1, 1)
     const opened = open(restarted, true)
     expect(all(opened)).toEqual(['on the disk'])
@@ -52,13 +52,13 @@ describe('commits that reach the disk later', () => {
     database.close()
   })
 
-  it('STO-2 writes into the database itself what the log could not take', async () => {
+  it('STO-2 falls back to a checkpoint when syncing the log fails', async () => {
     const path = join(folder, 'other.db')
     const database = openDatabase(path, SCHEMA)
-    const log = createLateLog(database)
+    const log = createDeferredSync(database)
     await log.synced()
     log.late(() => add(database, 'kept'))
-    // From here on the system refuses to synchronise the log.
+    // From here on, syncing the log fails.
     await log.close()
     await log.synced()
     const alone = openDatabase(copied(path, 'alone', ['']), SCHEMA)

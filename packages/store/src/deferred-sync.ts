@@ -2,21 +2,24 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 import type { Database } from './database.ts'
 
-/**
- * Commits that do not hold up the event loop until the disk has them: it may be writing the files of others first, which takes
- * tenths of a second.
- */
-export interface LateLog {
-  /** Runs a transaction. Whatever it wrote can be read at once, and is lost with the power until `synced`. */
+/** Commits that do not block the event loop on fsync, which can take tenths of a second on a busy disk. */
+export interface DeferredSync {
+  /**
+   * Runs a transaction without syncing. Its writes are visible at once, but a power failure can lose them until
+   * `synced` resolves.
+   */
   late<T>(transaction: () => T): T
-  /** Resolves when the disk has all that was committed before. Rejects when it refuses: to be asked again. */
+  /** Resolves when all earlier commits are durable. If it rejects, the caller should retry. */
   synced(): Promise<void>
-  /** To be called before the database is closed. */
+  /** Must be called before the database is closed. */
   close(): Promise<void>
 }
 
-/** @param database opened by `openDatabase`, with `late` if it is sealed */
-export function createLateLog(database: Database): LateLog {
+/**
+ * Adds deferred syncing to a database.
+ * @param database from `openDatabase`, with the `late` option if it is encrypted
+ */
+export function createDeferredSync(database: Database): DeferredSync {
   if (database.memory) return { late: (run) => run(), synced: async () => {}, close: async () => {} }
   let log: Promise<FileHandle> | undefined
   let hasFailed = false
@@ -38,12 +41,12 @@ export function createLateLog(database: Database): LateLog {
       } catch {
         hasFailed = true
       }
-      // After a failure the system may take for written what is not. This writes it once more, into the database itself.
+      // After a failed fsync the kernel may mark unwritten pages as clean. A checkpoint writes them again, into the
+      // main file.
       const [result] = database.pragma('wal_checkpoint(FULL)') as { busy: number }[]
       if (result?.busy !== 0) throw new AskeeError('store/busy', `${database.name} is being read`)
       hasFailed = false
     },
-    // One that was never opened needs no closing.
     close: async () => log?.then((file) => file.close()).catch(() => undefined),
   }
 }
