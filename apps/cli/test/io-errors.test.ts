@@ -1,4 +1,5 @@
 import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -6,6 +7,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { askee, ended, MAIN } from '../../../test/e2e/askee.ts'
 import { writeNew } from '../src/commands/keys/root/share-files.ts'
+import { controlClient } from '../src/commands/options.ts'
 import { asStarted } from '../src/terminal/hints.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-hindered-'))
@@ -66,8 +68,13 @@ describe('a command that hits an I/O error', () => {
   it('CLI-1 an agent warns about an address that this machine does not have, even with the log off', async () => {
     const args = ['agent', '--data', join(folder, 'foreign'), '--listen', '/ip4/192.0.2.77/tcp/0', ...AGENT]
     const agent = spawn(process.execPath, [MAIN, ...args])
-    agent.stdout.once('data', () => agent.kill())
-    const { stderr } = await ended(agent)
+    const ending = ended(agent)
+    await once(agent.stdout, 'data')
+    const status = await controlClient({ data: join(folder, 'foreign') })
+      .status()
+      .finally(() => agent.kill())
+    expect(status.listenProblems).toEqual([expect.stringContaining('192.0.2.77')])
+    const { stderr } = await ending
     expect(stderr).toMatch(/^warning: .*this machine has no address 192\.0\.2\.77.* --listen/m)
   })
 

@@ -9,8 +9,8 @@ import { systemClock } from '@askee/core'
 import { proposeRelease, proposeRoot, sign } from '@askee/updates/maintain'
 import { afterAll, describe, expect, it } from 'vitest'
 import { newKeys, publicKeys } from '../../../packages/updates/test/published.ts'
-import { canInstall, restartOlder } from '../src/update/install.ts'
-import { fileFor, installationOf, installCommand } from '../src/update/installation.ts'
+import { canInstall, restartOutdatedAgent } from '../src/update/install.ts'
+import { installationOf, installCommand, releaseFileFor } from '../src/update/installation.ts'
 import { prepareNext, versionFoldersOf } from '../src/update/next.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
@@ -66,10 +66,10 @@ describe('askee update', () => {
 
       // The agent already runs the installed version, so a restart would change nothing.
       const one = { client, data: join(home, 'agent') }
-      await expect(restartOlder(installationOf(MAIN), one, '99.0.0')).rejects.toMatchObject({
+      await expect(restartOutdatedAgent(installationOf(MAIN), one, '99.0.0')).rejects.toMatchObject({
         code: 'update/older-agent',
       })
-      expect(await restartOlder(installationOf(MAIN), one, '0.0.1')).toBe(false)
+      expect(await restartOutdatedAgent(installationOf(MAIN), one, '0.0.1')).toBe(false)
       // The agent also refuses to restart if it could not unlock its data afterwards.
       rmSync(passphraseFile)
       await expect(client.restart()).rejects.toMatchObject({ code: 'agent/secret-file' })
@@ -126,7 +126,7 @@ describe('askee update', () => {
       mkdirSync(join(home, path, 'bin'), { recursive: true })
       writeFileSync(join(home, path, 'bin/askee.js'), '')
       const installation = installationOf(join(home, path, 'bin/askee.js'))
-      expect(fileFor(installation, '1.2.3')).toBe(file)
+      expect(releaseFileFor(installation, '1.2.3')).toBe(file)
       expect(installCommand(installation, 'FILE')).toBe(command)
     },
   )

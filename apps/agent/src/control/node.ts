@@ -20,7 +20,7 @@ import { deviceKeyView } from './keys.ts'
 import { campaignStanding, consentStanding, decimals, executorView } from './views.ts'
 
 export interface NodeRouteParts {
-  readonly mesh: Mesh & Pick<Libp2pMesh, 'exchanged'>
+  readonly mesh: Mesh & Pick<Libp2pMesh, 'exchanged' | 'listenFailures'>
   readonly worker: Worker
   readonly requester: Requester
   readonly consents: ConsentRegistry
@@ -65,6 +65,7 @@ export function nodeRoutes(
       owner: parts.volunteer.id,
       deviceKey: deviceKeyView(parts.deviceKey),
       addresses: mesh.addresses(),
+      listenProblems: mesh.listenFailures?.().map(({ message }) => message) ?? [],
       peers: mesh.peers(),
       exchanged: mesh.exchanged(),
       executor: executorView(parts.executor.describe()),

@@ -3,7 +3,7 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { EXIT, usageError } from '../exit.ts'
 import type { MeasuredInterference } from '../interference/measure.ts'
-import type { ConditionReport, Row } from '../interference/report.ts'
+import type { ConditionReport, SlowdownRow } from '../interference/report.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { executorOption } from './options.ts'
@@ -99,7 +99,7 @@ export function interferenceText({ conditions, verdict, reason, limit }: Measure
   ].join('\n')
 }
 
-function cell({ low, high }: Row): string {
+function cell({ low, high }: SlowdownRow): string {
   return `${percent(low)} to ${percent(high)}`
 }
 

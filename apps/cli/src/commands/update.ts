@@ -3,8 +3,8 @@ import { join, resolve } from 'node:path'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
 import { printable, printData, printJson } from '../terminal/output.ts'
-import { canInstall, install, isRootForOtherUser, restartOlder } from '../update/install.ts'
-import { builtInRoot, fileFor, installationOf, installCommand } from '../update/installation.ts'
+import { canInstall, install, isRootForOtherUser, restartOutdatedAgent } from '../update/install.ts'
+import { builtInRoot, installationOf, installCommand, releaseFileFor } from '../update/installation.ts'
 import { readNamedFile } from './files.ts'
 import { controlClient, defaultDataDirectory } from './options.ts'
 
@@ -53,7 +53,7 @@ async function update(options: UpdateOptions): Promise<void> {
   const { version, notes } = release
   const agent = { client: controlClient(options), data: options.data, deviceKey }
   const isNewer = compareVersions(version, VERSION) > 0
-  const file = release.files.find(({ name }) => name === fileFor(installation, version))
+  const file = release.files.find(({ name }) => name === releaseFileFor(installation, version))
   const found = {
     installed: VERSION,
     newest: version,
@@ -63,13 +63,13 @@ async function update(options: UpdateOptions): Promise<void> {
     bytes: file?.bytes ?? null,
   }
   if (!isNewer || options.check === true) {
-    const hasRestarted = options.check !== true && (await restartOlder(installation, agent, VERSION))
+    const hasRestarted = options.check !== true && (await restartOutdatedAgent(installation, agent, VERSION))
     if (options.json === true) printJson(found)
     else if (isNewer) printData(newVersion(found))
     else printData(`Askee ${VERSION} is up to date${hasRestarted ? ', and the agent runs it now' : ''}`)
     return
   }
-  const wanted = fileFor(installation, version)
+  const wanted = releaseFileFor(installation, version)
   if (wanted !== undefined && file === undefined) {
     throw new AskeeError('update/no-file', `Version ${version} has no ${wanted}. Ask its maintainers for it.`)
   }

@@ -7,7 +7,7 @@ import { TOUCH } from '@askee/freezer'
 import { type Foreground, openForegrounds } from './workloads.ts'
 
 /** The duration of each iteration of each foreground workload, in milliseconds. */
-export type Times = Readonly<Record<Foreground, readonly number[]>>
+export type WorkloadTimings = Readonly<Record<Foreground, readonly number[]>>
 
 export interface MeasureRequest {
   readonly foregrounds: readonly Foreground[]
@@ -45,7 +45,7 @@ process.once('disconnect', () => {
 })
 process.send?.('ready')
 
-async function measure({ foregrounds, span, watcherPid }: MeasureRequest): Promise<Partial<Times>> {
+async function measure({ foregrounds, span, watcherPid }: MeasureRequest): Promise<Partial<WorkloadTimings>> {
   const times: Partial<Record<Foreground, number[]>> = {}
   for (const name of foregrounds) {
     const iterate = iterations[name]

@@ -3,7 +3,7 @@ import { type Milliseconds, shuffled, systemRandom } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { CONDITIONS, type Condition } from './conditions.ts'
 import { type InterferenceReport, judgeInterference, type Round } from './report.ts'
-import { type Block, Testbed } from './stage.ts'
+import { type ConditionSample, Testbed } from './stage.ts'
 
 export interface InterferencePlan {
   readonly rounds: number
@@ -38,7 +38,7 @@ export async function measureInterference(
     let longest = 0
     while (measured.length < rounds && (measured.length < MIN_ROUNDS || performance.now() + longest < end)) {
       const begun = performance.now()
-      const blocks: Partial<Record<Condition, Block>> = {}
+      const blocks: Partial<Record<Condition, ConditionSample>> = {}
       // A new random order in each round spreads drift and carry-over effects over all conditions.
       for (const condition of shuffled(CONDITIONS, systemRandom))
         blocks[condition] = await testbed.measure(condition, block, signal)

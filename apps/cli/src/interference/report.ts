@@ -1,7 +1,7 @@
 import type { Milliseconds, Random } from '@askee/core'
 import { FOREGROUNDS, type Foreground } from '../foreground/workloads.ts'
 import { CONDITIONS, type Condition, DEFAULT_RULE_CONDITIONS } from './conditions.ts'
-import type { Block } from './stage.ts'
+import type { ConditionSample } from './stage.ts'
 import {
   combineVerdicts,
   p99Slowdown,
@@ -24,11 +24,11 @@ const P99_ALLOWANCE: Milliseconds = 4
 const MIN_TASK_CPU_PERCENT = 5
 
 /** One measurement of each condition, taken in random order. */
-export type Round = Readonly<Record<Condition, Block>>
+export type Round = Readonly<Record<Condition, ConditionSample>>
 
 const STATISTICS = ['median', 'p99'] as const
 
-export interface Row extends Slowdown {
+export interface SlowdownRow extends Slowdown {
   readonly foreground: Foreground
   readonly statistic: (typeof STATISTICS)[number]
   readonly verdict: Verdict
@@ -43,7 +43,7 @@ export interface ConditionReport {
    */
   readonly own: number | null
   readonly others: number | null
-  readonly rows: readonly Row[]
+  readonly rows: readonly SlowdownRow[]
 }
 
 export interface InterferenceReport {
@@ -89,7 +89,7 @@ export function judgeInterference(
   }
 }
 
-type Comparison = Omit<Row, 'verdict'>
+type Comparison = Omit<SlowdownRow, 'verdict'>
 
 /** The slowdown of each workload under `condition` against the baseline, for each statistic. */
 function comparedWithAlone(
@@ -119,7 +119,7 @@ function conditionReport(
   random: Random,
 ): ConditionReport {
   const compared = condition === 'alone-again' ? again : comparedWithAlone(rounds, condition, random)
-  const rows = compared.map((row, index): Row => {
+  const rows = compared.map((row, index): SlowdownRow => {
     const slowest = quantile(
       rounds.flatMap((round) => round.alone.times[row.foreground]),
       0.99,
@@ -145,7 +145,7 @@ function median(samples: readonly number[]): number {
 }
 
 /** All medians must pass. A 99th percentile rests on few samples, so it can fail a condition but need not pass. */
-function verdictOfRows(rows: readonly Row[]): Verdict {
+function verdictOfRows(rows: readonly SlowdownRow[]): Verdict {
   const judged = rows.filter(({ statistic, verdict }) => statistic === 'median' || verdict === 'fail')
   return combineVerdicts(judged.map(({ verdict }) => verdict))
 }

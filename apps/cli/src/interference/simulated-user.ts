@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { TOUCH } from '@askee/freezer'
-import type { ForegroundMessage, MeasureRequest, Times } from '../foreground/main.ts'
+import type { ForegroundMessage, MeasureRequest, WorkloadTimings } from '../foreground/main.ts'
 
 const FOREGROUND = fileURLToPath(new URL('../../bin/foreground.js', import.meta.url))
 
@@ -61,14 +61,14 @@ export class SimulatedUser {
   }
 
   /** Runs the foreground workloads and returns the duration of each iteration. */
-  async work(request: MeasureRequest): Promise<Partial<Times>> {
+  async work(request: MeasureRequest): Promise<Partial<WorkloadTimings>> {
     const answer = messageOf(this.#programs)
     this.#send(request)
-    return (await answer) as Partial<Times>
+    return (await answer) as Partial<WorkloadTimings>
   }
 
   /** Like {@link work}, but simulates input at the moment when timing starts. */
-  async workAfterInput(request: MeasureRequest): Promise<Partial<Times>> {
+  async workAfterInput(request: MeasureRequest): Promise<Partial<WorkloadTimings>> {
     // The watcher exits after a while without tasks, and a new one starts with the next task.
     this.#watcher = await watcherOf(this.#agent)
     const times = await this.work({ ...request, watcherPid: this.#watcher })

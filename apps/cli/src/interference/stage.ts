@@ -6,7 +6,7 @@ import type { Profile } from '@askee/governor/rules'
 import { type Ticks, ticksOf } from '@askee/profile'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { loadModule } from '@askee/workloads'
-import type { Times } from '../foreground/main.ts'
+import type { WorkloadTimings } from '../foreground/main.ts'
 import { FOREGROUNDS } from '../foreground/workloads.ts'
 import { SIMULATION_PURPOSE } from '../simulate/campaigns.ts'
 import { Fleet, type FleetAgent } from '../simulate/fleet.ts'
@@ -52,8 +52,8 @@ function whenAwayRules(away: Milliseconds): string {
   return `${UNLIMITED_RULES}memory: off\naway: full\naway after: ${away / 1000} s`
 }
 
-export interface Block {
-  readonly times: Times
+export interface ConditionSample {
+  readonly times: WorkloadTimings
   /**
    * The percentage of all CPUs used by the agent and its tasks (`own`), and by unrelated processes (`others`); null except
    * on Linux.
@@ -119,7 +119,7 @@ export class Testbed {
   }
 
   /** Times the foreground workloads under one condition. */
-  async measure(condition: Condition, span: Milliseconds, signal: AbortSignal): Promise<Block> {
+  async measure(condition: Condition, span: Milliseconds, signal: AbortSignal): Promise<ConditionSample> {
     const end = await this.#enter(condition, signal)
     try {
       await sleep(SETTLE, undefined, { signal })
@@ -133,7 +133,7 @@ export class Testbed {
         condition === 'returning'
           ? await this.#measureReturn(each, signal)
           : await this.#user.work({ foregrounds: FOREGROUNDS, span: each })
-      return { times: times as Times, ...sharesOf(before, readTicks()) }
+      return { times: times as WorkloadTimings, ...sharesOf(before, readTicks()) }
     } finally {
       await end()
     }
@@ -192,16 +192,16 @@ export class Testbed {
   }
 
   /** Times each workload from a simulated input that arrives while all tasks are running. */
-  async #measureReturn(span: Milliseconds, signal: AbortSignal): Promise<Partial<Times>> {
+  async #measureReturn(span: Milliseconds, signal: AbortSignal): Promise<Partial<WorkloadTimings>> {
     const away = Math.ceil(span + AWAY_MARGIN)
-    const times: Partial<Times>[] = []
+    const times: Partial<WorkloadTimings>[] = []
     for (const foreground of FOREGROUNDS) {
       await sleep(Math.max(0, this.#user.lastInput + away - performance.now()), undefined, { signal })
       await this.#compute(whenAwayRules(away), signal)
       await sleep(SETTLE, undefined, { signal })
       times.push(await this.#user.workAfterInput({ foregrounds: [foreground], span }))
     }
-    return Object.assign({}, ...times) as Partial<Times>
+    return Object.assign({}, ...times) as Partial<WorkloadTimings>
   }
 
   get #mesh(): readonly FleetAgent[] {
@@ -266,7 +266,10 @@ async function submitPrimes({ client }: FleetAgent, slots: number): Promise<void
 }
 
 /** @param before CPU times of the volunteer and the foreground process; empty if the system does not provide them */
-function sharesOf(before: readonly Ticks[], after: readonly Ticks[]): Pick<Block, 'own' | 'others'> {
+function sharesOf(
+  before: readonly Ticks[],
+  after: readonly Ticks[],
+): Pick<ConditionSample, 'own' | 'others'> {
   const [[agent, foreground], [agentNow, foregroundNow]] = [before, after]
   if (!agent || !foreground || !agentNow || !foregroundNow) return { own: null, others: null }
   const all = agentNow.all - agent.all

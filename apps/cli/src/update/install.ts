@@ -67,7 +67,7 @@ export async function install(
  * @returns whether an agent was restarted
  * @throws AskeeError `update/older-agent` if it would restart in the same version or not at all
  */
-export async function restartOlder(
+export async function restartOutdatedAgent(
   { command }: Installation,
   agent: { readonly client: ControlClient; readonly data: string },
   version: string,

@@ -25,13 +25,13 @@ export function installationOf(program: string): Installation {
 }
 
 /** The name of the release file for this kind of installation; undefined if none is published. */
-export function fileFor({ kind }: Installation, version: string): string | undefined {
+export function releaseFileFor({ kind }: Installation, version: string): string | undefined {
   if (kind === 'npm') return `askee-${version}.tgz`
   if (kind === 'debian') return `askee_${version}_${process.arch === 'arm64' ? 'arm64' : 'amd64'}.deb`
   return undefined
 }
 
-/** The command that installs a release manually. @param file the verified download, if {@link fileFor} names one */
+/** The command that installs a release manually. @param file the verified download, if {@link releaseFileFor} names one */
 export function installCommand({ kind }: Installation, file = ''): string {
   // Except on Windows, a manual installation is needed only if the folder belongs to another user.
   if (kind === 'npm')
