@@ -25,9 +25,11 @@ it.for([
     const interpreters = fetchInterpreters()
     if (typeof interpreters === 'string') return skip(interpreters)
     try {
-      const run = (executor: string) => {
+      const run = async (executor: string) => {
         const options = ['--local', '--executor', executor, '--wall-seconds', '1100']
-        return askee(['run', interpreters[name], ...options, '--', ...args])
+        const ended = await askee(['run', interpreters[name], ...options, '--', ...args])
+        // CPU time differs between engines.
+        return { ...ended, stderr: ended.stderr.replace(/^running: .*\n| \(\S+ of CPU time\)/gm, '') }
       }
       const onV8 = await run('portable')
       expect(onV8.stdout).toMatch(end)
