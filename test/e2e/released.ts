@@ -6,6 +6,8 @@ import { fileURLToPath } from 'node:url'
 
 /** The released version that every later one must open the data of, and work with. */
 const RELEASED = 'a6873c7'
+/** The second release, the first to run WASI programs. */
+export const SECOND_RELEASE = 'e031970'
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
 export interface ReleasedVersion {
@@ -23,10 +25,10 @@ export function releasedIsMissing(): string | undefined {
 }
 
 /** The released version, built beside this checkout's dependencies: its agents start from source in three times the time. */
-export function openReleased(): ReleasedVersion {
+export function openReleased(commit: string = RELEASED): ReleasedVersion {
   const folder = mkdtempSync(join(tmpdir(), 'askee-released-'))
   const parts = ['apps', 'packages', 'scripts', 'package.json']
-  const archive = execFileSync('git', ['-C', ROOT, 'archive', RELEASED, ...parts], {
+  const archive = execFileSync('git', ['-C', ROOT, 'archive', commit, ...parts], {
     maxBuffer: 256 * 1024 * 1024,
   })
   execFileSync('tar', ['-x', '-C', folder], { input: archive })

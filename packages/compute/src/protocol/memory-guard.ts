@@ -4,7 +4,7 @@ import { surveyModule, type TrapCode } from '@askee/wasm'
  * A module with a memory guard traps with this code when a node refuses it memory below its declared maximum. So an older node that
  * allows less gives either the right result or this trap, and never the output of a program whose allocation failed.
  */
-export const MEMORY_GUARD_TRAP: TrapCode = 'invalid-conversion'
+export const MEMORY_GUARD_TRAP: TrapCode = 'integer-overflow'
 
 const PAGE_BYTES = 65_536
 

@@ -169,7 +169,8 @@ class JournalingRequester implements Requester {
       const routes = this.#routes.open(signed.manifest.kind)
       const about = { signed, inputs, submitted, state: initialState(config), routes }
       const campaign = createCampaign(about, this.#init.silence)
-      campaign.unpin.push(...unpin)
+      // One by one: a spread of 100,000 arguments can overflow the stack.
+      for (const release of unpin) campaign.unpin.push(release)
       this.#open(campaign)
       return signed.id
     } catch (error) {

@@ -1,4 +1,4 @@
-import { type Digest, digestOf } from '@askee/core'
+import { type Digest, digestOf, type Logger } from '@askee/core'
 import { instrumentInThread } from '@askee/wasm'
 import { Budget } from '../budget.ts'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
@@ -23,11 +23,17 @@ const PASSES = 1
  */
 export class Modules {
   readonly #gated: GatedWork
+  readonly #logger: Logger | undefined
   readonly #kept: LruCache<string, InstrumentedModule>
   readonly #passes = new Budget(PASSES)
 
   /** @param most modules kept, and their bytes together */
-  constructor(gated: GatedWork, most: { readonly modules: number; readonly moduleBytes: number }) {
+  constructor(
+    gated: GatedWork,
+    most: { readonly modules: number; readonly moduleBytes: number },
+    logger?: Logger,
+  ) {
+    this.#logger = logger
     this.#gated = gated
     this.#kept = new LruCache(
       { capacity: most.modules, maxWeight: most.moduleBytes },
@@ -60,7 +66,9 @@ export class Modules {
     const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints: true } as const
     // A fetch takes as long as a requester wants: only what this machine does is done in turn.
     const pass = () => instrumentInThread(fetched, options, signal)
-    const { bytes } = await this.#passes.use(1, pass, signal)
+    const { bytes, withoutCheckpoints: reason } = await this.#passes.use(1, pass, signal)
+    if (reason !== undefined)
+      this.#logger?.warn({ module, reason }, 'tasks of this module have no checkpoints')
     return { bytes, digest: digestOf(bytes), memoryBytes }
   }
 }

@@ -97,7 +97,7 @@ class VolunteerWorker implements Worker {
     const exchange = new CheckpointExchange(parts)
     const saved = new SavedTasks({ ...parts, store: new CheckpointStore(parts), ledger: () => this.#ledger })
     const consents = new ConsentDoor(components.consents, requesterReputation, limits)
-    const modules = new Modules(gated, init)
+    const modules = new Modules(gated, init, components.logger)
     this.#leases = leases
     this.#bandwidth = bandwidth
     this.#storage = storage

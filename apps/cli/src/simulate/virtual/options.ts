@@ -13,6 +13,7 @@ export function meshInit(given: {
   f?: number
   faults?: readonly FaultKind[]
   hours: number
+  taskHours?: number
   seed: number
   assurance: Assurance
 }): MeshInit {
@@ -21,5 +22,6 @@ export function meshInit(given: {
   if (faults.includes('returner'))
     throw usageError('with --virtual all nodes keep their names, so the fault returner is not available')
   const faulty = faultyAmong(nodes, given.faulty)
-  return { nodes, faulty, faults, f, assurance, seed, span: hours * HOUR_MS }
+  const longTasks = given.taskHours && ({ cpuTime: given.taskHours * HOUR_MS, checkpoints: 'on' } as const)
+  return { nodes, faulty, faults, f, assurance, seed, span: hours * HOUR_MS, ...(longTasks && { longTasks }) }
 }

@@ -43,6 +43,11 @@ export function formatMesh(report: VirtualReport): string {
     `${count(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
     `a revocation is known to every node after ${spread.p50} ms in the median, ${spread.p99} ms at the 99th percentile`,
     trafficLine(report.traffic),
+    ...(report.donated
+      ? [
+          `${report.donated.hours} h of CPU time donated, ${report.donated.lostPercent} % of it lost to checkpoints and repeated work`,
+        ]
+      : []),
     `accused: ${report.accused}, ${report.honestAccused} of them honest`,
     `${report.events} events, ${report.eventsPerSecond} a second of processor time; ${report.wallSeconds} s in all, ${report.memoryMb} MB`,
     `event log ${report.eventLogHash}`,

@@ -1,0 +1,172 @@
+import { decode, encode, type Fuel, type Mesh } from '@askee/core'
+import { decorate } from '@askee/core/testing'
+import { createIdentity } from '@askee/keys'
+import { ModuleBuilder } from '@askee/wasm/testing'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { CampaignSpec } from '../src/api.ts'
+import { extendManifest, verifyManifest } from '../src/protocol/manifest.ts'
+import { MEMORY_GUARD_TRAP } from '../src/protocol/memory-guard.ts'
+import { featuredOfferSchema } from '../src/protocol/messages.ts'
+import { PROTOCOLS } from '../src/protocol/names.ts'
+import { FEATURED_CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
+import { prepare } from '../src/requester/submit.ts'
+import { Cluster, campaignOf, PERMISSIONS } from './support/cluster.ts'
+import { honest, silent, type TaskFunction } from './support/function-executor.ts'
+import { SteppingExecutor } from './support/stepping-executor.ts'
+
+const MIB = 1024 * 1024
+const HOUR = 3_600_000
+const DAY = 24 * HOUR
+const RESOURCES = {
+  fuel: 1_000_000n as Fuel,
+  memoryBytes: 2048 * MIB,
+  outputBytes: 16 * MIB,
+  wallTime: 8 * HOUR,
+}
+const LIMITS = {
+  resources: RESOURCES,
+  limits: 'ceilings',
+  deadlineFrom: 'progress',
+  deadline: 7 * DAY,
+} as const
+
+function campaign(count: number, spec: Partial<CampaignSpec> = {}): CampaignSpec {
+  return campaignOf(count, { ...LIMITS, f: 0, ...spec })
+}
+
+function guardedModule(): Uint8Array {
+  const builder = new ModuleBuilder().memory(1, 32_768).exportMemory()
+  const run = builder.func([], [], [], [])
+  return builder.exportFunction('run', run).exportFunction('memory_guard_32768', run).bytes()
+}
+
+/** The mesh of a node without the feature `long-tasks`, as far as the requester can tell. */
+function older(mesh: Mesh): Mesh {
+  return decorate(mesh, {
+    subscribe: (topic, listener) =>
+      topic === FEATURED_CAMPAIGN_TOPIC ? () => {} : mesh.subscribe(topic, listener),
+    request: (to, protocol, body, options) => {
+      if (protocol !== PROTOCOLS.featuredOffer) return mesh.request(to, protocol, body, options)
+      const offer = decode(body, featuredOfferSchema, MIB)
+      return mesh.request(to, protocol, encode({ ...offer, features: [] }), options)
+    },
+  })
+}
+
+let cluster: Cluster
+beforeEach(() => {
+  cluster = new Cluster()
+})
+afterEach(() => cluster.stop())
+
+describe('limits that are ceilings', () => {
+  it("CON-2 give a small volunteer the tasks that fit, under its consent's limits", async () => {
+    const requester = await cluster.requester()
+    const limits: unknown[] = []
+    const task: TaskFunction = (request) => {
+      limits.push(request.limits)
+      return honest(request)
+    }
+    await cluster.volunteer(task, {
+      permissions: { ...PERMISSIONS, resources: { ...PERMISSIONS.resources, storageGbMax: 0.005 } },
+    })
+    const { tasks } = await requester.wait(await requester.submit(campaign(1)))
+    expect(tasks[0]?.state).toBe('accepted')
+    expect(limits).toMatchObject([{ wallTime: HOUR, processBytes: 256 * MIB }])
+  })
+
+  it('CMP-4 move a task that outgrows a volunteer to a larger one, and never back', async () => {
+    const requester = await cluster.requester()
+    const small = new SteppingExecutor(40)
+    const permissions = { ...PERMISSIONS, tasks: { ...PERMISSIONS.tasks, maxDurationHours: 0.005 } }
+    await cluster.volunteer(undefined, { executor: small, permissions })
+    const id = await requester.submit(campaign(1))
+    await expect
+      .poll(() => requester.list()[0])
+      .toMatchObject({
+        failure: { cause: 'volunteer-time', cpuTimeMs: 19_000, volunteers: 1 },
+        volunteers: { ready: 1, limited: 1 },
+      })
+    await cluster.volunteer(undefined, { executor: new SteppingExecutor(40) })
+    const { tasks } = await requester.wait(id)
+    expect(tasks[0]).toMatchObject({ state: 'accepted', replicas: 2 })
+    expect(small.starts).toEqual([0])
+  })
+
+  it('CMP-4 ask an older volunteer for the baseline, and do not take the trap of the memory guard for a result', async () => {
+    const requester = await cluster.requester()
+    const cramped: TaskFunction = (request) =>
+      request.input[0] === 0
+        ? honest(request)
+        : { output: new Uint8Array(), trap: MEMORY_GUARD_TRAP, fuel: 1n as Fuel }
+    await cluster.volunteer(cramped, { wrapMesh: older })
+    const baseline = { memoryBytes: 256 * MIB, wallTime: HOUR }
+    const id = await requester.submit(campaign(2, { module: guardedModule(), baseline }))
+    await expect
+      .poll(() => requester.list()[0])
+      .toMatchObject({ accepted: 1, failure: { cause: 'volunteer-memory' } })
+    const memory: number[] = []
+    await cluster.volunteer((request) => {
+      memory.push(request.limits.memoryBytes)
+      return honest(request)
+    })
+    const { tasks, accused } = await requester.wait(id)
+    expect([tasks.map(({ result }) => result?.trap), accused, memory]).toEqual([
+      [null, null],
+      [],
+      [2048 * MIB],
+    ])
+  })
+
+  it('CMP-4 move a queued task from a busy volunteer to an idle one', async () => {
+    const requester = await cluster.requester()
+    const { worker } = await cluster.volunteer(silent, { init: { queueTimeout: 100 } })
+    await requester.submit(campaign(2))
+    await expect.poll(() => worker.status().leases.length).toBeGreaterThan(0)
+    await cluster.volunteer()
+    await expect.poll(() => requester.list()[0]?.accepted).toBe(1)
+  })
+
+  it('GOV-5 let the requester see a volunteer that was paused from the start', async () => {
+    const requester = await cluster.requester()
+    const { worker } = await cluster.volunteer()
+    worker.admit('nothing')
+    const id = await requester.submit(campaign(1))
+    await expect.poll(() => requester.list()[0]?.volunteers).toMatchObject({ ready: 0, gone: 1, paused: 1 })
+    worker.admit('all')
+    expect((await requester.wait(id)).volunteers.paused).toBeUndefined()
+  })
+})
+
+describe('the extension of a manifest', () => {
+  const sign = (spec: CampaignSpec) => {
+    const components = { identity: cluster.requesterIdentity, random: cluster.random }
+    return prepare(
+      components,
+      spec,
+      { list: '0'.repeat(64) as never, count: 1, largest: 1 },
+      { deepStack: false },
+      0,
+    )
+  }
+
+  it('CMP-1 lasts 90 days around a manifest that older nodes accept', () => {
+    const { id, manifest, base } = verifyManifest(sign(campaign(1, { kind: 'data-processing' })).bytes)
+    expect(manifest).toMatchObject({ deadline: 90 * DAY, ceilings: true })
+    expect(verifyManifest(base?.bytes as Uint8Array)).toMatchObject({
+      id,
+      manifest: { v: 1, deadline: 8 * HOUR },
+    })
+  })
+
+  it('CMP-1 is left out where the manifest says it all', () => {
+    expect(sign(campaignOf(1)).base).toBeUndefined()
+  })
+
+  it('CMP-1 is refused from anybody but the requester', () => {
+    const terms = { deadline: DAY, wallTime: HOUR, ceilings: true }
+    expect(() => extendManifest(createIdentity(cluster.random), sign(campaignOf(1)), terms)).toThrow(
+      /signed it/,
+    )
+  })
+})

@@ -1,0 +1,229 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { AskeeError, type BlockStore, type CampaignId, type Digest, decode, digestOf } from '@askee/core'
+import { createMemoryBlockStore, decorate } from '@askee/core/testing'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { CampaignSpec, Requester } from '../src/api.ts'
+import { verifyReceipts } from '../src/protocol/documents.ts'
+import { revealAnswerSchema } from '../src/protocol/messages.ts'
+import { PROTOCOLS } from '../src/protocol/names.ts'
+import { openLedger } from '../src/worker/ledger.ts'
+import { Cluster, campaignOf, PERMISSIONS } from './support/cluster.ts'
+import { STEP_FUEL, STEP_TIME, SteppingExecutor } from './support/stepping-executor.ts'
+
+const STEPS = 40
+const MIB = 1024 * 1024
+const FAST_LINE = { ...PERMISSIONS, resources: { ...PERMISSIONS.resources, bandwidthMbpsMax: 100_000 } }
+
+let cluster: Cluster
+let directory: string
+beforeEach(() => {
+  cluster = new Cluster()
+  directory = mkdtempSync(join(tmpdir(), 'askee-checkpoints-'))
+})
+afterEach(async () => {
+  await cluster.stop()
+  rmSync(directory, { recursive: true })
+})
+
+function campaign(f: number): CampaignSpec {
+  const spec = campaignOf(1, { f })
+  return { ...spec, resources: { ...spec.resources, wallTime: 100 * STEP_TIME } }
+}
+
+/** A volunteer that saves every ten steps and waits at step `allowed`. */
+async function volunteer(
+  allowed: number,
+  { forges = false, blocks = createMemoryBlockStore(), journal = ':memory:', storageGbMax = 1 } = {},
+) {
+  const executor = new SteppingExecutor(STEPS, { allowed, forges })
+  const init = { journal, checkpointFuel: 10n * STEP_FUEL, progressPeriod: 50 }
+  const permissions = { ...FAST_LINE, resources: { ...FAST_LINE.resources, storageGbMax } }
+  const node = await cluster.volunteer(undefined, { executor, blocks, init, permissions })
+  const leave = async (): Promise<void> => {
+    await node.mesh.stop()
+    await node.worker.stop()
+  }
+  return { ...node, executor, blocks, leave }
+}
+
+/** The step of the requester's checkpoint. */
+function agreedStep(requester: Requester, id: CampaignId): number {
+  return Number(BigInt(requester.task(id, 0).progress?.checkpoint?.fuel ?? 0) / STEP_FUEL)
+}
+
+async function expectRightResult(requester: Requester, id: CampaignId): Promise<void> {
+  const { tasks } = await requester.wait(id)
+  expect(tasks[0]?.result?.output).toEqual(SteppingExecutor.outputOf(STEPS))
+}
+
+/** A block store that can lose its large blocks, as a real one does when it finds them damaged. */
+function damageable(): { blocks: BlockStore; damage: () => void } {
+  const store = createMemoryBlockStore()
+  const large = new Set<Digest>()
+  const damaged = new Set<Digest>()
+  const blocks = decorate(store, {
+    put: (bytes) => {
+      if (bytes.byteLength > MIB) large.add(digestOf(bytes))
+      damaged.delete(digestOf(bytes))
+      return store.put(bytes)
+    },
+    get: async (digest) => (damaged.has(digest) ? undefined : store.get(digest)),
+    readRange: async (digest, ...range) =>
+      damaged.has(digest) ? undefined : store.readRange(digest, ...range),
+  })
+  return { blocks, damage: () => void damaged.add([...large][0] as Digest) }
+}
+
+describe('local checkpoints', () => {
+  it('WSM-5 lose nothing when the worker stops, and resume under the same lease', async () => {
+    const requester = await cluster.requester()
+    const { worker, executor } = await volunteer(17, { journal: join(directory, 'ledger.db') })
+    const id = await requester.submit(campaign(0))
+    await expect.poll(() => executor.step).toBe(17)
+    await worker.stop()
+    executor.advanceTo(STEPS)
+    await worker.start()
+    await expectRightResult(requester, id)
+    expect(executor.starts).toEqual([0, 10, 17, 20, 30])
+    expect(requester.task(id, 0)).toMatchObject({ replicas: 1, cpuTimeMs: STEPS * STEP_TIME })
+    expect(executor.requests[2]?.limits.wallTime).toBe(83 * STEP_TIME)
+  })
+
+  it('WSM-5 lose nothing in a pause, and resume under a new lease', async () => {
+    const requester = await cluster.requester()
+    const { worker, executor, blocks, consent } = await volunteer(17)
+    const id = await requester.submit(campaign(0))
+    await expect.poll(() => executor.step).toBe(17)
+    worker.admit('nothing')
+    await expect.poll(() => requester.list()[0]?.volunteers).toMatchObject({ ready: 0, paused: 1 })
+    await worker.untilStopped([consent])
+    worker.admit('all')
+    await expect.poll(() => executor.starts).toEqual([0, 10, 17])
+    executor.advanceTo(STEPS)
+    await expectRightResult(requester, id)
+    expect(requester.task(id, 0).replicas).toBe(2)
+    await expect.poll(() => blocks.size()).toBeLessThan(1024)
+  })
+
+  it('WSM-5 are not used when a chunk is damaged', async () => {
+    const requester = await cluster.requester(':memory:', { checkpointBytes: 0 })
+    const { blocks, damage } = damageable()
+    const { worker, executor } = await volunteer(17, { blocks, journal: join(directory, 'ledger.db') })
+    const id = await requester.submit(campaign(0))
+    await expect.poll(() => executor.step).toBe(17)
+    await worker.stop()
+    damage()
+    executor.advanceTo(STEPS)
+    await worker.start()
+    await expectRightResult(requester, id)
+    expect(executor.starts.slice(0, 3)).toEqual([0, 10, 0])
+  })
+
+  it('CON-2 write unchanged chunks once, count against the consent, and go with its revocation', async () => {
+    const requester = await cluster.requester()
+    const store = createMemoryBlockStore()
+    let written = 0
+    const blocks = decorate(store, {
+      put: (bytes) => {
+        written += bytes.byteLength
+        return store.put(bytes)
+      },
+    })
+    const journal = join(directory, 'ledger.db')
+    const { worker, executor, registry, holdings, consent } = await volunteer(35, { blocks, journal })
+    await requester.submit(campaign(0))
+    await expect.poll(() => executor.step).toBe(35)
+    expect(written).toBeLessThan(6 * MIB)
+    expect((await worker.storageUse(consent))?.used).toBeGreaterThan(3 * MIB)
+    registry.revoke(consent, 'a test')
+    await worker.untilStopped([consent])
+    await holdings.erase([consent], blocks, async () => {})
+    expect(blocks.size()).toBe(0)
+    await worker.stop()
+    const ledger = openLedger(journal)
+    expect(ledger.savedTasks()).toEqual([])
+    ledger.close()
+  })
+
+  it.for(['consent', 'disk'])('STO-2 cost only the checkpoint when the %s is full', async (full) => {
+    const requester = await cluster.requester()
+    const store = createMemoryBlockStore()
+    const failing = decorate(store, {
+      put: (bytes) =>
+        bytes.byteLength > MIB ? Promise.reject(new AskeeError('blocks/full', 'full')) : store.put(bytes),
+    })
+    const { executor } = await volunteer(
+      STEPS,
+      full === 'disk' ? { blocks: failing } : { blocks: store, storageGbMax: 0.002 },
+    )
+    await expectRightResult(requester, await requester.submit(campaign(0)))
+    expect(executor.starts).toEqual([0, 10, 20, 30])
+    await expect.poll(() => store.size()).toBeLessThan(1024)
+  })
+})
+
+describe('agreed checkpoints', () => {
+  it('CMP-4 let a task outlive its three volunteers and a restart of its requester', async () => {
+    const journal = join(directory, 'journal.db')
+    const before = await cluster.requester(journal)
+    const first = [await volunteer(11), await volunteer(11), await volunteer(1)]
+    const id = await before.submit(campaign(1))
+    await expect.poll(() => agreedStep(before, id)).toBe(10)
+    for (const node of first) await node.leave()
+    await before.stop()
+    await before.start()
+    const next = [await volunteer(STEPS), await volunteer(STEPS)]
+    await expectRightResult(before, id)
+    expect(next.map(({ executor }) => executor.starts[0])).toEqual([10, 10])
+    await expect.poll(() => cluster.blocks.size()).toBeLessThan(1024)
+  })
+
+  it('CMP-3 never come from a liar, even the fastest replica', async () => {
+    const requester = await cluster.requester()
+    const first = [await volunteer(31, { forges: true }), await volunteer(21), await volunteer(1)]
+    const id = await requester.submit(campaign(1))
+    await expect.poll(() => first.map(({ executor }) => executor.step)).toEqual([31, 21, 1])
+    await expect.poll(() => requester.task(id, 0).progress?.fuel).toBe(`${31n * STEP_FUEL}`)
+    expect(agreedStep(requester, id)).toBe(0)
+    first[2]?.executor.advanceTo(11)
+    await expect.poll(() => agreedStep(requester, id)).toBe(10)
+  })
+
+  it('CMP-3 give receipts that prove nothing against the node that resumed', async () => {
+    const versions: number[] = []
+    const requester = await cluster.requester(':memory:', {}, (mesh) =>
+      decorate(mesh, {
+        request: async (to, protocol, ...rest) => {
+          const answer = await mesh.request(to, protocol, ...rest)
+          if (protocol !== PROTOCOLS.reveal) return answer
+          const { document } = decode(answer, revealAnswerSchema, MIB)
+          versions.push(verifyReceipts(document as Uint8Array, to).value.v)
+          return answer
+        },
+      }),
+    )
+    const first = await volunteer(10)
+    const id = await requester.submit(campaign(0))
+    await expect.poll(() => agreedStep(requester, id)).toBe(10)
+    await first.leave()
+    await volunteer(STEPS)
+    await expectRightResult(requester, id)
+    expect(versions).toEqual([2])
+  })
+
+  it('CMP-9 are not used when the requester has a damaged copy', async () => {
+    const { blocks, damage } = damageable()
+    cluster = new Cluster(blocks)
+    const requester = await cluster.requester()
+    const first = await volunteer(10)
+    const id = await requester.submit(campaign(0))
+    await expect.poll(() => agreedStep(requester, id)).toBe(10)
+    await first.leave()
+    damage()
+    const { executor } = await volunteer(STEPS)
+    await expectRightResult(requester, id)
+    expect(executor.starts[0]).toBe(0)
+  })
+})

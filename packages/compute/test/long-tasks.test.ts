@@ -1,0 +1,213 @@
+import type { Digest, NodeId } from '@askee/core'
+import { describe, expect, it } from 'vitest'
+import { mishapOf } from '../src/coordinator/blame.ts'
+import { CheckpointVotes } from '../src/coordinator/checkpoint-votes.ts'
+import type { EngineName } from '../src/coordinator/engines.ts'
+import type { CoordinatorEffect } from '../src/coordinator/events.ts'
+import { failureOf } from '../src/coordinator/failures.ts'
+import { check, heard, initialLiveness, renew, watch } from '../src/coordinator/liveness.ts'
+import type { CoordinatorConfig, LeaseRecord } from '../src/coordinator/state.ts'
+import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
+
+const MINUTE = 60_000
+const HOUR = 60 * MINUTE
+const DAY = 24 * HOUR
+
+class Driver extends CoordinatorDriver {
+  constructor(names: readonly string[], config: Partial<CoordinatorConfig> = {}) {
+    super({
+      wallTime: 8 * HOUR,
+      deadline: 90 * DAY,
+      base: { deadline: DAY, hasLessMemory: false },
+      ...config,
+    })
+    for (const name of names) this.arrive(name)
+  }
+
+  arrive(name: string, engine?: EngineName): void {
+    this.join(name, engine, 'c0', ['long-tasks'])
+  }
+
+  advance({ lease, node }: Lease, cpuTime: number): readonly CoordinatorEffect[] {
+    return this.feed({ type: 'advanced', lease, node, cpuTime, fuel: `${cpuTime}` })
+  }
+
+  lose({ lease, node }: Lease, reason: string): readonly CoordinatorEffect[] {
+    return this.feed({ type: 'lost', losses: [{ lease, node, reason }] })
+  }
+
+  /** Lets time pass while the nodes that `fails` names fail at once and the others hold their leases. @returns the attempts */
+  run(span: number, reason: string, fails: (node: string) => boolean = () => true): number {
+    let attempts = 0
+    for (let passed = 0; passed < span && this.task().outcome === null; passed += 5000) {
+      for (const lease of this.assign().filter(({ node }) => fails(node))) {
+        attempts++
+        this.lose(lease, reason)
+      }
+      this.sweep(5000)
+    }
+    return attempts
+  }
+}
+
+function mishaps(effects: readonly CoordinatorEffect[]): unknown[] {
+  return effects.flatMap((effect) => (effect.type === 'lease-lost' ? [mishapOf(effect.reason)] : []))
+}
+
+describe('the lease of a long task', () => {
+  /** The second at which a lease of a minute expires, if its task gains `gain` ms of CPU time each second. */
+  function expiry(gain: number): number {
+    const driver = new Driver(['a'], { f: 0, wallTime: 10_000 })
+    const [lease] = driver.assign() as [Lease]
+    const liveness = initialLiveness(5000)
+    watch(liveness, lease.lease, lease.node, 0, MINUTE)
+    for (let second = 1; ; second++) {
+      heard(liveness, lease.node, [lease.lease], second * 1000)
+      for (const effect of driver.advance(lease, second * gain)) {
+        if (effect.type === 'renew') renew(liveness, effect.lease, effect.by, second * 1000)
+      }
+      if (check(liveness, second * 1000).length > 0) return second
+    }
+  }
+
+  it('CMP-4 outlasts a task at a share of 1 %, but ends without progress and under endless claims of it', () => {
+    expect(expiry(0)).toBe(60)
+    expect(expiry(10)).toBeGreaterThan(1000)
+    expect(expiry(1000)).toBe(620)
+  })
+
+  it('CMP-4 blames neither a slower replica nor one that sleeps', () => {
+    const driver = new Driver(['a', 'b', 'c', 'd', 'e'], { f: 2 })
+    const leases = driver.assign()
+    for (const lease of leases) driver.advance(lease, HOUR)
+    driver.now += 2 * HOUR
+    expect(mishaps(driver.lose(leases[4] as Lease, 'silent'))).toEqual([undefined])
+    const effects = leases
+      .slice(0, 3)
+      .flatMap((lease) => [...driver.commit(lease, 'x'), ...driver.reveal(lease, 'x')])
+    expect(driver.task()).toMatchObject({ outcome: { kind: 'accepted' }, cpuTime: HOUR })
+    expect(mishaps(effects)).toEqual([undefined])
+    expect(Object.values(driver.state.nodes).map(({ strikes }) => strikes)).toEqual([0, 0, 0, 0, 0])
+  })
+
+  it('CMP-4 waits for an absent replica, and cancels its replacement when it returns ahead', () => {
+    const driver = new Driver(['a'], { f: 0 })
+    const [first] = driver.assign() as [Lease]
+    driver.arrive('b')
+    driver.advance(first, 3 * MINUTE)
+    driver.feed({ type: 'departed', node: first.node, reason: 'disconnected' })
+    driver.sweep(2 * MINUTE)
+    expect(driver.assign()).toEqual([])
+    driver.restart()
+    driver.sweep(MINUTE)
+    const [second] = driver.assign() as [Lease]
+    const effects = driver.feed({ type: 'returned', node: first.node, leases: [first.lease] })
+    expect(effects).toContainEqual(expect.objectContaining({ lease: second.lease, outcome: 'cancelled' }))
+    expect(driver.task().leases).toEqual([first.lease])
+  })
+})
+
+describe('a campaign that expires only when it stalls', () => {
+  it('CMP-1 lives while a task advances, and expires when none does', () => {
+    const driver = new Driver(['a'], { f: 0, stallTimeout: HOUR })
+    const [lease] = driver.assign() as [Lease]
+    for (let turn = 1; turn <= 100; turn++) {
+      driver.advance(lease, turn * MINUTE)
+      driver.restart()
+      driver.sweep(HOUR - 1)
+    }
+    expect(driver.state.phase).toBe('running')
+    driver.sweep(1)
+    expect(driver.state.phase).toBe('expired')
+  })
+
+  it('CMP-1 asks older nodes only until the deadline of its manifest', () => {
+    const driver = new Driver([], { f: 0, count: 9, base: { deadline: HOUR, hasLessMemory: false } })
+    driver.now = HOUR
+    driver.join('older')
+    driver.arrive('newer')
+    expect(new Set(driver.assign().map(({ node }) => node))).toEqual(new Set(['newer']))
+  })
+})
+
+describe('a task that volunteers fail on', () => {
+  it.for([
+    { code: 'fault/wall-time', cause: 'time', attempts: 1 },
+    { code: 'fault/host-memory', cause: 'memory', attempts: 2 },
+    { code: 'wasm/malformed', cause: 'module', attempts: 2 },
+    { code: 'fault/child-died', cause: 'engine', attempts: 4 },
+  ])(
+    'CMP-4 ends with the cause $cause after $attempts attempts of its only volunteer',
+    ({ code, cause, attempts }) => {
+      const driver = new Driver(['a'], { f: 0 })
+      expect(driver.run(2 * MINUTE, code)).toBe(attempts)
+      expect(driver.state.phase).toBe('finished')
+      expect(failureOf(driver.task())).toMatchObject({ cause, code, volunteers: 1 })
+    },
+  )
+
+  it('CMP-4 is not tried on every node of a large pool', () => {
+    const driver = new Driver(
+      Array.from({ length: 50 }, (_, i) => `n${i}`),
+      { f: 0 },
+    )
+    expect(driver.run(HOUR, 'fault/wall-time')).toBe(3)
+    expect(driver.task().outcome?.kind).toBe('undecidable')
+  })
+
+  it('CMP-4 cannot be failed by one volunteer while another one is offline', () => {
+    const driver = new Driver(['hostile', 'honest'], { f: 0 })
+    driver.feed({ type: 'departed', node: 'honest' as NodeId, reason: 'disconnected' })
+    driver.run(2 * HOUR, 'fault/wall-time')
+    driver.arrive('honest')
+    driver.vote(driver.assign(), () => 'x')
+    expect(driver.task().outcome?.kind).toBe('accepted')
+    expect(failureOf(driver.task())).toBeUndefined()
+  })
+
+  it('CMP-4 reports that it exceeds the limits of small volunteers at once, and waits for a larger one before it ends', () => {
+    const driver = new Driver(['a', 'b', 'c', 'd'], { f: 0 })
+    expect(driver.run(4 * MINUTE, 'consent/task-memory')).toBe(4)
+    expect(driver.task().outcome).toBeNull()
+    expect(failureOf(driver.task())).toMatchObject({ cause: 'volunteer-memory', volunteers: 4 })
+    driver.run(2 * MINUTE, 'consent/task-memory')
+    expect(driver.task().outcome?.kind).toBe('undecidable')
+  })
+})
+
+describe('votes on checkpoints', () => {
+  function voting(engines: readonly EngineName[], config: Partial<CoordinatorConfig> = {}) {
+    const driver = new Driver([], config)
+    for (const [i, engine] of engines.entries()) driver.arrive(`n${i}`, engine)
+    driver.assign()
+    const votes = new CheckpointVotes()
+    const leaseOf = (i: number) =>
+      [...driver.state.leases.values()].find(({ node }) => node === `n${i}`) as LeaseRecord
+    const report = (i: number, index: string, { fuel = 10n, cpuTime = 5, now = 0 } = {}) =>
+      votes.add(driver.state, leaseOf(i), { index: index as Digest, fuel, cpuTime }, now)
+    return { votes, leaseOf, report }
+  }
+
+  it('CMP-3 need f+1 distinct nodes with the same index and fuel, and take the lowest time', () => {
+    const { report } = voting(['v8', 'v8', 'v8'])
+    expect(report(0, 'forged')).toBeUndefined()
+    expect(report(0, 'forged')).toBeUndefined()
+    expect(report(1, 'right')).toBeUndefined()
+    expect(report(0, 'right', { fuel: 99n })).toBeUndefined()
+    expect(report(0, 'right', { cpuTime: 1e9 })).toEqual({ index: 'right', fuel: 10n, cpuTime: 5 })
+  })
+
+  it('CMP-3 need two engines in a diverse campaign', () => {
+    const { report } = voting(['v8', 'v8', 'wasmtime'], { engines: 'diverse' })
+    expect([report(0, 'x'), report(1, 'x'), report(2, 'x')?.index]).toEqual([undefined, undefined, 'x'])
+  })
+
+  it('CON-2 start one upload at a time, and let a node rest three times as long', () => {
+    const { report, votes, leaseOf } = voting(['v8'], { f: 0 })
+    expect(report(0, 'a')).toBeDefined()
+    expect(report(0, 'b', { fuel: 20n, now: 50 })).toBeUndefined()
+    votes.downloaded(leaseOf(0), 100)
+    expect(report(0, 'c', { fuel: 30n, now: 399 })).toBeUndefined()
+    expect(report(0, 'd', { fuel: 40n, now: 400 })).toBeDefined()
+  })
+})

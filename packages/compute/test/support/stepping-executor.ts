@@ -1,0 +1,96 @@
+import type { Fuel } from '@askee/core'
+import { seededRandom } from '@askee/core/testing'
+import type { Execution, ExecutionOutcome, ExecutionRequest, Executor } from '@askee/sandbox'
+
+/** Fuel and CPU time of one step. */
+export const STEP_FUEL = 1000n
+export const STEP_TIME = 1000
+/** Memory that no step changes: a few chunks. */
+const HEAP = seededRandom(7).bytes(3 * 1024 * 1024)
+
+/** An executor whose task counts steps. A test decides how far it gets, so nothing depends on the machine's speed. */
+export class SteppingExecutor implements Executor {
+  /** The step at which each process began. */
+  readonly starts: number[] = []
+  readonly requests: ExecutionRequest[] = []
+  /** The step that the task has reached. */
+  step = 0
+  readonly #steps: number
+  readonly #forges: boolean
+  #allowed: number
+  #wake = (): void => {}
+
+  /** @param options `allowed`: the step at which it waits for `advanceTo`. `forges`: its checkpoints skip a step's work */
+  constructor(
+    steps: number,
+    { allowed = steps, forges = false }: { allowed?: number; forges?: boolean } = {},
+  ) {
+    this.#steps = steps
+    this.#allowed = allowed
+    this.#forges = forges
+  }
+
+  /** The output of an undisturbed task. */
+  static outputOf(steps: number): Uint8Array {
+    return Uint8Array.of(((steps * (steps + 1)) / 2) & 0xff)
+  }
+
+  advanceTo(step: number): void {
+    this.#allowed = step
+    this.#wake()
+  }
+
+  async start(): Promise<void> {}
+  async stop(): Promise<void> {}
+
+  describe(): ReturnType<Executor['describe']> {
+    return { name: 'stepping', engine: 'v8', engineVersion: '0', tier: 'process', layers: [] }
+  }
+
+  async execute(request: ExecutionRequest): Promise<Execution> {
+    const [first = 0, saved = 0] = request.resumeFrom?.subarray(HEAP.byteLength) ?? []
+    let [step, sum] = [first, saved]
+    let asked: 'kill' | 'checkpoint' | null = null
+    this.starts.push(first)
+    this.requests.push(request)
+    const run = async (): Promise<ExecutionOutcome> => {
+      for (;;) {
+        this.step = step
+        const fuel = (BigInt(step) * STEP_FUEL) as Fuel
+        request.onProgress?.({ fuel })
+        if (asked === 'kill') return { kind: 'killed', reason: 'asked' }
+        if ((step - first) * STEP_TIME > request.limits.wallTime) {
+          return { kind: 'fault', code: 'fault/wall-time', message: 'too long' }
+        }
+        if (step === this.#steps)
+          return { kind: 'completed', result: { output: Uint8Array.of(sum), trap: null, fuel } }
+        if (asked === 'checkpoint' || fuel >= (request.stopAt ?? Number.POSITIVE_INFINITY)) {
+          const checkpoint = Buffer.concat([HEAP, Uint8Array.of(step, this.#forges ? sum + 1 : sum)])
+          return { kind: 'checkpointed', checkpoint, fuel }
+        }
+        if (step < this.#allowed) sum += ++step
+        else
+          await new Promise<void>((resolve) => {
+            this.#wake = resolve
+          })
+      }
+    }
+    const ask = async (what: typeof asked): Promise<void> => {
+      asked = what
+      this.#wake()
+    }
+    return {
+      outcome: run(),
+      freeze: async () => {},
+      thaw: async () => {},
+      kill: () => ask('kill'),
+      checkpoint: () => ask('checkpoint'),
+      usage: async () => ({
+        cpuTime: (step - first) * STEP_TIME,
+        wallTime: 0,
+        frozenTime: 0,
+        peakMemoryBytes: 0,
+      }),
+    }
+  }
+}

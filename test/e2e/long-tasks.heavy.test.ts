@@ -1,0 +1,129 @@
+import type { CampaignSummaryView, SubmitRequest } from '@askee/client'
+import { decorate } from '@askee/core/testing'
+import { prepareTask } from '@askee/wasi'
+import { type Code, get, i32, ModuleBuilder, type } from '@askee/wasm/testing'
+import { afterEach, describe, expect, it } from 'vitest'
+import { grant, type HostedAgent, PURPOSE, TestMesh, until } from './mesh.ts'
+import { openReleased, releasedIsMissing, SECOND_RELEASE } from './released.ts'
+
+const MIB = 1_048_576
+const HOUR = 3_600_000
+const TIMEOUT_MS = 600_000
+/** The fuel between two checkpoints that replicas compare. */
+const INTERVAL = 2n ** 38n
+
+/** Submits as `askee run` does with a default invitation. */
+async function submit(
+  requester: HostedAgent,
+  module: Uint8Array,
+  more: Partial<SubmitRequest>,
+): Promise<string> {
+  const { id } = await requester.client.submit({
+    purpose: PURPOSE,
+    kind: 'scientific-compute',
+    module: await requester.client.putBlock(module),
+    inputs: [{ base64: '' }],
+    resources: { fuel: `${2n ** 60n}`, memoryBytes: 2048 * MIB, outputBytes: 16 * MIB, wallTimeMs: 8 * HOUR },
+    limits: 'ceilings',
+    baseline: { memoryBytes: 256 * MIB, wallTimeMs: HOUR },
+    deadlineFrom: 'progress',
+    deadlineMs: 7 * 24 * HOUR,
+    f: 0,
+    minReputation: 0,
+    ...more,
+  })
+  return id
+}
+
+/** An ordinary WASI program, without `step()`. */
+async function program(code: Code): Promise<Uint8Array> {
+  const builder = new ModuleBuilder()
+  builder.importFunction('wasi_snapshot_preview1', 'sched_yield', [], [type.i32])
+  builder.memory(1, null).exportMemory()
+  const bytes = builder.exportFunction('_start', builder.func([], [], [type.i32], code)).bytes()
+  return (await prepareTask(bytes, { memoryBytes: 2048 * MIB })).module
+}
+
+/** A loop whose body costs much fuel and, once compiled, no time: it passes several checkpoints in seconds. */
+function burn(turns: number): Code {
+  const body = Array.from({ length: 500 }, (): Code => [i32(1), 0x1a])
+  return [0x03, 0x40, body, get(0), i32(1), 0x6a, 0x22, 0, i32(turns), 0x49, 0x0d, 0, 0x0b]
+}
+
+let mesh: TestMesh
+afterEach(() => mesh.stop())
+
+describe('long tasks on real agents', () => {
+  it(
+    'WSM-5 CMP-4 outlive all three of their first volunteers with f = 1, without starting again',
+    async () => {
+      mesh = new TestMesh()
+      const requester = await mesh.host('requester')
+      const first = await Promise.all(
+        ['a', 'b', 'c'].map((name) => mesh.start(name, requester.addresses, ['--executor', 'portable'])),
+      )
+      await Promise.all(first.map((worker) => grant(worker, requester)))
+      const id = await submit(requester, await program(burn(2_000_000_000)), { f: 1 })
+      const progress = async (): Promise<CampaignSummaryView['progress']> =>
+        (await requester.client.campaigns())[0]?.progress
+      await until('an agreed checkpoint', async () => (await progress())?.checkpoint !== undefined)
+      await Promise.all(first.map((worker) => worker.kill()))
+      const saved = BigInt((await progress())?.checkpoint?.fuel ?? 0)
+      expect(saved).toBeGreaterThanOrEqual(INTERVAL)
+
+      const resumed: boolean[] = []
+      for (const name of ['d', 'e']) {
+        const worker = await mesh.host(
+          name,
+          requester.addresses,
+          { executor: 'portable' },
+          {
+            executor: (executor) =>
+              decorate(executor, {
+                execute: (request) => {
+                  resumed.push(request.resumeFrom !== undefined && (request.stopAt ?? 0n) > saved)
+                  return executor.execute(request)
+                },
+              }),
+          },
+        )
+        await grant(worker, requester)
+      }
+      const { tasks, accused, credit } = await requester.client.wait(id)
+      expect(tasks).toMatchObject([{ state: 'accepted', result: { trap: null } }])
+      expect(BigInt(tasks[0]?.result?.fuel ?? 0)).toBeGreaterThan(saved)
+      expect(Object.keys(credit).filter((node) => first.some((worker) => worker.node === node))).toEqual([])
+      expect([accused, new Set(resumed)]).toEqual([[], new Set([true])])
+    },
+    TIMEOUT_MS,
+  )
+
+  it.skipIf(releasedIsMissing() !== undefined)(
+    'CMP-2 reach a released volunteer with a small consent, and move on when they need more memory',
+    async ({ onTestFinished }) => {
+      mesh = new TestMesh()
+      const released = openReleased(SECOND_RELEASE)
+      onTestFinished(() => released.remove())
+      const requester = await mesh.host('requester')
+      const older = await mesh.start('older', requester.addresses, ['--executor', 'portable'], released.main)
+      await grant(older, requester, { ramMbMax: 256 })
+      const small = await requester.client.wait(await submit(requester, await program(burn(10)), {}))
+      expect(small.tasks).toMatchObject([{ state: 'accepted', result: { trap: null } }])
+
+      // Grows by 1.25 GiB and traps if that fails.
+      const id = await submit(
+        requester,
+        await program([i32(20_480), 0x40, 0, i32(0), 0x48, 0x04, 0x40, 0x00, 0x0b]),
+        {},
+      )
+      const cause = async () => (await requester.client.overview(id)).tasks[0]?.failure?.cause
+      await until('the failure', async () => (await cause()) === 'volunteer-memory')
+      await grant(await mesh.host('newer', requester.addresses, { executor: 'portable' }), requester, {
+        ramMbMax: 2048,
+      })
+      const large = await requester.client.wait(id)
+      expect(large).toMatchObject({ accused: [], tasks: [{ state: 'accepted', result: { trap: null } }] })
+    },
+    TIMEOUT_MS,
+  )
+})
