@@ -23,7 +23,7 @@ export interface PassOptions {
    * A module that cannot be converted keeps `run`.
    */
   readonly checkpoints?: boolean
-  /** Fuel of one step of a converted task, below 2^31. Default {@link SLICE_FUEL}; tests use less, to stop everywhere. */
+  /** Fuel of one step of a converted task. Default {@link SLICE_FUEL}; tests use less, to stop everywhere. */
   readonly sliceFuel?: number
 }
 

@@ -143,8 +143,8 @@ export function stepBody(runtime: Runtime, plan: StepPlan): Uint8Array {
   const clear = (constant: number, global: number): ByteWriter =>
     out.u8(constant).u8(0).u8(OP.globalSet).u32(global)
 
-  out.u8(OP.i64Const).s32(plan.sliceFuel)
-  get(fuel).u8(OP.i64Const).s32(plan.sliceFuel)
+  out.u8(OP.i64Const).s64(BigInt(plan.sliceFuel))
+  get(fuel).u8(OP.i64Const).s64(BigInt(plan.sliceFuel))
   get(fuel).u8(OP.i64LtS).u8(OP.select).u8(OP.localSet).u8(slice)
   get(fuel).u8(OP.localGet).u8(slice).u8(OP.i64Sub)
   set(reserve)
