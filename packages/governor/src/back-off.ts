@@ -1,25 +1,24 @@
-/** What other programs feel at one time. Null is not known. */
+/** How much other programs are being slowed down. Null means unknown. */
 export interface Pressure {
-  /** Milliseconds by which programs wake up late. */
+  /** Scheduling latency in milliseconds. */
   readonly late: number | null
-  /** Per cent of the time in which some program waits for memory. */
+  /** Percentage of time in which some process stalls on memory. */
   readonly memory: number | null
 }
 
-/** From here on it is felt. */
-export const FELT = { late: 5, memory: 10 } as const satisfies Record<keyof Pressure, number>
-/** Per cent of what is allowed otherwise. */
-const LEAST = 5
-const STEP = 5
+/** Pressure at or above these values is noticeable. */
+export const PRESSURE_THRESHOLDS = { late: 5, memory: 10 } as const satisfies Record<keyof Pressure, number>
+/** Lower bound of the backoff, in percent of the allowed CPU share. */
+const MIN_PERCENT = 5
+const STEP_PERCENT = 5
 
-export function feltIn(pressure: Pressure): readonly (keyof Pressure)[] {
-  return (['late', 'memory'] as const).filter((key) => (pressure[key] ?? 0) >= FELT[key])
+export function exceededPressures(pressure: Pressure): readonly (keyof Pressure)[] {
+  return (['late', 'memory'] as const).filter((key) => (pressure[key] ?? 0) >= PRESSURE_THRESHOLDS[key])
 }
 
-/**
- * How much of what is allowed work takes, in per cent: half as much each time that others feel something, and a little more each time that
- * they do not (GOV-6).
- */
+/** Returns the next percentage of the allowed CPU share to use: halved under pressure, otherwise raised by a fixed step (GOV-6). */
 export function backOff(percent: number, pressure: Pressure): number {
-  return feltIn(pressure).length > 0 ? Math.max(LEAST, percent / 2) : Math.min(100, percent + STEP)
+  return exceededPressures(pressure).length > 0
+    ? Math.max(MIN_PERCENT, percent / 2)
+    : Math.min(100, percent + STEP_PERCENT)
 }

@@ -1,126 +1,143 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Signals } from '@askee/profile'
-import { isOpen, nextTurn } from './rules/hours.ts'
+import { isWithinHours, nextTransition } from './rules/hours.ts'
 import type { Rules } from './rules/rules.ts'
 import type { Report } from './state.ts'
 
 const MINUTE: Milliseconds = 60_000
-/** Work stands still for so long at most: then its memory goes back to the person, and the work to others. */
-const LONGEST_FREEZE = 10 * MINUTE
-/** A level that was passed must be clear of its limit for so long, and by so much, before work goes on. */
-const CLEAR_FOR = MINUTE
-const CLEAR_BY = 5
-/** While work is allowed beside the person it stands still for a moment at each touch. */
-const TOUCH: Milliseconds = 3000
+/** How long tasks stay frozen before they are stopped, which frees their memory. */
+const MAX_FREEZE_MS = 10 * MINUTE
+/** Hysteresis: after a threshold was exceeded, the signal must stay clear of it for this long and by this margin. */
+const HYSTERESIS_MS = MINUTE
+const HYSTERESIS_MARGIN = 5
+/** How long tasks freeze after each input when the rules allow work while the user is present. */
+const INPUT_FREEZE_MS: Milliseconds = 3000
 
 type Measure = number | string
 
-/** A signal that the rules hold against a limit. */
+/** A comparison of one signal with its threshold in the rules. */
 interface Condition {
   readonly code: string
   readonly source: 'safety' | 'rules'
-  /** What was measured when it is too much, `fine`, or null when it is not known. @param isHeld it was too much already */
-  judge(signals: Signals, rules: Rules, isHeld: boolean): Measure | 'fine' | null
+  /**
+   * Returns the measured value if it violates the threshold, `fine` if not, or null if it is unknown.
+   * @param isHeld whether the condition is already active, in which case the hysteresis margin applies
+   */
+  violation(signals: Signals, rules: Rules, isActive: boolean): Measure | 'fine' | null
   limit(rules: Rules): Measure | null
-  /** How long it counts after it was measured last. */
-  lasts(rules: Rules): Milliseconds
+  /** How long the condition stays active after the last violation. */
+  holdTime(rules: Rules): Milliseconds
 }
 
 function above(
   key: 'processor' | 'network' | 'memory' | 'temperature',
   clearBy: number,
-): Pick<Condition, 'judge' | 'limit'> {
+): Pick<Condition, 'violation' | 'limit'> {
   return {
-    judge(signals, rules, isHeld) {
+    violation(signals, rules, isActive) {
       const [value, limit] = [signals[key], rules[key]]
       if (limit === null) return 'fine'
       if (value === null) return null
-      return value >= limit - (isHeld ? clearBy : 0) ? value : 'fine'
+      return value >= limit - (isActive ? clearBy : 0) ? value : 'fine'
     },
     limit: (rules) => rules[key],
   }
 }
 
 const CONDITIONS: readonly Condition[] = [
-  { code: 'safety/hot', source: 'safety', ...above('temperature', CLEAR_BY), lasts: () => CLEAR_FOR },
+  {
+    code: 'safety/hot',
+    source: 'safety',
+    ...above('temperature', HYSTERESIS_MARGIN),
+    holdTime: () => HYSTERESIS_MS,
+  },
   {
     code: 'rules/program',
     source: 'rules',
-    judge: ({ programs }, rules) =>
+    violation: ({ programs }, rules) =>
       rules.programs.length === 0 ? 'fine' : programs === null ? null : (programs[0] ?? 'fine'),
     limit: () => null,
-    lasts: () => CLEAR_FOR,
+    holdTime: () => HYSTERESIS_MS,
   },
   {
     code: 'rules/battery-low',
     source: 'rules',
-    judge({ battery }, { battery: limit }, isHeld) {
+    violation({ battery }, { battery: limit }, isActive) {
       if (limit === null || battery === 'mains') return 'fine'
       if (battery === null) return null
-      return battery < limit + (isHeld ? CLEAR_BY : 0) ? battery : 'fine'
+      return battery < limit + (isActive ? HYSTERESIS_MARGIN : 0) ? battery : 'fine'
     },
     limit: ({ battery }) => battery,
-    lasts: () => CLEAR_FOR,
+    holdTime: () => HYSTERESIS_MS,
   },
   {
     code: 'rules/metered',
     source: 'rules',
-    judge: ({ metered }, rules) =>
+    violation: ({ metered }, rules) =>
       rules.metered === 'work' ? 'fine' : metered === null ? null : metered ? 'metered' : 'fine',
     limit: () => null,
-    lasts: () => CLEAR_FOR,
+    holdTime: () => HYSTERESIS_MS,
   },
   {
     code: 'rules/processor-busy',
     source: 'rules',
     ...above('processor', 0),
-    lasts: ({ processorFor }) => Math.max(CLEAR_FOR, processorFor * MINUTE),
+    holdTime: ({ processorFor }) => Math.max(HYSTERESIS_MS, processorFor * MINUTE),
   },
   {
     code: 'rules/network-busy',
     source: 'rules',
     ...above('network', 0),
-    lasts: ({ networkFor }) => Math.max(CLEAR_FOR, networkFor * MINUTE),
+    holdTime: ({ networkFor }) => Math.max(HYSTERESIS_MS, networkFor * MINUTE),
   },
-  { code: 'rules/memory-full', source: 'rules', ...above('memory', CLEAR_BY), lasts: () => CLEAR_FOR },
+  {
+    code: 'rules/memory-full',
+    source: 'rules',
+    ...above('memory', HYSTERESIS_MARGIN),
+    holdTime: () => HYSTERESIS_MS,
+  },
 ]
 
-/** What was seen until now, as far as it still matters. */
-export interface Observed {
+/** The latest signals, and the history needed to evaluate the rules. */
+export interface ObservedSignals {
   readonly signals: Signals
-  /** By code: when it began to be too much, when it was so last, and what was measured then. */
+  /** Active conditions by reason code: the first and the last violation, and the last measured value. */
   readonly held: Readonly<Record<string, { since: Timestamp; last: Timestamp; measured: Measure }>>
-  /** Since when the person is there, without a break as long as the rules want; null while they are away. */
+  /** When the user's current period of activity began; null while the user is away. */
   readonly here: Timestamp | null
 }
 
-/** @param before undefined at the first reading */
-export function observe(before: Observed | undefined, signals: Signals, rules: Rules): Observed {
+/** Folds a new reading into the observed state. @param before undefined for the first reading */
+export function observe(
+  before: ObservedSignals | undefined,
+  signals: Signals,
+  rules: Rules,
+): ObservedSignals {
   const now = signals.at
-  const held: Record<string, Observed['held'][string]> = {}
+  const held: Record<string, ObservedSignals['held'][string]> = {}
   for (const condition of CONDITIONS) {
     const { code } = condition
     const earlier = before?.held[code]
-    const isHeld = earlier !== undefined && now < earlier.last + condition.lasts(rules)
-    const measured = condition.judge(signals, rules, isHeld)
+    const isActive = earlier !== undefined && now < earlier.last + condition.holdTime(rules)
+    const measured = condition.violation(signals, rules, isActive)
     if (measured !== null && measured !== 'fine') {
-      held[code] = { since: isHeld ? earlier.since : now, last: now, measured }
-    } else if (isHeld) held[code] = earlier
+      held[code] = { since: isActive ? earlier.since : now, last: now, measured }
+    } else if (isActive) held[code] = earlier
   }
   return { signals, held, here: isAway(signals, rules, now) ? null : (before?.here ?? now) }
 }
 
-/** What the rules say at a time: who objects, and which share of all processors work may take, in per cent. */
-export interface Judgement {
+/** The result of evaluating the rules: reasons by source, and the percentage of all CPUs that tasks may use. */
+export interface RuleEvaluation {
   readonly safety: readonly Report[]
   readonly rules: readonly Report[]
   readonly processor: number
 }
 
-export function judgeRules(observed: Observed, rules: Rules, now: Timestamp): Judgement {
+export function evaluateRules(observed: ObservedSignals, rules: Rules, now: Timestamp): RuleEvaluation {
   const reports = CONDITIONS.flatMap((condition) => {
     const held = observed.held[condition.code]
-    const until = (held?.last ?? 0) + condition.lasts(rules)
+    const until = (held?.last ?? 0) + condition.holdTime(rules)
     if (held === undefined || now >= until) return []
     const { code, source } = condition
     const { measured, since } = held
@@ -129,7 +146,7 @@ export function judgeRules(observed: Observed, rules: Rules, now: Timestamp): Ju
       until,
       measured,
       threshold: condition.limit(rules),
-      action: still(since, now),
+      action: freezeOrStop(since, now),
     }
     return [{ source, report }]
   })
@@ -142,34 +159,36 @@ export function judgeRules(observed: Observed, rules: Rules, now: Timestamp): Ju
   }
 }
 
-/** Work that stands still keeps its memory: not for ever. */
-function still(since: Timestamp, now: Timestamp): 'freeze' | 'stop' {
-  return now - since < LONGEST_FREEZE ? 'freeze' : 'stop'
+/** Frozen tasks keep their memory, so a long freeze turns into a stop. */
+function freezeOrStop(since: Timestamp, now: Timestamp): 'freeze' | 'stop' {
+  return now - since < MAX_FREEZE_MS ? 'freeze' : 'stop'
 }
 
 function hoursReports({ hours }: Rules, now: Timestamp): readonly Report[] {
-  if (isOpen(hours, now)) return []
+  if (isWithinHours(hours, now)) return []
   const none = { measured: null, threshold: null } as const
-  return [{ ...none, code: 'rules/hours', until: nextTurn(hours, now), action: 'stop' }]
+  return [{ ...none, code: 'rules/hours', until: nextTransition(hours, now), action: 'stop' }]
 }
 
-function personReports({ signals, here }: Observed, rules: Rules, now: Timestamp): readonly Report[] {
+function personReports({ signals, here }: ObservedSignals, rules: Rules, now: Timestamp): readonly Report[] {
   const { input } = signals
   const none = { until: null, measured: null, threshold: null } as const
   if (isAway(signals, rules, now)) {
     if (rules.away === 0) return [{ ...none, code: 'rules/only-while-here', action: 'stop' }]
-    // Of a machine at which nobody sits there is nothing to say.
+    // An unattended machine needs no reason about its user.
     if (input === 'nobody') return []
-    return [{ ...none, code: 'rules/away', until: nextTurn(rules.hours, now), action: 'work' }]
+    return [{ ...none, code: 'rules/away', until: nextTransition(rules.hours, now), action: 'work' }]
   }
   if (typeof input !== 'number') {
     const isAllowed = rules.here > 0
-    return [{ ...none, code: 'rules/input-unknown', action: isAllowed ? 'work' : still(here ?? now, now) }]
+    return [
+      { ...none, code: 'rules/input-unknown', action: isAllowed ? 'work' : freezeOrStop(here ?? now, now) },
+    ]
   }
   if (rules.here > 0) {
-    const until = input + TOUCH
+    const until = input + INPUT_FREEZE_MS
     if (now < until) return [{ ...none, code: 'rules/touched', until, action: 'freeze' }]
-    return [{ ...none, code: 'rules/beside-you', until: nextTurn(rules.hours, now), action: 'work' }]
+    return [{ ...none, code: 'rules/beside-you', until: nextTransition(rules.hours, now), action: 'work' }]
   }
   return [
     {
@@ -177,12 +196,12 @@ function personReports({ signals, here }: Observed, rules: Rules, now: Timestamp
       until: input + rules.awayAfter * MINUTE,
       measured: Math.max(0, Math.floor((now - input) / MINUTE)),
       threshold: rules.awayAfter,
-      action: still(here ?? now, now),
+      action: freezeOrStop(here ?? now, now),
     },
   ]
 }
 
-/** Nobody knows of a person whose input cannot be seen: that is no absence. */
+/** A user whose input cannot be observed does not count as away. */
 function isAway({ input }: Signals, { awayAfter }: Rules, now: Timestamp): boolean {
   return input === 'nobody' || (input !== null && now >= input + awayAfter * MINUTE)
 }

@@ -1,42 +1,50 @@
 import { channel } from 'node:diagnostics_channel'
 import type { Clock, Timestamp } from '@askee/core'
 import { initialGovernor, step } from './machine.ts'
-import type { Admitted, GovernorEvent, GovernorState, Report, Source, Verdict, Wish } from './state.ts'
+import type {
+  AdmittedWork,
+  GovernorEvent,
+  GovernorState,
+  Report,
+  Source,
+  UserOverride,
+  Verdict,
+} from './state.ts'
 
 export interface GovernorComponents {
   readonly clock: Clock
-  /** What the person wished last, kept beyond the process; `write` throws when the disk does not take it. */
-  readonly memory: { read(): Wish | null; write(wish: Wish | null): void }
-  /** Holds the work to it, in the same turn. */
-  readonly admit: (work: Admitted) => void
+  /** Persistent store for the user's override. `write` throws if the write fails. */
+  readonly memory: { read(): UserOverride | null; write(wish: UserOverride | null): void }
+  /** Called synchronously to enforce what work is admitted. */
+  readonly admit: (work: AdmittedWork) => void
 }
 
-/** Whether this machine works now. It looks at the time whenever it is asked or told something. */
+/** Decides whether this machine works now. Every call re-evaluates the state against the clock. */
 export interface Governor {
   verdict(): Verdict
   /**
-   * Ends all work and takes none until then, or until `resume` when it is null.
-   * @throws whatever the memory throws: the work has ended, and a restart would forget why
+   * Stops all work until the given time, or until `resume` if it is null.
+   * @throws if the override cannot be stored; the pause then applies until the next restart
    */
   pause(until: Timestamp | null): void
-  /** Lets what has begun come to its end and takes nothing else until `resume`. */
+  /** Lets running tasks finish, and accepts no new ones until `resume`. */
   finish(): void
   /** Ends a pause, `finish` and `runAnyway`. */
   resume(): void
-  /** Until then no rule objects; consents and safety still do. @throws as `pause` */
+  /** Ignores the rules until the given time. Consents and safety checks still apply. @throws like `pause` */
   runAnyway(until: Timestamp): void
-  /** Takes all reasons that a source has now. */
+  /** Replaces all reasons of a source. */
   report(source: Exclude<Source, 'person'>, reasons: readonly Report[]): void
-  /** @param running tasks that have begun and not ended */
+  /** Updates the number of running tasks. */
   run(running: number): void
-  /** The returned function ends it. */
+  /** Subscribes to changes of the verdict. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void
 }
 
-/** Tells developers what the machine does: nobody listens in life. */
+/** Diagnostics channel that publishes each step. It has no subscribers in production. */
 const steps = channel('askee:governor')
 
-/** The work is held to the remembered wish before this returns. */
+/** Creates a governor, and enforces the stored override before it returns. */
 export function createGovernor({ clock, memory, admit }: GovernorComponents): Governor {
   const listeners = new Set<() => void>()
   let state: GovernorState = initialGovernor(memory.read(), clock.now())
@@ -54,11 +62,11 @@ export function createGovernor({ clock, memory, admit }: GovernorComponents): Go
     // Last, because it can fail.
     for (const effect of effects) if (effect.type === 'remember') remember(effect.wish, event)
   }
-  const remember = (wish: Wish | null, { type }: GovernorEvent): void => {
+  const remember = (wish: UserOverride | null, { type }: GovernorEvent): void => {
     try {
       memory.write(wish)
     } catch (error) {
-      // What time alone changed, such as the end of a pause, a restart finds again.
+      // A change caused by time alone, such as the end of a pause, is derived again after a restart.
       if (type !== 'Look' && type !== 'Report' && type !== 'Run') throw error
     }
   }

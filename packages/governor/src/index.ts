@@ -1,14 +1,23 @@
 /**
- * Floor 5: whether this machine works now. One machine takes what the person wishes and what others report (consents, safety,
- * what the person's rules say of the signals), and says what may run, in which state the machine is, and why.
+ * Layer 5: decides whether this machine works now. A state machine combines the user's override with reports about consents, safety and
+ * rules, and returns what may run, the state, and the reasons.
  */
-export { backOff, FELT, feltIn, type Pressure } from './back-off.ts'
-export { type Judgement, judgeRules, type Observed, observe } from './conditions.ts'
+export { backOff, exceededPressures, PRESSURE_THRESHOLDS, type Pressure } from './back-off.ts'
+export { evaluateRules, type ObservedSignals, observe, type RuleEvaluation } from './conditions.ts'
+export * from './deprecated.ts'
 export { createGovernor, type Governor, type GovernorComponents } from './governor.ts'
-export { initialGovernor, step } from './machine.ts'
-export { allowedTime, KEPT, RECORD, recordEnd, replay, type Stretch, worst } from './past.ts'
 export {
-  type Admitted,
+  allowedTime,
+  HISTORY_RETENTION_MS,
+  RECORD_INTERVAL_MS,
+  type ReplayInterval,
+  recordEnd,
+  replay,
+  worstSignals,
+} from './history.ts'
+export { initialGovernor, step } from './machine.ts'
+export {
+  type AdmittedWork,
   type GovernorEffect,
   type GovernorEvent,
   type GovernorState,
@@ -16,7 +25,7 @@ export {
   type Report,
   SOURCES,
   type Source,
+  type UserOverride,
   type Verdict,
-  type Wish,
 } from './state.ts'
-export { judge } from './verdict.ts'
+export { computeVerdict } from './verdict.ts'

@@ -1,30 +1,38 @@
 import type { Timestamp } from '@askee/core'
-import type { GovernorEffect, GovernorEvent, GovernorState, Reason, Report, Source, Wish } from './state.ts'
-import { anywayUntil, judge } from './verdict.ts'
+import type {
+  GovernorEffect,
+  GovernorEvent,
+  GovernorState,
+  Reason,
+  Report,
+  Source,
+  UserOverride,
+} from './state.ts'
+import { anywayUntil, computeVerdict } from './verdict.ts'
 
 export interface GovernorStep {
   readonly state: GovernorState
   readonly effects: readonly GovernorEffect[]
 }
 
-/** Nothing is known yet but what the person wished. */
-export function initialGovernor(wish: Wish | null, now: Timestamp): GovernorState {
+/** The state before any source has reported. */
+export function initialGovernor(wish: UserOverride | null, now: Timestamp): GovernorState {
   const begin = { wish, reported: {}, running: 0, turned: now }
-  return { ...begin, verdict: { ...judge(begin, now), since: wish?.since ?? now } }
+  return { ...begin, verdict: { ...computeVerdict(begin, now), since: wish?.since ?? now } }
 }
 
-/** Whether this machine works, as a pure function of what happened. */
+/** The pure transition function. */
 export function step(state: GovernorState, event: GovernorEvent): GovernorStep {
   const { now } = event
-  const wish = wishAfter(state.wish, event)
+  const wish = nextOverride(state.wish, event)
   const running = event.type === 'Run' ? event.running : state.running
   const changed = {
     wish,
-    reported: event.type === 'Report' ? reportedAfter(state, event) : state.reported,
+    reported: event.type === 'Report' ? nextReports(state, event) : state.reported,
     running,
     turned: running > 0 === state.running > 0 ? state.turned : now,
   }
-  const judged = judge(changed, now)
+  const judged = computeVerdict(changed, now)
   const { verdict } = state
   const since = judged.state === verdict.state ? verdict.since : now
   const effects: GovernorEffect[] = []
@@ -34,8 +42,8 @@ export function step(state: GovernorState, event: GovernorEvent): GovernorStep {
   return { state: { ...changed, verdict: { ...judged, since } }, effects }
 }
 
-/** The last word holds. */
-function wishAfter(wish: Wish | null, event: GovernorEvent): Wish | null {
+/** The latest override replaces the previous one. */
+function nextOverride(wish: UserOverride | null, event: GovernorEvent): UserOverride | null {
   const { now } = event
   if (event.type === 'Pause') return { type: 'pause', since: now, until: event.until }
   if (event.type === 'Finish') {
@@ -46,20 +54,20 @@ function wishAfter(wish: Wish | null, event: GovernorEvent): Wish | null {
   if (event.type === 'Resume') return null
   if (wish === null || wish.type === 'finish' || wish.until === null) return wish
   if (now >= wish.until) return null
-  // A clock that was put back does not make it last longer than it was wished.
+  // Setting the clock back must not extend the override.
   return now < wish.since ? { ...wish, since: now, until: now + wish.until - wish.since } : wish
 }
 
-function reportedAfter(
+function nextReports(
   { reported }: GovernorState,
   { source, reasons, now }: GovernorEvent & { type: 'Report' },
 ): GovernorState['reported'] {
   const before = reported[source] ?? []
-  return { ...reported, [source]: reasons.map((report) => begun(report, source, before, now)) }
+  return { ...reported, [source]: reasons.map((report) => toReason(report, source, before, now)) }
 }
 
-/** A reason that goes on has begun when it was first reported. */
-function begun(report: Report, source: Source, before: readonly Reason[], now: Timestamp): Reason {
+/** A continuing reason keeps the time of its first report. */
+function toReason(report: Report, source: Source, before: readonly Reason[], now: Timestamp): Reason {
   const since = before.find(({ code }) => code === report.code)?.since ?? now
   return { ...report, source, since }
 }

@@ -1,63 +1,63 @@
 import type { Timestamp } from '@askee/core'
 
-/** Who can have a say, in the order in which they are heard: the first one that objects names the state. */
+/** Sources of reasons, in order of precedence. The first one that blocks work determines the state. */
 export const SOURCES = ['consent', 'stop', 'person', 'safety', 'rules', 'work'] as const
 export type Source = (typeof SOURCES)[number]
 
 /** Why this machine works, or why not, or not fully (GOV-4). */
 export interface Reason {
-  /** Stable: `source/what`. */
+  /** Stable identifier of the form `source/cause`. */
   readonly code: string
   readonly source: Source
   readonly since: Timestamp
-  /** When it ends by itself; null when it does not, or nobody knows. */
+  /** When the reason expires; null if never or unknown. */
   readonly until: Timestamp | null
   readonly measured: number | string | null
   readonly threshold: number | string | null
   /**
-   * `stop` ends what runs, `freeze` lets it stand still, `finish` lets it come to its end, `wait` only says why nothing is there
-   * to do. `work` objects to nothing: it says why this machine works.
+   * `stop` ends running tasks, `freeze` suspends them, and `finish` lets them complete. `wait` only explains why there is no work, and
+   * `work` explains why the machine works.
    */
   readonly action: 'stop' | 'freeze' | 'finish' | 'wait' | 'work'
 }
 
-/** What the person said last. It outlives the process. */
-export type Wish =
+/** The user's latest pause, finish or run-anyway command. It persists across restarts. */
+export type UserOverride =
   | { readonly type: 'pause'; readonly since: Timestamp; readonly until: Timestamp | null }
-  /** What began while no rule objected comes to its end so, until `anyway` at most. */
+  /** Tasks that started under a run-anyway override keep ignoring the rules until `anyway`. */
   | { readonly type: 'finish'; readonly since: Timestamp; readonly anyway?: Timestamp | undefined }
-  /** Run anyway: until then no rule objects. */
+  /** Ignore the rules until the given time. */
   | { readonly type: 'run'; readonly since: Timestamp; readonly until: Timestamp }
 
-/** What may be done: all work, what has begun, nothing while what runs is kept as it stands, or nothing. */
-export type Admitted = 'all' | 'begun' | 'frozen' | 'nothing'
+/** The work that is admitted: all, only tasks that have begun, none with running tasks frozen, or none. */
+export type AdmittedWork = 'all' | 'begun' | 'frozen' | 'nothing'
 
 export interface Verdict {
-  /** `unused`: nobody has a consent that is live. */
+  /** `unused` means that no consent is live. */
   readonly state: 'working' | 'waiting' | 'paused' | 'finishing' | 'unused'
-  /** Since when it is in this state. */
+  /** When this state began. */
   readonly since: Timestamp
-  /** When a pause ends by itself. */
+  /** When the current pause expires. */
   readonly until: Timestamp | null
-  /** When work may go on, as far as every reason says; null when one does not. */
+  /** When the last blocking reason expires; null if one has no expiry. */
   readonly next: Timestamp | null
-  /** The deciding one first; never empty. */
+  /** The deciding reason comes first. */
   readonly reasons: readonly [Reason, ...Reason[]]
-  readonly admitted: Admitted
+  readonly admitted: AdmittedWork
 }
 
 export interface GovernorState {
-  readonly wish: Wish | null
+  readonly wish: UserOverride | null
   /** What each source reported last. */
   readonly reported: Partial<Readonly<Record<Source, readonly Reason[]>>>
-  /** Tasks that have begun and not ended. */
+  /** Number of running tasks. */
   readonly running: number
-  /** Since when tasks run, or none does. */
+  /** When the machine last switched between idle and running tasks. */
   readonly turned: Timestamp
   readonly verdict: Verdict
 }
 
-/** A reason as its source reports it; when it began is for the machine to know. */
+/** A reason as its source reports it. The state machine adds the source and the start time. */
 export type Report = Omit<Reason, 'since' | 'source'>
 
 export type GovernorEvent =
@@ -65,7 +65,7 @@ export type GovernorEvent =
   | { readonly type: 'Finish'; readonly now: Timestamp }
   | { readonly type: 'Resume'; readonly now: Timestamp }
   | { readonly type: 'RunAnyway'; readonly now: Timestamp; readonly until: Timestamp }
-  /** A source reports all its reasons, in place of those before. */
+  /** Replaces all reasons of a source. */
   | {
       readonly type: 'Report'
       readonly now: Timestamp
@@ -73,13 +73,13 @@ export type GovernorEvent =
       readonly reasons: readonly Report[]
     }
   | { readonly type: 'Run'; readonly now: Timestamp; readonly running: number }
-  /** Looks at what time alone changes. */
+  /** Re-evaluates the state at the given time. */
   | { readonly type: 'Look'; readonly now: Timestamp }
 
 export type GovernorEffect =
-  /** From now on this may be done, and nothing else. Comes before everything else. */
-  | { readonly type: 'admit'; readonly work: Admitted }
-  /** The person's wish is to be written down. */
-  | { readonly type: 'remember'; readonly wish: Wish | null }
-  /** The verdict is another one. */
+  /** Enforce what work is admitted. Always the first effect. */
+  | { readonly type: 'admit'; readonly work: AdmittedWork }
+  /** Persist the user's override. */
+  | { readonly type: 'remember'; readonly wish: UserOverride | null }
+  /** Notify listeners that the verdict changed. */
   | { readonly type: 'tell' }

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { backOff, feltIn } from '../src/index.ts'
+import { backOff, exceededPressures } from '../src/index.ts'
 
 const QUIET = { late: 1, memory: 0 }
 const LATE = { late: 5, memory: 0 }
 
-describe('what others feel', () => {
-  it('GOV-6 halves the work each time, and gives it back little by little', () => {
+describe('backoff under system pressure', () => {
+  it('GOV-6 halves the CPU share under pressure, and restores it gradually', () => {
     let share = 100
     const shares = [LATE, LATE, QUIET, QUIET].map((pressure) => {
       share = backOff(share, pressure)
@@ -14,7 +14,7 @@ describe('what others feel', () => {
     expect(shares).toEqual([50, 25, 30, 35])
   })
 
-  it('GOV-6 never ends the work by itself, and never gives more than was allowed', () => {
+  it('GOV-6 keeps the share above zero and within the allowed maximum', () => {
     const after = (pressure: typeof LATE): number =>
       Array(100)
         .fill(pressure)
@@ -22,8 +22,8 @@ describe('what others feel', () => {
     expect([after(LATE), after(QUIET)]).toEqual([5, 100])
   })
 
-  it('GOV-6 GOV-2 is nothing where the system does not tell', () => {
-    expect(feltIn({ late: null, memory: null })).toEqual([])
-    expect(feltIn({ late: 9, memory: 10 })).toEqual(['late', 'memory'])
+  it('GOV-6 GOV-2 does not back off when the pressure is unknown', () => {
+    expect(exceededPressures({ late: null, memory: null })).toEqual([])
+    expect(exceededPressures({ late: 9, memory: 10 })).toEqual(['late', 'memory'])
   })
 })

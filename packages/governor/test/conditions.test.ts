@@ -2,13 +2,13 @@ import { cases } from '@askee/core/testing'
 import { type Signals, unattendedSignals, unknownSignals } from '@askee/profile'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { initialGovernor, judgeRules, observe, step } from '../src/index.ts'
-import { DEFAULT_RULES, joined, type Rules, UNATTENDED_RULES } from '../src/rules/index.ts'
+import { evaluateRules, initialGovernor, observe, step } from '../src/index.ts'
+import { DEFAULT_RULES, mergeSpans, type Rules, UNATTENDED_RULES } from '../src/rules/index.ts'
 
 const MINUTE = 60_000
-/** A Monday at noon, by the clock on the wall. */
+/** A Monday at noon, in local time. */
 const NOON = new Date(2026, 0, 5, 12).getTime()
-/** A person who left an hour ago, and a machine that does nothing. */
+/** Signals of an idle machine whose user left an hour ago. */
 const AWAY: Signals = {
   at: NOON,
   input: NOON - 60 * MINUTE,
@@ -21,20 +21,20 @@ const AWAY: Signals = {
   programs: [],
 }
 
-/** Codes of what objects after these looks, ten seconds apart. */
-function objections(rules: Rules, ...looks: readonly Partial<Signals>[]): readonly string[] {
-  let observed = observe(undefined, { ...AWAY, ...looks[0] }, rules)
+/** Codes of the blocking reasons after these readings, taken ten seconds apart. */
+function objections(rules: Rules, ...readings: readonly Partial<Signals>[]): readonly string[] {
+  let observed = observe(undefined, { ...AWAY, ...readings[0] }, rules)
   let now = observed.signals.at
-  for (const look of looks.slice(1)) {
+  for (const look of readings.slice(1)) {
     now += 10_000
     observed = observe(observed, { ...AWAY, at: now, ...look }, rules)
     now = observed.signals.at
   }
-  const { safety, rules: reports } = judgeRules(observed, rules, now)
+  const { safety, rules: reports } = evaluateRules(observed, rules, now)
   return [...safety, ...reports].filter(({ action }) => action !== 'work').map(({ code }) => code)
 }
 
-describe('the rules', () => {
+describe('rule evaluation', () => {
   it.each<[string, Partial<Signals>, Partial<Rules>, readonly string[]]>([
     ['away and quiet', {}, {}, []],
     ['input nine minutes ago', { input: NOON - 9 * MINUTE }, {}, ['rules/user-active']],
@@ -57,16 +57,16 @@ describe('the rules', () => {
     ['the same, at a touch', { input: NOON - 2000 }, { here: 25 }, ['rules/touched']],
     ['a threshold that is off', { processor: 99 }, { processor: null }, []],
     ['nothing known of the machine', { ...unknownSignals(NOON), input: NOON - 60 * MINUTE }, {}, []],
-  ])('GOV-1 hear of %s', (_, signals, rules, codes) => {
+  ])('GOV-1 reports the expected reasons for %s', (_, signals, rules, codes) => {
     expect(objections({ ...DEFAULT_RULES, ...rules }, signals)).toEqual(codes)
   })
 
-  it('GOV-1 let a server with nobody at it work at once, however busy it is', () => {
+  it('GOV-1 lets an unattended server work at once, however busy it is', () => {
     const busy = { ...unattendedSignals(NOON), processor: 100, network: 900, memory: 95, metered: true }
     expect(objections(UNATTENDED_RULES, busy)).toEqual([])
   })
 
-  it('GOV-3 do not flap: a level must be clear of its limit for a minute, and by some way', () => {
+  it('GOV-3 resumes only after a signal has cleared its threshold by a margin for a minute', () => {
     const hot = (...degrees: readonly number[]): readonly string[] =>
       objections(DEFAULT_RULES, ...degrees.map((temperature) => ({ temperature })))
     expect(hot(80, 79, 78, 77, 76, 79, 78, 77, 76, 76, 76)).toEqual(['safety/hot'])
@@ -78,17 +78,17 @@ describe('the rules', () => {
     expect(objections(DEFAULT_RULES, { processor: 50 }, { at: NOON + 5 * MINUTE })).toEqual([])
   })
 
-  it('GOV-4 give the memory back when the work stood still for ten minutes', () => {
+  it('GOV-4 stops tasks that have been frozen for ten minutes', () => {
     const actions = [0, 9, 10].map((minutes) => {
       const at = NOON + minutes * MINUTE
       const before = observe(undefined, { ...AWAY, input: NOON }, DEFAULT_RULES)
       const observed = observe(before, { ...AWAY, at, input: at }, DEFAULT_RULES)
-      return judgeRules(observed, DEFAULT_RULES, at).rules[0]?.action
+      return evaluateRules(observed, DEFAULT_RULES, at).rules[0]?.action
     })
     expect(actions).toEqual(['freeze', 'freeze', 'stop'])
   })
 
-  it('GOV-4 make exactly one decision, with a reason, of every combination of signals, consents and wishes', () => {
+  it('GOV-4 gives one decision with a reason for every combination of signals, consents and overrides', () => {
     const number = (...values: readonly number[]) => fc.constantFrom(null, ...values)
     const signals: fc.Arbitrary<Signals> = fc.record({
       at: fc.constant(NOON),
@@ -102,7 +102,7 @@ describe('the rules', () => {
       programs: fc.constantFrom(null, [], ['steam']),
     })
     const rules: fc.Arbitrary<Rules> = fc.record({
-      hours: fc.constantFrom([], [{ from: 0, to: 60 }], DEFAULT_RULES.hours).map(joined),
+      hours: fc.constantFrom([], [{ from: 0, to: 60 }], DEFAULT_RULES.hours).map(mergeSpans),
       away: fc.constantFrom(0, 50),
       here: fc.constantFrom(0, 25),
       awayAfter: fc.constant(10),
@@ -130,7 +130,7 @@ describe('the rules', () => {
         wish,
         running,
         (signals, rules, consent, stop, wish, running) => {
-          const judged = judgeRules(observe(undefined, signals, rules), rules, NOON)
+          const judged = evaluateRules(observe(undefined, signals, rules), rules, NOON)
           const now = NOON
           const given = {
             pause: { type: 'pause', since: now, until: null },
@@ -148,7 +148,7 @@ describe('the rules', () => {
           }
           const { verdict } = step(state, { type: 'Run', now, running }).state
           const objecting = judged.rules.some(({ action }) => action !== 'work')
-          // The highest of those that object decides, and its name is that of the state.
+          // The blocking source with the highest precedence determines the state.
           const highest = [
             [consent.length > 0, 'unused', 'consent'],
             [stop.length > 0, 'paused', 'stop'],

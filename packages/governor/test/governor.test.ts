@@ -1,14 +1,14 @@
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { createGovernor, type Wish } from '../src/index.ts'
+import { createGovernor, type UserOverride } from '../src/index.ts'
 
-function house(write: (wish: Wish | null) => void = () => {}) {
+function setup(write: (wish: UserOverride | null) => void = () => {}) {
   const clock = new VirtualTime()
   const admitted: string[] = []
-  let kept: Wish | null = null
+  let kept: UserOverride | null = null
   const memory = {
     read: () => kept,
-    write: (wish: Wish | null) => {
+    write: (wish: UserOverride | null) => {
       write(wish)
       kept = wish
     },
@@ -18,8 +18,8 @@ function house(write: (wish: Wish | null) => void = () => {}) {
 }
 
 describe('the governor', () => {
-  it('GOV-4 holds a pause over a restart until its time, before any work is taken', async () => {
-    const { clock, admitted, open } = house()
+  it('GOV-4 restores a pause after a restart, before any work is admitted', async () => {
+    const { clock, admitted, open } = setup()
     open().pause(clock.now() + 1000)
     const again = open()
     expect(admitted).toEqual(['all', 'nothing', 'nothing'])
@@ -30,8 +30,8 @@ describe('the governor', () => {
     expect(open().verdict().reasons).toMatchObject([{ code: 'work/none' }])
   })
 
-  it('GOV-4 ends the work also when the disk does not take the pause', () => {
-    const { admitted, open } = house(() => {
+  it('GOV-4 stops work even if the pause cannot be stored', () => {
+    const { admitted, open } = setup(() => {
       throw new Error('no space left')
     })
     const governor = open()
@@ -41,9 +41,9 @@ describe('the governor', () => {
     expect([admitted.at(-1), told, governor.verdict().state]).toEqual(['nothing', ['changed'], 'paused'])
   })
 
-  it('GOV-4 goes on when a pause ends and the disk does not take that', async () => {
+  it('GOV-4 resumes when a pause expires, even if that cannot be stored', async () => {
     let isFull = false
-    const { clock, admitted, open } = house(() => {
+    const { clock, admitted, open } = setup(() => {
       if (isFull) throw new Error('no space left')
     })
     const governor = open()

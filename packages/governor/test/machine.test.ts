@@ -16,8 +16,8 @@ function after(...events: readonly GovernorEvent[]): GovernorState {
 }
 const stateAfter = (...events: readonly GovernorEvent[]): string => after(...events).verdict.state
 
-describe('the machine of states', () => {
-  it('GOV-4 hears sources in their order: revoked, stop, the person, safety, rules, no work', () => {
+describe('the governor state machine', () => {
+  it('GOV-4 ranks reasons by source: consent, stop, person, safety, rules, work', () => {
     const all: GovernorEvent[] = [
       { type: 'Report', now: 1, source: 'work', reasons: [NO_WORK] },
       { type: 'Report', now: 2, source: 'rules', reasons: [BUSY] },
@@ -43,7 +43,7 @@ describe('the machine of states', () => {
     expect(after(...all).verdict.reasons.map(({ since }) => since)).toEqual([6, 5, 4, 3, 2])
   })
 
-  it('GOV-4 names the state, and says when it ends', () => {
+  it('GOV-4 reports the state and when it ends', () => {
     const run: GovernorEvent = { type: 'Run', now: 1, running: 1 }
     const finish: GovernorEvent = { type: 'Finish', now: 2 }
     expect(after().verdict.reasons).toMatchObject([{ code: 'work/none', action: 'wait' }])
@@ -60,7 +60,7 @@ describe('the machine of states', () => {
     })
   })
 
-  it('GOV-4 lets no rule object while the person says: run anyway; safety and consents still do', () => {
+  it('GOV-4 ignores rules during run-anyway, but not safety or consents', () => {
     const run: GovernorEvent = { type: 'Run', now: 1, running: 1 }
     const busy: GovernorEvent = { type: 'Report', now: 2, source: 'rules', reasons: [BUSY] }
     const anyway: GovernorEvent = { type: 'RunAnyway', now: 3, until: HOUR }
@@ -81,7 +81,7 @@ describe('the machine of states', () => {
     })
   })
 
-  it('GOV-4 lets what runs anyway come to its end when it is to be the last', () => {
+  it('GOV-4 lets run-anyway tasks complete after a finish command', () => {
     const finishing = after(
       { type: 'Run', now: 1, running: 1 },
       { type: 'Report', now: 2, source: 'rules', reasons: [BUSY] },
@@ -99,12 +99,12 @@ describe('the machine of states', () => {
     expect(done.verdict.reasons).toMatchObject([{ code: 'person/finished' }])
   })
 
-  it('GOV-4 makes no pause longer when the clock is put back', () => {
+  it('GOV-4 does not extend a pause when the clock is set back', () => {
     const paused = after({ type: 'Pause', now: 10 * HOUR, until: 11 * HOUR }, { type: 'Look', now: 2 * HOUR })
     expect(paused.verdict.until).toBe(3 * HOUR)
   })
 
-  it('GOV-4 admits no more than the strictest reason allows, and tells whenever that changes', () => {
+  it('GOV-4 admits only what the strictest reason allows, and emits each change', () => {
     const now = fc.nat(10)
     const source = fc.constantFrom('consent', 'stop', 'safety', 'rules', 'work')
     const event: fc.Arbitrary<GovernorEvent> = fc.oneof(

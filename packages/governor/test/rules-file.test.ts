@@ -4,12 +4,12 @@ import {
   contradictionsOf,
   DAY,
   DEFAULT_RULES,
-  joined,
-  lengthOf,
+  decodeRulesFile,
+  mergeSpans,
   type Rules,
   readRules,
   rulesSchema,
-  rulesText,
+  totalMinutes,
   WEEK,
   writeRules,
 } from '../src/rules/index.ts'
@@ -24,8 +24,8 @@ function refusal(text: string): string {
   }
 }
 
-describe('a file of rules', () => {
-  it.each([' ', ';', ' ;', '\t'])('GOV-3 holds up nobody with a line full of %j', (filling) => {
+describe('the rules file', () => {
+  it.each([' ', ';', ' ;', '\t'])('GOV-3 parses a long line of %j quickly', (filling) => {
     const text = `battery${filling.repeat(90_000 / filling.length)}x`
     const begun = process.threadCpuUsage().user
     expect(refusal(text)).toMatch(/^line 1: /)
@@ -33,8 +33,8 @@ describe('a file of rules', () => {
     expect(process.threadCpuUsage().user - begun).toBeLessThan(1_000_000)
   })
 
-  it('GOV-3 means the same in all the ways in which people write it', () => {
-    const meant: Rules = { ...DEFAULT_RULES, hours: joined(NIGHTS), battery: 25 }
+  it('GOV-3 gives the same rules for all common spellings', () => {
+    const meant: Rules = { ...DEFAULT_RULES, hours: mergeSpans(NIGHTS), battery: 25 }
     const files = [
       'Mon-Fri: 22:00-6:00\nbattery: 25 %',
       '\uFEFFMonday - Friday: 22:00-06:00;\r\nBattery = 25%;\r\n',
@@ -45,21 +45,21 @@ describe('a file of rules', () => {
       '# at night\nweekdays 10pm-6am\nbattery: 25.0 % # or less',
       'Mondays, Tues., Wed, Thurs and Friday 10:00 p.m. to 6:00 a.m.\nbattery: 25 percent',
       'werktags: 22h-6h\nbattery: 25,0 %',
-      // As a table saves it.
+      // CSV, as a spreadsheet exports it.
       'Mon-Fri;22:00-6:00\r\nbattery;25 %\r\naway;normal\r\n',
       'Mon-Fri,22:00-6:00\nbattery,25\nmetered, wait',
       '"Mon-Fri";"22:00-6:00"\r\n"Akku";"25 %"\r\n',
-      // As copied from a page: spaces that do not break a line.
+      // Non-breaking spaces, as pasted from a web page.
       'Mon\u00a0to\u00a0Fri: 22:00\u2009–\u20096:00\nbattery: 25\u202f%\nnot\u00a0beside: off',
     ]
     for (const file of files) expect(readRules(file), file).toEqual(meant)
   })
 
-  it('GOV-3 takes the name of a program without the quotes around it', () => {
+  it('GOV-3 strips the quotes around a program name', () => {
     expect(readRules('not beside: steam, "Final Cut Pro"').programs).toEqual(['steam', 'Final Cut Pro'])
   })
 
-  it('GOV-3 is read in the encodings that editors save', () => {
+  it('GOV-3 decodes UTF-8, UTF-16 and Windows-1252', () => {
     const text = 'täglich: 22:00-6:00'
     const utf16 = Buffer.from(`\uFEFF${text}`, 'utf16le')
     const files = [
@@ -69,7 +69,7 @@ describe('a file of rules', () => {
       Buffer.from(utf16).swap16(),
       Buffer.from(text, 'latin1'),
     ]
-    for (const file of files) expect(lengthOf(readRules(rulesText(file)).hours)).toBe(7 * 8 * 60)
+    for (const file of files) expect(totalMinutes(readRules(decodeRulesFile(file)).hours)).toBe(7 * 8 * 60)
   })
 
   it.each([
@@ -98,7 +98,7 @@ describe('a file of rules', () => {
     ['away after: soon', 'line 1: "soon" cannot be understood. Write a time such as 10 min.'],
     ['colour: green', 'line 1: "colour" is neither a day nor a rule'],
     ['temperature: 20 °C', 'line 1: "20 °C" cannot be understood. Write a number from 30 to 110 °C'],
-  ])('GOV-3 is refused with the line and the reason: %j', (file, reason) => {
+  ])('GOV-3 refuses %j with the line number and the cause', (file, reason) => {
     expect(refusal(file)).toContain(reason)
   })
 
@@ -128,14 +128,14 @@ describe('a file of rules', () => {
     })
   })
 
-  it('GOV-3 names every line that cannot be understood', () => {
+  it('GOV-3 lists every invalid line', () => {
     expect(refusal('a: 1\nbattery: 20 %\nb: 2').split('\n')).toEqual([
       expect.stringContaining('line 1'),
       expect.stringContaining('line 3'),
     ])
   })
 
-  it('GOV-3 says what any rules say, and reads the same again', () => {
+  it('GOV-3 round-trips arbitrary rules through the file format', () => {
     const minute = fc.integer({ min: 0, max: WEEK })
     const span = fc
       .tuple(minute, minute)
@@ -145,7 +145,7 @@ describe('a file of rules', () => {
     const limit = fc.option(percent)
     const minutes = fc.integer({ min: 0, max: 1440 })
     const rules: fc.Arbitrary<Rules> = fc.record({
-      hours: fc.array(span, { maxLength: 12 }).map(joined),
+      hours: fc.array(span, { maxLength: 12 }).map(mergeSpans),
       away: percent,
       here: percent,
       awayAfter: minutes,
@@ -164,7 +164,7 @@ describe('a file of rules', () => {
         const { processorFor, networkFor, ...read } = readRules(writeRules(rulesSchema.parse(any)))
         const { processorFor: a, networkFor: b, ...meant } = any
         expect(read).toEqual(meant)
-        // How long something that is off must hold is nothing to write down.
+        // The quiet time of a disabled threshold is not written.
         if (any.processor !== null) expect(processorFor).toBe(a)
         if (any.network !== null) expect(networkFor).toBe(b)
       }),

@@ -1,28 +1,28 @@
-/** What this machine is (PRO-1). Null is not known; names, addresses and serial numbers are left out. */
+/** This machine's hardware (PRO-1), without names, addresses or serial numbers. Null means unknown. */
 export interface Hardware {
   readonly processor: {
     readonly model: string | null
     readonly threads: number
     readonly cores: number
-    /** GHz. */
+    /** Clock speed in GHz. */
     readonly speed: number | null
-    /** Degrees Celsius now. */
+    /** Current temperature in degrees Celsius. */
     readonly temperature: number | null
   }
   readonly memoryBytes: number
-  /** Of the file system with most room. */
+  /** The file system with the most free space. */
   readonly storage: { readonly bytes: number; readonly freeBytes: number } | null
   readonly graphics: readonly { readonly model: string; readonly memoryMb: number | null }[]
-  /** Null where there is none. */
+  /** Null if there is no battery. */
   readonly battery: { readonly percent: number; readonly isCharging: boolean } | null
-  /** Mbit/s; null where the system does not say. */
+  /** Active physical interfaces, with their speed in Mbit/s where known. */
   readonly networks: readonly { readonly type: string; readonly speed: number | null }[]
   readonly system: { readonly name: string; readonly version: string; readonly architecture: string }
 }
 
-/** It asks the system's own programs, and takes up to some seconds. */
+/** Queries the hardware by running system tools, which can take several seconds. */
 export async function hardware(): Promise<Hardware> {
-  // Every agent loads this package, and only who asks for the hardware needs half a megabyte of script.
+  // Imported lazily: the library is half a megabyte, and most agents never need it.
   const { battery, cpu, cpuTemperature, fsSize, graphics, mem, networkInterfaces, osInfo } = await import(
     'systeminformation'
   )

@@ -1,6 +1,8 @@
-/** Floor 1: what this machine is, and what else it does: hardware, and signals of the person and of other programs. */
+/** Layer 1: this machine's hardware, and signals about the activity of its user and of other programs. */
+
+export * from './deprecated.ts'
 export { type Hardware, hardware } from './hardware.ts'
-export { type Ticks, ticksOf } from './linux/load.ts'
+export { type CpuTicks, readCpuTicks } from './linux/load.ts'
 export { memoryPressure } from './linux/pressure.ts'
 export { type Signals, unattendedSignals, unknownSignals } from './signals.ts'
 export { refreshTimeZone } from './time-zone.ts'

@@ -1,28 +1,26 @@
 import type { Timestamp } from '@askee/core'
 
-/**
- * What this machine is doing besides our own work. Null is unknown: no adapter could tell.
- */
+/** One reading of this machine's activity, excluding our own work. Null means unknown. */
 export interface Signals {
   readonly at: Timestamp
-  /** When the person used keyboard, mouse or a remote screen last; `nobody` where no screen has anybody logged in. */
+  /** Time of the last keyboard, mouse or remote desktop input; `nobody` if no user is logged in at a screen. */
   readonly input: Timestamp | 'nobody' | null
-  /** Per cent of all processors that other programs used since the last reading. */
+  /** Percentage of all CPUs that other programs used since the last reading. */
   readonly processor: number | null
-  /** Mbit/s of other programs since the last reading, both directions, without the machine's talk to itself. */
+  /** Mbit/s sent and received by other programs since the last reading, excluding loopback. */
   readonly network: number | null
-  /** Per cent of the memory that other programs have. */
+  /** Percentage of the memory that other programs use. */
   readonly memory: number | null
-  /** Per cent that is left in the battery; `mains` while it is plugged in, or without a battery. */
+  /** Remaining charge in percent; `mains` while plugged in or without a battery. */
   readonly battery: number | 'mains' | null
   /** Degrees Celsius of the hottest processor. */
   readonly temperature: number | null
   readonly metered: boolean | null
-  /** Those of the programs asked for that run now. */
+  /** The requested programs that are running. */
   readonly programs: readonly string[] | null
 }
 
-/** Nothing is known. */
+/** A reading in which every signal is unknown. */
 export function unknownSignals(at: Timestamp): Signals {
   return {
     at,
@@ -37,7 +35,7 @@ export function unknownSignals(at: Timestamp): Signals {
   }
 }
 
-/** A machine at which nobody sits and of which nothing else is asked: servers of a test, simulations. */
+/** A reading for a machine without a user or monitoring, as in tests and simulations. */
 export function unattendedSignals(at: Timestamp): Signals {
   return { ...unknownSignals(at), input: 'nobody' }
 }

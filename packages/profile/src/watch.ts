@@ -1,9 +1,15 @@
 import type { Clock, Timers } from '@askee/core'
-import { type InputReading, watchPerson } from './input/person.ts'
-import { memoryOfTree, othersMemory, othersUse, type Ticks, ticksOf } from './linux/load.ts'
+import { type InputReading, watchUserInput } from './input/input-watch.ts'
+import {
+  type CpuTicks,
+  memoryOfTree,
+  otherCpuPercent,
+  otherMemoryPercent,
+  readCpuTicks,
+} from './linux/load.ts'
 import { createMeteredReader } from './linux/metered.ts'
-import { batteryOf, temperatureOf } from './linux/power.ts'
-import { programsOf } from './linux/programs.ts'
+import { readBattery, readTemperature } from './linux/power.ts'
+import { runningPrograms } from './linux/programs.ts'
 import { type TrafficComponents, watchTraffic } from './linux/traffic.ts'
 import { type Signals, unknownSignals } from './signals.ts'
 
@@ -12,22 +18,22 @@ export interface SignalWatchComponents extends TrafficComponents {
   readonly timers: Timers
 }
 
-/** Looks at what this machine does besides our own work. Nothing happens between two looks. */
+/** Samples this machine's activity on demand. It does not poll. */
 export interface SignalWatch {
-  /** @param programs whose running matters */
+  /** @param programs the programs to check for */
   read(programs: readonly string[]): Promise<Signals>
-  /** What each way to notice the person said last. */
+  /** Each input adapter's last reading. */
   adapters(): InputReading['adapters']
   close(): void
 }
 
 export function createSignalWatch(components: SignalWatchComponents): SignalWatch {
   const { clock } = components
-  const person = watchPerson(components)
+  const person = watchUserInput(components)
   const metered = createMeteredReader(components)
   const isLinux = process.platform === 'linux'
   const traffic = watchTraffic(components)
-  let before: Ticks | null = null
+  let before: CpuTicks | null = null
   let adapters: InputReading['adapters'] = []
   return {
     async read(programs) {
@@ -36,18 +42,18 @@ export function createSignalWatch(components: SignalWatchComponents): SignalWatc
       const at = clock.now()
       const known = { ...unknownSignals(at), input: reading.input }
       if (!isLinux) return known
-      const ticks = ticksOf(process.pid)
+      const ticks = readCpuTicks(process.pid)
       const last = before
       before = ticks
       return {
         ...known,
-        processor: last && ticks ? othersUse(last, ticks) : null,
+        processor: last && ticks ? otherCpuPercent(last, ticks) : null,
         network: traffic.read(at),
-        memory: othersMemory(memoryOfTree(process.pid)),
-        battery: batteryOf(),
-        temperature: temperatureOf(),
+        memory: otherMemoryPercent(memoryOfTree(process.pid)),
+        battery: readBattery(),
+        temperature: readTemperature(),
         metered: await metered.read(),
-        programs: programsOf(programs),
+        programs: runningPrograms(programs),
       }
     },
     adapters: () => adapters,

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { afterEach, describe, expect, it } from 'vitest'
-import { memoryOfTree, othersMemory, othersUse, ticksOf } from '../src/linux/load.ts'
+import { memoryOfTree, otherCpuPercent, otherMemoryPercent, readCpuTicks } from '../src/linux/load.ts'
 
 const MIB = 1024 ** 2
 const children: ChildProcess[] = []
@@ -9,7 +9,7 @@ afterEach(() => {
   for (const child of children.splice(0)) child.kill('SIGKILL')
 })
 
-/** A task as our agent starts them: a process below one below this one. It says a line when it has what it wants. */
+/** Starts a grandchild process, as the agent starts tasks. Resolves when it prints a line. */
 async function start(code: string): Promise<void> {
   const inner = `require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(code)}], { stdio: 'inherit' })`
   const child = spawn(process.execPath, ['-e', `process.stdin.resume(); ${inner}`], {
@@ -19,27 +19,27 @@ async function start(code: string): Promise<void> {
   await once(child.stdout, 'data')
 }
 
-describe.skipIf(process.platform !== 'linux')('the load of others', () => {
-  it('GOV-1 does not have the memory of our tasks', async () => {
+describe.skipIf(process.platform !== 'linux')('the load of other programs', () => {
+  it('GOV-1 excludes the memory of our tasks', async () => {
     const before = memoryOfTree(process.pid)
     await start(
       `globalThis.much = Buffer.alloc(${300 * MIB}, 1); console.log('has it'); process.stdin.on('end', () => process.exit()).resume()`,
     )
     expect(memoryOfTree(process.pid) - before).toBeGreaterThan(290 * MIB)
-    const [all, others] = [othersMemory(0), othersMemory(memoryOfTree(process.pid))]
+    const [all, others] = [otherMemoryPercent(0), otherMemoryPercent(memoryOfTree(process.pid))]
     expect(all).toBeGreaterThan(others as number)
   })
 
-  it('GOV-1 does not have the processor time of our tasks', async () => {
-    const before = ticksOf(process.pid)
+  it('GOV-1 excludes the CPU time of our tasks', async () => {
+    const before = readCpuTicks(process.pid)
     await start(
       "while (process.cpuUsage().user < 500_000); console.log('done'); process.stdin.on('end', () => process.exit()).resume()",
     )
-    const after = ticksOf(process.pid)
+    const after = readCpuTicks(process.pid)
     if (before === null || after === null) throw new Error('Linux tells them')
     expect(after.own - before.own).toBeGreaterThan(20)
-    expect(othersUse(before, after)).toBeLessThan(
-      othersUse({ ...before, own: 0 }, { ...after, own: 0 }) as number,
+    expect(otherCpuPercent(before, after)).toBeLessThan(
+      otherCpuPercent({ ...before, own: 0 }, { ...after, own: 0 }) as number,
     )
   })
 })

@@ -2,14 +2,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { batteryOf, temperatureOf } from '../src/linux/power.ts'
+import { readBattery, readTemperature } from '../src/linux/power.ts'
 
 const roots: string[] = []
 afterEach(() => {
   for (const root of roots.splice(0)) rmSync(root, { recursive: true, force: true })
 })
 
-/** A folder as the kernel shows it below /sys. */
+/** Creates a fake sysfs with these files. */
 function sys(files: Readonly<Record<string, string>>): string {
   const root = mkdtempSync(join(tmpdir(), 'askee-sys-'))
   roots.push(root)
@@ -28,51 +28,51 @@ const battery = (name: string, status: string, capacity: number, scope = 'System
 })
 
 describe('power and heat', () => {
-  it('GOV-1 tells a battery that empties from mains, and a laptop from its mouse', () => {
-    expect(batteryOf(sys({}))).toBe('mains')
-    expect(batteryOf(sys(battery('BAT0', 'Charging', 40)))).toBe('mains')
-    expect(batteryOf(sys(battery('BAT0', 'Discharging', 40)))).toBe(40)
-    expect(batteryOf(sys(battery('mouse', 'Discharging', 5, 'Device')))).toBe('mains')
+  it('GOV-1 distinguishes a discharging battery from mains, and ignores peripherals', () => {
+    expect(readBattery(sys({}))).toBe('mains')
+    expect(readBattery(sys(battery('BAT0', 'Charging', 40)))).toBe('mains')
+    expect(readBattery(sys(battery('BAT0', 'Discharging', 40)))).toBe(40)
+    expect(readBattery(sys(battery('mouse', 'Discharging', 5, 'Device')))).toBe('mains')
   })
 
   it('GOV-1 combines several batteries by their size, and ignores an empty bay', () => {
     const two = { ...battery('BAT0', 'Discharging', 10), ...battery('BAT1', 'Not charging', 80) }
-    expect(batteryOf(sys(two))).toBe(45)
+    expect(readBattery(sys(two))).toBe(45)
     const sizes = {
       'class/power_supply/BAT0/energy_full': '72000000',
       'class/power_supply/BAT1/charge_full': '2000000',
       'class/power_supply/BAT1/voltage_min_design': '12000000',
     }
-    expect(batteryOf(sys({ ...two, ...sizes }))).toBe(28)
-    expect(batteryOf(sys({ ...two, 'class/power_supply/BAT1/present': '0' }))).toBe(10)
+    expect(readBattery(sys({ ...two, ...sizes }))).toBe(28)
+    expect(readBattery(sys({ ...two, 'class/power_supply/BAT1/present': '0' }))).toBe(10)
   })
 
   it('GOV-1 computes the charge when the driver reports no percentage', () => {
     const unknown = { ...battery('BAT0', 'Discharging', 0), 'class/power_supply/BAT0/capacity': '' }
-    expect(batteryOf(sys(unknown))).toBeNull()
+    expect(readBattery(sys(unknown))).toBeNull()
     const charge = { 'class/power_supply/BAT0/charge_now': '1', 'class/power_supply/BAT0/charge_full': '4' }
-    expect(batteryOf(sys({ ...unknown, ...charge }))).toBe(25)
+    expect(readBattery(sys({ ...unknown, ...charge }))).toBe(25)
   })
 
   it('GOV-1 treats a discharging UPS as a battery', () => {
     const ups = (status: string) => ({ ...battery('ups', status, 20), 'class/power_supply/ups/type': 'UPS' })
-    expect(batteryOf(sys(ups('Full')))).toBe('mains')
-    expect(batteryOf(sys(ups('Discharging')))).toBe(20)
-    expect(batteryOf(sys({ ...ups('Discharging'), ...battery('BAT0', 'Full', 100) }))).toBe(20)
+    expect(readBattery(sys(ups('Full')))).toBe('mains')
+    expect(readBattery(sys(ups('Discharging')))).toBe(20)
+    expect(readBattery(sys({ ...ups('Discharging'), ...battery('BAT0', 'Full', 100) }))).toBe(20)
   })
 
-  it('GOV-1 GOV-2 takes the hottest processor, no other sensor, and says when there is none', () => {
-    expect(temperatureOf(sys({}))).toBeNull()
+  it('GOV-1 GOV-2 reports the hottest CPU sensor, or null if there is none', () => {
+    expect(readTemperature(sys({}))).toBeNull()
     const disk = { 'class/hwmon/hwmon0/name': 'nvme', 'class/hwmon/hwmon0/temp1_input': '91000' }
-    expect(temperatureOf(sys(disk))).toBeNull()
+    expect(readTemperature(sys(disk))).toBeNull()
     const chip = {
       'class/hwmon/hwmon1/name': 'k10temp',
       'class/hwmon/hwmon1/temp1_input': '61400',
       'class/thermal/thermal_zone0/type': 'x86_pkg_temp',
       'class/thermal/thermal_zone0/temp': '72600',
     }
-    expect(temperatureOf(sys({ ...disk, ...chip }))).toBe(73)
-    // A sensor that is asleep says 0, and a broken one anything.
-    expect(temperatureOf(sys({ ...chip, 'class/thermal/thermal_zone0/temp': '0' }))).toBe(61)
+    expect(readTemperature(sys({ ...disk, ...chip }))).toBe(73)
+    // A sleeping sensor reports 0.
+    expect(readTemperature(sys({ ...chip, 'class/thermal/thermal_zone0/temp': '0' }))).toBe(61)
   })
 })

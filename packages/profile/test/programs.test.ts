@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { programsOf } from '../src/linux/programs.ts'
+import { runningPrograms } from '../src/linux/programs.ts'
 
 describe.runIf(process.platform === 'linux')('running programs', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-programs-'))
@@ -29,20 +29,22 @@ describe.runIf(process.platform === 'linux')('running programs', () => {
 
   it('GOV-3 finds a program by name, path, link or folder', () => {
     const wanted = ['AskeeGame', join(games, 'askeegame'), join(folder, 'launcher'), games, `${games}/`]
-    expect(programsOf(wanted)).toEqual(wanted)
+    expect(runningPrograms(wanted)).toEqual(wanted)
   })
 
   it('GOV-3 finds long and non-ASCII names in any case and normalization', () => {
     const wanted = ['größenwahnsinnig', 'Größenwahnsinnig'.normalize('NFD'), 'ВИДЕОРЕДАКТОР']
-    expect(programsOf(wanted)).toEqual(wanted)
+    expect(runningPrograms(wanted)).toEqual(wanted)
   })
 
   it('GOV-3 finds a Windows program with or without its suffix and folder', () => {
     const wanted = ['askeewine', 'C:\\Games\\AskeeWine.exe']
-    expect(programsOf(wanted)).toEqual(wanted)
+    expect(runningPrograms(wanted)).toEqual(wanted)
   })
 
   it('GOV-3 does not match other names or folders with the same prefix', () => {
-    expect(programsOf(['askeegam', 'askeegame2', 'Größe', join(folder, 'game'), '/nowhere/'])).toEqual([])
+    expect(runningPrograms(['askeegam', 'askeegame2', 'Größe', join(folder, 'game'), '/nowhere/'])).toEqual(
+      [],
+    )
   })
 })

@@ -4,10 +4,10 @@ import { VirtualTime } from '@askee/core/testing'
 import { expect, it } from 'vitest'
 import { x11Input } from '../src/input/x11.ts'
 
-/** Displays have the ports from here on. */
+/** TCP port of X display 0. */
 const FIRST_PORT = 6000
 
-it('GOV-2 GOV-3 knows nothing of a display that hangs, lets go of it, and asks anew', async () => {
+it('GOV-2 GOV-3 reports unknown for a hung display, disconnects, and reconnects', async () => {
   const connections: Socket[] = []
   const server = createServer((socket) => void connections.push(socket.resume()))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

@@ -4,12 +4,12 @@ import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
 import {
   backOff,
   createGovernor,
-  FELT,
-  feltIn,
+  exceededPressures,
   type Governor,
+  PRESSURE_THRESHOLDS,
   type Pressure,
   type Report,
-  type Wish,
+  type UserOverride,
 } from '@askee/governor'
 import type { Libp2pMesh } from '@askee/network'
 import { memoryPressure } from '@askee/profile'
@@ -77,7 +77,7 @@ export function createGoverning(
       worker.admit(work)
     },
     memory: {
-      read(): Wish | null {
+      read(): UserOverride | null {
         const kept = file.read()
         // Somebody wished something, and nobody knows what: no work until the person says so.
         if (kept === 'damaged') return { type: 'pause', since: clock.now(), until: null }
@@ -231,11 +231,11 @@ export function createGoverning(
 
 /** Work goes on, and takes less. */
 function feltReports(pressure: Pressure, until: Timestamp): readonly Report[] {
-  return feltIn(pressure).map((key) => ({
+  return exceededPressures(pressure).map((key) => ({
     code: `safety/felt-${key}`,
     until,
     measured: Math.round(pressure[key] ?? 0),
-    threshold: FELT[key],
+    threshold: PRESSURE_THRESHOLDS[key],
     action: 'work',
   }))
 }

@@ -1,7 +1,14 @@
 import type { ForecastView, RulesView } from '@askee/client'
 import type { Milliseconds, Timestamp } from '@askee/core'
-import { allowedTime, RECORD, replay, type Stretch } from '@askee/governor'
-import { contradictionsOf, isOpen, nextTurn, type Rules, type Span, writeRules } from '@askee/governor/rules'
+import { allowedTime, RECORD_INTERVAL_MS, type ReplayInterval, replay } from '@askee/governor'
+import {
+  contradictionsOf,
+  isWithinHours,
+  nextTransition,
+  type Rules,
+  type Span,
+  writeRules,
+} from '@askee/governor/rules'
 import type { Signals } from '@askee/profile'
 
 const HOUR: Milliseconds = 3_600_000
@@ -20,7 +27,7 @@ export function rulesView(
   const last = past.at(-1)?.at ?? 0
   const week = past.filter(({ at }) => at > last - WEEK)
   const allowed = allowedTime(replay(week, rules))
-  const recorded = week.length * RECORD
+  const recorded = week.length * RECORD_INTERVAL_MS
   const heats = week
     .flatMap(({ temperature }) => (temperature === null ? [] : [temperature]))
     .sort((a, b) => a - b)
@@ -41,8 +48,8 @@ export function rulesView(
 
 /** The next day as the same hours a week ago; where they were not recorded, by the hours of the rules. */
 export function forecastOf(rules: Rules, past: readonly Signals[], now: Timestamp): ForecastView {
-  const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + RECORD)
-  const isKnown = same.length * RECORD >= DAY - RECORD
+  const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + RECORD_INTERVAL_MS)
+  const isKnown = same.length * RECORD_INTERVAL_MS >= DAY - RECORD_INTERVAL_MS
   const stretches = isKnown ? replay(same.map(inAWeek), rules) : hoursOnly(rules.hours, now, now + DAY)
   return {
     basis: isKnown ? 'last-week' : 'hours',
@@ -61,8 +68,8 @@ function inAWeek(signals: Signals): Signals {
   return { ...signals, at: at + WEEK, input: typeof input === 'number' ? input + WEEK : input }
 }
 
-function hoursOnly(hours: readonly Span[], from: Timestamp, end: Timestamp): Stretch[] {
-  const to = Math.min(end, nextTurn(hours, from) ?? end)
-  const stretch = { from, to, reasons: isOpen(hours, from) ? [] : ['rules/hours'] }
+function hoursOnly(hours: readonly Span[], from: Timestamp, end: Timestamp): ReplayInterval[] {
+  const to = Math.min(end, nextTransition(hours, from) ?? end)
+  const stretch = { from, to, reasons: isWithinHours(hours, from) ? [] : ['rules/hours'] }
   return to >= end ? [stretch] : [stretch, ...hoursOnly(hours, to, end)]
 }

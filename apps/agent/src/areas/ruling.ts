@@ -1,10 +1,10 @@
 import type { ForecastView, RulesView } from '@askee/client'
 import { errorText, type Milliseconds, type Startable, type Timestamp } from '@askee/core'
-import { type Judgement, judgeRules, type Observed, observe } from '@askee/governor'
+import { evaluateRules, type ObservedSignals, observe, type RuleEvaluation } from '@askee/governor'
 import {
   DEFAULT_RULES,
-  isOpen,
-  nextTurn,
+  isWithinHours,
+  nextTransition,
   type Rules,
   rulesSchema,
   UNATTENDED_RULES,
@@ -28,7 +28,7 @@ const FIRST_LOOK: Milliseconds = 5000
 
 export interface RulingParts {
   /** Takes what the rules say now, whenever that is looked at. */
-  readonly onJudgement: (judgement: Judgement) => void
+  readonly onJudgement: (judgement: RuleEvaluation) => void
   /** Bytes that this node's connections other than TCP carried, both directions. */
   readonly datagrams: () => number
 }
@@ -59,7 +59,7 @@ export function createRuling(base: AgentBase, { onJudgement, datagrams }: Ruling
   const seesPrograms = watch !== null && process.platform === 'linux'
   let own: Rules | undefined
   let signals = unattendedSignals(clock.now())
-  let observed: Observed | undefined
+  let observed: ObservedSignals | undefined
   let isLooking = false
   /** When whoever watches the keyboard heard of a touch last. */
   let heard: Timestamp | undefined
@@ -71,7 +71,7 @@ export function createRuling(base: AgentBase, { onJudgement, datagrams }: Ruling
   const judge = (next: Signals): void => {
     signals = next
     observed = observe(observed, signals, rules())
-    onJudgement(judgeRules(observed, rules(), clock.now()))
+    onJudgement(evaluateRules(observed, rules(), clock.now()))
   }
   const look = async (): Promise<void> => {
     // An adapter may take long to answer.
@@ -113,7 +113,7 @@ export function createRuling(base: AgentBase, { onJudgement, datagrams }: Ruling
       file.write(next)
     },
     forecast: () => forecastOf(rules(), history.past(), clock.now()),
-    opening: (at) => (isOpen(rules().hours, at) ? at : nextTurn(rules().hours, at)),
+    opening: (at) => (isWithinHours(rules().hours, at) ? at : nextTransition(rules().hours, at)),
     touched(at) {
       heard = at
       judge({ ...signals, at: clock.now(), input: at })
@@ -144,7 +144,7 @@ export function createRuling(base: AgentBase, { onJudgement, datagrams }: Ruling
 }
 
 /** Until the first look nothing begins; an adapter that does not answer keeps nobody waiting for long. */
-function looking(now: Timestamp): Judgement {
+function looking(now: Timestamp): RuleEvaluation {
   const none = { measured: null, threshold: null } as const
   const report = { ...none, code: 'rules/looking', until: now + FIRST_LOOK, action: 'finish' } as const
   return { safety: [], rules: [report], processor: 0 }

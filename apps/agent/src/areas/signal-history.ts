@@ -1,5 +1,5 @@
 import { errorText, type Milliseconds } from '@askee/core'
-import { KEPT, recordEnd, worst } from '@askee/governor'
+import { HISTORY_RETENTION_MS, recordEnd, worstSignals } from '@askee/governor'
 import type { Signals } from '@askee/profile'
 import { z } from 'zod'
 import { rememberedFile } from '../remembered.ts'
@@ -54,11 +54,11 @@ export function createSignalHistory(base: AgentBase): SignalHistory {
     add(signals) {
       const at = recordEnd(signals.at)
       if (current !== undefined && current.at !== at) {
-        past = [...past.filter((one) => one.at > signals.at - KEPT && one.at < at), current]
+        past = [...past.filter((one) => one.at > signals.at - HISTORY_RETENTION_MS && one.at < at), current]
         current = undefined
         isSaved = false
       }
-      current = { ...worst(current, signals), at }
+      current = { ...worstSignals(current, signals), at }
     },
     past: () => past,
     start() {

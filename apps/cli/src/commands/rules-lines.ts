@@ -1,5 +1,5 @@
 import type { RulesView } from '@askee/client'
-import { contradictionsOf, lengthOf, type Rules } from '@askee/governor/rules'
+import { contradictionsOf, type Rules, totalMinutes } from '@askee/governor/rules'
 
 const HOUR_MS = 3_600_000
 
@@ -35,7 +35,7 @@ export function rulesLines({ rules, text, origin, contradictions, lastWeek }: Ru
     text.trimEnd(),
     '',
     ...(origin === 'default' ? ['# Nobody has set rules: these are the defaults.'] : []),
-    `# ${Math.round(lengthOf(rules.hours) / 6) / 10} hours a week.`,
+    `# ${Math.round(totalMinutes(rules.hours) / 6) / 10} hours a week.`,
     recorded === 0
       ? '# No activity is recorded yet, so they cannot be tested against last week.'
       : `# Of the last ${hours(recorded)}, ${would}.`,

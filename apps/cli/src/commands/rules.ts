@@ -44,9 +44,9 @@ export function rulesCommand(): Command {
 
 /** The text of a file of rules, whatever program saved it. */
 export async function textIn(file: string): Promise<string> {
-  const { rulesText } = await import('@askee/governor/rules')
+  const { decodeRulesFile } = await import('@askee/governor/rules')
   try {
-    return rulesText(new Uint8Array(await readFile(file === '-' ? '/dev/stdin' : file)))
+    return decodeRulesFile(new Uint8Array(await readFile(file === '-' ? '/dev/stdin' : file)))
   } catch (error) {
     throw cannotRead(file, error)
   }

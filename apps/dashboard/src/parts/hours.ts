@@ -1,4 +1,4 @@
-import { DAY, HOUR, joined, type Span } from '@askee/governor/rules'
+import { DAY, HOUR, mergeSpans, type Span } from '@askee/governor/rules'
 
 /** An hour of the week; Monday is day 0. */
 export interface Cell {
@@ -32,7 +32,7 @@ export function painted(
     from: spanOf({ day: first + more, hour: Math.min(a.hour, b.hour) }).from,
     to: spanOf({ day: first + more, hour: Math.max(a.hour, b.hour) }).to,
   }))
-  if (isAllowed) return joined([...hours, ...spans])
+  if (isAllowed) return mergeSpans([...hours, ...spans])
   return spans.reduce<readonly Span[]>((rest, { from, to }) => {
     const left = rest.flatMap((span) => [
       { from: span.from, to: Math.min(span.to, from) },

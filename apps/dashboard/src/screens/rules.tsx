@@ -1,5 +1,5 @@
 import type { RulesView } from '@askee/client'
-import { lengthOf, PROFILES, type Profile, profileOf, type Rules } from '@askee/governor/rules'
+import { PROFILES, type Profile, profileOf, type Rules, totalMinutes } from '@askee/governor/rules'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { client, useLoaded } from '../agent/connection.ts'
@@ -77,7 +77,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   ].join(' ')
   return (
     <>
-      <Voice say={text.say(lengthOf(rules.hours))} because={because} />
+      <Voice say={text.say(totalMinutes(rules.hours))} because={because} />
       <section class="part">
         <div class="head">
           <h2 id="hours-name">{text.hours}</h2>

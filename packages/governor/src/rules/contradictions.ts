@@ -1,8 +1,8 @@
-import { eveningsOf } from './file.ts'
-import { isTwelveHourRange, lengthOf } from './hours.ts'
+import { spansByStartDay } from './file.ts'
+import { isTwelveHourRange, totalMinutes } from './hours.ts'
 import type { Rules } from './rules.ts'
 
-/** Rules that fight each other, leave no work at all, or let a person feel it. Texts are the reader's. */
+/** Warning codes for rules that conflict, allow no work, slow the user down, or look like a mistake. Clients supply the texts. */
 export const CONTRADICTIONS = [
   'never/hours',
   'never/processor',
@@ -20,14 +20,14 @@ export const CONTRADICTIONS = [
 ] as const
 export type Contradiction = (typeof CONTRADICTIONS)[number]
 
-/** What tasks and the agent run as. */
-const OWN = /(?:^|[/\\])(?:askee|node)(?:\.exe)?$/i
+/** Process names of the agent and its tasks. */
+const OWN_PROGRAMS = /(?:^|[/\\])(?:askee|node)(?:\.exe)?$/i
 /** The operating system alone uses about this percentage of the memory. */
 const MIN_MEMORY_PERCENT = 10
 
-/** What this machine was like, where that was recorded. */
-export interface Past {
-  /** Degrees Celsius that its processor usually has. */
+/** What is known about the machine that the rules are for. */
+export interface MachineHistory {
+  /** Median CPU temperature in degrees Celsius. */
   readonly temperature: number | null
   /** Minutes that these rules would have allowed; null when too little was recorded. */
   readonly worked: number | null
@@ -35,29 +35,29 @@ export interface Past {
   readonly seesPrograms?: boolean
 }
 
-/** What a person hears when they save such rules. */
+/** Returns the warnings to show when these rules are saved. */
 export function contradictionsOf(
   rules: Rules,
-  past: Past = { temperature: null, worked: null },
+  past: MachineHistory = { temperature: null, worked: null },
 ): readonly Contradiction[] {
   const { hours, away, here, awayAfter, temperature, programs, processor, network, memory, battery } = rules
   const isFraction = (percent: number | null): boolean => percent !== null && percent > 0 && percent < 1
   const longest = Math.max(0, ...hours.map(({ from, to }) => to - from))
-  const isNever = lengthOf(hours) === 0 || Math.max(away, here) === 0
+  const isNever = totalMinutes(hours) === 0 || Math.max(away, here) === 0
   const found: readonly (readonly [Contradiction, boolean])[] = [
-    ['never/hours', lengthOf(hours) === 0],
+    ['never/hours', totalMinutes(hours) === 0],
     ['never/processor', Math.max(away, here) === 0],
     ['never/short-hours', !isNever && here === 0 && longest <= awayAfter],
     ['never/last-week', !isNever && past.worked === 0],
     ['fights/harder-while-here', here > away],
     ['fights/heat', temperature !== null && past.temperature !== null && temperature <= past.temperature],
-    ['fights/own-programs', programs.some((name) => OWN.test(name))],
+    ['fights/own-programs', programs.some((name) => OWN_PROGRAMS.test(name))],
     ['felt/while-here', here > 0],
     [
       'never/low-threshold',
       processor === 0 || network === 0 || (memory !== null && memory < MIN_MEMORY_PERCENT),
     ],
-    ['unclear/hours', eveningsOf(hours).some(isTwelveHourRange)],
+    ['unclear/hours', spansByStartDay(hours).some(isTwelveHourRange)],
     ['unclear/fraction', [away, here, processor, memory, battery].some(isFraction)],
     ['unmatched/wildcard', programs.some((name) => /[*?]/.test(name))],
     ['unmatched/unsupported', programs.length > 0 && past.seesPrograms === false],

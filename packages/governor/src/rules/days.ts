@@ -44,20 +44,20 @@ const NUMBERS: ReadonlyMap<string, readonly number[]> = new Map([
 const RANGE = /\s*[-–—]\s*|\s+(?:to|through|thru|bis)\s+/
 const LIST = /\s*[,;&+/]\s*|\s+(?:and|und)\s+/
 
-/** Monday is 0. Undefined when the text names no days; a string says which part of a list of days is none. */
-export function daysOf(text: string): readonly number[] | string | undefined {
+/** Parses a list of days, with Monday as 0. Returns undefined if the text names no day, or the invalid part of the list as a string. */
+export function parseDays(text: string): readonly number[] | string | undefined {
   const parts = text
     .toLowerCase()
     .split(LIST)
     .filter((part) => part !== '')
-  const read = parts.map((part) => rangeOf(part.split(RANGE)))
+  const read = parts.map((part) => parseDayRange(part.split(RANGE)))
   if (!read.some((days) => days !== undefined)) return undefined
   const unknown = read.indexOf(undefined)
   if (unknown >= 0) return parts[unknown] ?? ''
   return [...new Set(read.flatMap((days) => days ?? []))]
 }
 
-function rangeOf([first = '', last, ...more]: readonly string[]): readonly number[] | undefined {
+function parseDayRange([first = '', last, ...more]: readonly string[]): readonly number[] | undefined {
   const from = named(first)
   if (last === undefined || from === undefined) return from
   const to = named(last)
@@ -65,7 +65,7 @@ function rangeOf([first = '', last, ...more]: readonly string[]): readonly numbe
   if (more.length > 0 || from.length > 1 || to?.length !== 1 || begin === undefined || end === undefined) {
     return undefined
   }
-  // Saturday to Monday goes on after Sunday.
+  // A range such as Saturday to Monday wraps around the end of the week.
   return Array.from({ length: ((end - begin + 7) % 7) + 1 }, (_, more) => (begin + more) % 7)
 }
 
@@ -76,26 +76,26 @@ function named(text: string): readonly number[] | undefined {
 
 const WHOLE = /^(?:all day|all|always|whole day|24 ?h|ganztägig|ganztaegig|ganztags|immer|den ganzen tag)$/
 const NEVER = /^(?:never|none|no|nothing|off|nie|aus|nichts|-|)$/
-const HALF = /[ap]\.?m\.?\s*$/
+const AM_PM = /[ap]\.?m\.?\s*$/
 const BARE_HOUR = /^\s*[1-9]\d?\s*$/
 const CLOCK = /^(\d{1,2})(?:[:.h](\d{2}))?\s*(?:(am|pm|a\.m\.?|p\.m\.?)|uhr|h|o'clock)?$/
 
 /**
- * Minutes of a day, such as `22:00-6:00, 12-13`, which may go on into the next one.
- * @returns a string that says what is wrong
+ * Parses time ranges such as `22:00-6:00, 12-13` into minutes of a day. A range may extend into the next day.
+ * @returns the spans, or an error message
  */
-export function timesOf(text: string, ambiguity: Ambiguity): readonly Span[] | string {
+export function parseTimes(text: string, ambiguity: Ambiguity): readonly Span[] | string {
   const plain = text.toLowerCase().trim()
   if (WHOLE.test(plain)) return [{ from: 0, to: DAY }]
   if (NEVER.test(plain)) return []
   const spans: Span[] = []
   for (const part of plain.split(LIST).filter((one) => one !== '')) {
     const [first = '', last = '', ...more] = part.split(RANGE)
-    const [from, to] = [clockOf(first), clockOf(last)]
+    const [from, to] = [parseClock(first), parseClock(last)]
     if (from === undefined || to === undefined || more.length > 0) {
       return `"${part}" is not a time of day. Write for instance 22:00-6:00, all day or never.`
     }
-    if (HALF.test(first) !== HALF.test(last)) {
+    if (AM_PM.test(first) !== AM_PM.test(last)) {
       return `"${part}" can be read in two ways. Write am or pm at both times, or for instance 20:00-22:00.`
     }
     if (from === to) return `"${part}" ends when it begins. For the whole day write: all day.`
@@ -113,7 +113,7 @@ export function timesOf(text: string, ambiguity: Ambiguity): readonly Span[] | s
   return spans
 }
 
-function clockOf(text: string): number | undefined {
+function parseClock(text: string): number | undefined {
   const [match, hours = '', minutes = '0', half] = CLOCK.exec(text.trim()) ?? []
   if (match === undefined) return undefined
   const hour = half === undefined ? Number(hours) : (Number(hours) % 12) + (half.startsWith('p') ? 12 : 0)
@@ -122,7 +122,7 @@ function clockOf(text: string): number | undefined {
   return isTwelve && Number(minutes) < 60 && minute <= DAY ? minute : undefined
 }
 
-/** These times of these days; what goes on after Sunday goes on on Monday. */
+/** Repeats the daily spans on the given days, wrapping from Sunday to Monday. */
 export function onDays(days: readonly number[], times: readonly Span[]): readonly Span[] {
   return days.flatMap((day) =>
     times.flatMap(({ from, to }) => {

@@ -1,19 +1,19 @@
 import { AskeeError } from '@askee/core'
-import { daysOf, onDays, timesOf } from './days.ts'
-import { DAY, joined, type Span, WEEK } from './hours.ts'
+import { onDays, parseDays, parseTimes } from './days.ts'
+import { DAY, mergeSpans, type Span, WEEK } from './hours.ts'
 import { DEFAULT_RULES, type Rules } from './rules.ts'
 import { type Ambiguity, SETTINGS } from './settings.ts'
 
-/** The longest file of rules, in characters. */
+/** Maximum length of a rules file, in characters. */
 export const MAX_RULES_LENGTH = 100_000
 
-export interface WrongLine {
+export interface InvalidLine {
   readonly line: number
   readonly text: string
 }
 
-/** What editors save: UTF-8, UTF-16 when it begins with its mark, or else the old code page of western Europe. */
-export function rulesText(bytes: Uint8Array): string {
+/** Decodes a rules file: UTF-16 if it has a byte order mark, otherwise UTF-8, falling back to Windows-1252. */
+export function decodeRulesFile(bytes: Uint8Array): string {
   const [first, second] = bytes
   if (first === 0xff && second === 0xfe) return new TextDecoder('utf-16le').decode(bytes)
   if (first === 0xfe && second === 0xff) return new TextDecoder('utf-16be').decode(bytes)
@@ -25,16 +25,16 @@ export function rulesText(bytes: Uint8Array): string {
 }
 
 /**
- * The rules that a person wrote down, `Mon-Fri: 22:00-6:00` or `battery: 30 %` a line. What is not said stays as it is by default;
- * when any day is named, the others have no hours.
+ * Parses a rules file with one rule per line, such as `Mon-Fri: 22:00-6:00` or `battery: 30 %`. Omitted settings take their defaults.
+ * If any day is named, the other days have no working hours.
  * @param ambiguity `read-literally` is for text whose author cannot be asked, such as a fleet policy that is already signed
- * @throws AskeeError `rules/lines` with every line that cannot be understood, and why
+ * @throws AskeeError `rules/lines`, listing every invalid line with its cause
  */
 export function readRules(text: string, ambiguity: Ambiguity = 'refuse'): Rules {
   if (text.length > MAX_RULES_LENGTH) {
-    throw new AskeeError('rules/lines', `a rules file has at most ${MAX_RULES_LENGTH} characters`)
+    throw new AskeeError('rules/lines', `a rules file has at max ${MAX_RULES_LENGTH} characters`)
   }
-  const wrong: WrongLine[] = []
+  const wrong: InvalidLine[] = []
   const seen = new Map<string, number>()
   let rules = DEFAULT_RULES
   let hours: readonly Span[] | undefined
@@ -43,9 +43,9 @@ export function readRules(text: string, ambiguity: Ambiguity = 'refuse'): Rules 
     .split(/\r\n|\r|\n/)
     .entries()) {
     const line = index + 1
-    const content = contentOf(raw)
+    const content = stripLine(raw)
     if (content === '') continue
-    const read = lineOf(content, ambiguity)
+    const read = parseLine(content, ambiguity)
     if (typeof read === 'string') {
       wrong.push({ line, text: read })
       continue
@@ -66,14 +66,14 @@ export function readRules(text: string, ambiguity: Ambiguity = 'refuse'): Rules 
     const text = wrong.map(({ line, text }) => `line ${line}: ${text}`).join('\n')
     throw new AskeeError('rules/lines', text, { lines: wrong.map(({ line }) => line).join(', ') })
   }
-  return hours === undefined ? rules : { ...rules, hours: joined(hours) }
+  return hours === undefined ? rules : { ...rules, hours: mergeSpans(hours) }
 }
 
-/** Without comment, without a semicolon at its end, and without the quotes of a table or of a name. */
-function contentOf(raw: string): string {
+/** Strips comments, trailing separators and quotation marks from a line. */
+function stripLine(raw: string): string {
   return (
     raw
-      // Copied from a page or a word processor, a space is often another one. Patterns take long with many in a row.
+      // Pasted text often has Unicode spaces, and long runs of spaces would make the later patterns slow.
       .replace(/\s+/g, ' ')
       .replace(/^\s*(?:[#;]|\/\/).*$/, '')
       .replace(/\s#.*$/, '')
@@ -83,22 +83,22 @@ function contentOf(raw: string): string {
   )
 }
 
-interface ReadLine {
-  /** What it speaks about; nothing may be said twice. */
+interface ParsedLine {
+  /** The days or the setting that the line sets, used to detect duplicates. */
   readonly names: readonly string[]
   readonly rules?: Partial<Rules>
   readonly hours?: readonly Span[]
 }
 
-function lineOf(content: string, ambiguity: Ambiguity): ReadLine | string {
-  // Hours may follow their days without a sign between them, and a table separates by semicolons or commas.
+function parseLine(content: string, ambiguity: Ambiguity): ParsedLine | string {
+  // Accept `name: value`, days followed directly by times, and CSV rows.
   const [, left = content, right = ''] =
     /^([^:=]*?[^\d:=\s])\s*[:=]\s*(.*)$/.exec(content) ??
     /^([^\d:=]*[^\d:=;,\s])[;,\s]+(\d.*)$/.exec(content) ??
     /^([^:=;,]+)[;,](.*)$/.exec(content) ??
     []
   const next = /[;,]\s*([^:=;,\d]+?)\s*[:=]/.exec(right)?.[1] ?? ''
-  if (settingOf(next) !== undefined || Array.isArray(daysOf(next))) {
+  if (settingOf(next) !== undefined || Array.isArray(parseDays(next))) {
     return `"${next}" begins another rule. Write one rule per line.`
   }
   const name = left.toLowerCase().trim()
@@ -112,34 +112,34 @@ function lineOf(content: string, ambiguity: Ambiguity): ReadLine | string {
       ? `"${right}" cannot be understood. ${rules}`
       : { names: [setting.name], rules }
   }
-  const days = daysOf(name.replace(/\s(?:from|von)$/, ''))
+  const days = parseDays(name.replace(/\s(?:from|von)$/, ''))
   if (days === undefined) {
     const known = SETTINGS.map((one) => one.name).join(', ')
     return `"${left}" is neither a day nor a rule. Rules are: ${known}.`
   }
   if (typeof days === 'string') return `"${days}" is not a day. Write for instance Monday or Mon.`
-  const times = timesOf(right, ambiguity)
+  const times = parseTimes(right, ambiguity)
   if (typeof times === 'string') return times
   return { names: days.map((day) => `day ${day}`), hours: onDays(days, times) }
 }
 
 function settingOf(text: string): (typeof SETTINGS)[number] | undefined {
   const name = text.toLowerCase().trim()
-  return SETTINGS.find((one) => one.name === name || one.also.includes(name))
+  return SETTINGS.find((one) => one.name === name || one.aliases.includes(name))
 }
 
 const NAMES = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'] as const
 
-/** As `readRules` reads them. */
+/** Formats rules as a file that `readRules` accepts. */
 export function writeRules(rules: Rules): string {
   return [...hoursLines(rules.hours), ...SETTINGS.map((one) => `${one.name}: ${one.write(rules)}`), ''].join(
     '\n',
   )
 }
 
-/** Days in a row with the same hours share a line. */
+/** Consecutive days with the same hours share a line. */
 function hoursLines(hours: readonly Span[]): string[] {
-  const begun = eveningsOf(hours)
+  const begun = spansByStartDay(hours)
   const lines: { first: string; last: string; times: string }[] = []
   for (const [day, name] of NAMES.entries()) {
     const own = begun.filter(({ from }) => Math.floor(from / DAY) === day)
@@ -151,9 +151,9 @@ function hoursLines(hours: readonly Span[]): string[] {
   return lines.map(({ first, last, times }) => `${first === last ? first : `${first}-${last}`}: ${times}`)
 }
 
-/** As people say them: a night belongs to the evening on which it begins. What takes a day or more is cut at midnight. */
-export function eveningsOf(hours: readonly Span[]): readonly Span[] {
-  const spans = joined(hours)
+/** Assigns each overnight span to the day on which it begins. Spans of a day or more are split at midnight. */
+export function spansByStartDay(hours: readonly Span[]): readonly Span[] {
+  const spans = mergeSpans(hours)
   const [first, last] = [spans[0], spans.at(-1)]
   if (first !== undefined && last !== undefined && first !== last && first.from === 0 && last.to === WEEK) {
     spans.splice(-1, 1, { from: last.from, to: WEEK + first.to })

@@ -11,14 +11,14 @@ const minute = z.number().int().min(0).max(WEEK)
 const spanSchema = z
   .strictObject({ from: minute, to: minute })
   .refine(({ from, to }) => from < to, 'ends before it begins')
-/** A part of the week in minutes, its end not included. By the clock on the wall. */
+/** A half-open range of minutes of the week, in local time. */
 export type Span = z.output<typeof spanSchema>
 
-/** In order, and apart from each other. */
-export const hoursSchema = z.array(spanSchema).max(1000).transform(joined)
+/** Working hours, normalized to sorted, disjoint spans. */
+export const hoursSchema = z.array(spanSchema).max(1000).transform(mergeSpans)
 
-/** The same minutes in as few spans as it takes. */
-export function joined(spans: readonly Span[]): Span[] {
+/** Sorts spans and merges those that overlap or touch. */
+export function mergeSpans(spans: readonly Span[]): Span[] {
   const whole: Span[] = []
   for (const span of [...spans].sort((a, b) => a.from - b.from)) {
     const last = whole.at(-1)
@@ -29,8 +29,8 @@ export function joined(spans: readonly Span[]): Span[] {
   return whole
 }
 
-/** Minutes that spans which are apart take together. */
-export function lengthOf(spans: readonly Span[]): number {
+/** Total minutes of disjoint spans. */
+export function totalMinutes(spans: readonly Span[]): number {
   return spans.reduce((sum, { from, to }) => sum + to - from, 0)
 }
 
@@ -40,32 +40,32 @@ export function isTwelveHourRange({ from, to }: Span): boolean {
   return to - from < DAY && HOUR <= end && end < start && start < 13 * HOUR
 }
 
-export function isOpen(hours: readonly Span[], at: Timestamp): boolean {
+export function isWithinHours(hours: readonly Span[], at: Timestamp): boolean {
   const minute = minuteOfWeek(at)
   return hours.some(({ from, to }) => from <= minute && minute < to)
 }
 
-/** When the hours open if they are closed at that time, or close if they are open; null when they never do. */
-export function nextTurn(hours: readonly Span[], at: Timestamp): Timestamp | null {
-  const isOpenNow = isOpen(hours, at)
+/** The next time at which the working hours begin or end; null if there is none. */
+export function nextTransition(hours: readonly Span[], at: Timestamp): Timestamp | null {
+  const isOpenNow = isWithinHours(hours, at)
   const minute = minuteOfWeek(at)
-  const edges = joined(hours)
+  const edges = mergeSpans(hours)
     .filter(({ from, to }) => !(from === 0 && to === WEEK))
     .map(({ from, to }) => (isOpenNow ? to % WEEK : from))
-    // A span that goes on after midnight of Sunday does not close there.
+    // A span that continues on Monday does not end with the week.
     .filter((edge) => !isOpenNow || !hours.some(({ from, to }) => from <= edge && edge < to))
     .map((edge) => (edge > minute ? edge : edge + WEEK))
-  return edges.length === 0 ? null : dateOf(at, Math.min(...edges) - Math.floor(minute))
+  return edges.length === 0 ? null : addLocalMinutes(at, Math.min(...edges) - Math.floor(minute))
 }
 
-/** Whole minutes; a clock has no week, so its parts are asked. */
+/** Whole minutes since Monday 0:00, in local time. */
 function minuteOfWeek(at: Timestamp): number {
   const date = new Date(at)
   return ((date.getDay() + 6) % 7) * DAY + date.getHours() * HOUR + date.getMinutes()
 }
 
-/** So many minutes later by the clock on the wall: an hour that summer time takes or gives is not counted. */
-function dateOf(at: Timestamp, minutes: number): Timestamp {
+/** Adds minutes of local time, so that a daylight saving change does not shift the result. */
+function addLocalMinutes(at: Timestamp, minutes: number): Timestamp {
   const date = new Date(at - (at % MINUTE_MS))
   date.setMinutes(date.getMinutes() + minutes)
   return date.getTime()

@@ -1,7 +1,17 @@
-/** The rules a person sets, as data and as a file. Loads in a browser. */
+/** The user's rules, as data and as a text file. This entry point also loads in a browser. */
 export { CONTRADICTIONS, type Contradiction, contradictionsOf } from './contradictions.ts'
-export { MAX_RULES_LENGTH, readRules, rulesText, writeRules } from './file.ts'
-export { DAY, HOUR, isOpen, joined, lengthOf, nextTurn, type Span, WEEK } from './hours.ts'
+export * from './deprecated.ts'
+export { decodeRulesFile, MAX_RULES_LENGTH, readRules, writeRules } from './file.ts'
+export {
+  DAY,
+  HOUR,
+  isWithinHours,
+  mergeSpans,
+  nextTransition,
+  type Span,
+  totalMinutes,
+  WEEK,
+} from './hours.ts'
 export {
   DEFAULT_RULES,
   PROFILES,

@@ -8,35 +8,35 @@ const minutes = z
   .max(24 * 60)
 
 /**
- * When, how hard and beside what this machine may work. The file, the control API and the window are made from it. A threshold that
- * is null is off.
+ * When and how hard this machine may work. The rules file, the control API and the window all derive from this schema. A null threshold
+ * is disabled.
  */
 export const rulesSchema = z.strictObject({
   hours: hoursSchema,
-  /** Share of all processors while the person is away, and while they are there; 0 is no work. */
+  /** Percentage of all CPUs while the user is away, and while the user is present; 0 means no work. */
   away: percent,
   here: percent,
-  /** The person is away after so many minutes without input. */
+  /** Minutes without input after which the user counts as away. */
   awayAfter: minutes,
-  /** Others use this machine: the processor (per cent of all) or the network (Mbit/s), within the last minutes. */
+  /** Work waits if other programs reached this CPU percentage or network rate (Mbit/s) within the last `…For` minutes. */
   processor: percent.nullable(),
   processorFor: minutes,
   network: z.number().min(0).max(1_000_000).nullable(),
   networkFor: minutes,
-  /** Per cent of the memory that others use. */
+  /** Work waits while other programs use this percentage of the memory. */
   memory: percent.nullable(),
-  /** Without mains, below so many per cent of its charge. */
+  /** On battery, work waits below this percentage of charge. */
   battery: percent.nullable(),
-  /** Degrees Celsius of the hottest processor. */
+  /** Work waits at this CPU temperature, in degrees Celsius. */
   temperature: z.number().min(30).max(110).nullable(),
-  /** On a network that is paid by its use. */
+  /** What to do on a metered network. */
   metered: z.enum(['work', 'wait']),
-  /** Programs beside which nothing runs, as the system names their processes. */
+  /** Work waits while one of these programs runs. Each is a name, a path or a folder. */
   programs: z.array(z.string().min(1).max(100)).max(100),
 })
 export type Rules = z.output<typeof rulesSchema>
 
-/** How hard it works, in one word. */
+/** Named CPU shares, in percent. */
 export const PROFILES = { quiet: 25, normal: 50, full: 100 } as const
 export type Profile = keyof typeof PROFILES
 
@@ -44,7 +44,7 @@ export function profileOf(percent: number): Profile | null {
   return (Object.keys(PROFILES) as Profile[]).find((name) => PROFILES[name] === percent) ?? null
 }
 
-/** Where a person sits, until they say otherwise. */
+/** Defaults for a machine with an interactive user. */
 export const DEFAULT_RULES: Rules = {
   hours: [{ from: 0, to: WEEK }],
   away: PROFILES.normal,
@@ -61,7 +61,7 @@ export const DEFAULT_RULES: Rules = {
   programs: [],
 }
 
-/** Where nobody sits: only what spares the machine. */
+/** Defaults for an unattended machine: only the battery and temperature limits apply. */
 export const UNATTENDED_RULES: Rules = {
   ...DEFAULT_RULES,
   away: PROFILES.full,

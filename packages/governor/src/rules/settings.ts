@@ -3,12 +3,12 @@ import { PROFILES, type Profile, type Rules } from './rules.ts'
 /** What to do with text that probably does not mean what it literally says, such as `Mon: 9-5` or `battery: 0.5`. */
 export type Ambiguity = 'refuse' | 'read-literally'
 
-/** One line of the file that is not about hours. */
+/** Parser and formatter for one kind of line other than working hours. */
 export interface Setting {
   readonly name: string
-  /** Other names that people write. */
-  readonly also: readonly string[]
-  /** What its rules become, or what is wrong with the text. */
+  /** Aliases. */
+  readonly aliases: readonly string[]
+  /** Returns the rules that the value sets, or an error message. */
   read(text: string): Partial<Rules> | string
   write(rules: Rules): string
   /** Advice for a value that can be read in two ways; undefined when the value is clear. */
@@ -18,13 +18,13 @@ export interface Setting {
 const OFF = /^(?:off|none|no|never|aus|nie|nein|-)$/
 const MINUTES: Readonly<Record<string, number>> = { s: 1 / 60, m: 1, h: 60 }
 
-/** `0,8` and `0.8`, with its unit or without. */
-function numberOf(text: string, unit: RegExp): number | undefined {
+/** Parses a number with a decimal point or comma, and an optional unit. */
+function parseNumber(text: string, unit: RegExp): number | undefined {
   const [, digits, rest = ''] = /^(\d{1,9}(?:[.,]\d{1,6})?)\s*(.*)$/.exec(text) ?? []
   return digits === undefined || !unit.test(rest) ? undefined : Number(digits.replace(',', '.'))
 }
 
-function minutesOf(text: string): number | undefined {
+function parseMinutes(text: string): number | undefined {
   const [, digits, unit = ''] =
     /^(\d{1,5}(?:[.,]\d{1,4})?)\s*(s|m|h)(?:ec|ek|econds?|ekunden?|in|inutes?|inuten?|ours?|r)?\.?$/.exec(
       text.replace(/\bstd\.?$|\bstunden?$/, 'h').replace(/(min|sec|sek)s$/, '$1'),
@@ -32,17 +32,17 @@ function minutesOf(text: string): number | undefined {
   return digits === undefined ? undefined : Number(digits.replace(',', '.')) * (MINUTES[unit] ?? 0)
 }
 
-function inRange(value: number | undefined, most: number, least = 0): value is number {
-  return value !== undefined && value >= least && value <= most
+function inRange(value: number | undefined, max: number, min = 0): value is number {
+  return value !== undefined && value >= min && value <= max
 }
 
 const PERCENT = /^(?:%|percent|per cent|prozent)?$/
 const FOR = /\s+(?:for|für)\s+/
-const LONGEST = 24 * 60
+const MAX_MINUTES = 24 * 60
 
 /** `0.5` or `1.0` without a percent sign may be a fraction. */
 function fractionAdvice(text: string): string | undefined {
-  const value = /[.,]/.test(text) ? numberOf(text, /^$/) : undefined
+  const value = /[.,]/.test(text) ? parseNumber(text, /^$/) : undefined
   if (value === undefined || value === 0 || value > 1) return undefined
   return `Write ${Number((value * 100).toFixed(4))} % or ${value} %.`
 }
@@ -53,14 +53,14 @@ function batteryAdvice(text: string): string | undefined {
   return 'Write 100 % to work only on mains power, or off to ignore the battery.'
 }
 
-function share(field: 'away' | 'here', also: readonly string[]): Setting {
+function share(field: 'away' | 'here', aliases: readonly string[]): Setting {
   return {
     name: field,
-    also,
+    aliases,
     ambiguity: fractionAdvice,
     read(text) {
       if (OFF.test(text) || text === 'nothing' || text === 'nichts') return { [field]: 0 }
-      const value = text in PROFILES ? PROFILES[text as Profile] : numberOf(text, PERCENT)
+      const value = text in PROFILES ? PROFILES[text as Profile] : parseNumber(text, PERCENT)
       if (inRange(value, 100)) return { [field]: value }
       return 'Write quiet, normal, full, nothing, or a share of the processor such as 25 %.'
     },
@@ -75,22 +75,22 @@ function share(field: 'away' | 'here', also: readonly string[]): Setting {
 /** A threshold that may be `off`. */
 function limit(
   field: 'memory' | 'battery' | 'temperature',
-  also: readonly string[],
+  aliases: readonly string[],
   unit: RegExp,
   sign: string,
-  range: readonly [least: number, most: number],
+  range: readonly [min: number, max: number],
 ): Setting {
-  const [least, most] = range
+  const [min, max] = range
   return {
     name: field,
-    also,
+    aliases,
     read(text) {
       if (OFF.test(text)) return { [field]: null }
       const isFahrenheit = field === 'temperature' && /f(?:ahrenheit)?$/.test(text)
-      const number = numberOf(isFahrenheit ? text.replace(/\s*°?\s*f(?:ahrenheit)?$/, '') : text, unit)
+      const number = parseNumber(isFahrenheit ? text.replace(/\s*°?\s*f(?:ahrenheit)?$/, '') : text, unit)
       const value = isFahrenheit && number !== undefined ? Math.round((number - 32) / 1.8) : number
-      if (inRange(value, most, least)) return { [field]: value }
-      return `Write a number from ${least} to ${most} ${sign}, or off.`
+      if (inRange(value, max, min)) return { [field]: value }
+      return `Write a number from ${min} to ${max} ${sign}, or off.`
     },
     write(rules) {
       const value = rules[field]
@@ -99,18 +99,22 @@ function limit(
   }
 }
 
-/** A threshold and the time for which it must have held: `20 % for 5 min`. */
-function activity(field: 'processor' | 'network', unit: RegExp, sign: string, most: number): Setting {
+/** A threshold with the quiet time required after it was reached: `20 % for 5 min`. */
+function activity(field: 'processor' | 'network', unit: RegExp, sign: string, max: number): Setting {
   const time = field === 'processor' ? 'processorFor' : 'networkFor'
   return {
     name: field,
-    also: field === 'processor' ? ['cpu', 'prozessor'] : ['netz', 'netzwerk'],
+    aliases: field === 'processor' ? ['cpu', 'prozessor'] : ['netz', 'netzwerk'],
     read(text) {
       if (OFF.test(text)) return { [field]: null }
       const [value = '', length, ...more] = text.split(FOR)
-      const number = numberOf(value, unit)
-      const minutes = length === undefined ? undefined : minutesOf(length)
-      if (!inRange(number, most) || more.length > 0 || (length !== undefined && !inRange(minutes, LONGEST))) {
+      const number = parseNumber(value, unit)
+      const minutes = length === undefined ? undefined : parseMinutes(length)
+      if (
+        !inRange(number, max) ||
+        more.length > 0 ||
+        (length !== undefined && !inRange(minutes, MAX_MINUTES))
+      ) {
         return `Write for instance ${field === 'processor' ? 20 : 1} ${sign} for 5 min, or off.`
       }
       return { [field]: number, ...(minutes === undefined ? {} : { [time]: minutes }) }
@@ -127,10 +131,10 @@ export const SETTINGS: readonly Setting[] = [
   share('here', ['while here', 'anwesend']),
   {
     name: 'away after',
-    also: ['idle', 'idle after'],
+    aliases: ['idle', 'idle after'],
     read(text) {
-      const minutes = minutesOf(text)
-      return inRange(minutes, LONGEST) ? { awayAfter: minutes } : 'Write a time such as 10 min.'
+      const minutes = parseMinutes(text)
+      return inRange(minutes, MAX_MINUTES) ? { awayAfter: minutes } : 'Write a time such as 10 min.'
     },
     write: ({ awayAfter }) => `${awayAfter} min`,
   },
@@ -147,7 +151,7 @@ export const SETTINGS: readonly Setting[] = [
   limit('temperature', ['temperatur'], /^(?:°\s?c|c|°|grad|degrees|celsius|° celsius)?$/, '°C', [30, 110]),
   {
     name: 'metered',
-    also: ['metered network'],
+    aliases: ['metered network'],
     read(text) {
       if (text === 'wait' || text === 'work') return { metered: text }
       return 'Write wait or work.'
@@ -156,7 +160,7 @@ export const SETTINGS: readonly Setting[] = [
   },
   {
     name: 'not beside',
-    also: ['programs', 'exclusive', 'exclusive applications'],
+    aliases: ['programs', 'exclusive', 'exclusive applications'],
     read(text) {
       const programs = text.split(/\s*[,;]\s*/).filter((name) => name !== '')
       if (programs.every((name) => name.length <= 100) && programs.length <= 100) {

@@ -1,14 +1,14 @@
 import type { Timestamp } from '@askee/core'
 
 /**
- * When a person touched this machine last. `nobody`: no screen has anybody logged in. `absent`: the machine has nothing of that
- * kind. Null: it has, and cannot tell.
+ * Time of the last user input. `nobody`: no user is logged in at a screen. `absent`: this input source does not exist here. Null: it
+ * exists, but the time is unknown.
  */
 export type Input = Timestamp | 'nobody' | 'absent' | null
 
-/** One way to learn it. */
+/** One source of the last input time. */
 export interface InputAdapter {
-  /** As `askee profile` names it. */
+  /** The name that `askee profile` shows. */
   readonly name: string
   read(now: Timestamp): Promise<Input>
   close(): void

@@ -12,15 +12,15 @@ export interface BusCall {
   readonly body?: unknown[]
 }
 
-/** A service that does not answer by then is not there. */
-const PATIENCE: Milliseconds = 3000
+/** A service that does not answer within this time counts as absent. */
+const TIMEOUT: Milliseconds = 3000
 
-/** A connection to D-Bus that is made when it is needed, and again after the bus has gone. */
+/** A D-Bus connection that opens on first use and reconnects after a failure. */
 export class Bus {
   readonly #kind: 'system' | 'session'
   readonly #timers: Timers
   #bus: MessageBus | null = null
-  /** Calls without an answer: a bus that ends gives none. */
+  /** Abort callbacks of pending calls, which would never be answered after a disconnect. */
   readonly #waiting = new Set<() => void>()
 
   constructor(kind: 'system' | 'session', timers: Timers) {
@@ -28,7 +28,7 @@ export class Bus {
     this.#timers = timers
   }
 
-  /** What the service answered; null when there is no bus, or no such service. */
+  /** Returns the reply body; null if the bus or the service is unavailable. */
   call(call: BusCall): Promise<readonly unknown[] | null> {
     return new Promise((resolve) => {
       const end = (body: readonly unknown[] | null): void => {
@@ -37,20 +37,20 @@ export class Bus {
         resolve(body)
       }
       const giveUp = (): void => end(null)
-      const cancel = this.#timers.after(PATIENCE, giveUp)
+      const cancel = this.#timers.after(TIMEOUT, giveUp)
       this.#waiting.add(giveUp)
-      this.#ask(call).then(end, giveUp)
+      this.#send(call).then(end, giveUp)
     })
   }
 
   close(): void {
     this.#bus?.disconnect()
-    this.#lose()
+    this.#reset()
   }
 
-  async #ask(call: BusCall): Promise<readonly unknown[] | null> {
-    if (!isThere(this.#kind)) return null
-    // It takes a while to load, and servers have no use for it.
+  async #send(call: BusCall): Promise<readonly unknown[] | null> {
+    if (!isAvailable(this.#kind)) return null
+    // Imported lazily: it is slow to load, and servers do not need it.
     const library = await import('@jellybrick/dbus-next')
     this.#bus ??= this.#connect(library)
     return (await this.#bus.call(new library.Message(call)))?.body ?? null
@@ -60,18 +60,18 @@ export class Bus {
     const bus = this.#kind === 'system' ? systemBus() : sessionBus()
     const events: EventEmitter = bus as unknown as EventEmitter
     events.on('error', () => {
-      if (this.#bus === bus) this.#lose()
+      if (this.#bus === bus) this.#reset()
     })
     return bus
   }
 
-  #lose(): void {
+  #reset(): void {
     this.#bus = null
     for (const giveUp of [...this.#waiting]) giveUp()
   }
 }
 
-function isThere(kind: 'system' | 'session'): boolean {
+function isAvailable(kind: 'system' | 'session'): boolean {
   const address = process.env[`DBUS_${kind.toUpperCase()}_BUS_ADDRESS`]
   if (address !== undefined) return address !== ''
   const { XDG_RUNTIME_DIR: own = '' } = process.env

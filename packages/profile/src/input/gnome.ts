@@ -4,7 +4,7 @@ import type { Bus } from './bus.ts'
 
 const answerSchema = z.tuple([z.union([z.bigint(), z.number()])])
 
-/** GNOME on Wayland tells everybody how long its person has been idle. */
+/** Reads the idle time from GNOME's idle monitor, which also works on Wayland. */
 export function gnomeInput(bus: Bus): InputAdapter {
   return {
     name: 'gnome',

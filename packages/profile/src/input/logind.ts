@@ -5,8 +5,8 @@ import type { InputAdapter } from './adapter.ts'
 import type { Bus } from './bus.ts'
 
 const SERVICE = 'org.freedesktop.login1'
-/** The bus may hold more; nobody looks at so many screens. */
-const MOST_SESSIONS = 64
+/** Limit on the sessions queried in one reading. */
+const MAX_SESSIONS = 64
 
 const listSchema = z.tuple([z.array(z.tuple([z.string(), z.number(), z.string(), z.string(), z.string()]))])
 const variant = <T extends z.ZodType>(value: T): z.ZodObject<{ value: T }> => z.object({ value })
@@ -23,7 +23,7 @@ const sessionSchema = z.tuple([
 ])
 type Session = z.output<typeof sessionSchema>[0]
 
-/** Who is logged in at a screen, by systemd-logind. Whoever comes over ssh sits elsewhere. */
+/** Reads the activity of local sessions from systemd-logind. SSH sessions do not count. */
 export function logindInput(bus: Bus): InputAdapter {
   const properties = async (path: string): Promise<Session | null> => {
     const answer = await bus.call({
@@ -47,7 +47,7 @@ export function logindInput(bus: Bus): InputAdapter {
       })
       const list = listSchema.safeParse(answer).data?.[0]
       if (list === undefined) return 'absent'
-      const sessions = await Promise.all(list.slice(0, MOST_SESSIONS).map((one) => properties(one[4])))
+      const sessions = await Promise.all(list.slice(0, MAX_SESSIONS).map((one) => properties(one[4])))
       const people = sessions.filter((session) => session !== null && isAtScreen(session))
       if (people.length === 0) return 'nobody'
       const inputs = people.map((session) => (session === null ? null : inputOf(session)))
@@ -62,14 +62,14 @@ function isAtScreen({ Type, Class, State, Seat }: Session): boolean {
   return Type.value === 'tty' ? Seat.value[0] !== '' : ['x11', 'wayland', 'mir'].includes(Type.value)
 }
 
-/** A hint that says "not idle" says nothing: some desktops never set it. */
+/** A false idle hint is treated as unknown, because some desktops never set it. */
 function inputOf({ Type, TTY, IdleHint, IdleSinceHint }: Session): Timestamp | null {
-  if (Type.value === 'tty') return touched(`/dev/${TTY.value}`)
+  if (Type.value === 'tty') return lastTerminalInput(`/dev/${TTY.value}`)
   return IdleHint.value ? Math.floor(Number(IdleSinceHint.value) / 1000) : null
 }
 
-/** A terminal is read when somebody types into it. */
-function touched(terminal: string): Timestamp | null {
+/** Typing into a terminal updates the access time of its device. */
+function lastTerminalInput(terminal: string): Timestamp | null {
   if (!/^\/dev\/tty\d+$/.test(terminal)) return null
   try {
     return Math.floor(statSync(terminal).atimeMs)

@@ -4,15 +4,15 @@ import { promisify } from 'node:util'
 import type { InputAdapter } from './adapter.ts'
 
 const run = promisify(execFile)
-const PATIENCE = { timeout: 5000, windowsHide: true }
+const TIMEOUT = { timeout: 5000, windowsHide: true }
 
-/** macOS counts nanoseconds since the last input. Never run here. */
+/** Reads the idle time, in nanoseconds, from IOHIDSystem on macOS. Untested on real hardware. */
 export function macInput(): InputAdapter {
   return {
     name: 'iohid',
     async read(now) {
       try {
-        const { stdout } = await run('/usr/sbin/ioreg', ['-c', 'IOHIDSystem', '-d', '4'], PATIENCE)
+        const { stdout } = await run('/usr/sbin/ioreg', ['-c', 'IOHIDSystem', '-d', '4'], TIMEOUT)
         const idle = /"HIDIdleTime" = (\d+)/.exec(stdout)?.[1]
         return idle === undefined ? null : now - Math.floor(Number(idle) / 1_000_000)
       } catch {
@@ -33,7 +33,7 @@ public static class Askee {
 while ($null -ne [Console]::In.ReadLine()) { [Askee]::Idle() }`
 
 interface Shell {
-  /** Milliseconds without input; null when it does not answer. */
+  /** Milliseconds since the last input; null if PowerShell does not answer. */
   idle(): Promise<number | null>
   close(): void
 }
@@ -66,16 +66,16 @@ function openShell(): Shell {
   }
 }
 
-/** Windows tells it to programs in the person's own session: one PowerShell stays open and answers. Never run here. */
+/** Calls GetLastInputInfo through one long-lived PowerShell in the user's session. Untested on real hardware. */
 export function windowsInput(): InputAdapter {
-  let asking: ReturnType<typeof openShell> | null = null
+  let shell: ReturnType<typeof openShell> | null = null
   return {
     name: 'GetLastInputInfo',
     async read(now) {
-      asking ??= openShell()
-      const idle = await asking.idle()
+      shell ??= openShell()
+      const idle = await shell.idle()
       return idle === null ? null : now - idle
     },
-    close: () => asking?.close(),
+    close: () => shell?.close(),
   }
 }

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline'
 import type { Timestamp } from '@askee/core'
 import type { InputAdapter } from './adapter.ts'
 
-/** It tells after so many seconds without input, and at the next one. */
+/** swayidle reports after this many idle seconds, and again at the next input. */
 const AFTER_SECONDS = 5
 
 /**
@@ -16,7 +16,7 @@ export function swayidleInput(now: () => Timestamp): InputAdapter {
   const start = (): ChildProcess => {
     const commands = ['timeout', String(AFTER_SECONDS), 'echo away', 'resume', 'echo here']
     const started = spawn('swayidle', ['-w', ...commands], { stdio: ['ignore', 'pipe', 'ignore'] })
-    // A program that is missing, or ended, is not asked again.
+    // If the program is missing or exits, it is not started again.
     started.on('error', () => (last = 'absent'))
     started.on('exit', () => (last = 'absent'))
     createInterface({ input: started.stdout }).on('line', (line) => {

@@ -8,10 +8,10 @@ interface Screen {
   readonly root: number
 }
 
-/** A server that does not answer by then hangs. */
-const PATIENCE: Milliseconds = 3000
+/** A server that does not answer within this time is considered hung. */
+const TIMEOUT: Milliseconds = 3000
 
-/** The X server counts since the last input, also that of remote desktops. Under Wayland it sees only a part of it. */
+/** Reads the idle time from the X server, including input from remote desktops. Under Wayland it would miss some input. */
 export function x11Input(display: string, timers: Timers): InputAdapter {
   let screen: ReturnType<typeof connect> | null = null
   let client: XClient | undefined
@@ -44,7 +44,7 @@ export function x11Input(display: string, timers: Timers): InputAdapter {
     name: 'x11',
     read: (now) =>
       new Promise((resolve) => {
-        const cancel = timers.after(PATIENCE, () => {
+        const cancel = timers.after(TIMEOUT, () => {
           client?.stream?.destroy()
           screen = null
           resolve(null)
@@ -64,7 +64,7 @@ export function x11Input(display: string, timers: Timers): InputAdapter {
   }
 }
 
-/** `absent` where no server is, or a Wayland desktop behind it; null when it does not let us look. */
+/** Returns `absent` if there is no X server or it is XWayland, and null if the idle time cannot be queried. */
 async function connect(
   display: string,
   onMade: (client: XClient) => void,
@@ -73,7 +73,7 @@ async function connect(
   const { createClient } = await import('x11')
   return new Promise((resolve) => {
     const client = createClient({ display }, (error: unknown, opened?: XDisplay) => {
-      if (error || opened === undefined) return resolve(isNotThere(error) ? 'absent' : null)
+      if (error || opened === undefined) return resolve(isServerAbsent(error) ? 'absent' : null)
       const { client } = opened
       const root = opened.screen[0]?.root ?? 0
       client.QueryExtension('XWAYLAND', (_, wayland) => {
@@ -97,6 +97,6 @@ async function connect(
   })
 }
 
-function isNotThere(error: unknown): boolean {
+function isServerAbsent(error: unknown): boolean {
   return error instanceof Error && 'code' in error && ['ENOENT', 'ECONNREFUSED'].includes(String(error.code))
 }

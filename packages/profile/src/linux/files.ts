@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
-/** A file that the kernel answers from memory; null when it is not there, or not for us. */
-export function textOf(path: string): string | null {
+/** Reads a file in /proc or /sys; null if it is missing or unreadable. */
+export function readKernelFile(path: string): string | null {
   try {
     return readFileSync(path, 'utf8').trim()
   } catch {
@@ -9,7 +9,7 @@ export function textOf(path: string): string | null {
   }
 }
 
-export function namesIn(folder: string): readonly string[] {
+export function listDirectory(folder: string): readonly string[] {
   try {
     return readdirSync(folder)
   } catch {

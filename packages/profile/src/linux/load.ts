@@ -1,19 +1,19 @@
 import { readdirSync } from 'node:fs'
-import { textOf } from './files.ts'
+import { readKernelFile } from './files.ts'
 
-/** Processor time in ticks since the machine started. */
-export interface Ticks {
-  /** Of all processors together, idle time included. */
+/** CPU time in clock ticks since boot. */
+export interface CpuTicks {
+  /** Total of all CPUs, including idle time. */
   readonly all: number
   readonly busy: number
-  /** Of one process and all that it started, those that have ended included. */
+  /** Time of one process and its descendants, including those that have exited. */
   readonly own: number
 }
 
-export function ticksOf(pid: number): Ticks | null {
-  const first = /^cpu +(.*)$/m.exec(textOf('/proc/stat') ?? '')?.[1]
+export function readCpuTicks(pid: number): CpuTicks | null {
+  const first = /^cpu +(.*)$/m.exec(readKernelFile('/proc/stat') ?? '')?.[1]
   if (first === undefined) return null
-  // guest time is in user time already.
+  // Guest time is already included in user time.
   const [user = 0, nice = 0, system = 0, idle = 0, wait = 0, irq = 0, softirq = 0, steal = 0] = first
     .split(' ')
     .map(Number)
@@ -22,16 +22,16 @@ export function ticksOf(pid: number): Ticks | null {
 }
 
 function ticksOfTree(pid: number): number {
-  const stat = textOf(`/proc/${pid}/stat`)
-  // It has ended, and its parent has its time.
+  const stat = readKernelFile(`/proc/${pid}/stat`)
+  // The process has exited, and its time was added to its parent's.
   if (stat === null) return 0
-  // A name may have spaces and brackets.
+  // The process name may contain spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   const time = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0)
   return childrenOf(pid).reduce((sum, child) => sum + ticksOfTree(child), time)
 }
 
-/** Any thread may have started one. */
+/** The kernel lists child processes per thread. */
 function childrenOf(pid: number): readonly number[] {
   let threads: readonly string[]
   try {
@@ -40,28 +40,28 @@ function childrenOf(pid: number): readonly number[] {
     return []
   }
   return threads.flatMap((thread) =>
-    (textOf(`/proc/${pid}/task/${thread}/children`) ?? '').split(' ').filter(Boolean).map(Number),
+    (readKernelFile(`/proc/${pid}/task/${thread}/children`) ?? '').split(' ').filter(Boolean).map(Number),
   )
 }
 
-/** Per cent of all processors that others used between two looks; null when too little time passed. */
-export function othersUse(before: Ticks, after: Ticks): number | null {
+/** Percentage of all CPUs that other programs used between two readings; null if too little time passed. */
+export function otherCpuPercent(before: CpuTicks, after: CpuTicks): number | null {
   const all = after.all - before.all
   if (all <= 0) return null
   const others = after.busy - before.busy - (after.own - before.own)
   return Math.round((100 * Math.max(0, others)) / all)
 }
 
-/** Bytes that a process and all that it started have for themselves. */
+/** Resident anonymous memory of a process and its descendants, in bytes. */
 export function memoryOfTree(pid: number): number {
-  const status = textOf(`/proc/${pid}/status`) ?? ''
+  const status = readKernelFile(`/proc/${pid}/status`) ?? ''
   const own = Number(/^RssAnon:\s+(\d+) kB$/m.exec(status)?.[1] ?? 0) * 1024
   return childrenOf(pid).reduce((sum, child) => sum + memoryOfTree(child), own)
 }
 
-/** Per cent of the memory that others have: what is neither free for the asking nor our own. */
-export function othersMemory(ownBytes: number): number | null {
-  const info = textOf('/proc/meminfo') ?? ''
+/** Percentage of the memory that is neither available nor our own. */
+export function otherMemoryPercent(ownBytes: number): number | null {
+  const info = readKernelFile('/proc/meminfo') ?? ''
   const [total, available] = ['MemTotal', 'MemAvailable'].map((name) =>
     Number(new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(info)?.[1]),
   )

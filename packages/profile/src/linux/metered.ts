@@ -2,13 +2,13 @@ import type { Clock, Milliseconds, Timers, Timestamp } from '@askee/core'
 import { z } from 'zod'
 import { Bus } from '../input/bus.ts'
 
-/** A network changes when its person goes elsewhere. */
+/** How long an answer is cached. The network changes rarely. */
 const PERIOD: Milliseconds = 60_000
 const answerSchema = z.tuple([z.object({ value: z.number() })])
 /** NM_METERED_YES, NO, GUESS_YES and GUESS_NO; 0 is unknown. */
 const MEANINGS: readonly (boolean | null)[] = [null, true, false, true, false]
 
-/** Whether NetworkManager says that the network is paid by its use. */
+/** Asks NetworkManager whether the network is metered. */
 export function createMeteredReader({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }): {
   read(): Promise<boolean | null>
   close(): void

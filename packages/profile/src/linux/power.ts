@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { namesIn, textOf } from './files.ts'
+import { listDirectory, readKernelFile } from './files.ts'
 
 interface PowerSupply {
   readonly type: string | null
@@ -14,9 +14,9 @@ interface PowerSupply {
  * Remaining charge in percent while the machine runs on its batteries or on a UPS; otherwise `mains`. Null when the charge is unknown.
  * @param root mount point of sysfs
  */
-export function batteryOf(root = '/sys'): number | 'mains' | null {
+export function readBattery(root = '/sys'): number | 'mains' | null {
   const folder = join(root, 'class/power_supply')
-  const supplies = namesIn(folder).flatMap((name) => readSupply(join(folder, name)) ?? [])
+  const supplies = listDirectory(folder).flatMap((name) => readSupply(join(folder, name)) ?? [])
   const sources = ['Battery', 'UPS']
     .map((kind) => supplies.filter(({ type }) => type === kind))
     .filter((group) => group.some(({ isDischarging }) => isDischarging))
@@ -27,7 +27,7 @@ export function batteryOf(root = '/sys'): number | 'mains' | null {
 
 /** Null for an empty battery bay, and for the battery of a peripheral such as a mouse. */
 function readSupply(folder: string): PowerSupply | null {
-  const text = (file: string): string | null => textOf(join(folder, file))
+  const text = (file: string): string | null => readKernelFile(join(folder, file))
   const number = (file: string): number | null => (/^\d+$/.test(text(file) ?? '') ? Number(text(file)) : null)
   const type = text('type')
   if (text('present') === '0' || (type === 'Battery' && text('scope') === 'Device')) return null
@@ -55,27 +55,27 @@ function combinedCharge(supplies: readonly PowerSupply[]): number | null {
   return total === 0 ? null : Math.min(100, Math.round(left / total))
 }
 
-/** Drivers of processors' own sensors. */
+/** Names of the hwmon drivers for CPU sensors. */
 const PROCESSORS = /^(?:coretemp|k10temp|zenpower|cpu_thermal|cpu|soc_thermal)$/
 const ZONES = /^(?:x86_pkg_temp|cpu.*|soc.*)$/i
 
-/** Degrees Celsius of the hottest processor; null where none says it. @param root of sysfs */
-export function temperatureOf(root = '/sys'): number | null {
+/** Temperature of the hottest CPU in degrees Celsius; null without a sensor. @param root mount point of sysfs */
+export function readTemperature(root = '/sys'): number | null {
   const monitors = join(root, 'class/hwmon')
   const zones = join(root, 'class/thermal')
   const values = [
-    ...namesIn(monitors)
+    ...listDirectory(monitors)
       .map((name) => join(monitors, name))
-      .filter((folder) => PROCESSORS.test(textOf(join(folder, 'name')) ?? ''))
+      .filter((folder) => PROCESSORS.test(readKernelFile(join(folder, 'name')) ?? ''))
       .flatMap((folder) =>
-        namesIn(folder)
+        listDirectory(folder)
           .filter((file) => /^temp\d+_input$/.test(file))
-          .map((file) => textOf(join(folder, file))),
+          .map((file) => readKernelFile(join(folder, file))),
       ),
-    ...namesIn(zones)
+    ...listDirectory(zones)
       .map((name) => join(zones, name))
-      .filter((folder) => ZONES.test(textOf(join(folder, 'type')) ?? ''))
-      .map((folder) => textOf(join(folder, 'temp'))),
+      .filter((folder) => ZONES.test(readKernelFile(join(folder, 'type')) ?? ''))
+      .map((folder) => readKernelFile(join(folder, 'temp'))),
   ].flatMap((text) => (text === null || text === '' ? [] : [Number(text) / 1000]))
   const real = values.filter((value) => value > 0 && value < 150)
   return real.length === 0 ? null : Math.round(Math.max(...real))

@@ -1,10 +1,10 @@
-import { textOf } from './files.ts'
+import { readKernelFile } from './files.ts'
 
 /**
- * Per cent of the last ten seconds in which some program waited for memory; null where the kernel does not count it. Its figures for the
- * processor would mostly tell of our own tasks, which wait for everybody.
+ * Percentage of the last ten seconds in which some process stalled on memory; null without kernel support. CPU pressure is not used,
+ * because our own low-priority tasks would dominate it.
  */
 export function memoryPressure(): number | null {
-  const average = /^some avg10=([\d.]+)/.exec(textOf('/proc/pressure/memory') ?? '')?.[1]
+  const average = /^some avg10=([\d.]+)/.exec(readKernelFile('/proc/pressure/memory') ?? '')?.[1]
   return average === undefined ? null : Number(average)
 }

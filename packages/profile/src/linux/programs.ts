@@ -1,6 +1,6 @@
 import { readFileSync, readlinkSync, realpathSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { namesIn } from './files.ts'
+import { listDirectory } from './files.ts'
 
 /** The kernel truncates a process name to this many bytes, possibly inside a character. */
 const MAX_NAME_BYTES = 15
@@ -17,9 +17,9 @@ interface RunningProcess {
  * Returns those of the given programs that are running. Each is a name, a path, or a folder of programs. Case, Unicode normalization
  * and an `.exe` suffix are ignored.
  */
-export function programsOf(wanted: readonly string[]): readonly string[] {
+export function runningPrograms(wanted: readonly string[]): readonly string[] {
   if (wanted.length === 0) return []
-  const processes = namesIn('/proc')
+  const processes = listDirectory('/proc')
     .filter((name) => /^\d+$/.test(name))
     .flatMap((pid) => readProcess(pid) ?? [])
   // A program may rename its process, so the executable's name counts too.

@@ -9,59 +9,59 @@ import { x11Input } from './x11.ts'
 
 export interface InputReading {
   readonly input: Timestamp | 'nobody' | null
-  /** What each adapter said, for `askee profile`. */
+  /** Each adapter's reading, for `askee profile`. */
   readonly adapters: readonly { readonly name: string; readonly input: Input }[]
 }
 
-export interface PersonWatchComponents {
+export interface InputWatchComponents {
   readonly clock: Clock
   readonly timers: Timers
 }
 
-export interface PersonWatch {
+export interface InputWatch {
   read(now: Timestamp): Promise<InputReading>
   close(): void
 }
 
-/** A display of another machine has another person before it. */
-const OWN_DISPLAY = /^(?:unix)?:\d/
+/** Matches a local X display. Input on a remote display happens at another machine. */
+const LOCAL_DISPLAY = /^(?:unix)?:\d/
 
-export type Surroundings = Readonly<Record<string, string | undefined>>
+export type Environment = Readonly<Record<string, string | undefined>>
 
-/** All ways to notice the person that this system may have. */
+/** The input adapters that may work on this system. */
 function adaptersOf(
-  { clock, timers }: PersonWatchComponents,
+  { clock, timers }: InputWatchComponents,
   platform: NodeJS.Platform,
-  env: Surroundings,
+  env: Environment,
 ): readonly InputAdapter[] {
   if (platform === 'win32') return [windowsInput()]
   if (platform === 'darwin') return [macInput()]
   const { DISPLAY = '', WAYLAND_DISPLAY = '' } = env
   const own =
     WAYLAND_DISPLAY !== '' ? [gnomeInput(new Bus('session', timers)), swayidleInput(() => clock.now())] : []
-  const x11 = WAYLAND_DISPLAY === '' && OWN_DISPLAY.test(DISPLAY) ? [x11Input(DISPLAY, timers)] : []
+  const x11 = WAYLAND_DISPLAY === '' && LOCAL_DISPLAY.test(DISPLAY) ? [x11Input(DISPLAY, timers)] : []
   return [...own, ...x11, logindInput(new Bus('system', timers))]
 }
 
-/** When somebody touched this machine last, by all that can tell. */
-export function watchPerson(
-  components: PersonWatchComponents,
+/** Watches the time of the last user input across all adapters. */
+export function watchUserInput(
+  components: InputWatchComponents,
   platform: NodeJS.Platform = process.platform,
-  env: Surroundings = process.env,
-): PersonWatch {
+  env: Environment = process.env,
+): InputWatch {
   const adapters = adaptersOf(components, platform, env)
   const hasScreen = platform !== 'linux' || Boolean(env.WAYLAND_DISPLAY)
   return {
     async read(now) {
-      const said = await Promise.all(
+      const readings = await Promise.all(
         adapters.map(async (adapter) => ({ name: adapter.name, input: await adapter.read(now) })),
       )
       return {
         input: latest(
-          said.map(({ input }) => input),
+          readings.map(({ input }) => input),
           hasScreen,
         ),
-        adapters: said,
+        adapters: readings,
       }
     },
     close() {
@@ -70,7 +70,7 @@ export function watchPerson(
   }
 }
 
-/** The latest touch that any knows of. Nobody is there where no screen is. */
+/** The latest input that any adapter reports; `nobody` on a machine without a screen. */
 function latest(inputs: readonly Input[], hasScreen: boolean): InputReading['input'] {
   const times = inputs.filter((input) => typeof input === 'number')
   if (times.length > 0) return Math.max(...times)

@@ -1,15 +1,15 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Signals } from '@askee/profile'
-import { judgeRules, type Observed, observe } from './conditions.ts'
+import { evaluateRules, type ObservedSignals, observe } from './conditions.ts'
 import type { Rules } from './rules/rules.ts'
 
-/** One record says what was worst in so long a time. */
-export const RECORD: Milliseconds = 5 * 60_000
-/** A week, and the day before it, from which the next day is guessed. */
-export const KEPT: Milliseconds = 8 * 24 * 3_600_000
+/** Length of one record of the signal history, which holds the worst values of that interval. */
+export const RECORD_INTERVAL_MS: Milliseconds = 5 * 60_000
+/** How long the signal history is kept: a week, plus the day on which the forecast is based. */
+export const HISTORY_RETENTION_MS: Milliseconds = 8 * 24 * 3_600_000
 
-/** What speaks most against work in both; of the later one when nothing does. */
-export function worst(before: Signals | undefined, next: Signals): Signals {
+/** Merges two readings, keeping the value of each signal that is least favorable to work. */
+export function worstSignals(before: Signals | undefined, next: Signals): Signals {
   if (before === undefined) return next
   const most = (a: number | null, b: number | null): number | null =>
     a === null || b === null ? (a ?? b) : Math.max(a, b)
@@ -32,26 +32,26 @@ function leastCharge(a: Signals['battery'], b: Signals['battery']): Signals['bat
   return typeof a === 'number' ? a : (b ?? a)
 }
 
-/** The record to which a time belongs, by its end. */
+/** The end of the record interval that contains a time. */
 export function recordEnd(at: Timestamp): Timestamp {
-  return Math.floor(at / RECORD) * RECORD + RECORD
+  return Math.floor(at / RECORD_INTERVAL_MS) * RECORD_INTERVAL_MS + RECORD_INTERVAL_MS
 }
 
-export interface Stretch {
+export interface ReplayInterval {
   readonly from: Timestamp
   readonly to: Timestamp
-  /** Codes of what objected; none when work was allowed. */
+  /** Codes of the reasons that blocked work; empty if work was allowed. */
   readonly reasons: readonly string[]
 }
 
-/** What these rules would have made of the time that was recorded, in the order of time. */
-export function replay(past: readonly Signals[], rules: Rules): readonly Stretch[] {
-  const stretches: Stretch[] = []
-  let observed: Observed | undefined
+/** Replays recorded signals against rules. Returns intervals in chronological order. */
+export function replay(past: readonly Signals[], rules: Rules): readonly ReplayInterval[] {
+  const stretches: ReplayInterval[] = []
+  let observed: ObservedSignals | undefined
   for (const signals of past) {
-    const from = signals.at - RECORD
+    const from = signals.at - RECORD_INTERVAL_MS
     observed = observe(observed, signals, rules)
-    const { safety, rules: reports } = judgeRules(observed, rules, from)
+    const { safety, rules: reports } = evaluateRules(observed, rules, from)
     const reasons = [...safety, ...reports].filter(({ action }) => action !== 'work').map(({ code }) => code)
     const last = stretches.at(-1)
     if (last?.to === from && String(last.reasons) === String(reasons)) {
@@ -62,6 +62,6 @@ export function replay(past: readonly Signals[], rules: Rules): readonly Stretch
 }
 
 /** How long work was allowed. */
-export function allowedTime(stretches: readonly Stretch[]): Milliseconds {
+export function allowedTime(stretches: readonly ReplayInterval[]): Milliseconds {
   return stretches.reduce((sum, { from, to, reasons }) => (reasons.length === 0 ? sum + to - from : sum), 0)
 }

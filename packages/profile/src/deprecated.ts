@@ -1,0 +1,4 @@
+/** @deprecated Use {@link CpuTicks}. */
+export type { CpuTicks as Ticks } from './linux/load.ts'
+/** @deprecated Use {@link readCpuTicks}. */
+export { readCpuTicks as ticksOf } from './linux/load.ts'
