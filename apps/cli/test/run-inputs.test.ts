@@ -97,7 +97,7 @@ it('CMP-9 reports a folder beside a good input', async () => {
 
 it.skipIf(process.platform === 'win32')('CMP-9 reads a named pipe once, and keeps its content', async () => {
   const pipe = join(directory, '.pipe')
-  execFileSync('mkfifo', [pipe])
+  execFileSync('sh', ['-c', 'mkfifo "$0"', pipe])
   spawn('sh', ['-c', 'printf piped > "$0"', pipe])
   const [input] = await findInputs({ each: [pipe] })
   expect([input?.read(), input?.read()].map(String)).toEqual(['piped', 'piped'])

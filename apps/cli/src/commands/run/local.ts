@@ -62,7 +62,14 @@ async function execute(
   { task, limits, options }: LocalPlan,
   input: Uint8Array,
 ): Promise<{ ending: Ending; fuel: bigint; cpuTimeMs: number }> {
-  const { bytes } = instrument(task.module, { maxMemoryBytes: limits.memoryBytes, checkpoints: true })
+  const { bytes, withoutCheckpoints } = instrument(task.module, {
+    maxMemoryBytes: limits.memoryBytes,
+    checkpoints: true,
+  })
+  if (withoutCheckpoints !== undefined)
+    printNote(
+      `warning: this program cannot be checkpointed, so an interrupted task starts again: ${withoutCheckpoints}`,
+    )
   return withExecutor(options.executor, async (executor) => {
     const execution = await executor.execute({ module: bytes, input, limits })
     const outcome = await withProgress(async (progress) => {
