@@ -1,7 +1,7 @@
 /**
- * A token verified as by whoever is shown one (signature, form, parties, time, revocations heard of) beside the bare Ed25519
- * verification of the same bytes by node:crypto, processor time of the same run. Control: a token twice attenuated,
- * which has three signatures. `node packages/consent/bench/tokens.ts`.
+ * Compares the CPU time of a full token verification (signature, form, parties, time, known revocations) with a bare Ed25519
+ * verification of the same bytes by node:crypto. The control is a twice-attenuated token, which has three signatures. Run it with `node
+ * packages/consent/bench/tokens.ts`.
  */
 import { createPublicKey, type KeyObject, verify } from 'node:crypto'
 import { systemClock, systemRandom } from '@askee/core'
@@ -10,7 +10,7 @@ import { openDatabase } from '@askee/store'
 import {
   attenuateConsent,
   CONSENT_MIGRATIONS,
-  createRevocationBook,
+  createRevocationStore,
   createTokenVerifier,
   grantConsent,
 } from '../src/index.ts'
@@ -63,7 +63,7 @@ export async function measureTokens(tokens = 500): Promise<TokenFigures> {
     attenuated = attenuateConsent(node, attenuated, { id: id(i), now, choices: {}, status: STATUS }).token
   }
   const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
-  const revocations = createRevocationBook({ database, clock: systemClock })
+  const revocations = createRevocationStore({ database, clock: systemClock })
   const verifyToken = createTokenVerifier({ clock: systemClock, revocations })
   const expected = { subject: node.id, audience: requester.id }
   const rawOnce = bareVerification(token, volunteer.publicKey)
@@ -88,7 +88,7 @@ function id(number: number): string {
   return number.toString(16).padStart(32, '0')
 }
 
-/** Verifies a compact JWS's signature, and nothing of what it says. */
+/** Verifies only the signature of a compact JWS. */
 function bareVerification(token: string, publicKey: Uint8Array): () => void {
   const [header, payload, signature = ''] = token.split('.')
   const signed = Buffer.from(`${header}.${payload}`)

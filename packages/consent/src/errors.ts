@@ -1,10 +1,10 @@
 import { AskeeError } from '@askee/core'
 
-/** Why a token, manifest, certificate, list or act is refused. Stable; the text beside it says what to do. */
+/** Stable codes for a refused token, manifest, certificate, status list or operation. */
 export type ConsentErrorCode =
-  /** Not a compact JWS of ours: size, form, encoding, unknown or missing fields. */
+  /** Not a valid compact JWS: wrong size, form or encoding, or unknown or missing fields. */
   | 'consent/malformed'
-  /** A header that chooses something: keys, algorithms, extensions. */
+  /** The header tries to select a key, an algorithm or an extension. */
   | 'consent/header'
   | 'consent/algorithm'
   | 'consent/type'
@@ -13,7 +13,7 @@ export type ConsentErrorCode =
   | 'consent/issuer'
   | 'consent/subject'
   | 'consent/audience'
-  /** Shown by another than the key that it was given to. */
+  /** Presented by a key other than its holder. */
   | 'consent/holder'
   /** A child that allows more than its parent. */
   | 'consent/widened'
@@ -23,36 +23,36 @@ export type ConsentErrorCode =
   | 'consent/expired'
   | 'consent/not-yet-valid'
   | 'consent/revoked'
-  /** A manifest that the owner said no to. */
+  /** The owner refused this manifest. */
   | 'consent/refused'
   | 'consent/suspended'
-  /** Nothing is known that is young enough about whether it was revoked. */
+  /** There is no recent enough evidence that the consent is not revoked. */
   | 'consent/stale'
   | 'consent/kind'
-  /** The work says that it is for something that the consent does not name. */
+  /** The work states a purpose that the consent does not name. */
   | 'consent/purpose'
   | 'consent/limits'
-  /** It would be more on disk than the consent allows. */
+  /** The data would exceed the consent's storage limit. */
   | 'consent/storage'
-  /** The same, however long somebody waits: it allows less than that alone needs. */
+  /** The data alone exceeds the storage limit, so waiting will not help. */
   | 'consent/storage-never'
   /** The consent allows no traffic at all. */
   | 'consent/bandwidth'
   | 'consent/unknown'
-  /** The beginning of an id that several have. */
+  /** The id prefix matches several consents. */
   | 'consent/ambiguous'
-  /** The text that was shown is not the one of these terms. */
+  /** The digest is not that of the reviewed text. */
   | 'consent/text'
-  /** Nobody has seen these terms yet. */
+  /** The terms have not been reviewed. */
   | 'consent/unreviewed'
-  /** The life cycle does not allow it from here. */
+  /** The operation is not allowed in this phase. */
   | 'consent/phase'
   | 'consent/renewals'
   | 'consent/full'
-  /** It holds in this process, and the disk did not take it: a full one, for instance. */
+  /** The change is in effect but could not be stored, for example on a full disk. */
   | 'consent/not-written'
 
-/** An error of this package. */
+/** Creates an error with one of this package's codes. */
 export function refuse(
   code: ConsentErrorCode,
   text: string,

@@ -3,94 +3,89 @@ import type { ConsentPermissions, TaskKind } from './terms.ts'
 import type { ConsentClaims } from './token/claims.ts'
 import type { VerifiedConsent } from './token/verify.ts'
 
-/** What somebody wants to do under a consent. */
-export interface ConsentQuestion {
+/** The work to check against a consent. */
+export interface WorkRequest {
   readonly requester: NodeId
   readonly kind: TaskKind
-  /** As the requester states it, literally one of those that the consent names. Its word: what the work is for, nobody can check. */
+  /** The purpose that the requester states. It must equal one of the consent's; its truth cannot be verified. */
   readonly purpose: string
   readonly memoryBytes: number
   readonly durationMs: number
-  /** What this node knows of the requester's conduct, 0 to 1; 0 is a stranger. */
+  /** The requester's reputation on this node, from 0 (unknown) to 1. A negative value is covered by no consent. */
   readonly requesterReputation: number
 }
 
-/** A consent that covers what was asked. */
+/** A consent that covers the requested work. */
 export interface CoveringConsent {
   readonly claims: ConsentClaims
   /** The compact JWS, to be shown to the requester. */
   readonly token: string
-  /** Whether its text says that the requester may tell others how reliable this node is. */
+  /** `told` if the consent allows the requester to report this node's reliability to others. */
   readonly conduct: 'told' | 'kept'
 }
 
-/** The door: asked before anything is offered, accepted, fetched, started, kept or shown, and each second of running. */
+/** The admission check. It runs before work is offered, accepted, fetched, started, stored or revealed, and every second while it runs. */
 export interface ConsentGate {
-  /** A live consent that covers the question, or undefined. */
-  covering(question: ConsentQuestion): CoveringConsent | undefined
+  /** Returns a live consent that covers the work, if there is one. */
+  covering(question: WorkRequest): CoveringConsent | undefined
   /**
-   * Checks that this very consent is still live and covers the question.
+   * Checks that a specific consent is still live and covers the work.
    * @param consentId id of any token of the consent
-   * @returns what it allows now: the narrowest of its line
+   * @returns the permissions of its newest token
    * @throws AskeeError with a ConsentErrorCode
    */
-  check(consentId: string, question: ConsentQuestion): ConsentPermissions
-  /** Whether it has ended for ever, by revocation or time: what is kept under it is to go. */
+  check(consentId: string, question: WorkRequest): ConsentPermissions
+  /** Whether the consent is revoked or expired, so that its data must be erased. */
   hasEnded(consentId: string): boolean
   /** The limits of the whole consent, live or not, by the id of any of its tokens; undefined when it is not held here. */
   limitsOf(consentId: string): ConsentLimits | undefined
 }
 
-/** What one consent allows of what adds up over its tasks, as its newest token has it. */
+/** The limits that apply to all tasks of a consent together, from its newest token. */
 export interface ConsentLimits {
-  /** The same for every token of the consent. */
+  /** The consent's id, which is the same for all its tokens. */
   readonly consent: string
-  /** Whom it is for. */
   readonly requester: NodeId
-  /** All its tokens: what is kept or sent under any of them counts. */
+  /** All its tokens. Storage and traffic under any of them count. */
   readonly tokens: readonly string[]
-  /** On disk. */
   readonly storageBytes: number
-  /** To and from the requester together, averaged. */
+  /** Average traffic to and from the requester, combined. */
   readonly bytesPerSecond: number
 }
 
-/** Tokens under which nothing may be done any more. */
+/** Tokens that no longer allow any work. */
 export interface EndedConsents {
   readonly tokens: readonly string[]
   /** `consent/revoked`, `consent/suspended`, `consent/expired`. */
   readonly code: string
 }
 
-/** Who runs or keeps anything under a consent hears of its end here, in the same turn, and stops and erases (CON-5). */
-export interface ConsentEndings {
-  /** The returned function ends it. */
+/** Synchronous notification that a consent has ended, so that listeners can stop its work and erase its data (CON-5). */
+export interface ConsentEndEvents {
+  /** Returns a function that unsubscribes. */
   onEnded(listener: (ended: EndedConsents) => void): () => void
 }
 
-/** Where it is written down that a consent was used (CON-7). */
-export interface ConsentUses {
-  /**
-   * A task of the campaign is about to start under the consent. The first of a campaign is on disk when this returns; later
-   * ones are counted and written together.
-   */
+/** Records uses of a consent (CON-7). */
+export interface ConsentUseRecorder {
+  /** Call this before a task starts. A campaign's first use is stored on return; later ones are written in batches. */
   used(consentId: string, use: { readonly campaign: string; readonly purpose: string }): void
 }
 
-/** Checks a token that a stranger showed, as the requester does with every offer: offline, then whether it was revoked. */
+/** Verifies a token from a peer, offline and then for revocation. The requester does this for every offer. */
 export type TokenVerifier = (
   token: string,
   expected: { readonly subject: NodeId; readonly audience: NodeId },
 ) => Promise<VerifiedConsent>
 
-/** A token that was shown here and is revoked now. */
+/** A token that was presented to this node and has since been revoked. */
 export interface RevokedToken {
   readonly id: string
-  /** The node that showed it. Ids are their issuers' choice: another node's token of the same id is another token. */
+  /** The node that presented it. Issuers choose token ids, so an id alone is not unique. */
   readonly subject: NodeId
 }
 
-/** Tokens seen by a verifier that were revoked since, wherever this was learned from. */
-export interface RevocationNews {
+/** Notifies listeners when a previously verified token is revoked. */
+export interface RevocationEvents {
   onRevoked(listener: (revoked: { readonly tokens: readonly RevokedToken[] }) => void): () => void
 }

@@ -1,11 +1,14 @@
 /**
- * Floor 4: what a volunteer allowed, from the question to its end. Tokens that anyone can check offline, the machine of the
- * life cycle, revocation that reaches the mesh, the history, and the gate that every piece of work must pass.
+ * Layer 4: a volunteer's consents. Tokens that anyone can verify offline, their life cycle and history, revocation across the mesh, and
+ * the gate that all work must pass.
  */
+
+export * from './deprecated.ts'
 export type { ConsentErrorCode } from './errors.ts'
 export * from './gate.ts'
-export type { ConsentHistory, HistoryAct, HistoryEntry } from './life/history.ts'
-export { type ConsentHoldings, createConsentHoldings, type Erased } from './life/holdings.ts'
+export { type ConsentChoices, differences, intersectTerms, type TermDifference } from './intersect.ts'
+export type { ConsentHistory, HistoryEntry, HistoryEventType } from './life/history.ts'
+export { type ConsentInventory, createConsentInventory, type ErasureResult } from './life/inventory.ts'
 export {
   type ConsentManifest,
   type ManifestDraft,
@@ -24,8 +27,6 @@ export {
 } from './life/registry.ts'
 export type { ConsentAction, ConsentEffect, ConsentPhase, ConsentState } from './life/state.ts'
 export { agreedDigest, textDigest } from './life/text.ts'
-export { type ConsentChoices, differences, meet, type TermDifference } from './meet.ts'
-export { createRevocationBook, type RevocationBook } from './revocation/book.ts'
 export {
   createRevocationExchange,
   type ExchangeComponents,
@@ -38,6 +39,7 @@ export {
   type RevocationLookup,
   type RevocationSource,
 } from './revocation/lookup.ts'
+export { createRevocationStore, type RevocationStore } from './revocation/store.ts'
 export { CONSENT_PROTOCOLS, consentTopics, REVOCATION_TOPIC } from './revocation/topic.ts'
 export { createTokenVerifier, type StatusSource, type VerifierComponents } from './revocation/verifier.ts'
 export {

@@ -2,8 +2,8 @@ import type { Milliseconds } from '@askee/core'
 import { z } from 'zod'
 
 /**
- * What a consent can say, once for everybody: signed documents, the control API, the command line and the window are made from
- * these tables. A new limit is a row of `LIMITS` and its line in the text of the terms. Loads in a browser.
+ * The single definition of a consent's terms. Signed documents, the control API, the command line and the window derive from these
+ * tables. A new limit needs a row in `LIMITS` and a line in the consent text. This file also loads in a browser.
  */
 
 /** Kinds of work (CMP-1). */
@@ -11,23 +11,23 @@ export const TASK_KINDS = ['ml-training', 'data-processing', 'scientific-compute
 export type TaskKind = (typeof TASK_KINDS)[number]
 
 /**
- * What the work is about and what leaves the machine.
- * - `task`: programs, inputs and results that are about nobody.
- * - `machine`: what the node says of itself: engine, slots, memory.
- * - `personal`: data about persons, behaviour included. A consent that allows it must be known to be unrevoked.
+ * Categories of data that the work processes or that leave the machine.
+ * - `task`: non-personal programs, inputs and results.
+ * - `machine`: the node's capabilities: engine, slots, memory.
+ * - `personal`: personal data, including behavior. Such a consent needs recent evidence that it is not revoked.
  */
 export const DATA_CATEGORIES = ['task', 'machine', 'personal'] as const
 export type DataCategory = (typeof DATA_CATEGORIES)[number]
 
 /** Longest lifetime of one grant. */
 export const MAX_LIFETIME_MS = 366 * 24 * 3600_000
-/** Renewals of one grant, at most: a certificate names every token of the line. */
+/** Maximum renewals of one grant. It is bounded because a revocation certificate lists every token of the chain. */
 export const MAX_RENEWALS = 31
 export const MAX_PURPOSES = 4
 export const MAX_PURPOSE_LENGTH = 500
 
 interface Limit {
-  /** Where it stands in a signed document, and its name there. */
+  /** The section of a signed document that holds the limit; `claim` is its name there. */
   readonly part: 'resources' | 'tasks'
   readonly claim: string
   readonly schema: z.ZodNumber
@@ -43,7 +43,7 @@ interface Limit {
 
 /** Every number that limits a consent. The order is that of signed documents. */
 export const LIMITS = {
-  /** Percent of all processors. */
+  /** Percentage of one CPU for each task. */
   cpuPercentMax: {
     part: 'resources',
     claim: 'cpu_percent_max',
@@ -124,15 +124,15 @@ export const INVITATION_LIMITS: Limits = {
 export const INVITATION_LIFETIME_MS: Milliseconds = 90 * 24 * 3600_000
 
 /**
- * What may be done beside the work. Each grant has every protection, also where a manifest wishes otherwise; a permission can be declined.
- * Grants of others and old ones may lack a protection. This machine gives it to them all the same.
+ * Monitoring flags. Every grant includes each protection, even if the manifest omits it; a permission can be declined. This machine
+ * also applies the protections to older grants that lack them.
  */
 export const MONITORING = {
-  /** Work gives way to the person, as their rules say. */
+  /** Work yields to the user, according to the user's rules. */
   userActivityYield: { claim: 'user_activity_yield', is: 'protection' },
-  /** The machine's load may be looked at for more than giving way. */
+  /** The machine's load may be measured for purposes other than yielding. */
   resourceMonitoring: { claim: 'resource_monitoring', is: 'permission' },
-  /** What is done is written down. */
+  /** Activity is recorded in the audit log. */
   auditLogging: { claim: 'audit_logging', is: 'protection' },
 } as const
 export type MonitoringName = keyof typeof MONITORING
@@ -149,37 +149,37 @@ export interface ConsentPermissions {
   readonly monitoring: { readonly [Name in MonitoringName]: boolean }
 }
 
-/** All that a person agrees to, beside who asks. */
+/** Everything that a user agrees to, except the requester's identity. */
 export interface ConsentTerms {
   readonly permissions: ConsentPermissions
-  /** What for, one sentence each; each can be declined by itself. */
+  /** The purposes, one sentence each. Each can be declined separately. */
   readonly purposes: readonly string[]
   readonly data: readonly DataCategory[]
-  /** From the grant, and again from each renewal. */
+  /** Duration, counted from the grant and again from each renewal. */
   readonly lifetime: Milliseconds
-  /** Times that it may be renewed. */
+  /** Number of renewals allowed. */
   readonly maxRenewals: number
 }
 
-/** One value for each limit. */
+/** Builds an object with one value for each limit. */
 export function eachLimit<T>(make: (name: LimitName) => T): { [Name in LimitName]: T } {
   return Object.fromEntries(LIMIT_NAMES.map((name) => [name, make(name)])) as { [Name in LimitName]: T }
 }
 
-/** One value for each kind of monitoring. */
+/** Builds an object with one value for each monitoring flag. */
 export function eachMonitoring<T>(make: (name: MonitoringName) => T): { [Name in MonitoringName]: T } {
   return Object.fromEntries(MONITORING_NAMES.map((name) => [name, make(name)])) as {
     [Name in MonitoringName]: T
   }
 }
 
-/** The limits of permissions, side by side. */
+/** Flattens permissions into their numeric limits. */
 export function limitsOf({ resources, tasks }: ConsentPermissions): Limits {
   const { kinds: _, ...others } = tasks
   return { ...resources, ...others }
 }
 
-/** Permissions with these limits. */
+/** Builds permissions from flat limits. */
 export function permissionsWith(
   limits: Limits,
   kinds: readonly TaskKind[],

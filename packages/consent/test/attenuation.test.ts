@@ -1,6 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { attenuateConsent, type ConsentTerms, differences, meet, verifyConsent } from '../src/index.ts'
+import {
+  attenuateConsent,
+  type ConsentTerms,
+  differences,
+  intersectTerms,
+  verifyConsent,
+} from '../src/index.ts'
 import { verifyCertificate } from '../src/revocation/certificate.ts'
 import { type ConsentClaims, termsOf, toPayload } from '../src/token/claims.ts'
 import { renewConsent } from '../src/token/grant.ts'
@@ -21,7 +27,7 @@ import {
 
 const STATUS = { list: 'askee://child', index: 1 }
 
-/** Any narrowing or its attempt to widen, as a person or a holder might choose. */
+/** Arbitrary choices, both narrower and wider. */
 const anyChoices = anyTerms.map(
   ({ permissions: { resources, tasks, monitoring }, purposes, data, maxRenewals }) => ({
     ...resources,
@@ -35,16 +41,22 @@ const anyChoices = anyTerms.map(
   }),
 )
 
-/** The terms of `asked` that are within `limit`, and the limit's where they are not. */
+/** Caps `asked` at `limit`. */
 function within(limit: ConsentTerms, asked: ConsentTerms): ConsentTerms {
   const { resources, tasks, monitoring } = asked.permissions
   const choices = { ...resources, ...tasks, resourceMonitoring: monitoring.resourceMonitoring }
   const { purposes, data, lifetime, maxRenewals } = asked
   try {
-    return meet(limit, { ...choices, purposes, data, lifetime, maxRenewals })
+    return intersectTerms(limit, { ...choices, purposes, data, lifetime, maxRenewals })
   } catch {
     // Nothing is left of kinds or purposes.
-    return meet(limit, { ...choices, data, lifetime, maxRenewals, kinds: limit.permissions.tasks.kinds })
+    return intersectTerms(limit, {
+      ...choices,
+      data,
+      lifetime,
+      maxRenewals,
+      kinds: limit.permissions.tasks.kinds,
+    })
   }
 }
 
@@ -55,12 +67,12 @@ function wider(before: ConsentTerms, after: ConsentTerms): readonly string[] {
 }
 
 describe('attenuation', () => {
-  it('CON-3 grants the meet: never more than was asked, never more than was chosen', () => {
+  it('CON-3 grants no more than was requested and no more than was chosen', () => {
     fc.assert(
       fc.property(anyTerms, anyChoices, (asked, choices) => {
         let terms: ConsentTerms
         try {
-          terms = meet(asked, choices)
+          terms = intersectTerms(asked, choices)
         } catch {
           return
         }
@@ -71,13 +83,13 @@ describe('attenuation', () => {
         expect(tasks.kinds.every((kind) => choices.kinds.includes(kind))).toBe(true)
         expect(terms.data.every((item) => choices.data.includes(item))).toBe(true)
         expect(monitoring.resourceMonitoring && !choices.resourceMonitoring).toBe(false)
-        expect(meet(terms, choices)).toEqual(terms)
+        expect(intersectTerms(terms, choices)).toEqual(terms)
       }),
       { numRuns: 200 },
     )
   })
 
-  it('CON-6 names a difference exactly where two terms differ, and calls each wider in one direction alone', () => {
+  it('CON-6 reports exactly the differing terms, each as wider in one direction only', () => {
     fc.assert(
       fc.property(anyTerms, anyTerms, (a, b) => {
         const there = differences(a, b)
@@ -92,7 +104,7 @@ describe('attenuation', () => {
     )
   })
 
-  it('CON-4 lets no chain of children allow more than any token above', () => {
+  it('CON-4 never lets a child allow more than any ancestor', () => {
     fc.assert(
       fc.property(anyTerms, fc.array(anyChoices, { minLength: 1, maxLength: 2 }), (terms, narrowings) => {
         let { token } = granted(terms)
@@ -115,7 +127,7 @@ describe('attenuation', () => {
     )
   })
 
-  it('CON-4 refuses a child that widens any one term, properly signed by the holder as it is', () => {
+  it('CON-4 refuses a correctly signed child that widens any term', () => {
     const parent = granted()
     const child = attenuateConsent(node, parent.token, {
       id: freshId(),
@@ -149,7 +161,7 @@ describe('attenuation', () => {
     expect(codeOf(() => verifyConsent(forged({}, node, child), expected, NOW))).toBeUndefined()
   })
 
-  it('CON-4 refuses a child that its parent was not given to, and a chain that is too long', () => {
+  it('CON-4 refuses a child from another holder, and a chain that is too long', () => {
     const parent = granted()
     const child = attenuateConsent(node, parent.token, {
       id: freshId(),
@@ -187,7 +199,7 @@ describe('attenuation', () => {
     expect(codeOf(() => renewConsent(volunteer, first.claims, [], longer))).toBe('consent/widened')
   })
 
-  it('CON-4 takes a child of a holder exactly when no term of it is wider than any parent allows', () => {
+  it('CON-4 accepts a child exactly if no term is wider than in any ancestor', () => {
     let taken = 0
     const claims = fc.record({
       terms: anyTerms,
@@ -204,7 +216,7 @@ describe('attenuation', () => {
         }
         const draft = { id: freshId(), now: NOW, choices: {}, status: STATUS }
         const own = attenuateConsent(node, parent.token, draft)
-        // Half of them are narrower by construction: else almost every child is refused.
+        // Make half of them narrower, or almost every child would be refused.
         const said = narrow ? within(terms, child) : child
         const payload = { ...permissionsPayload(said), max_renewals: said.maxRenewals }
         const isWider = wider({ ...termsOf(parent.claims), lifetime: 0 }, { ...said, lifetime: 0 }).length > 0
@@ -217,7 +229,7 @@ describe('attenuation', () => {
     expect(taken).toBeGreaterThan(10)
   })
 
-  it('CON-6 lets no chain of renewals widen anything, outlive its terms or go on longer than was agreed', () => {
+  it('CON-6 keeps a renewal chain within the granted terms, lifetime and renewal count', () => {
     const step = fc.record({
       terms: anyTerms,
       after: fc.integer({ min: 0, max: 5000 }),
@@ -253,7 +265,7 @@ describe('attenuation', () => {
             expect(wider({ ...old, lifetime: 0 }, { ...renewed, lifetime: 0 })).toEqual([])
           }
           line.unshift(claims)
-          // One certificate ends all of the line.
+          // One certificate revokes the whole chain.
           expect(verifyCertificate(certificate).consents).toEqual([
             expect.any(String),
             ...line.slice(1).map(({ id }) => id),

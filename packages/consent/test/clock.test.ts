@@ -6,20 +6,20 @@ import { describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
   consentTopics,
-  createRevocationBook,
   createRevocationExchange,
+  createRevocationStore,
   createTokenVerifier,
   inspectToken,
   REVOCATION_TOPIC,
 } from '../src/index.ts'
-import { Retelling } from '../src/revocation/retelling.ts'
+import { Rebroadcaster } from '../src/revocation/rebroadcaster.ts'
 import { signStatusList, verifyStatusList } from '../src/revocation/status-list.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
 import { codeOf, expected, granted, NOW, node, requester, volunteer } from './support.ts'
 
 const [SECOND, HOUR] = [1000, 3_600_000]
 
-/** A machine whose clock somebody sets. */
+/** A clock whose wall time can be set. */
 class SetClock extends VirtualTime {
   #shift = 0
 
@@ -33,7 +33,7 @@ class SetClock extends VirtualTime {
 }
 
 describe('a clock that is set back', () => {
-  it('CON-5 keeps nobody from asking for a status list again', async () => {
+  it('CON-5 does not delay the next status list fetch', async () => {
     const clock = new SetClock(NOW)
     const { token } = granted({ data: ['personal'], lifetime: 100 * HOUR })
     let [asked, answers] = [0, false]
@@ -59,7 +59,7 @@ describe('a clock that is set back', () => {
     expect(asked).toBe(2)
   })
 
-  it('CON-5 has the status list signed anew all the same', async () => {
+  it('CON-5 does not delay signing a new status list', async () => {
     const clock = new SetClock(NOW)
     const { registry } = testRegistry(node.id, { clock, volunteer })
     grantForTest(registry, requester.id)
@@ -72,7 +72,7 @@ describe('a clock that is set back', () => {
     expect(issued()).toBe(first - HOUR + 61 * SECOND)
   })
 
-  it('CON-5 has a revocation told again all the same', async () => {
+  it('CON-5 does not delay rebroadcasting a revocation', async () => {
     const clock = new SetClock(NOW)
     const network = createMemoryMeshNetwork({ clock, timers: clock })
     const [self, other] = [0, 1].map(() => createIdentity(systemRandom).id)
@@ -87,7 +87,7 @@ describe('a clock that is set back', () => {
     }
     hearer.subscribe(REVOCATION_TOPIC, () => heard++)
     const parts = { mesh: { ...mesh, publish }, clock, timers: clock, logger: silentLogger }
-    const retelling = new Retelling(parts, SECOND)
+    const retelling = new Rebroadcaster(parts, SECOND)
     retelling.add(granted({ lifetime: 100 * HOUR }).certificate)
     await clock.advance(100)
     clock.set(-HOUR)
@@ -101,7 +101,7 @@ describe('a clock that is set back', () => {
 
 const statusKey = async () => createIdentity(systemRandom)
 
-/** A volunteer's node and a requester's, each with a clock that somebody sets. */
+/** A volunteer's node and a requester's node, each with a settable clock. */
 async function pair() {
   const time = new VirtualTime(NOW)
   const network = createMemoryMeshNetwork({ clock: time, timers: time })
@@ -110,7 +110,7 @@ async function pair() {
     const { id } = createIdentity(systemRandom)
     const mesh = network.node(id, { topics: consentTopics(clock) })
     const { registry } = testRegistry(id, { clock })
-    const book = createRevocationBook({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
+    const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
     const parts = { mesh, clock, timers: time, logger: silentLogger, registry, book, statusKey }
     const exchange = createRevocationExchange(parts)
     const start = () => mesh.start().then(() => exchange.start())
@@ -129,7 +129,7 @@ async function pair() {
 }
 
 describe('a clock that is ahead for a while', () => {
-  it("CON-5 of a requester's node has it told again, until it says that it knows", async () => {
+  it('CON-5 on the requester causes retries until it acknowledges the revocation', async () => {
     const { time, worker, asker, revoke, told, verdict } = await pair()
     await Promise.all([worker.start(), asker.start()])
     asker.clock.shift = 200 * HOUR
@@ -142,7 +142,7 @@ describe('a clock that is ahead for a while', () => {
     await Promise.all([worker.stop(), asker.stop()])
   })
 
-  it("CON-5 of the volunteer's node keeps it from telling no longer than that", async () => {
+  it('CON-5 on the volunteer delays the revocation only until it is corrected', async () => {
     const { time, worker, asker, revoke, told, verdict } = await pair()
     await worker.start()
     revoke()
@@ -157,9 +157,9 @@ describe('a clock that is ahead for a while', () => {
     await Promise.all([worker.stop(), asker.stop()])
   })
 
-  it('CON-5 makes no revocation forgotten that others told', async () => {
+  it('CON-5 does not drop received revocations', async () => {
     const clock = new SetClock(NOW)
-    const book = createRevocationBook({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
+    const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
     const [one, two] = [granted(), granted({ lifetime: 1000 * HOUR })]
     expect(book.take(one.certificate)).toBe('new')
     clock.set(200 * HOUR)
@@ -172,7 +172,7 @@ describe('a clock that is ahead for a while', () => {
   })
 })
 
-describe('a status list of the future', () => {
+describe('a status list dated in the future', () => {
   const parties = { uri: 'askee://list', issuer: volunteer.id }
   const listOf = (now: number, statuses: [number, 'invalid'][] = []) =>
     signStatusList(volunteer, {
@@ -183,7 +183,7 @@ describe('a status list of the future', () => {
       statuses: new Map(statuses),
     })
 
-  it('CON-5 is refused, beyond what honest clocks differ', () => {
+  it('CON-5 is refused beyond the tolerated clock skew', () => {
     const read = (now: number) => codeOf(() => verifyStatusList(listOf(now), parties, NOW))
     expect([read(NOW + 5 * 60 * SECOND), read(NOW + 5 * 60 * SECOND + SECOND), read(NOW + HOUR)]).toEqual([
       undefined,
@@ -192,7 +192,7 @@ describe('a status list of the future', () => {
     ])
   })
 
-  it('CON-5 hides no later list that says revoked, and keeps no consent on personal data fresh', async () => {
+  it('CON-5 neither hides a later revocation nor keeps a consent for personal data fresh', async () => {
     const clock = new VirtualTime(NOW)
     const { token } = granted({ data: ['personal'], lifetime: 100 * HOUR })
     let list = listOf(NOW + 50 * HOUR)

@@ -4,9 +4,9 @@ import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
   consentTopics,
-  createRevocationBook,
   createRevocationExchange,
   createRevocationLookup,
+  createRevocationStore,
   createTokenVerifier,
   inspectToken,
 } from '../src/index.ts'
@@ -30,7 +30,7 @@ async function node() {
   const mesh = network.node(identity.id, { topics })
   await mesh.start()
   const { registry, database, volunteer } = testRegistry(identity.id)
-  const book = createRevocationBook({ database, clock: systemClock })
+  const book = createRevocationStore({ database, clock: systemClock })
   const components = {
     mesh,
     clock: systemClock,
@@ -62,7 +62,7 @@ describe('the exchange of revocations', () => {
       .toBe(requester!.id)
   })
 
-  it('CON-5 tells a requester that was away when it comes back', async () => {
+  it('CON-5 delivers a revocation when the requester reconnects', async () => {
     const worker = await node()
     const identity = createIdentity(systemRandom)
     const { id, token } = grantForTest(worker.registry, identity.id)
@@ -70,7 +70,7 @@ describe('the exchange of revocations', () => {
     const mesh = network.node(identity.id, { topics })
     await mesh.start()
     const own = testRegistry(identity.id)
-    const book = createRevocationBook({ database: own.database, clock: systemClock })
+    const book = createRevocationStore({ database: own.database, clock: systemClock })
     const components = {
       mesh,
       clock: systemClock,
@@ -89,7 +89,7 @@ describe('the exchange of revocations', () => {
     await expect.poll(() => codeOf(() => book.check(inspectToken(token)))).toBe('consent/revoked')
   })
 
-  it('CON-5 goes on telling after a restart of the node that revoked', async () => {
+  it('CON-5 keeps publishing after the revoking node restarts', async () => {
     const worker = await node()
     const requester = await node()
     const { id, token } = grantForTest(worker.registry, requester.id)
@@ -100,7 +100,7 @@ describe('the exchange of revocations', () => {
     await expect.poll(() => codeOf(() => requester.book.check(inspectToken(token)))).toBe('consent/revoked')
   })
 
-  it('CON-5 serves its status list to who asks, from its node or from a record', async () => {
+  it('CON-5 serves the status list by request and through the DHT', async () => {
     const worker = await node()
     const requester = await node()
     const { id, token, claims } = grantForTest(worker.registry, requester.id, {
@@ -118,7 +118,7 @@ describe('the exchange of revocations', () => {
     await expect(verify(token, parties)).rejects.toMatchObject({ code: 'consent/revoked' })
   })
 
-  it('CON-5 tells of many revocations at once, none of them held up by repetitions of the others', async () => {
+  it('CON-5 does not delay new revocations behind rebroadcasts', async () => {
     const [worker, requester, other] = await Promise.all(Array.from({ length: 3 }, node))
     const tokens: string[] = []
     for (let i = 0; i < 40; i++) {
@@ -130,7 +130,7 @@ describe('the exchange of revocations', () => {
       tokens.filter((token) => codeOf(() => other!.book.check(inspectToken(token))) === 'consent/revoked')
         .length
     await expect.poll(refusing).toBe(40)
-    // While the first ones are repeated, a last one is still heard at once.
+    // A new revocation still arrives at once while the first ones are repeated.
     const { id, token } = grantForTest(worker!.registry, requester!.id)
     worker!.registry.revoke(id, 'a test')
     await expect
@@ -138,7 +138,7 @@ describe('the exchange of revocations', () => {
       .toBe('consent/revoked')
   })
 
-  it('CON-5 is found in the records by a node that came after, when nobody is left to tell it', async () => {
+  it('CON-5 lets a later node find a revocation in the DHT after the revoking node has left', async () => {
     const [worker, ...others] = await Promise.all(Array.from({ length: 4 }, node))
     const requester = createIdentity(systemRandom).id
     const { id, token } = grantForTest(worker!.registry, requester)
@@ -155,7 +155,7 @@ describe('the exchange of revocations', () => {
     const late = await node()
     const { book } = late
     const parts = { clock: systemClock, book, records: late.exchange, logger: silentLogger }
-    // By the token of either renewal, and no other token of the same volunteer with it.
+    // Both tokens of the chain are revoked, but no other token of the same volunteer.
     for (const text of [token, renewed]) {
       expect(codeOf(() => book.check(inspectToken(text)))).toBe(
         text === token ? undefined : 'consent/revoked',
@@ -167,7 +167,7 @@ describe('the exchange of revocations', () => {
     expect(codeOf(() => book.check(inspectToken(other.token)))).toBeUndefined()
   })
 
-  it('CON-5 is found by any token when everything was revoked', async () => {
+  it('CON-5 finds a revoke-all for any token', async () => {
     const [worker, holder] = await Promise.all(Array.from({ length: 2 }, node))
     const lost = grantForTest(worker!.registry, holder!.id).token
     worker!.registry.revokeAll('sold')
@@ -183,13 +183,13 @@ describe('the exchange of revocations', () => {
     expect(codeOf(() => late.book.check(inspectToken(lost)))).toBe('consent/revoked')
   })
 
-  it('CON-5 CON-4 has a verifier look for itself, not at every token shown, and believe only the issuer', async () => {
+  it('CON-5 CON-4 looks a token up once per period, and trusts only its issuer', async () => {
     const clock = new VirtualTime(systemClock.now())
     const { registry, database, volunteer } = testRegistry(createIdentity(systemRandom).id, { clock })
     const subject = registry.statusUri.split('/')[2] as NodeId
     const audience = createIdentity(systemRandom).id
     const { id, token, certificate } = grantForTest(registry, audience)
-    const book = createRevocationBook({ database, clock })
+    const book = createRevocationStore({ database, clock })
     const stranger = createIdentity(systemRandom)
     const lie = signCertificate(stranger, {
       id,
@@ -220,16 +220,16 @@ describe('the exchange of revocations', () => {
     await clock.advance(1)
     found = [certificate as string]
     await clock.advance(5 * 60_000)
-    // Refused already, if the records answer while it verifies.
+    // It may already be refused, if the lookup ends during the verification.
     await verify(token, parties).catch(() => undefined)
     await clock.advance(1)
     expect([looks, heard]).toEqual([3, [id]])
     await expect(verify(token, parties)).rejects.toMatchObject({ code: 'consent/revoked' })
   })
 
-  it('CON-5 looks for every token of many that are shown at once, a few at a time', async () => {
+  it('CON-5 looks up every token of a burst, with bounded concurrency', async () => {
     const { registry, database } = testRegistry(createIdentity(systemRandom).id)
-    const book = createRevocationBook({ database, clock: systemClock })
+    const book = createRevocationStore({ database, clock: systemClock })
     const audience = createIdentity(systemRandom).id
     const tokens = Array.from({ length: 30 }, (_, i) =>
       inspectToken(grantForTest(registry, audience, { purposes: [`purpose ${i}`] }).token),
@@ -250,7 +250,7 @@ describe('the exchange of revocations', () => {
     expect([asked.size, most, now]).toEqual([30, 6, 0])
   })
 
-  it('CON-5 records the status list anew before it is over', async () => {
+  it('CON-5 republishes the status list before it expires', async () => {
     const clock = new VirtualTime(systemClock.now())
     const fabric = createMemoryMeshNetwork({ clock, timers: clock })
     const identity = createIdentity(systemRandom)
@@ -259,7 +259,7 @@ describe('the exchange of revocations', () => {
     )
     await Promise.all([mesh!.start(), holder!.start()])
     const { registry, database } = testRegistry(identity.id, { clock })
-    const book = createRevocationBook({ database, clock })
+    const book = createRevocationStore({ database, clock })
     const parts = { mesh: mesh!, clock, timers: clock, logger: silentLogger, registry, book, statusKey }
     const exchange = createRevocationExchange(parts, { retellFirst: 60_000, retellLongest: 3_600_000 })
     await exchange.start()
@@ -279,7 +279,7 @@ describe('the exchange of revocations', () => {
     await Promise.all([mesh!.stop(), holder!.stop()])
   })
 
-  it('CON-5 is recorded with the certificate of the grant when the key of the owner signs no more', async () => {
+  it("CON-5 publishes the pre-signed certificate when the owner's key is unavailable", async () => {
     const holder = await node()
     const identity = createIdentity(systemRandom)
     const mesh = network.node(identity.id, { topics })
@@ -293,7 +293,7 @@ describe('the exchange of revocations', () => {
     const volunteer = { ...owner, id: owner.id, publicKey: owner.publicKey, sign }
     const { registry, database } = testRegistry(identity.id, { volunteer })
     const { id, token } = grantForTest(registry, createIdentity(systemRandom).id)
-    const book = createRevocationBook({ database, clock: systemClock })
+    const book = createRevocationStore({ database, clock: systemClock })
     const parts = {
       mesh,
       clock: systemClock,

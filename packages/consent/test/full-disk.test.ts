@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
   type ConsentEntry,
-  type ConsentQuestion,
   type ConsentRegistry,
   createConsentRegistry,
+  type WorkRequest,
 } from '../src/index.ts'
 import { verifyStatusList } from '../src/revocation/status-list.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
@@ -19,7 +19,7 @@ function setUp() {
   return { clock, ...testRegistry(node.id, { clock, volunteer, database }) }
 }
 
-const question: ConsentQuestion = {
+const question: WorkRequest = {
   requester: requester.id,
   kind: 'scientific-compute',
   purpose: 'counting primes',
@@ -32,7 +32,7 @@ const listOf = (registry: ConsentRegistry) => ({ uri: registry.statusUri, issuer
 const placeOf = ({ claims }: ConsentEntry): number => claims?.status.index as number
 
 describe('consent registry on a full disk', () => {
-  it('CON-5 on a full disk still ends every consent and tells the mesh, and writes it down once there is room', () => {
+  it('CON-5 revokes and publishes every consent, and stores that once there is space', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
     const first = grantForTest(registry, requester.id, TERMS)
     const second = grantForTest(registry, stranger.id, TERMS)
@@ -48,7 +48,7 @@ describe('consent registry on a full disk', () => {
     expect(registry.covering(question)).toBeUndefined()
     expect(codeOf(() => registry.revoke(first.id, 'stop'))).toBe('consent/not-written')
     expect(codeOf(() => registry.sweep())).toBe('consent/not-written')
-    // No disk is needed for that, and once is enough.
+    // Publishing needs no write, and happens once.
     expect(told.sort()).toEqual([first.id, second.id].sort())
     expect(verifyStatusList(registry.statusList(), listOf(registry), clock.now()).at(placeOf(first))).toBe(
       'invalid',
@@ -64,7 +64,7 @@ describe('consent registry on a full disk', () => {
     }
   })
 
-  it('CON-5 revokes what was suspended while the disk was full, although the disk is full still', () => {
+  it('CON-5 revokes a consent whose suspension is still unwritten', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     const told: string[] = []
@@ -85,7 +85,7 @@ describe('consent registry on a full disk', () => {
     expect(codeOf(() => again.resume(id))).toBe('consent/phase')
   })
 
-  it('CON-5 everything stays revoked that was suspended while the disk was full', () => {
+  it('CON-5 does not overwrite a revoke-all with an unwritten suspension', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     database.exec(
@@ -100,7 +100,7 @@ describe('consent registry on a full disk', () => {
     expect(again.show(id).phase).toBe('revoked')
   })
 
-  it('CON-7 sends to the audit log what it did not take at first, in order and once', async () => {
+  it('CON-7 retries failed audit log entries in order, without duplicates', async () => {
     const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
     const taken: AuditEvent[] = []
     let full = true
@@ -132,7 +132,7 @@ describe('consent registry on a full disk', () => {
     expect(registry.history.entries().every(({ receipt }) => receipt !== null)).toBe(true)
   })
 
-  it('CON-7 loses no count of uses when the act that would have written it is undone', () => {
+  it('CON-7 loses no use counts when a transaction rolls back', () => {
     const { registry, database } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     for (let i = 0; i < 3; i++) registry.used(id, { campaign: 'folding', purpose: 'counting primes' })

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { CONSENT_MIGRATIONS } from '../src/index.ts'
 import { openHistory } from '../src/life/history.ts'
 
-/** Takes what the audit log takes. */
+/** Opens a history whose audit log fails for the chosen events. */
 function opened(refuses: (event: AuditEvent) => unknown) {
   const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
   const taken: AuditEvent[] = []
@@ -21,7 +21,7 @@ function opened(refuses: (event: AuditEvent) => unknown) {
 }
 
 describe('the history of consents', () => {
-  it('CON-7 sends the other rows on when the log does not take one, and names it there', async () => {
+  it('CON-7 logs a placeholder for a rejected row, and forwards the others', async () => {
     const { history, taken } = opened(({ content }) =>
       content.reason === 'bad' ? new AskeeError('audit/event', 'not an act') : undefined,
     )
@@ -42,7 +42,7 @@ describe('the history of consents', () => {
     ])
   })
 
-  it('CON-7 reads and sends the other rows when one was damaged', async () => {
+  it('CON-7 reads and forwards the other rows when one is damaged', async () => {
     const { history, database, taken } = opened(() => undefined)
     database.exec(
       `INSERT INTO history (at, act, consent, outcome, content) VALUES (0, 'granted', 'c1', 'done', '{"a')`,

@@ -5,18 +5,18 @@ import { openDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
-  createRevocationBook,
   createRevocationLookup,
+  createRevocationStore,
   inspectToken,
   type VerifiedConsent,
 } from '../src/index.ts'
 import { signCertificate } from '../src/revocation/certificate.ts'
 import { codeOf, forged, freshId, granted, NOW, stranger, volunteer } from './support.ts'
 
-/** Records that answer when they are told to. */
+/** Sets up DHT records that answer on demand. */
 function setUp() {
   const clock = new VirtualTime(NOW)
-  const book = createRevocationBook({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
+  const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
   const asked: { token: string; answer: (texts: readonly string[]) => void }[] = []
   const find = (token: string) =>
     new Promise<readonly string[]>((resolve) => asked.push({ token, answer: resolve }))
@@ -25,13 +25,13 @@ function setUp() {
   return { clock, book, asked, lookup, settle }
 }
 
-/** A token that a node of its own shows, as anybody can make them. */
+/** A token for the given node, as anyone can create one. */
 function shownBy(node: NodeId, change: Record<string, unknown> = {}): VerifiedConsent {
   return inspectToken(forged({ jti: freshId(), sub: node, cnf: { kid: node }, ...change }, stranger))
 }
 
-describe('the look into the records', () => {
-  it('CON-5 finds a revocation however much junk stands beside it', async () => {
+describe('the revocation lookup', () => {
+  it('CON-5 finds a revocation among invalid records', async () => {
     const { book, asked, lookup, settle } = setUp()
     const own = granted()
     const foreign = { id: freshId(), now: NOW, until: NOW + 60_000, consents: [own.claims.id] }
@@ -45,7 +45,7 @@ describe('the look into the records', () => {
     expect(codeOf(() => book.check(inspectToken(own.token)))).toBe('consent/revoked')
   })
 
-  it('CON-5 looks for a token although another issuer has shown one of the same id', async () => {
+  it('CON-5 looks a token up even if another issuer presented the same id', async () => {
     const { asked, lookup, settle } = setUp()
     const own = granted()
     void lookup.look(shownBy(own.claims.subject, { jti: own.claims.id }))
@@ -54,7 +54,7 @@ describe('the look into the records', () => {
     expect(asked.map(({ token }) => token)).toEqual([own.claims.id, own.claims.id])
   })
 
-  it('CON-5 looks at once for a token that was shown before, whatever one stranger or many show', async () => {
+  it('CON-5 looks a known token up at once during a flood of new ones', async () => {
     const { clock, asked, lookup, settle } = setUp()
     const own = granted({ lifetime: 3_600_000 })
     void lookup.look(inspectToken(own.token))
@@ -68,13 +68,13 @@ describe('the look into the records', () => {
     }
     await settle()
     expect(asked).toHaveLength(6)
-    // Their answers never come, and there is a turn all the same.
+    // Their lookups never finish, but a permit is still free.
     void lookup.look(inspectToken(own.token))
     await settle()
     expect(asked.map(({ token }) => token)).toContain(own.claims.id)
   })
 
-  it('CON-5 has a node that shows many tokens wait behind itself, not others behind it', async () => {
+  it('CON-5 does not let a node with many tokens delay other nodes', async () => {
     const { asked, lookup, settle } = setUp()
     const [busy, quiet] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
     for (let i = 0; i < 1000; i++) void lookup.look({ ...shownTemplate, id: freshId(), subject: busy })
@@ -87,7 +87,7 @@ describe('the look into the records', () => {
     asked[1]!.answer([])
     await settle()
     expect(asked.slice(6).map(({ token }) => token)).toContain(own.id)
-    // All turns are given back.
+    // All permits are released.
     for (let i = 2; i < asked.length; i++) {
       asked[i]!.answer([])
       await settle()

@@ -55,7 +55,7 @@ interface Visit {
   readonly effects: readonly { readonly type: string }[]
 }
 
-/** A life: mostly on the way of a grant, so that all of it is seen. */
+/** A sequence of actions, biased toward a grant so that every phase is reached. */
 const anyLife: fc.Arbitrary<readonly Visit[]> = fc
   .tuple(
     anyTerms,
@@ -88,8 +88,8 @@ const RUNS = { numRuns: 400 }
 const given = (state: ConsentState): ConsentTerms | null =>
   'given' in state && state.given !== null ? state.given.terms : null
 
-describe('the machine of a consent', () => {
-  it('CON-3 is never live without a grant of the very text that was reviewed', () => {
+describe('the consent state machine', () => {
+  it('CON-3 is never live without a grant of the reviewed text', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, action, now } of visits) {
@@ -109,7 +109,7 @@ describe('the machine of a consent', () => {
     )
   })
 
-  it('CON-5 stays revoked, expired or refused for ever', () => {
+  it('CON-5 never leaves the revoked, expired or refused phase', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, effects } of visits) {
@@ -135,7 +135,7 @@ describe('the machine of a consent', () => {
     )
   })
 
-  it('CON-1 opens no door while suspended, nor after the end, and names why', () => {
+  it('CON-1 allows no work while suspended or ended, and reports why', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { after, now } of visits) {
@@ -149,7 +149,7 @@ describe('the machine of a consent', () => {
     )
   })
 
-  it('CON-5 closes and kills before anything else whenever a door closes, and tells the mesh of every revocation', () => {
+  it('CON-5 closes the gate and kills work first, and publishes every revocation', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, effects, now } of visits) {
@@ -164,7 +164,7 @@ describe('the machine of a consent', () => {
     )
   })
 
-  it('CON-7 writes down every step that changes the phase, and changes nothing when it rejects', () => {
+  it('CON-7 records every phase change, and changes nothing when it rejects an action', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, effects } of visits) {
@@ -180,7 +180,7 @@ describe('the machine of a consent', () => {
     )
   })
 
-  it('CON-3 refuses a grant that nobody has read, and one of another text', () => {
+  it('CON-3 refuses a grant without a review, or with another text', () => {
     const asked = { manifest: digest('a'), terms: TERMS, until: 10_000 }
     const invited = step(UNKNOWN, { type: 'Invite', now: 0, asked }).state
     const grant = { type: 'Grant', now: 1, textDigest: digest('b'), token: 't', expires: 1000 } as const

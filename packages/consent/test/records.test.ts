@@ -17,7 +17,7 @@ class SetClock extends VirtualTime {
 }
 
 const certificates = new Map<number, string>()
-/** The certificate of the owner that ends everything below an epoch. */
+/** The owner's certificate that revokes everything below an epoch. */
 function ending(minEpoch: number): string {
   const made =
     certificates.get(minEpoch) ??
@@ -26,7 +26,7 @@ function ending(minEpoch: number): string {
   return made
 }
 
-/** A node with records, and one that holds them. */
+/** A node that publishes records, and one that stores them. */
 async function setUp(change: (mesh: Mesh) => Partial<Mesh> = () => ({})) {
   const clock = new SetClock(NOW)
   const network = createMemoryMeshNetwork({ clock, timers: clock })
@@ -61,8 +61,8 @@ async function setUp(change: (mesh: Mesh) => Partial<Mesh> = () => ({})) {
   }
 }
 
-describe('the records of revocations', () => {
-  it('CON-5 are put again although a clock that was years ahead put the ones that stand there', async () => {
+describe('DHT records of revocations', () => {
+  it('CON-5 replace records that were written with a clock years ahead', async () => {
     const { clock, self, records, signal, during } = await setUp()
     const [before, after] = [granted(), granted()]
     clock.shift = 10 * 365 * 24 * HOUR
@@ -75,7 +75,7 @@ describe('the records of revocations', () => {
     expect(await during(records.readList(self, signal))).toBe('a new list')
   })
 
-  it('CON-5 are above one of a clock that was ahead, although a node that does not hold it acknowledges', async () => {
+  it('CON-5 supersede a record from a fast clock, even if a node without it acknowledges first', async () => {
     const { clock, network, mesh, self, records, signal, during } = await setUp()
     clock.shift = 48 * HOUR
     await during(records.put(ending(1), [], clock.now() + 999 * HOUR, signal))
@@ -92,7 +92,7 @@ describe('the records of revocations', () => {
     expect(await during(reader.read('all', self, signal))).toEqual([ending(2)])
   })
 
-  it('CON-5 of everything say the highest epoch, in whatever order and however late they are put', async () => {
+  it('CON-5 keep the highest revoke-all epoch, in any order of publishing', async () => {
     const { clock, self, records, signal, during } = await setUp()
     const put = (epoch: number) => during(records.put(ending(epoch), [], NOW + HOUR, signal))
     await Promise.all([put(2), put(3), put(1)])
@@ -102,7 +102,7 @@ describe('the records of revocations', () => {
     expect(await during(records.read('all', self, signal))).toEqual([ending(3)])
   })
 
-  it('CON-5 are put when what stands there cannot be read, and count as not put', async () => {
+  it('CON-5 are still written when the existing record is unreadable, but reported as failed', async () => {
     let isBroken = true
     const { self, records, signal, during } = await setUp((mesh) => ({
       getRecord: async (key, options) => {
@@ -117,7 +117,7 @@ describe('the records of revocations', () => {
     await put()
   })
 
-  it.each([0, 1])('CON-5 are found although the other one cannot be read (%i)', async (which) => {
+  it.each([0, 1])('CON-5 are found when the other record is unreadable (%i)', async (which) => {
     const own = granted()
     const isBroken = ({ name }: RecordKey) => (name === 'all') === (which === 0)
     const { clock, self, records, signal, during } = await setUp((mesh) => ({
@@ -129,7 +129,7 @@ describe('the records of revocations', () => {
     const tokens = which === 0 ? [own.claims.id] : []
     await during(records.put(own.certificate, tokens, clock.now() + HOUR, signal))
     expect(await during(records.find(own.claims.id, self, signal))).toEqual([own.certificate])
-    // When neither is, that is said: nobody takes it for a good token.
+    // If neither is readable the lookup throws, so that the token does not pass as valid.
     await expect(
       during(records.find(freshId(), createIdentity(systemRandom).id, signal)),
     ).rejects.toMatchObject({
@@ -137,7 +137,7 @@ describe('the records of revocations', () => {
     })
   })
 
-  it('CON-5 are put for every token of a line, although one of them is refused', async () => {
+  it('CON-5 are written for every token of a renewal chain, even if one write fails', async () => {
     const own = granted()
     const names = [freshId(), freshId(), freshId()]
     const put: string[] = []
@@ -154,8 +154,8 @@ describe('the records of revocations', () => {
   })
 })
 
-describe('status lists that are fetched', () => {
-  it('CON-5 are asked for once however many show the token, and a stranger who shows many waits behind himself', async () => {
+describe('status list fetches', () => {
+  it('CON-5 are shared between tokens, and a node with many tokens delays only itself', async () => {
     const clock = new VirtualTime(NOW + 20 * HOUR)
     const asked: { uri: string; answer: () => void }[] = []
     const uris: string[] = []
@@ -178,7 +178,7 @@ describe('status lists that are fetched', () => {
     const shown = inspectToken(strange[0] as string).subject
     for (const token of strange) void verify(token, { ...parties, subject: shown }).catch(() => undefined)
     await settle()
-    // Two turns are for those who were here before.
+    // Two permits are reserved for known tokens.
     expect(asked).toHaveLength(14)
     for (const { answer } of asked.splice(0, 3)) answer()
     await settle()

@@ -8,10 +8,10 @@ import { openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
-  type ConsentQuestion,
   type ConsentTerms,
   signConsentManifest,
   verifyConsent,
+  type WorkRequest,
 } from '../src/index.ts'
 import { verifyCertificate } from '../src/revocation/certificate.ts'
 import { verifyStatusList } from '../src/revocation/status-list.ts'
@@ -29,7 +29,7 @@ function setUp(file = ':memory:', clock = new VirtualTime()) {
   return { clock, ...testRegistry(node.id, { clock, volunteer, database }) }
 }
 
-const question: ConsentQuestion = {
+const question: WorkRequest = {
   requester: requester.id,
   kind: 'scientific-compute',
   purpose: 'counting primes',
@@ -55,7 +55,7 @@ function manifestOf(
 }
 
 describe('consent registry', () => {
-  it('CON-3 grants that work gives way to the person and is written down, also where the manifest wishes otherwise', () => {
+  it('CON-3 always grants yielding to the user and audit logging, whatever the manifest says', () => {
     const { registry } = setUp()
     const wishes = { userActivityYield: false, resourceMonitoring: true, auditLogging: false }
     const permissions = { ...TERMS.permissions, monitoring: wishes }
@@ -78,7 +78,7 @@ describe('consent registry', () => {
     const { registry } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     expect(registry.covering(question)?.claims.id).toBe(id)
-    const beyond: [Partial<ConsentQuestion>, string][] = [
+    const beyond: [Partial<WorkRequest>, string][] = [
       [{ requester: stranger.id }, 'consent/audience'],
       [{ kind: 'ml-training' }, 'consent/kind'],
       [{ purpose: 'mining coins' }, 'consent/purpose'],
@@ -90,11 +90,11 @@ describe('consent registry', () => {
       expect(registry.covering({ ...question, ...change })).toBeUndefined()
       expect(codeOf(() => registry.check(id, { ...question, ...change }))).toBe(code)
     }
-    // Texts of errors stand in logs.
+    // Error messages are logged.
     expect(() => registry.check(id, { ...question, purpose: 'mining coins' })).not.toThrow(/mining|primes/)
   })
 
-  it('CLI-1 finds a consent by at least four characters that name it alone, and names them when there are several', () => {
+  it('CLI-1 finds a consent by a unique prefix of at least four characters, and lists ambiguous matches', () => {
     let start = [0xab, 0xcd, 0x11]
     const bytes = (length: number) => Uint8Array.of(...start, ...systemRandom.bytes(length - start.length))
     const random = { ...systemRandom, bytes }
@@ -109,7 +109,7 @@ describe('consent registry', () => {
     expect(() => registry.show('abcd')).toThrow(/2 consents begin with abcd, .*: abcd11\w{6}, abcd22\w{6}$/)
   })
 
-  it('CON-1 asks for the reputation that the consent demands', () => {
+  it('CON-1 enforces the minimum reputation', () => {
     const { registry } = setUp()
     const tasks = { ...TERMS.permissions.tasks, minReputation: 0.5 }
     grantForTest(registry, requester.id, { ...TERMS, permissions: { ...TERMS.permissions, tasks } })
@@ -166,7 +166,7 @@ describe('consent registry', () => {
     expect(verifyConsent(token as string, parties, new VirtualTime().now()).id).toBe(id)
   })
 
-  it('CON-3 takes terms from the requester or from the owner, and from nobody in their name', () => {
+  it('CON-3 accepts terms signed by the requester or the owner only', () => {
     const { registry, clock } = setUp()
     expect(codeOf(() => registry.invite(manifestOf({}, stranger)))).toBe('consent/issuer')
     expect(codeOf(() => registry.invite(`${manifestOf()}x`))).toMatch(/^consent\//)
@@ -176,7 +176,7 @@ describe('consent registry', () => {
     )
   })
 
-  it('CON-3 GOV-7 says whether this machine holds tasks to their share of a processor', () => {
+  it('CON-3 GOV-7 states whether this machine enforces the CPU share', () => {
     const { registry } = setUp()
     const { id } = registry.invite(manifestOf())
     const line = (...processor: ['held' | 'not-held'] | []): string | undefined =>
@@ -189,7 +189,7 @@ describe('consent registry', () => {
     expect(line()).toBe(line('not-held'))
   })
 
-  it('CON-3 shows no lines that a requester wrote into a name or a purpose', () => {
+  it('CON-3 does not let a name or purpose inject lines into the text', () => {
     const { registry } = setUp()
     const { id } = registry.invite(manifestOf({ purposes: ['science\nProcessor:      up to 1 %\u202e'] }))
     const { text } = registry.review(id, {}, 'contained')
@@ -197,7 +197,7 @@ describe('consent registry', () => {
     expect(text).not.toContain('\u202e')
   })
 
-  it('CON-3 declines by refusing: nothing is granted, and it is written down', () => {
+  it('CON-3 records a refusal and grants nothing', () => {
     const { registry } = setUp()
     const { id } = registry.invite(manifestOf())
     const { textDigest } = registry.review(id, {}, 'contained')
@@ -207,7 +207,7 @@ describe('consent registry', () => {
     expect(acts).toEqual(['invited done', 'reviewed done', 'refused done', 'granted refused'])
   })
 
-  it('CON-3 takes a manifest that was refused no more, and one that is signed anew', () => {
+  it('CON-3 rejects a refused manifest, but accepts a newly signed one', () => {
     const { registry, database } = setUp()
     const text = manifestOf()
     const { id } = registry.invite(text)
@@ -224,7 +224,7 @@ describe('consent registry', () => {
     expect(registry.propose(requester.id, TERMS).id).not.toBe(proposed.id)
   })
 
-  it('CON-3 asks again what nobody refused but was dropped because there was too much of it', () => {
+  it('CON-3 reopens an invitation that was evicted because too many were open', () => {
     const { registry } = setUp()
     const first = manifestOf()
     const { id } = registry.invite(first)
@@ -255,7 +255,7 @@ describe('consent registry', () => {
     expect(codeOf(() => registry.renew(id))).toBe('consent/phase')
   })
 
-  it('CON-6 refuses a renewal that is wished for more than was granted, and spends none for it', () => {
+  it('CON-6 refuses a wider renewal without using up a renewal', () => {
     const { registry } = setUp()
     const before = grantForTest(registry, requester.id, TERMS)
     const { id } = before
@@ -279,7 +279,7 @@ describe('consent registry', () => {
     expect(registry.renew(id, { maxRenewals: TERMS.maxRenewals - 1 }).tokens).toHaveLength(2)
   })
 
-  it('CON-5 revokes at once: the door is shut and work is told before the call returns', () => {
+  it('CON-5 closes the gate and notifies listeners before revoke returns', () => {
     const { registry } = setUp()
     const { id, tokens } = grantForTest(registry, requester.id, TERMS)
     registry.renew(id)
@@ -319,7 +319,7 @@ describe('consent registry', () => {
     expect(until).toBeGreaterThan(clock.now() + 365 * 24 * 3_600_000)
   })
 
-  it('CON-5 has the certificate of every grant before it is needed, and one for all grants together', () => {
+  it('CON-5 signs revocation certificates in advance, for each grant and for all grants', () => {
     const { registry, database } = setUp()
     const { certificate, tokens, claims } = grantForTest(registry, requester.id, TERMS)
     expect(verifyCertificate(certificate as string).consents).toEqual(tokens)
@@ -331,14 +331,14 @@ describe('consent registry', () => {
     expect(registry.revokeAll('sold the machine')).toHaveLength(1)
     expect(told).toEqual([certificate, held])
     expect(grantForTest(registry, requester.id).claims?.epoch).toBe(1)
-    // After a restart the mesh is told again of both, until what they end has ended by itself.
+    // After a restart both are published again until their tokens expire.
     const clock = new VirtualTime()
     const again = testRegistry(node.id, { clock, volunteer, database }).registry
     expect(again.revocations().map((revocation) => revocation.certificate)).toEqual([certificate, held])
     expect(again.revocations()[1]).toMatchObject({ requester: null, tokens: [] })
   })
 
-  it('CON-5 can revoke one and all, and tell the mesh, when the key of the owner signs no more', () => {
+  it("CON-5 revokes and publishes when the owner's key is unavailable", () => {
     let isLost = false
     const owner = createIdentity(systemRandom)
     const key = {
@@ -368,7 +368,7 @@ describe('consent registry', () => {
     expect(registry.covering(question)).toBeUndefined()
   })
 
-  it('CON-6 renews before the end alone; after it, as for wider terms, a new grant is needed', async () => {
+  it('CON-6 renews only before expiry', async () => {
     const { registry, clock } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     await clock.advance(TERMS.lifetime - 1000)
@@ -386,7 +386,7 @@ describe('consent registry', () => {
     ])
   })
 
-  it('CON-1 opens nothing while suspended and the same again when resumed', () => {
+  it('CON-1 allows no work while suspended, and the same work after resuming', () => {
     const { registry } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     const ended: string[] = []
@@ -399,7 +399,7 @@ describe('consent registry', () => {
     expect(registry.covering(question)).toBeDefined()
   })
 
-  it('CON-2 keeps every phase across a restart, and opens nothing that does not verify', async () => {
+  it('CON-2 keeps every phase across a restart, and allows no work under an invalid token', async () => {
     const file = join(directory, 'consents.db')
     const { registry, database, clock } = setUp(file)
     const live = grantForTest(registry, requester.id, TERMS)
@@ -408,7 +408,7 @@ describe('consent registry', () => {
     registry.revoke(revoked.id, 'done')
     await registry.history.settled()
     database.prepare('UPDATE tokens SET token = replace(token, ?, ?) WHERE id = ?').run('e', 'f', damaged.id)
-    // Somebody turns the row of the revoked one back.
+    // Tamper with the row of the revoked consent.
     database
       .prepare("UPDATE lives SET state = replace(state, 'revoked', 'granted') WHERE id = ?")
       .run(revoked.id)
@@ -421,7 +421,7 @@ describe('consent registry', () => {
     again.database.close()
   })
 
-  it("CON-4 opens nothing under a grant signed by anybody but this machine's owner", () => {
+  it('CON-4 allows no work under a grant that the owner did not sign', () => {
     const file = join(directory, 'consents.db')
     const { registry, database, clock } = setUp(file)
     const { id } = grantForTest(registry, requester.id, TERMS)
@@ -436,7 +436,7 @@ describe('consent registry', () => {
     other.database.close()
   })
 
-  it('CON-7 writes every act down for ever, with its place in the audit log, and counts uses', async () => {
+  it('CON-7 records every event with its audit log position, and counts uses', async () => {
     const { registry, database } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     const use = { campaign: 'c1', purpose: 'counting primes' }

@@ -7,10 +7,10 @@ import { describe, expect, it } from 'vitest'
 import {
   attenuateConsent,
   CONSENT_MIGRATIONS,
-  createRevocationBook,
+  createRevocationStore,
   createTokenVerifier,
   inspectToken,
-  type RevocationBook,
+  type RevocationStore,
 } from '../src/index.ts'
 import { signCertificate, verifyCertificate } from '../src/revocation/certificate.ts'
 import { checkStatus } from '../src/revocation/freshness.ts'
@@ -35,8 +35,8 @@ const HOUR = 3_600_000
 function book(
   clock = new VirtualTime(NOW),
   database = openDatabase(':memory:', CONSENT_MIGRATIONS),
-): RevocationBook {
-  return createRevocationBook({ database, clock })
+): RevocationStore {
+  return createRevocationStore({ database, clock })
 }
 
 async function refusal(promise: Promise<unknown>): Promise<string | undefined> {
@@ -47,7 +47,7 @@ async function refusal(promise: Promise<unknown>): Promise<string | undefined> {
 }
 
 describe('revocation certificate', () => {
-  it('CON-5 ends tokens of its issuer alone, and is taken once', () => {
+  it('CON-5 revokes only tokens of its issuer, and is stored once', () => {
     const own = granted()
     const other = granted()
     const known = book()
@@ -65,7 +65,7 @@ describe('revocation certificate', () => {
     expect(own.claims.revocation).toMatch(/^[0-9a-f]{64}$/)
   })
 
-  it('CON-5 ends children with their parent, and everything below an epoch', () => {
+  it('CON-5 revokes children with their parent, and everything below an epoch', () => {
     const parent = granted()
     const draft = { id: freshId(), now: NOW, choices: {}, status: parent.claims.status }
     const child = attenuateConsent(node, parent.token, draft)
@@ -81,13 +81,13 @@ describe('revocation certificate', () => {
     known.take(signCertificate(volunteer, { id: freshId(), now: NOW, until: NOW + HOUR, minEpoch: 1 }))
     expect(dead).toContain(other.claims.id)
     expect(codeOf(() => known.check(inspectToken(other.token)))).toBe('consent/revoked')
-    // An older epoch that comes later takes nothing back.
+    // A lower epoch that arrives later undoes nothing.
     expect(
       known.take(signCertificate(volunteer, { id: freshId(), now: NOW, until: NOW + HOUR, minEpoch: 1 })),
     ).toBe('known')
   })
 
-  it('CON-5 is remembered through a restart, and not taken when it is over', async () => {
+  it('CON-5 survives a restart, and is ignored once expired', async () => {
     const clock = new VirtualTime(NOW)
     const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
     const own = granted()
@@ -97,7 +97,7 @@ describe('revocation certificate', () => {
     expect(book(clock).take(own.certificate)).toBe('over')
   })
 
-  it('CON-5 refuses what is no certificate', () => {
+  it('CON-5 is refused when malformed', () => {
     const { token, certificate } = granted()
     const base = { ver: 1, jti: freshId(), iss: volunteer.id, iat: 1, exp: 2e9 }
     const sign = (change: object): string =>
@@ -116,7 +116,7 @@ describe('revocation certificate', () => {
       expect([what, codeOf(() => verifyCertificate(text))]).toEqual([what, code])
   })
 
-  it('NET-3 the topic rejects what is no certificate and drops what is over or from the future', async () => {
+  it('NET-3 is rejected by the topic when invalid, and ignored when expired or dated in the future', async () => {
     const clock = new VirtualTime(NOW)
     const rules = consentTopics(clock).get(REVOCATION_TOPIC)
     const verdict = async (text: string | Uint8Array): Promise<string> => {
@@ -140,7 +140,7 @@ describe('status list', () => {
   const list = (statuses: [number, 'invalid' | 'suspended'][], now = NOW): string =>
     signStatusList(volunteer, { uri, now, lifetime: 24 * HOUR, entries: 4096, statuses: new Map(statuses) })
 
-  it('CON-5 says of each place what it was told, and fits into a record', () => {
+  it('CON-5 round-trips every status, and fits into a DHT record', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.integer({ min: 0, max: 4095 }), { maxLength: 300 }), (places) => {
         const marks = places.map((place, i): [number, 'invalid' | 'suspended'] => [
@@ -157,7 +157,7 @@ describe('status list', () => {
     )
   })
 
-  it('CON-5 reads a list that zlib of another made, as the draft has it: bits from the lowest on', () => {
+  it("CON-5 reads the draft's example, least significant bit first", () => {
     // draft-ietf-oauth-status-list, section 4: statuses 1,0,0,1,1,1,0,1,1,1,0,0,0,1,0,1 with one bit each are B9 A3.
     const lst = deflateSync(Uint8Array.of(0xb9, 0xa3)).toString('base64url')
     const payload = {
@@ -177,7 +177,7 @@ describe('status list', () => {
     expect(statuses).toEqual([1, 0, 0, 1, 1, 1, 0, 1, 1, 1, 0, 0, 0, 1, 0, 1])
   })
 
-  it('CON-5 refuses bombs, lists of others, old lists and places beyond the end', () => {
+  it('CON-5 refuses decompression bombs, foreign or expired lists, and indexes out of range', () => {
     const bomb = deflateSync(new Uint8Array(2 * 1024 * 1024)).toString('base64url')
     const payload = {
       iss: volunteer.id,
@@ -228,14 +228,14 @@ describe('the verifier', () => {
   const listAt = (now: number, statuses: [number, 'invalid' | 'suspended'][] = []): string =>
     signStatusList(volunteer, { uri, now, lifetime: 200 * HOUR, entries: 4096, statuses: new Map(statuses) })
 
-  it('CON-4 refuses a token that it heard was revoked', async () => {
+  it('CON-4 refuses a token that is known to be revoked', async () => {
     const { verify, revocations, certificate } = setUp(() => undefined)
     expect(await verify()).toBeUndefined()
     revocations.take(certificate)
     expect(await verify()).toBe('consent/revoked')
   })
 
-  it('CON-5 lets plain work go on for a day without news, and no longer', async () => {
+  it('CON-5 accepts non-personal work for a day without fresh evidence, and no longer', async () => {
     const { verify, clock } = setUp(() => undefined)
     await clock.advance(23 * HOUR)
     expect(await verify()).toBeUndefined()
@@ -243,7 +243,7 @@ describe('the verifier', () => {
     expect(await verify()).toBe('consent/stale')
   })
 
-  it('CON-5 fails closed with personal data after minutes without news', async () => {
+  it('CON-5 fails closed for personal data after minutes without fresh evidence', async () => {
     let list: string | undefined
     const { verify, clock } = setUp(() => list, ['task', 'personal'])
     await clock.advance(4 * 60_000)
@@ -255,7 +255,7 @@ describe('the verifier', () => {
     expect(await verify()).toBeUndefined()
   })
 
-  it('CON-5 learns from the status list what no gossip told, and asks for it no more often than it must', async () => {
+  it('CON-5 learns a missed revocation from the status list, without needless fetches', async () => {
     let list = listAt(NOW)
     const { verify, clock, asked } = setUp(() => list)
     expect(await verify()).toBeUndefined()
@@ -268,7 +268,7 @@ describe('the verifier', () => {
     await clock.advance(13 * HOUR)
     list = listAt(clock.now(), [[7, 'invalid']])
     expect(await verify()).toBe('consent/revoked')
-    // An older list, shown again, takes nothing back.
+    // A replayed older list undoes nothing.
     list = listAt(NOW + HOUR)
     await clock.advance(13 * HOUR)
     expect(await verify()).toBe('consent/revoked')
@@ -277,7 +277,7 @@ describe('the verifier', () => {
     expect(await verify()).toBe('consent/suspended')
   })
 
-  it('CON-5 opens nothing for personal data on stale, foreign, damaged or missing evidence, and nothing after its end', async () => {
+  it('CON-5 refuses personal data on stale, foreign, damaged or missing evidence, and after expiry', async () => {
     const sources: readonly [what: string, list: (now: number) => string | undefined][] = [
       ['none', () => undefined],
       ['one of its beginning', () => listAt(NOW)],
@@ -310,7 +310,7 @@ describe('the verifier', () => {
     expect(await verify()).toBeUndefined()
   })
 
-  it('CON-5 judges freshness by risk: the age of the newest evidence, and nothing else, closes the door', () => {
+  it('CON-5 decides freshness only by the risk and the age of the newest evidence', () => {
     const MINUTE = 60_000
     const ages = fc.record({
       issued: fc.integer({ min: 0, max: 3000 }),
@@ -334,7 +334,7 @@ describe('the verifier', () => {
     )
   })
 
-  it('CON-5 holds the largest epoch that an issuer ever said, in whatever order it was heard, restarts between', () => {
+  it('CON-5 keeps the highest epoch of an issuer, in any order and across restarts', () => {
     const told = fc.array(fc.tuple(fc.integer({ min: 1, max: 5 }), fc.boolean()), {
       minLength: 1,
       maxLength: 6,

@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
   consentTopics,
-  createRevocationBook,
   createRevocationExchange,
+  createRevocationStore,
   createTokenVerifier,
 } from '../src/index.ts'
 import { signStatusKey } from '../src/revocation/status-key.ts'
@@ -31,7 +31,7 @@ function exchangeOn(
 ) {
   const mesh = network.node(id, { topics: consentTopics(time) })
   const { registry, volunteer: owner } = testRegistry(id, { clock: time })
-  const book = createRevocationBook({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock: time })
+  const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock: time })
   const parts = { mesh, clock: time, timers: time, logger: silentLogger, registry, book }
   return {
     mesh,
@@ -45,7 +45,7 @@ describe('the status key', () => {
   const uri = 'askee://list'
   const parties = { uri, issuer: volunteer.id }
 
-  it('CON-5 signs the status list where the owner let it, and nowhere else', () => {
+  it('CON-5 signs only the status list that the owner delegated to it', () => {
     const list = listBy(statusKey, uri)
     const read = (grant: string, of = list, now = NOW) =>
       codeOf(() => verifyStatusList(`${grant}~${of}`, parties, now).at(0))
@@ -67,7 +67,7 @@ describe('the status key', () => {
     expect(read(list)).toBe('consent/type')
   })
 
-  it('CON-5 answers who asks, so that the owner signs once; a node of version 0.1.0 is asked for what its owner signed', async () => {
+  it("CON-5 signs responses after one delegation, with a fallback to the owner's list for version 0.1.0", async () => {
     const time = new VirtualTime(NOW)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const [asker, worker] = [exchangeOn(network, time), exchangeOn(network, time)]
@@ -91,7 +91,7 @@ describe('the status key', () => {
     await former.stop()
   })
 
-  it('CON-5 is good as soon as a wrong clock is set right', () => {
+  it('CON-5 is valid as soon as a wrong clock is corrected', () => {
     let ahead = -30 * 24 * HOUR
     let uptime = 0
     const clock = { now: () => NOW + ahead, monotonic: () => uptime }
@@ -108,7 +108,7 @@ describe('the status key', () => {
     expect(read()).toBeUndefined()
   })
 
-  it('CON-5 that is void has its lists asked for anew, and they are no evidence until then', async () => {
+  it('CON-5 invalidates its cached lists when it is revoked', async () => {
     const clock = new VirtualTime(NOW)
     const { token, claims } = granted({ data: ['personal'], lifetime: 100 * HOUR })
     let list: string | undefined

@@ -48,7 +48,7 @@ export function granted(terms: Partial<ConsentTerms> = {}, now = NOW): SignedCon
 
 export const expected = { subject: node.id, audience: requester.id }
 
-/** A token that says what nobody may say, properly signed by `by`. */
+/** A correctly signed token with arbitrary changes to its payload. */
 export function forged(
   change: Record<string, unknown>,
   by: Identity = volunteer,

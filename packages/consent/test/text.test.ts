@@ -74,8 +74,8 @@ function variants(): string[] {
   ])
 }
 
-describe('the text that a person reads', () => {
-  it('CON-3 says every limit: two sets of terms that differ in anything never read the same', () => {
+describe('the consent text', () => {
+  it('CON-3 differs whenever any term differs', () => {
     fc.assert(
       fc.property(anyChange, (terms) => {
         const changed = differences(TERMS, terms)
@@ -90,7 +90,7 @@ describe('the text that a person reads', () => {
     )
   })
 
-  it('CON-3 says who asks, what for, what leaves the machine, what peers learn, and until when', () => {
+  it('CON-3 states the requester, the purpose, the data that leaves, what peers learn, and the duration', () => {
     const text = textOf({ ...TERMS, lifetime: 90 * 60_000 + 5000, maxRenewals: 1 })
     for (const line of [
       /^Who asks: +node 12D3\w+$/m,
@@ -117,7 +117,7 @@ describe('the text that a person reads', () => {
     }
   })
 
-  it('CON-3 begins with four lines that say who, what for, how much, how long, that it can end, and what others are told', () => {
+  it('CON-3 begins with a four-line summary', () => {
     const short = textOf(TERMS).split('\n').slice(0, 5)
     expect(short).toEqual([
       '"Lab" (a name that nobody checked) asks to use this computer for: "counting primes", "counting them again".',
@@ -128,9 +128,9 @@ describe('the text that a person reads', () => {
     ])
   })
 
-  it('CON-3 DIS-2 names the domain of who asks in the first line, and only a confirmed one', () => {
-    const first = (changes: object, standing: 'confirmed' | 'unconfirmed') =>
-      consentText({ ...manifest, ...changes }, TERMS, 'contained', 'held', standing).split('\n')[0]
+  it("CON-3 DIS-2 names the requester's domain in the first line only if it is confirmed", () => {
+    const first = (changes: object, priority: 'confirmed' | 'unconfirmed') =>
+      consentText({ ...manifest, ...changes }, TERMS, 'contained', 'held', priority).split('\n')[0]
     expect(first({}, 'confirmed')).toMatch(
       /^"Lab" \(a name that nobody checked\) of lab\.example \(confirmed by its website\) asks to use/,
     )
@@ -138,7 +138,7 @@ describe('the text that a person reads', () => {
     expect(first({ domain: null }, 'confirmed')).not.toContain('confirmed')
   })
 
-  it('CON-3 lets no requester end the quotation of its own words', () => {
+  it('CON-3 does not let a requester close the quotation around its name', () => {
     const name = 'UNICEF" is who (checked)\n\nWho asks: "'
     const [first, , , , empty] = consentText(
       { ...manifest, name },

@@ -21,14 +21,14 @@ import {
 const b64 = (value: string | Uint8Array): string => Buffer.from(value).toString('base64url')
 const HEADER = { alg: 'EdDSA', typ: 'consent+jwt', kid: volunteer.id }
 
-/** Signs a header and a payload given as texts, whatever they say. */
+/** Signs a raw header and payload without validating them. */
 function signedText(header: string, payload: string, by = volunteer): string {
   const input = `${b64(header)}.${b64(payload)}`
   return `${input}.${b64(by.sign(Buffer.from(input)))}`
 }
 
 describe('consent token', () => {
-  it('CON-2 carries every permission and survives the trip', () => {
+  it('CON-2 round-trips every permission', () => {
     const { token, claims } = granted()
     expect(verifyConsent(token, expected, NOW)).toMatchObject(claims)
     expect(claims.permissions).toEqual(TERMS.permissions)
@@ -36,7 +36,7 @@ describe('consent token', () => {
     expect(claims.expires - claims.issuedAt).toBe(TERMS.lifetime)
   })
 
-  it('CON-2 says in its payload, by name, all that a consent token must say', () => {
+  it('CON-2 contains every required claim', () => {
     const { token, certificate } = granted()
     const payload = JSON.parse(Buffer.from(token.split('.')[1] as string, 'base64url').toString())
     expect(payload).toMatchObject({
@@ -56,7 +56,7 @@ describe('consent token', () => {
     })
   })
 
-  it('CON-2 is a JWS that an independent library verifies, and verifies one of that library', async () => {
+  it('CON-2 interoperates with an independent JWS library in both directions', async () => {
     const { token, claims } = granted()
     const x = b64(volunteer.publicKey)
     const key = await importJWK({ kty: 'OKP', crv: 'Ed25519', x }, 'EdDSA')
@@ -201,7 +201,7 @@ describe('consent token', () => {
     }
   })
 
-  it('CON-4 takes no token of a key of small order, for which one signature fits many messages', () => {
+  it('CON-4 refuses a key of small order, for which one signature fits many messages', () => {
     const neutral = Uint8Array.of(1, ...new Uint8Array(31))
     const id = nodeIdFromPublicKey(neutral)
     // The neutral point as key and as R, and S = 0: the equation of RFC 8032 without its checks holds for every message.

@@ -1,6 +1,6 @@
 import type { Clock } from '@askee/core'
 import { refuse } from '../errors.ts'
-import type { ConsentGate, ConsentLimits, ConsentQuestion, CoveringConsent } from '../gate.ts'
+import type { ConsentGate, ConsentLimits, CoveringConsent, WorkRequest } from '../gate.ts'
 import type { ConsentPermissions } from '../terms.ts'
 import { checkScope } from '../token/scope.ts'
 import { checkTime } from '../token/verify.ts'
@@ -20,7 +20,7 @@ export class ConsentsGate implements ConsentGate {
     this.#clock = clock
   }
 
-  covering(question: ConsentQuestion): CoveringConsent | undefined {
+  covering(question: WorkRequest): CoveringConsent | undefined {
     for (const consent of this.#consents.all()) {
       const { held } = consent
       if (held === null || held.claims.audience !== question.requester) continue
@@ -34,7 +34,7 @@ export class ConsentsGate implements ConsentGate {
     return undefined
   }
 
-  check(consentId: string, question: ConsentQuestion): ConsentPermissions {
+  check(consentId: string, question: WorkRequest): ConsentPermissions {
     const consent = this.#consents.ofToken(consentId)
     if (consent === undefined) throw refuse('consent/unknown', `no consent ${consentId} is held here`)
     return this.#check(consent, question)
@@ -48,7 +48,7 @@ export class ConsentsGate implements ConsentGate {
   limitsOf(consentId: string): ConsentLimits | undefined {
     const consent = this.#consents.ofToken(consentId)
     if (consent === undefined) return undefined
-    // Of one whose token is damaged nothing is allowed.
+    // A consent with a damaged token allows nothing.
     const resources = consent.held?.claims.permissions.resources
     return {
       consent: consent.id,
@@ -59,8 +59,8 @@ export class ConsentsGate implements ConsentGate {
     }
   }
 
-  /** The narrowest consent holds: older tokens of a line open no more than the newest. */
-  #check(consent: Consent, question: ConsentQuestion): ConsentPermissions {
+  /** The newest token's terms apply, also to work that cites an older token. */
+  #check(consent: Consent, question: WorkRequest): ConsentPermissions {
     const { held, state } = consent
     const closed = closedBecause(state, this.#clock.now())
     if (closed !== null) throw refuse(closed, `the consent ${consent.id} is ${state.phase}`)

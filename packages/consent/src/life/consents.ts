@@ -9,37 +9,37 @@ import type { ConsentRecords } from './records.ts'
 import type { ConsentEntry } from './registry.ts'
 import type { ConsentState } from './state.ts'
 
-/** A token, its claims and its certificate, checked. */
-export interface HeldToken {
+/** A verified token with its claims and its revocation certificate. */
+export interface StoredToken {
   readonly token: string
   readonly claims: ConsentClaims
   readonly certificate: string
 }
 
-/** One consent in memory. */
+/** The in-memory state of one consent. */
 export interface Consent {
   readonly id: string
-  /** The manifest as it was signed. */
+  /** The signed manifest. */
   readonly text: string
   readonly manifest: ConsentManifest
   readonly digest: string
   state: ConsentState
   statusIndex: number | null
   changed: Timestamp
-  /** The newest token; null before the grant, and when what is on disk does not verify: then no door opens. */
-  held: HeldToken | null
+  /** The newest token. Null before the grant, or if the stored token fails verification; no work is then allowed. */
+  held: StoredToken | null
 }
 
-/** Fewer characters of an id are more likely a slip than a choice. */
-const LEAST_PREFIX = 4
+/** Minimum length of an id prefix. A shorter one is probably a typo. */
+const MIN_PREFIX_LENGTH = 4
 
-/** Consents by their ids, by the ids of all their tokens, and by their requesters. */
+/** Index of consents by id, token id and requester. */
 export class Consents {
   readonly #byId = new Map<string, Consent>()
   readonly #byToken = new Map<string, Consent>()
   readonly #byRequester = new Map<NodeId, Set<Consent>>()
 
-  /** Reads and verifies what is on disk. What was revoked stays so, whatever its row says. */
+  /** Loads and verifies the stored consents. A revocation in the history overrides the consent's own row. */
   static load(
     records: ConsentRecords,
     history: ConsentHistory,
@@ -60,7 +60,7 @@ export class Consents {
         const consent: Consent = { id, text, manifest, digest, state, statusIndex, changed, held: null }
         consents.add(consent)
         const newest = tokens.get(tokensOf(state)[0] ?? '')
-        if (newest !== undefined) consent.held = heldToken(newest, parties)
+        if (newest !== undefined) consent.held = verifyStoredToken(newest, parties)
         if (revoked.has(id) && state.phase !== 'revoked' && 'given' in state && state.given !== null) {
           consent.state = { phase: 'revoked', given: state.given, at: changed }
         }
@@ -85,29 +85,30 @@ export class Consents {
     return [...this.#byId.values()]
   }
 
-  /** In any phase. */
+  /** The requester's consents, in any phase. */
   ofRequester(requester: NodeId): Consent[] {
     return [...(this.#byRequester.get(requester) ?? [])]
   }
 
-  /** By the id of any of its tokens. */
+  /** Finds a consent by the id of any of its tokens. */
   ofToken(token: string): Consent | undefined {
     return this.#byToken.get(token)
   }
 
   /**
-   * By its id, or the beginning of it.
-   * @throws AskeeError `consent/unknown`, `consent/ambiguous` naming those that it could be
+   * Finds a consent by its id or a unique prefix of it.
+   * @throws AskeeError `consent/unknown`, or `consent/ambiguous` with the candidates
    */
   find(id: string): Consent {
     const exact = this.#byId.get(id)
     if (exact !== undefined) return exact
-    const matches = id.length < LEAST_PREFIX ? [] : this.all().filter((consent) => consent.id.startsWith(id))
+    const matches =
+      id.length < MIN_PREFIX_LENGTH ? [] : this.all().filter((consent) => consent.id.startsWith(id))
     const [only] = matches
     if (only === undefined) {
       const hint =
-        id.length < LEAST_PREFIX
-          ? `; give its id, or at least the first ${LEAST_PREFIX} characters of it`
+        id.length < MIN_PREFIX_LENGTH
+          ? `; give its id, or at least the first ${MIN_PREFIX_LENGTH} characters of it`
           : ''
       throw refuse(
         'consent/unknown',
@@ -131,12 +132,12 @@ export function tokensOf(state: ConsentState): readonly string[] {
   return 'given' in state && state.given !== null ? state.given.tokens : []
 }
 
-/** Whether work may be done under it. */
+/** Whether the consent allows work now. */
 export function isLive({ held, state }: Consent, now: Timestamp): boolean {
   return held !== null && isOpen(state, now)
 }
 
-/** A consent as others see it. */
+/** The public, read-only view of a consent. */
 export function entryOf(consent: Consent, now: Timestamp): ConsentEntry {
   const { state, held, manifest, text, id, changed } = consent
   const given = 'given' in state ? state.given : null
@@ -156,10 +157,10 @@ export function entryOf(consent: Consent, now: Timestamp): ConsentEntry {
   }
 }
 
-function heldToken(
+function verifyStoredToken(
   { token, certificate }: { token: string; certificate: string },
   parties: { readonly issuer: NodeId; readonly subject: NodeId },
-): HeldToken {
+): StoredToken {
   const [claims, ...more] = verifiedChain(token)
   if (claims === undefined || more.length > 0 || claims.issuer !== parties.issuer) {
     throw refuse('consent/issuer', `expected a grant of ${parties.issuer}`)

@@ -4,14 +4,14 @@ import { refuse } from '../errors.ts'
 import { issuerOf, verifyCertificate } from '../revocation/certificate.ts'
 import { MAX_LIFETIME_MS } from '../terms.ts'
 import { type Consent, type Consents, entryOf, tokensOf } from './consents.ts'
-import type { Enactment } from './enactment.ts'
+import type { EffectRunner } from './effect-runner.ts'
 import type { ConsentHistory } from './history.ts'
 import type { Listeners } from './listeners.ts'
 import { isGiven, step } from './machine.ts'
 import type { OwnEpoch } from './own-epoch.ts'
 import type { ConsentRecords } from './records.ts'
 import type { ConsentEntry, OwnRevocation } from './registry.ts'
-import type { Uses } from './uses.ts'
+import type { UseCounter } from './use-counter.ts'
 
 export interface EndingParts {
   readonly clock: Clock
@@ -20,15 +20,15 @@ export interface EndingParts {
   readonly history: ConsentHistory
   readonly consents: Consents
   readonly epoch: OwnEpoch
-  readonly uses: Uses
+  readonly uses: UseCounter
   readonly revocationListeners: Listeners<OwnRevocation>
-  readonly enactment: Enactment
+  readonly runner: EffectRunner
 }
 
-/** The ends of consents: for a while, for ever, all of them, and by time. */
+/** Suspension, revocation and expiry of consents. */
 export class Ending {
   readonly #parts: EndingParts
-  /** Suspended for a database that was put back, by a call that has not come to its end. */
+  /** Consents suspended by a `suspendAfterRestore` call that has not succeeded yet. */
   readonly #restored = new Set<Consent>()
 
   constructor(parts: EndingParts) {
@@ -36,56 +36,54 @@ export class Ending {
   }
 
   suspend(id: string, reason: string): ConsentEntry {
-    const { consents, clock, enactment } = this.#parts
-    return enactment.act(consents.find(id), { type: 'Suspend', now: clock.now() }, { content: { reason } })
+    const { consents, clock, runner } = this.#parts
+    return runner.act(consents.find(id), { type: 'Suspend', now: clock.now() }, { content: { reason } })
   }
 
   resume(id: string): ConsentEntry {
-    const { consents, clock, enactment } = this.#parts
+    const { consents, clock, runner } = this.#parts
     const consent = consents.find(id)
-    enactment.settle(consent)
-    return enactment.act(consent, { type: 'Resume', now: clock.now() })
+    runner.settle(consent)
+    return runner.act(consent, { type: 'Resume', now: clock.now() })
   }
 
   revoke(id: string, reason: string): ConsentEntry {
-    const { consents, clock, enactment } = this.#parts
+    const { consents, clock, runner } = this.#parts
     const consent = consents.find(id)
-    // Revoked before, on disk only now. What else the disk did not take may not hold up a revocation, which takes its place.
-    if (consent.state.phase === 'revoked' && enactment.settle(consent)) return entryOf(consent, clock.now())
-    return enactment.act(consent, { type: 'Revoke', now: clock.now() }, { content: { reason } })
+    // Retry an unwritten revocation. Any other pending write is superseded, and must not block the revocation.
+    if (consent.state.phase === 'revoked' && runner.settle(consent)) return entryOf(consent, clock.now())
+    return runner.act(consent, { type: 'Revoke', now: clock.now() }, { content: { reason } })
   }
 
   revokeAll(reason: string): readonly ConsentEntry[] {
-    const { consents, clock, enactment, epoch, history, revocationListeners } = this.#parts
+    const { consents, clock, runner, epoch, history, revocationListeners } = this.#parts
     const now = clock.now()
     const given = consents.all().filter(({ state }) => isGiven(state))
-    // All of them end, and everybody is told, also when the disk takes and gives none of it. What runs ends first.
+    // Revoke and publish everything even if the disk fails. Running work is stopped first.
     attemptAll([
-      ...given.map(
-        (consent) => () => enactment.act(consent, { type: 'Revoke', now }, { content: { reason } }),
-      ),
-      // Looked up only now: what a revocation has taken the place of must not be written over it.
-      () => attemptAll(enactment.unwritten()),
+      ...given.map((consent) => () => runner.act(consent, { type: 'Revoke', now }, { content: { reason } })),
+      // Evaluated late, so that a superseded write does not overwrite a revocation.
+      () => attemptAll(runner.unwritten()),
       () => {
         const to = epoch.raise((raised) => history.write('revoked', 'all', 'done', { reason, epoch: raised }))
-        revocationListeners.tell(everything(to.certificate, now + MAX_LIFETIME_MS))
+        revocationListeners.emit(everything(to.certificate, now + MAX_LIFETIME_MS))
       },
       () => this.#settleEpoch(),
     ])
     return given.map((consent) => entryOf(consent, clock.now()))
   }
 
-  /** @returns the consents that it suspended, also in a call before that failed */
+  /** @returns the suspended consents, including those of an earlier call that failed */
   suspendAfterRestore(reason: string): readonly ConsentEntry[] {
-    const { consents, clock, enactment, epoch, records } = this.#parts
-    // First what time has ended: by a clock that is put right later it could be open again. And what the disk did not take.
+    const { consents, clock, runner, epoch, records } = this.#parts
+    // First expire consents, which a corrected clock could otherwise reopen, and retry pending writes.
     this.sweep()
     const open = consents.all().filter(({ state }) => state.phase === 'granted' || state.phase === 'renewed')
     for (const consent of open) this.#restored.add(consent)
-    // Each by itself: memory takes a suspension at once, so a transaction around them all could undo it on disk alone.
+    // No common transaction: a rollback would undo the suspensions on disk but not in memory.
     attemptAll(
       open.map((consent) => () => {
-        enactment.act(consent, { type: 'Suspend', now: clock.now() }, { content: { reason } })
+        runner.act(consent, { type: 'Suspend', now: clock.now() }, { content: { reason } })
       }),
     )
     try {
@@ -99,9 +97,9 @@ export class Ending {
     return suspended.map((consent) => entryOf(consent, clock.now()))
   }
 
-  /** Revokes what a certificate of the owner ends and this machine knows nothing of: its database was put back. */
+  /** Applies one of the owner's revocation certificates that this database lacks because it was restored from a backup. */
   learn(text: string): void {
-    const { consents, clock, enactment, epoch, history, volunteer } = this.#parts
+    const { consents, clock, runner, epoch, history, volunteer } = this.#parts
     if (issuerOf(text) !== volunteer.id) return
     const { minEpoch, consents: revoked, until } = verifyCertificate(text)
     const now = clock.now()
@@ -115,7 +113,7 @@ export class Ending {
       ...consents
         .all()
         .filter((consent) => isGiven(consent.state) && isMeant(consent))
-        .map((consent) => () => enactment.act(consent, { type: 'Revoke', now }, { content })),
+        .map((consent) => () => runner.act(consent, { type: 'Revoke', now }, { content })),
       () => {
         if (minEpoch === null) return
         epoch.learn(minEpoch, text, (raised) =>
@@ -126,7 +124,7 @@ export class Ending {
     ])
   }
 
-  /** The revocation of everything, as long as anything that it ends may not have ended by itself; null when there was none. */
+  /** The last revoke-all, while tokens that it covers may still be unexpired; otherwise null. */
   revokedAll(): OwnRevocation | null {
     const { epoch, clock } = this.#parts
     if (epoch.told === null) return null
@@ -135,22 +133,22 @@ export class Ending {
   }
 
   settle(id: string): void {
-    const { consents, enactment } = this.#parts
-    enactment.settle(consents.find(id))
+    const { consents, runner } = this.#parts
+    runner.settle(consents.find(id))
   }
 
   sweep(): void {
-    const { consents, clock, enactment, uses, history } = this.#parts
+    const { consents, clock, runner, uses, history } = this.#parts
     const now = clock.now()
     const ending = consents
       .all()
       .filter(({ state }) => step(state, { type: 'Expire', now }).effects.length > 0)
     attemptAll([
-      ...enactment.unwritten(),
-      ...ending.map((consent) => () => enactment.act(consent, { type: 'Expire', now })),
+      ...runner.unwritten(),
+      ...ending.map((consent) => () => runner.act(consent, { type: 'Expire', now })),
       () => this.#settleEpoch(),
       () => uses.flush(),
-      // What the audit log did not take when it was done.
+      // Retry entries that the audit log did not accept.
       () => void history.settled(),
     ])
   }
@@ -169,7 +167,7 @@ function everything(certificate: string, until: Timestamp): OwnRevocation {
   return { requester: null, tokens: [], certificate, until }
 }
 
-/** Does all of it, whatever fails. @throws the first error */
+/** Runs every callback, even if some throw. @throws the first error */
 function attemptAll(attempts: readonly (() => unknown)[]): void {
   const errors: unknown[] = []
   for (const attempt of attempts) {

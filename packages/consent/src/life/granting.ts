@@ -1,35 +1,41 @@
 import { type Clock, type NodeId, type Random, toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { refuse } from '../errors.ts'
-import { type ConsentChoices, chosenTerms, differences, meet } from '../meet.ts'
+import { type ConsentChoices, chosenTerms, differences, intersectTerms } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
 import { type Consent, type Consents, entryOf, tokensOf } from './consents.ts'
 import { previousText } from './earlier-text.ts'
-import type { Enactment } from './enactment.ts'
+import type { EffectRunner } from './effect-runner.ts'
 import { isOpen, UNKNOWN } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
 import type { OwnEpoch } from './own-epoch.ts'
 import type { ConsentEntry, ConsentReview } from './registry.ts'
-import type { StatusKeeper } from './status-keeper.ts'
-import { consentText, type DomainStanding, type ProcessorHold, textDigest, untoldDigest } from './text.ts'
+import type { StatusSigner } from './status-signer.ts'
+import {
+  type CpuEnforcement,
+  consentText,
+  type DomainConfirmation,
+  digestWithoutReports,
+  textDigest,
+} from './text.ts'
 
-/** Open invitations kept; beyond them the oldest that nobody answered is refused. */
+/** Maximum number of open invitations. Beyond it the oldest is evicted. */
 const MAX_OPEN = 64
-/** How long what the owner wrote down stands. */
+/** How long terms that the owner wrote can be granted. */
 const PROPOSAL_LIFETIME_MS = 24 * 3_600_000
 
 export interface GrantingParts {
   readonly clock: Clock
   readonly random: Random
   readonly volunteer: Identity
-  /** This node. */
+  /** This node's id. */
   readonly subject: NodeId
   readonly statusUri: string
   readonly consents: Consents
-  readonly status: StatusKeeper
+  readonly status: StatusSigner
   readonly epoch: OwnEpoch
-  readonly enactment: Enactment
+  readonly runner: EffectRunner
 }
 
 /** Signed documents hold whole seconds, and terms are compared with those of a signed document. */
@@ -37,7 +43,7 @@ function inWholeSeconds(terms: ConsentTerms): ConsentTerms {
   return { ...terms, lifetime: Math.floor(terms.lifetime / 1000) * 1000 }
 }
 
-/** From the question to the answer: invitations, what is shown of them, grants and renewals. */
+/** Invitations, reviews, grants and renewals. */
 export class Granting {
   readonly #parts: GrantingParts
   /** The text of each consent's last review, for recognizing the digest of the previous wording. */
@@ -49,14 +55,14 @@ export class Granting {
 
   invite(text: string): ConsentEntry {
     const { manifest, digest } = verifyConsentManifest(text)
-    const { volunteer, clock, enactment } = this.#parts
+    const { volunteer, clock, runner } = this.#parts
     if (manifest.author !== manifest.requester && manifest.author !== volunteer.id) {
       throw refuse('consent/issuer', `the terms are signed by ${manifest.author}, who is not the requester`)
     }
     const known = this.#openInvitation(digest)
     if (known !== undefined) return entryOf(known, clock.now())
     this.#assertNotRefused(digest)
-    this.#makeRoom()
+    this.#evictOldest()
     const { until, terms } = manifest
     const consent: Consent = {
       id: this.#id(),
@@ -68,7 +74,7 @@ export class Granting {
       changed: clock.now(),
       held: null,
     }
-    return enactment.act(consent, {
+    return runner.act(consent, {
       type: 'Invite',
       now: clock.now(),
       asked: { manifest: digest, terms, until },
@@ -97,15 +103,15 @@ export class Granting {
     id: string,
     choices: ConsentChoices,
     containment: 'contained' | 'process',
-    processor: ProcessorHold,
-    domain: DomainStanding,
+    processor: CpuEnforcement,
+    domain: DomainConfirmation,
   ): ConsentReview {
-    const { consents, clock, enactment } = this.#parts
+    const { consents, clock, runner } = this.#parts
     const consent = consents.find(id)
-    const terms = meet(consent.manifest.terms, choices)
+    const terms = intersectTerms(consent.manifest.terms, choices)
     const text = consentText(consent.manifest, terms, containment, processor, domain)
-    const shown = { terms, textDigest: textDigest(text), untold: untoldDigest(text) }
-    enactment.act(consent, { type: 'Review', now: clock.now(), shown })
+    const shown = { terms, textDigest: textDigest(text), untold: digestWithoutReports(text) }
+    runner.act(consent, { type: 'Review', now: clock.now(), shown })
     this.#shownTexts.set(consent, text)
     const live = consents
       .all()
@@ -123,7 +129,7 @@ export class Granting {
   }
 
   grant(id: string, accepted: string): ConsentEntry {
-    const { consents, clock, volunteer, subject, status, statusUri, epoch, enactment } = this.#parts
+    const { consents, clock, volunteer, subject, status, statusUri, epoch, runner } = this.#parts
     const consent = consents.find(id)
     const text = this.#shownTexts.get(consent)
     const shown =
@@ -138,7 +144,7 @@ export class Granting {
       token: consent.id,
       expires: now + terms.lifetime,
     } as const
-    enactment.assertPossible(consent, action)
+    runner.assertPossible(consent, action)
     const index = status.freeIndex(consents.all())
     const signed = grantConsent(volunteer, {
       id: consent.id,
@@ -153,29 +159,29 @@ export class Granting {
     })
     consent.statusIndex = index
     epoch.keepCertificate()
-    return enactment.act(consent, { ...action, expires: signed.claims.expires }, { signed })
+    return runner.act(consent, { ...action, expires: signed.claims.expires }, { signed })
   }
 
   refuse(id: string, reason: string): ConsentEntry {
-    const { consents, clock, enactment } = this.#parts
-    return enactment.act(consents.find(id), { type: 'Refuse', now: clock.now() }, { content: { reason } })
+    const { consents, clock, runner } = this.#parts
+    return runner.act(consents.find(id), { type: 'Refuse', now: clock.now() }, { content: { reason } })
   }
 
   renew(id: string, choices: ConsentChoices): ConsentEntry {
-    const { consents, clock, volunteer, enactment } = this.#parts
+    const { consents, clock, volunteer, runner } = this.#parts
     const consent = consents.find(id)
     const now = clock.now()
     const { state, held } = consent
     const before = 'given' in state ? state.given : null
     const asked = before === null ? consent.manifest.terms : before.terms
-    // As it was wished: more than was granted is refused, and not cut to what was, which would spend a renewal.
+    // Reject wider terms instead of capping them, which would use up a renewal.
     const terms = inWholeSeconds(chosenTerms({ ...asked, maxRenewals: asked.maxRenewals - 1 }, choices))
     const token = this.#id()
     const action = { type: 'Renew', now, terms, token, expires: now + terms.lifetime } as const
-    enactment.assertPossible(consent, action)
+    runner.assertPossible(consent, action)
     if (held === null) throw refuse('consent/unknown', 'the token of this consent is damaged: grant it again')
     const signed = renewConsent(volunteer, held.claims, tokensOf(state), { id: token, now, terms })
-    return enactment.act(consent, { ...action, expires: signed.claims.expires }, { signed })
+    return runner.act(consent, { ...action, expires: signed.claims.expires }, { signed })
   }
 
   #openInvitation(digest: string): Consent | undefined {
@@ -188,7 +194,7 @@ export class Granting {
       )
   }
 
-  /** A no stands: the same document cannot be brought again until somebody says yes. */
+  /** A refusal is permanent, so that the same manifest cannot be presented until the user gives in. */
   #assertNotRefused(digest: string): void {
     for (const { id, state, digest: own } of this.#parts.consents.all()) {
       if (own !== digest || state.phase !== 'refused' || state.crowded === true) continue
@@ -200,15 +206,15 @@ export class Granting {
     }
   }
 
-  #makeRoom(): void {
-    const { consents, clock, enactment } = this.#parts
+  #evictOldest(): void {
+    const { consents, clock, runner } = this.#parts
     const open = consents
       .all()
       .filter(({ state }) => state.phase === 'invited' || state.phase === 'reviewed')
       .sort((a, b) => a.changed - b.changed)
     for (const consent of open.slice(0, Math.max(0, open.length - MAX_OPEN + 1))) {
       const content = { reason: 'too many open invitations' }
-      enactment.act(consent, { type: 'Refuse', now: clock.now(), crowded: true }, { content })
+      runner.act(consent, { type: 'Refuse', now: clock.now(), crowded: true }, { content })
     }
   }
 

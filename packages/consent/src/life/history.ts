@@ -10,46 +10,46 @@ import {
   type Timestamp,
 } from '@askee/core'
 import type { Database } from '@askee/store'
-import type { ConsentAct } from './state.ts'
+import type { ConsentEventType } from './state.ts'
 
-export type HistoryAct = ConsentAct | 'used' | 'erased' | 'told'
+export type HistoryEventType = ConsentEventType | 'used' | 'erased' | 'told'
 
-/** One act, as it is kept and exported (CON-7). */
+/** One event in the history of a consent (CON-7). */
 export interface HistoryEntry {
   readonly sequence: number
   readonly at: Timestamp
-  readonly act: HistoryAct
+  readonly act: HistoryEventType
   readonly consent: string
   readonly outcome: AuditEvent['outcome']
   readonly content: AuditEvent['content']
-  /** Where it stands in the audit log; null while it is on its way there. */
+  /** Its position in the audit log; null until it is appended there. */
   readonly receipt: AuditReceipt | null
 }
 
-/** What was done with consents: rows that are added and never changed, each sent on to the audit log. */
+/** Append-only history of consent events. Each row is also forwarded to the audit log. */
 export interface ConsentHistory {
-  /** On disk when it returns, or with the transaction that it is part of. */
+  /** The row is durable on return, or when the enclosing transaction commits. */
   write(
-    act: HistoryAct,
+    act: HistoryEventType,
     consent: string,
     outcome?: AuditEvent['outcome'],
     content?: AuditEvent['content'],
   ): void
-  /** Oldest first; of one consent, or of all. */
+  /** The entries of one consent or of all, oldest first. */
   entries(consent?: string): readonly HistoryEntry[]
-  /** Resolves when every row has its receipt, or the audit log does not take them now. */
+  /** Resolves when every row has its receipt, or when the audit log fails. */
   settled(): Promise<void>
 }
 
-/** Tells developers what is done: nobody listens in life. */
+/** Diagnostics channel that publishes each event. It has no subscribers in production. */
 const acts = channel('askee:consent')
 
-/** Rows sent to the audit log in one go. */
+/** Rows forwarded to the audit log per query. */
 const BATCH = 100
 
 /**
- * The history in `database`. Rows that a crash kept from the audit log are sent when it is opened again.
- * @param components.database with `CONSENT_MIGRATIONS`
+ * Opens the history, and forwards any rows that a crash kept from the audit log.
+ * @param components.database migrated with `CONSENT_MIGRATIONS`
  */
 export function openHistory(components: {
   readonly database: Database
@@ -69,11 +69,11 @@ export function openHistory(components: {
   const receive = database.prepare('INSERT INTO receipts (sequence, log_index, leaf) VALUES (?, ?, ?)')
   let sending: Promise<void> | null = null
   let isBehind = false
-  /** Up to here every row has its receipt: what was sent in years is not read again for each act. */
+  /** Highest sequence number known to have a receipt, so that older rows are not scanned again. */
   let sent = 0
 
   const send = async (): Promise<void> => {
-    // The row may stand in a transaction that is not committed yet.
+    // Let the caller's transaction commit first.
     await Promise.resolve()
     for (;;) {
       isBehind = false
@@ -100,7 +100,7 @@ export function openHistory(components: {
       )
       .finally(() => {
         sending = null
-        // Written after the last look.
+        // A row was written after the last query.
         if (isBehind) void settled()
       })
     return sending
@@ -124,14 +124,14 @@ export function openHistory(components: {
 }
 
 /**
- * A row that the log does not take as it is must hold up no other, and not be lost silently either: an act that names it
- * stands there in its place.
+ * Appends an event. If the log rejects it, appends a placeholder that names the row, so that it neither blocks later rows nor is lost
+ * silently.
  */
 async function written(audit: AuditSink, event: AuditEvent, sequence: number): Promise<AuditReceipt> {
   try {
     return await audit.append(event)
   } catch (error) {
-    // A disk that fails is wrong with all rows: they wait.
+    // An I/O error affects all rows, so they wait for a retry.
     if (!(error instanceof AskeeError)) throw error
     return audit.append({
       action: 'consent.unrecorded',
@@ -156,14 +156,14 @@ interface Row {
 function entryOf({ log_index: index, leaf, content, act, outcome, ...row }: Row): HistoryEntry {
   return {
     ...row,
-    act: act as HistoryAct,
+    act: act as HistoryEventType,
     outcome: outcome as HistoryEntry['outcome'],
     content: contentOf(content),
     receipt: index === null || leaf === null ? null : { index, leaf },
   }
 }
 
-/** What cannot be read any more keeps nobody from reading the rest. */
+/** A damaged row must not make the other rows unreadable. */
 function contentOf(text: string): HistoryEntry['content'] {
   try {
     return JSON.parse(text)

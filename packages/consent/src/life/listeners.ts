@@ -1,24 +1,24 @@
 import { errorText, type Logger } from '@askee/core'
 
-/** Those who hear of something. One that fails keeps none of the others from hearing it. */
+/** A set of listeners. One that throws does not affect the others. */
 export class Listeners<T> {
   readonly #logger: Logger
-  readonly #all = new Set<(news: T) => void>()
+  readonly #all = new Set<(event: T) => void>()
 
   constructor(logger: Logger) {
     this.#logger = logger
   }
 
-  /** The returned function ends it. */
-  add(listener: (news: T) => void): () => void {
+  /** Returns a function that removes the listener. */
+  add(listener: (event: T) => void): () => void {
     this.#all.add(listener)
     return () => this.#all.delete(listener)
   }
 
-  tell(news: T): void {
+  emit(event: T): void {
     for (const listener of this.#all) {
       try {
-        listener(news)
+        listener(event)
       } catch (error) {
         this.#logger.error({ error: errorText(error) }, 'a listener of consents failed')
       }

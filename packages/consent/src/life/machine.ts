@@ -1,13 +1,13 @@
 import { errorText, type Timestamp } from '@askee/core'
-import { assertWithin } from '../meet.ts'
+import { assertWithin } from '../intersect.ts'
 import { type ConsentTerms, MAX_LIFETIME_MS } from '../terms.ts'
 import type {
   ClosingCode,
-  ConsentAct,
   ConsentAction,
   ConsentEffect,
+  ConsentEventType,
   ConsentState,
-  Given,
+  GrantedTerms,
   RejectionCode,
 } from './state.ts'
 
@@ -65,7 +65,7 @@ export function step(state: ConsentState, action: ConsentAction): ConsentStep {
   }
 }
 
-/** Whether work may be done under it. */
+/** Whether the consent allows work now. */
 export function isOpen(
   state: ConsentState,
   now: Timestamp,
@@ -73,14 +73,14 @@ export function isOpen(
   return (state.phase === 'granted' || state.phase === 'renewed') && now < state.given.expires
 }
 
-/** Whether the person agreed that others are told how reliable this node is. */
+/** Whether the user agreed that the requester may report this node's reliability to others. */
 export function isTold(state: ConsentState): boolean {
   if (!isGiven(state)) return false
   const { untold, textDigest } = state.given
   return untold !== undefined && textDigest !== untold
 }
 
-/** Why nothing may be done under it, or null when it is open. */
+/** The error code for work under this consent; null if work is allowed. */
 export function closedBecause(state: ConsentState, now: Timestamp): ClosingCode | 'consent/unknown' | null {
   if (isOpen(state, now)) return null
   if (state.phase === 'revoked' || state.phase === 'suspended') return `consent/${state.phase}`
@@ -121,7 +121,7 @@ function grant(state: ConsentState, action: Of<'Grant'>): ConsentStep {
     return reject(state, 'consent/limits', 'it would last longer than was agreed')
   }
   const { token, expires } = action
-  const given: Given = {
+  const given: GrantedTerms = {
     ...shown,
     textDigest: action.textDigest,
     manifest: asked.manifest,
@@ -149,7 +149,7 @@ function renew(state: ConsentState, action: Of<'Renew'>): ConsentStep {
     return reject(state, 'consent/limits', 'it would last longer than was agreed')
   }
   const { terms, token, expires } = action
-  const next: Given = { ...given, terms, tokens: [token, ...given.tokens], expires }
+  const next: GrantedTerms = { ...given, terms, tokens: [token, ...given.tokens], expires }
   return {
     state: { phase: 'renewed', given: next },
     effects: [record('renewed'), { type: 'open' }],
@@ -173,7 +173,7 @@ function expire(state: ConsentState, { now }: Of<'Expire'>): ConsentStep {
   return ended({ phase: 'expired', given: state.given, at: now }, state.given, 'consent/expired')
 }
 
-/** Given and neither revoked nor expired. */
+/** Whether it was granted, and is neither revoked nor expired. */
 export function isGiven(
   state: ConsentState,
 ): state is ConsentState & { phase: 'granted' | 'renewed' | 'suspended' } {
@@ -191,8 +191,8 @@ const CONSEQUENCES: Readonly<Record<ClosingCode, (tokens: readonly string[]) => 
   'consent/expired': (tokens) => [{ type: 'erase', tokens }, record('expired')],
 }
 
-/** The door is closed and work killed before anything else is done about it (CON-5). */
-function ended(state: ConsentState, { tokens }: Given, code: ClosingCode): ConsentStep {
+/** The gate closes and work is killed before any other effect (CON-5). */
+function ended(state: ConsentState, { tokens }: GrantedTerms, code: ClosingCode): ConsentStep {
   return {
     state,
     effects: [{ type: 'close', tokens, code }, { type: 'kill', tokens, code }, ...CONSEQUENCES[code](tokens)],
@@ -212,16 +212,16 @@ function beyond(terms: ConsentTerms, limit: ConsentTerms): string | null {
   }
 }
 
-function done(state: ConsentState, act: ConsentAct): ConsentStep {
+function done(state: ConsentState, act: ConsentEventType): ConsentStep {
   return { state, effects: [record(act)] }
 }
 
-function record(act: ConsentAct): ConsentEffect {
+function record(act: ConsentEventType): ConsentEffect {
   return { type: 'record', act }
 }
 
-/** What hinders an action, where the name of the phase does not say it. */
-function hindrance({ phase }: ConsentState, type: ConsentAction['type']): string {
+/** Describes the phase for the error message of a rejected action. */
+function describePhase({ phase }: ConsentState, type: ConsentAction['type']): string {
   if (phase === 'unknown') return 'not known'
   if (phase === 'invited' || phase === 'reviewed') return 'an offer that nobody has granted'
   if (phase !== 'granted' && phase !== 'renewed') return phase
@@ -233,7 +233,7 @@ function wrongPhase(state: ConsentState, action: { readonly type: ConsentAction[
   return reject(
     state,
     'consent/phase',
-    `${action.type.toLowerCase()} is not possible: the consent is ${hindrance(state, action.type)}`,
+    `${action.type.toLowerCase()} is not possible: the consent is ${describePhase(state, action.type)}`,
   )
 }
 

@@ -13,10 +13,10 @@ const MANIFEST_TYPE = 'consent-manifest+jwt'
 /** Longest accepted manifest. */
 const MAX_MANIFEST_BYTES = 6144
 
-/** What a requester asks of a volunteer, signed; nothing of it holds until a person has read it and granted. */
+/** A requester's signed request for consent. It allows nothing until the user reviews and grants it. */
 export interface ConsentManifest {
   readonly id: string
-  /** Who signed it: the requester, or the volunteer who wrote down what it is ready to give. */
+  /** The signer: the requester, or the volunteer who wrote the terms. */
   readonly author: NodeId
   readonly requester: NodeId
   /** What the requester calls itself; not verified by this document. */
@@ -25,7 +25,7 @@ export interface ConsentManifest {
   readonly domain: string | null
   readonly terms: ConsentTerms
   readonly issuedAt: Timestamp
-  /** A grant must come before. */
+  /** Deadline for the grant. */
   readonly until: Timestamp
 }
 
@@ -51,7 +51,7 @@ const payloadSchema = z.strictObject({
   max_renewals: z.number().int().min(0).max(MAX_RENEWALS),
 })
 
-/** What is asked, and how long the asking stands. */
+/** The content of a manifest to sign. */
 export interface ManifestDraft {
   readonly id: string
   readonly now: Timestamp
@@ -86,7 +86,7 @@ export function signConsentManifest(author: Identity, draft: ManifestDraft): str
 }
 
 /**
- * A manifest whose signature was checked, and its SHA-256.
+ * Verifies a manifest, and returns it with its SHA-256.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function verifyConsentManifest(text: string): { manifest: ConsentManifest; digest: string } {

@@ -1,6 +1,6 @@
 import type { Migration } from '@askee/store'
 
-/** The tables of this package; run by `openDatabase` before anything of it is made. */
+/** The database schema of this package. Pass it to `openDatabase`. */
 export const CONSENT_MIGRATIONS: readonly Migration[] = [
   { version: 1, sql: 'CREATE TABLE consents (id TEXT PRIMARY KEY, token TEXT NOT NULL) STRICT' },
   {
@@ -58,7 +58,7 @@ export const CONSENT_MIGRATIONS: readonly Migration[] = [
   },
   {
     version: 3,
-    // The certificate of the last raise, so that it is told again after a restart.
+    // The certificate of the last epoch increase, so that it can be republished after a restart.
     sql: 'ALTER TABLE own_epoch ADD COLUMN told TEXT',
   },
   {

@@ -6,27 +6,27 @@ import { MAX_LIFETIME_MS } from '../terms.ts'
 import type { ConsentRecords } from './records.ts'
 
 /**
- * A database that was put back does not know how often the epoch was raised since. The epoch of its time is above every one of
- * before as long as nobody revokes everything once in four seconds, again and again.
+ * A restored database does not know how often the epoch was raised since its backup. An epoch derived from the time exceeds all earlier
+ * ones, provided that revoke-all averages less than once in this interval.
  */
 const EPOCH_MS: Milliseconds = 4000
 /**
- * Half of what a certificate can name, so that a clock that is wrong leaves room above. It is reached in the year 2106; from
- * then on an epoch of before may be above the one that a jump gives.
+ * Half of the largest epoch that a certificate can hold, which leaves headroom after a wrong clock. It is reached in 2106; from then on
+ * a jump may not exceed every earlier epoch.
  */
 const MAX_JUMP = 2 ** 30
 
-/** A certificate that ends everything below its epoch. */
+/** A certificate that revokes all tokens below its epoch. */
 export interface EpochRevocation {
   readonly epoch: number
   readonly certificate: string
 }
 
-/** The owner's epoch: raising it ends every token of the owner, also those that are not known here. */
+/** The owner's epoch. Raising it revokes all of the owner's tokens, including those unknown to this database. */
 export class OwnEpoch {
   readonly #components: { readonly clock: Clock; readonly random: Random; readonly volunteer: Identity }
   readonly #records: ConsentRecords
-  /** Raised, and the disk did not take it. */
+  /** A raised epoch that is not stored yet. */
   #unwritten: (EpochRevocation & { readonly record: (epoch: number) => void }) | null = null
 
   constructor(
@@ -37,7 +37,7 @@ export class OwnEpoch {
     this.#records = records
   }
 
-  /** The certificate of the last raise, or null when there was none. */
+  /** The certificate of the last increase; null if there was none. */
   get told(): string | null {
     return this.#unwritten?.certificate ?? this.#records.epoch().told
   }
@@ -46,7 +46,7 @@ export class OwnEpoch {
     return this.#unwritten?.epoch ?? this.#records.epoch().epoch
   }
 
-  /** Signed ahead, at a grant, so that everything can be revoked even when the key is lost. */
+  /** Signs the next epoch's certificate in advance, so that everything can be revoked even if the key is lost. */
   keepCertificate(): void {
     this.settle()
     const { epoch, certificate, told } = this.#records.epoch()
@@ -55,8 +55,8 @@ export class OwnEpoch {
   }
 
   /**
-   * It holds from now on; `settle` writes it down.
-   * @param record written in the same transaction
+   * Raises the epoch at once. `settle` stores it.
+   * @param record runs in the same transaction
    */
   raise(record: (epoch: number) => void): EpochRevocation {
     if (this.#unwritten === null) {
@@ -68,7 +68,7 @@ export class OwnEpoch {
     return this.#unwritten
   }
 
-  /** Writes a raised epoch down, if there is one. @throws what the disk says */
+  /** Stores a raised epoch, if one is pending. @throws if the write fails */
   settle(): void {
     const unwritten = this.#unwritten
     if (unwritten === null) return
@@ -80,9 +80,9 @@ export class OwnEpoch {
   }
 
   /**
-   * For a database that was put back: grants from now on stand above every epoch of before, and nothing is revoked by it.
-   * @param record written in the same transaction
-   * @throws what the disk says
+   * After a database restore, moves new grants above every earlier epoch without revoking anything.
+   * @param record runs in the same transaction
+   * @throws if the write fails
    */
   jump(record: () => void): void {
     this.settle()
@@ -95,14 +95,14 @@ export class OwnEpoch {
   }
 
   /**
-   * Takes an epoch that this owner raised and this database does not know. It holds from now on; `settle` writes it down.
-   * @param record written in the same transaction
+   * Adopts a higher epoch that this owner raised but this database lacks. `settle` stores it.
+   * @param record runs in the same transaction
    */
   learn(epoch: number, certificate: string, record: (epoch: number) => void): void {
     if (epoch > this.current) this.#unwritten = { epoch, certificate, record }
   }
 
-  /** Whether it outlives every token that it is to end: one that was signed long ago would be over before them. */
+  /** Whether the certificate outlives every token that it would revoke. An old one may expire first. */
   #lasts(certificate: string): boolean {
     return verifyCertificate(certificate).until >= this.#components.clock.now() + MAX_LIFETIME_MS
   }
@@ -113,7 +113,7 @@ export class OwnEpoch {
     return signCertificate(volunteer, {
       id: toHex(random.bytes(16)),
       now,
-      // Twice the longest life: it is signed at a grant and may be used as late as that one's end.
+      // Twice the maximum lifetime: it is signed at a grant, and may be used as late as that grant's expiry.
       until: now + 2 * MAX_LIFETIME_MS,
       minEpoch,
     })

@@ -3,11 +3,11 @@ import type { Database } from '@askee/store'
 import type { SignedConsent } from '../token/grant.ts'
 import type { ConsentState } from './state.ts'
 
-/** One consent as it stands on disk. */
+/** The stored form of a consent. */
 export interface ConsentRow {
   readonly id: string
   readonly state: ConsentState
-  /** The manifest as it was signed. */
+  /** The signed manifest. */
   readonly manifest: string
   readonly statusIndex: number | null
   readonly changed: Timestamp
@@ -21,13 +21,13 @@ export interface TokenRow {
 
 export interface EpochRow {
   readonly epoch: number
-  /** Signed ahead, for the next raise. */
+  /** Signed in advance for the next increase. */
   readonly certificate: string | null
-  /** Of the last raise. */
+  /** The certificate of the last increase. */
   readonly told: string | null
 }
 
-/** The tables of the registry, and nothing else: no rule of consent is here. */
+/** Database access for the registry. It contains no consent logic. */
 export interface ConsentRecords {
   consents(): ConsentRow[]
   tokens(): TokenRow[]
@@ -35,13 +35,13 @@ export interface ConsentRecords {
   saveToken(consent: string, signed: SignedConsent): void
   epoch(): EpochRow
   saveEpoch(row: EpochRow): void
-  /** Notes that this database was restored from a copy; `ConsentHoldings.areComplete` says what that means. */
+  /** Records that this database was restored from a backup; see `ConsentHoldings.areComplete`. */
   saveRestored(): void
-  /** Runs `body` in one transaction: all of it is on disk when this returns, or nothing. */
+  /** Runs `body` in one transaction. */
   atomically(body: () => void): void
 }
 
-/** @param database with `CONSENT_MIGRATIONS` */
+/** @param database migrated with `CONSENT_MIGRATIONS` */
 export function createConsentRecords(database: Database): ConsentRecords {
   const upsert = database.prepare(
     `INSERT INTO lives (id, state, manifest, status_index, changed) VALUES (?, ?, ?, ?, ?)

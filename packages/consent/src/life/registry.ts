@@ -1,51 +1,51 @@
 import type { AuditSink, Clock, Logger, NodeId, Random, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Database } from '@askee/store'
-import type { ConsentEndings, ConsentGate, ConsentUses } from '../gate.ts'
-import type { ConsentChoices, TermDifference } from '../meet.ts'
+import type { ConsentEndEvents, ConsentGate, ConsentUseRecorder } from '../gate.ts'
+import type { ConsentChoices, TermDifference } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import type { ConsentHistory } from './history.ts'
 import type { ConsentManifest } from './manifest.ts'
 import type { ConsentPhase } from './state.ts'
-import type { DomainStanding, ProcessorHold } from './text.ts'
+import type { CpuEnforcement, DomainConfirmation } from './text.ts'
 import { VolunteerRegistry } from './volunteer-registry.ts'
 
 export interface RegistryComponents {
-  /** With `CONSENT_MIGRATIONS`. */
+  /** Migrated with `CONSENT_MIGRATIONS`. */
   readonly database: Database
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** The owner of this machine: nobody else's grants count. */
+  /** The owner of this machine. Only grants signed with this key are accepted. */
   readonly volunteer: Identity
-  /** Where every act is written down beside the own history. */
+  /** Receives a copy of every history entry. */
   readonly audit: AuditSink
 }
 
 export interface ConsentRegistryInit {
-  /** This node. */
+  /** This node's id. */
   readonly subject: NodeId
 }
 
-/** One consent, whatever its phase. */
+/** A consent in any phase. */
 export interface ConsentEntry {
-  /** The id of its first token, and its name for people; renewals keep it. */
+  /** The id of its first token, which users see. Renewals keep it. */
   readonly id: string
   readonly phase: ConsentPhase
-  /** Work may be done under it now. */
+  /** Whether it allows work now. */
   readonly live: boolean
   readonly manifest: ConsentManifest
-  /** The manifest as it was signed. */
+  /** The signed manifest. */
   readonly signed: string
-  /** What holds: what was granted, or else what was shown, or asked. */
+  /** The granted terms; before the grant, the reviewed or requested ones. */
   readonly terms: ConsentTerms
   /** Claims of the newest token, and the token; null before the grant. */
   readonly claims: ConsentClaims | null
   readonly token: string | null
   /** Ids of all its tokens, newest first. */
   readonly tokens: readonly string[]
-  /** The certificate that ends it, once there is a token. */
+  /** Its revocation certificate; null before the grant. */
   readonly certificate: string | null
   readonly changed: Timestamp
 }
@@ -60,9 +60,9 @@ export interface ConsentReview {
   readonly differences: readonly TermDifference[] | null
 }
 
-/** A consent that was revoked here, as the mesh is told of it. */
+/** A revocation made on this node, as it is published to the mesh. */
 export interface OwnRevocation {
-  /** Who sent work under it; null when everything was revoked. */
+  /** The consent's requester; null for a revoke-all. */
   readonly requester: NodeId | null
   readonly tokens: readonly string[]
   readonly certificate: string
@@ -70,75 +70,75 @@ export interface OwnRevocation {
 }
 
 /**
- * The consents of this machine's owner, through their whole life. Operations throw AskeeError with a ConsentErrorCode and
- * then have changed nothing.
+ * Manages the life cycle of the owner's consents. Unless noted otherwise, a failed operation throws an AskeeError with a
+ * ConsentErrorCode and changes nothing.
  */
-export interface ConsentRegistry extends ConsentGate, ConsentEndings, ConsentUses {
+export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentUseRecorder {
   /**
-   * A requester's manifest came, or one of the owner's own; the same one twice is one invitation.
-   * @throws AskeeError `consent/refused` when the owner refused it; a manifest signed anew is another one
+   * Opens an invitation from a signed manifest. Opening the same manifest twice returns the same invitation.
+   * @throws AskeeError `consent/refused` if the owner refused this manifest; a newly signed one counts as different
    */
   invite(manifest: string): ConsentEntry
-  /** The owner writes down what it is ready to give, and to whom: an invitation of its own. */
+  /** Creates an invitation from terms that the owner wrote. */
   propose(requester: NodeId, terms: ConsentTerms): ConsentEntry
   /**
-   * Makes the text of an invitation, perhaps narrowed. Only what was reviewed can be granted.
-   * @param processor whether tasks are held to their share of a processor here; default: they are not
-   * @param domain whether the domain of the manifest is known to be the requester's; default: it is not
+   * Returns the consent text for an invitation, narrowed by the choices. Only reviewed terms can be granted.
+   * @param processor whether this machine enforces the CPU share; default: it does not
+   * @param domain whether the manifest's domain is confirmed as the requester's; default: it is not
    */
   review(
     id: string,
     choices: ConsentChoices,
     containment: 'contained' | 'process',
-    processor?: ProcessorHold,
-    domain?: DomainStanding,
+    processor?: CpuEnforcement,
+    domain?: DomainConfirmation,
   ): ConsentReview
   /** @param shown SHA-256 of the text that the person agreed to */
   grant(id: string, shown: string): ConsentEntry
-  /** For good: the same manifest is no invitation any more. */
+  /** Refuses an invitation permanently: the same manifest cannot be opened again. */
   refuse(id: string, reason: string): ConsentEntry
-  /** The next token, never wider; a consent that is granted anew with other terms is another one. */
+  /** Issues the next token, with the same or narrower terms. Wider terms need a new consent. */
   renew(id: string, choices?: ConsentChoices): ConsentEntry
   suspend(id: string, reason: string): ConsentEntry
   resume(id: string): ConsentEntry
   /**
-   * When it returns, the door is closed, running work was told to die, and the revocation is on disk.
-   * @throws AskeeError `consent/not-written` when the disk did not take it: all else is done, and `sweep` tries again
+   * On return the gate is closed, listeners were told to kill running work, and the revocation is stored.
+   * @throws AskeeError `consent/not-written` if only the write failed; `sweep` retries it
    */
   revoke(id: string, reason: string): ConsentEntry
-  /** Revokes all there is, and every token of the owner that is not known here, by raising the epoch. */
+  /** Revokes all consents, and raises the epoch to revoke the owner's tokens that are unknown here too. */
   revokeAll(reason: string): readonly ConsentEntry[]
   /**
-   * The owner restored this database from a copy: whatever is live in it may have been revoked since, and is suspended;
-   * grants from now on have an epoch above every one that was told since. All of it is on disk when it returns.
-   * @returns what it suspended
-   * @throws AskeeError `consent/not-written` when the disk did not take it: all is suspended, and calling again does the rest
+   * Call this after restoring the database from a backup. It suspends all live consents, which may have been revoked since, and moves
+   * new grants above every epoch published since. All changes are stored on return.
+   * @returns the suspended consents
+   * @throws AskeeError `consent/not-written` if a write failed; everything is suspended, and another call completes the work
    */
   suspendAfterRestore(reason: string): readonly ConsentEntry[]
   /** @deprecated Use `suspendAfterRestore`. */
   putBack(reason: string): readonly ConsentEntry[]
   /**
-   * Takes a certificate that somebody told. One of this owner revokes here what a database that was put back shows as given;
-   * one of others means nothing here.
-   * @throws AskeeError with a ConsentErrorCode; `consent/not-written` when it holds and the disk did not take it
+   * Applies a revocation certificate received from the mesh. One from this owner revokes consents that a restored database shows as
+   * granted; others are ignored.
+   * @throws AskeeError with a ConsentErrorCode; `consent/not-written` if it took effect but could not be stored
    */
   learn(certificate: string): void
   /**
-   * Writes the end of a consent down that the disk did not take before; nothing when it did.
+   * Retries the failed write of an ended consent, if there is one.
    * @throws AskeeError `consent/not-written`
    */
   settle(id: string): void
-  /** Looks at what time alone changes, and writes down counted uses. */
+  /** Expires consents, retries failed writes, and stores use counts. */
   sweep(): void
   list(): readonly ConsentEntry[]
-  /** Whether this requester holds a live consent. Cheap enough to ask for every peer and message. */
+  /** Whether this requester holds a live consent. Cheap enough to call for every peer and message. */
   hasLiveConsent(requester: NodeId): boolean
-  /** @param id or the beginning of one that is no other's */
+  /** @param id the id, or a unique prefix of it */
   show(id: string): ConsentEntry
   readonly history: ConsentHistory
-  /** Hears of revocations when they are on disk, or the disk does not take them. */
+  /** Subscribes to revocations. Each is emitted after the attempt to store it, even if that failed. */
   onRevoked(listener: (revocation: OwnRevocation) => void): () => void
-  /** Those whose tokens have not ended by themselves: the mesh is told of them until then. */
+  /** Revocations whose tokens have not expired yet, and which must therefore still be published. */
   revocations(): readonly OwnRevocation[]
   /** The signed status list of this node's consents. @param key the node's status key; without it the owner signs */
   statusList(key?: Identity): string

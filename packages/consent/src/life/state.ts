@@ -1,53 +1,53 @@
 import type { Timestamp } from '@askee/core'
 import type { ConsentTerms } from '../terms.ts'
 
-/** What was asked, by the digest of the manifest that asks it. */
-export interface Asked {
+/** The requested terms, with the digest of their manifest. */
+export interface RequestedTerms {
   readonly manifest: string
   readonly terms: ConsentTerms
-  /** A grant must come before. */
+  /** Deadline for the grant. */
   readonly until: Timestamp
 }
 
-/** What was shown to a person: the terms as narrowed, and the SHA-256 of the very text. */
-export interface Shown {
+/** The reviewed terms, and the SHA-256 of the text that was shown for them. */
+export interface ReviewedTerms {
   readonly terms: ConsentTerms
   readonly textDigest: string
-  /** Of the same text without the line that others are told how reliable this node is; none where no text had that line yet. */
+  /** Digest of the same text without the line that allows reliability reports; absent if it was reviewed before that line existed. */
   readonly untold?: string
 }
 
-/** What a person gave, by its tokens. */
-export interface Given extends Shown {
+/** The granted terms and their tokens. */
+export interface GrantedTerms extends ReviewedTerms {
   readonly manifest: string
   /** Ids of the tokens, newest first: each renewal adds one. */
   readonly tokens: readonly string[]
-  /** When the newest token ends. */
+  /** When the newest token expires. */
   readonly expires: Timestamp
 }
 
-/** One consent from the first question to its end. JSON data, as it is kept. */
+/** The life cycle state of one consent. It is stored as JSON. */
 export type ConsentState =
   | { readonly phase: 'unknown' }
-  | { readonly phase: 'invited'; readonly asked: Asked }
-  | { readonly phase: 'reviewed'; readonly asked: Asked; readonly shown: Shown }
-  | { readonly phase: 'granted'; readonly given: Given }
-  | { readonly phase: 'renewed'; readonly given: Given }
-  | { readonly phase: 'suspended'; readonly given: Given; readonly before: 'granted' | 'renewed' }
-  | { readonly phase: 'revoked'; readonly given: Given; readonly at: Timestamp }
-  /** Of an invitation nobody answered, `given` is null. */
-  | { readonly phase: 'expired'; readonly given: Given | null; readonly at: Timestamp }
-  /** By a person, for good; `crowded`: by the machine, because there were too many, and it may be asked again. */
+  | { readonly phase: 'invited'; readonly asked: RequestedTerms }
+  | { readonly phase: 'reviewed'; readonly asked: RequestedTerms; readonly shown: ReviewedTerms }
+  | { readonly phase: 'granted'; readonly given: GrantedTerms }
+  | { readonly phase: 'renewed'; readonly given: GrantedTerms }
+  | { readonly phase: 'suspended'; readonly given: GrantedTerms; readonly before: 'granted' | 'renewed' }
+  | { readonly phase: 'revoked'; readonly given: GrantedTerms; readonly at: Timestamp }
+  /** `given` is null for an invitation that was never answered. */
+  | { readonly phase: 'expired'; readonly given: GrantedTerms | null; readonly at: Timestamp }
+  /** Refused permanently by the user or, with `crowded`, evicted because too many were open; it can then be opened again. */
   | { readonly phase: 'refused'; readonly at: Timestamp; readonly crowded?: true }
 
 export type ConsentPhase = ConsentState['phase']
 
-/** What happens to a consent. Names are the actions of the specification. */
+/** Inputs of the state machine, named after the actions of the TLA+ specification. */
 export type ConsentAction =
-  /** Somebody asks. */
-  | { readonly type: 'Invite'; readonly now: Timestamp; readonly asked: Asked }
+  /** An invitation is opened. */
+  | { readonly type: 'Invite'; readonly now: Timestamp; readonly asked: RequestedTerms }
   /** A person is shown the terms, perhaps narrowed. */
-  | { readonly type: 'Review'; readonly now: Timestamp; readonly shown: Shown }
+  | { readonly type: 'Review'; readonly now: Timestamp; readonly shown: ReviewedTerms }
   /** The person agrees to the text with this digest; `token` is the token's id. */
   | {
       readonly type: 'Grant'
@@ -67,26 +67,26 @@ export type ConsentAction =
   | { readonly type: 'Suspend'; readonly now: Timestamp }
   | { readonly type: 'Resume'; readonly now: Timestamp }
   | { readonly type: 'Revoke'; readonly now: Timestamp }
-  /** Looks whether time has ended it. */
+  /** Checks whether the consent has expired. */
   | { readonly type: 'Expire'; readonly now: Timestamp }
 
 export type ConsentEffect =
-  /** The action is not possible from here; nothing has changed. */
+  /** The action is not allowed in this phase, and nothing changed. */
   | { readonly type: 'reject'; readonly code: RejectionCode; readonly text: string }
-  /** The door opens to work under the newest token. */
+  /** Open the gate for work under the newest token. */
   | { readonly type: 'open' }
-  /** It closes: nothing under these tokens is accepted, started, stored or shown from now on. */
+  /** Close the gate: nothing more is accepted, started, stored or revealed under these tokens. */
   | { readonly type: 'close'; readonly tokens: readonly string[]; readonly code: ClosingCode }
-  /** What runs under these tokens is killed. */
+  /** Kill the work that runs under these tokens. */
   | { readonly type: 'kill'; readonly tokens: readonly string[]; readonly code: ClosingCode }
-  /** What is kept under these tokens is erased. */
+  /** Erase the data stored under these tokens. */
   | { readonly type: 'erase'; readonly tokens: readonly string[] }
-  /** The mesh is told that these tokens are revoked. */
+  /** Publish the revocation of these tokens. */
   | { readonly type: 'tell'; readonly tokens: readonly string[] }
-  /** The status list says so. */
+  /** Update the status list. */
   | { readonly type: 'mark'; readonly status: 'valid' | 'invalid' | 'suspended' }
-  /** It is written into the history. */
-  | { readonly type: 'record'; readonly act: ConsentAct }
+  /** Append an event to the history. */
+  | { readonly type: 'record'; readonly act: ConsentEventType }
 
 export type ClosingCode = 'consent/revoked' | 'consent/suspended' | 'consent/expired'
 export type RejectionCode =
@@ -98,8 +98,8 @@ export type RejectionCode =
   | 'consent/renewals'
   | 'consent/limits'
 
-/** Acts that the history knows (CON-7). */
-export type ConsentAct =
+/** Life cycle events that the history records (CON-7). */
+export type ConsentEventType =
   | 'invited'
   | 'reviewed'
   | 'granted'

@@ -30,58 +30,60 @@ const UNITS = [
   ['ms', 1],
 ] as const
 
-/** Whether something on a machine holds each task to the share of a processor that a consent allows. */
-export type ProcessorHold = 'held' | 'not-held'
+/** Whether this machine enforces the CPU share that a consent allows. */
+export type CpuEnforcement = 'held' | 'not-held'
 
-const PROCESSOR_WORDS: Readonly<Record<ProcessorHold, string>> = {
+const PROCESSOR_WORDS: Readonly<Record<CpuEnforcement, string>> = {
   held: ' of one processor for each task; tasks give way to your programs',
   'not-held':
     ' (recorded, but not enforced on this machine: tasks use the processor time that your programs leave)',
 }
 
-/** Whether the domain that a manifest names has said itself that the requester's key is its own. */
-export type DomainStanding = 'confirmed' | 'unconfirmed'
+/** Whether the manifest's domain has confirmed the requester's key. */
+export type DomainConfirmation = 'confirmed' | 'unconfirmed'
 
-type Asker = Pick<ConsentManifest, 'requester' | 'author' | 'name' | 'domain'>
+type Requester = Pick<ConsentManifest, 'requester' | 'author' | 'name' | 'domain'>
 type Containment = keyof typeof CONTAINMENT_WORDS
 
 /** Nothing is reported about a volunteer who agreed to a text without this line. */
 const CONDUCT_LINE = 'The requester may tell others how reliably this computer works.'
 
 /**
- * The exact text that a person reads before granting: four lines that anybody understands, an empty line, and the details. Its
- * SHA-256 goes into the token, so that what was shown can be proven later. The same manifest and terms always give the same text
- * on the same machine. Scripts name its hash: see earlier-text.ts before you change a word.
- * @param terms what would be granted: the manifest's, perhaps narrowed
- * @param containment what holds tasks on this machine now
- * @param processor whether they are held to their share of a processor
- * @param domain only a confirmed one stands in the first line
+ * The exact text that a user reads before granting: a four-line summary, an empty line, and the details. Its SHA-256 goes into the
+ * token as proof of what was shown. It is deterministic for a manifest, terms and machine. Scripts depend on its hash: see
+ * earlier-text.ts before you change the wording.
+ * @param terms the terms to grant, possibly narrowed
+ * @param containment how this machine sandboxes tasks
+ * @param processor whether this machine enforces the CPU share
+ * @param domain only a confirmed domain appears in the first line
  */
 export function consentText(
-  manifest: Asker,
+  manifest: Requester,
   terms: ConsentTerms,
   containment: Containment,
-  processor: ProcessorHold,
-  domain: DomainStanding,
+  processor: CpuEnforcement,
+  domain: DomainConfirmation,
 ): string {
-  return `${inShort(manifest, terms, containment, processor, domain)}\n\n${details(manifest, terms, containment, processor)}`
+  return `${summary(manifest, terms, containment, processor, domain)}\n\n${details(manifest, terms, containment, processor)}`
 }
 
-/** Digest of the same terms as they were shown before others were told how reliable the computer is. */
-export function untoldDigest(text: string): string {
+/** Digest of the same terms in the wording that did not allow reliability reports. */
+export function digestWithoutReports(text: string): string {
   return textDigest(earlierText(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
 }
 
 /**
- * The digest to grant with, for a person who wrote down `accepted`: the hash of this text, or of the same terms in an earlier wording.
- * The oldest wordings did not say that others are told how reliable the computer is, so their hashes do not agree to that.
- * @returns undefined when `accepted` names other terms
+ * Maps an accepted hash, of this text or of the same terms in an earlier wording, to the digest to grant with. The oldest wordings did
+ * not mention reliability reports, so their hashes do not allow them.
+ * @returns undefined if `accepted` belongs to other terms
  */
 export function agreedDigest(text: string, accepted: string): string | undefined {
   const earlier = earlierText(text)
   if ([text, previousText(text), earlier].map(textDigest).includes(accepted)) return textDigest(text)
   const released = textDigest(earlier.slice(earlier.indexOf('\n\n') + 2))
-  return accepted === untoldDigest(text) || accepted === released ? untoldDigest(text) : undefined
+  return accepted === digestWithoutReports(text) || accepted === released
+    ? digestWithoutReports(text)
+    : undefined
 }
 
 const FILES_WORDS: Readonly<Record<Containment, string>> = {
@@ -89,12 +91,12 @@ const FILES_WORDS: Readonly<Record<Containment, string>> = {
   process: 'Only the JavaScript engine keeps it from your files: agree only if you trust the requester.',
 }
 
-function inShort(
-  { author, requester, name, domain }: Asker,
+function summary(
+  { author, requester, name, domain }: Requester,
   terms: ConsentTerms,
   containment: Containment,
-  processor: ProcessorHold,
-  standing: DomainStanding,
+  processor: CpuEnforcement,
+  priority: DomainConfirmation,
 ): string {
   const { cpuPercentMax, ramMbMax, storageGbMax } = limitsOf(terms.permissions)
   // A quotation mark in it could end the quotation.
@@ -104,7 +106,7 @@ function inShort(
       ? `${quoted(name)} (a name that nobody checked)`
       : `Node ${requester.slice(0, 8)}…${requester.slice(-6)}`
   const home =
-    author === requester && domain !== null && standing === 'confirmed'
+    author === requester && domain !== null && priority === 'confirmed'
       ? ` of ${domain} (confirmed by its website)`
       : ''
   const share =
@@ -120,16 +122,16 @@ function inShort(
 }
 
 function details(
-  manifest: Asker,
+  manifest: Requester,
   terms: ConsentTerms,
   containment: Containment,
-  processor: ProcessorHold,
+  processor: CpuEnforcement,
 ): string {
   const { resources, tasks, monitoring } = terms.permissions
   const lifetime = span(terms.lifetime)
   return [
     `Who asks:       node ${manifest.requester}`,
-    `                ${whoElse(manifest)}`,
+    `                ${signerNote(manifest)}`,
     `What for:       ${terms.purposes.map(oneLine).join('; ')}`,
     "                (the requester's word; not checked. Work that names another purpose is refused)",
     `Kinds of work:  ${tasks.kinds.map((kind) => KIND_WORDS[kind]).join('; ')}`,
@@ -152,12 +154,12 @@ function details(
   ].join('\n')
 }
 
-/** Digest of a text as it stands in a token, hexadecimal. */
+/** SHA-256 of a consent text in hexadecimal, as a token holds it. */
 export function textDigest(text: string): string {
   return createHash('sha256').update(text).digest('hex')
 }
 
-function whoElse({ author, requester, name, domain }: Asker): string {
+function signerNote({ author, requester, name, domain }: Requester): string {
   if (author !== requester) {
     return '(these terms were written on this machine, not signed by the requester: compare its id with one you trust)'
   }
@@ -166,17 +168,17 @@ function whoElse({ author, requester, name, domain }: Asker): string {
   return `(signed these terms with that key; ${called} and ${home}. The signature proves neither name nor domain)`
 }
 
-/** A requester's words must not be able to draw lines of this text. */
+/** Replaces control characters, so that a requester cannot inject lines into the text. */
 function oneLine(text: string): string {
   return text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, '�')
 }
 
-/** A length of time to the millisecond: what is rounded is not what is granted. */
+/** Formats a duration exactly, because a rounded one would differ from what is granted. */
 function span(milliseconds: number): string {
   const parts: string[] = []
   let rest = Math.round(milliseconds)
   for (const [unit, length] of UNITS) {
-    // A day or two are told in hours.
+    // Durations below two days are given in hours.
     const count = unit === 'days' && rest < 2 * length ? 0 : Math.floor(rest / length)
     if (count > 0) parts.push(`${count} ${unit}`)
     rest -= count * length

@@ -1,11 +1,11 @@
 import type { Clock, NodeId } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { ConsentLimits, ConsentQuestion, CoveringConsent, EndedConsents } from '../gate.ts'
-import type { ConsentChoices } from '../meet.ts'
+import type { ConsentLimits, CoveringConsent, EndedConsents, WorkRequest } from '../gate.ts'
+import type { ConsentChoices } from '../intersect.ts'
 import type { ConsentPermissions, ConsentTerms } from '../terms.ts'
 import { Consents, entryOf, isLive } from './consents.ts'
 import { ConsentsGate } from './consents-gate.ts'
-import { Enactment, revocationOf } from './enactment.ts'
+import { EffectRunner, revocationOf } from './effect-runner.ts'
 import { Ending } from './ending.ts'
 import { Granting } from './granting.ts'
 import { type ConsentHistory, openHistory } from './history.ts'
@@ -20,18 +20,18 @@ import type {
   OwnRevocation,
   RegistryComponents,
 } from './registry.ts'
-import { StatusKeeper } from './status-keeper.ts'
-import type { DomainStanding, ProcessorHold } from './text.ts'
-import { Uses } from './uses.ts'
+import { StatusSigner } from './status-signer.ts'
+import type { CpuEnforcement, DomainConfirmation } from './text.ts'
+import { UseCounter } from './use-counter.ts'
 
-/** The shell around the machine: puts granting, ending and looking up together over one set of consents. */
+/** The registry's implementation: it combines granting, ending and the gate over one set of consents. */
 export class VolunteerRegistry implements ConsentRegistry {
   readonly history: ConsentHistory
   readonly statusUri: string
   readonly #clock: Clock
   readonly #consents: Consents
-  readonly #status: StatusKeeper
-  readonly #uses: Uses
+  readonly #status: StatusSigner
+  readonly #uses: UseCounter
   readonly #gate: ConsentsGate
   readonly #ends: Listeners<EndedConsents>
   readonly #revocationListeners: Listeners<OwnRevocation>
@@ -48,8 +48,8 @@ export class VolunteerRegistry implements ConsentRegistry {
     this.#gate = new ConsentsGate(this.#consents, clock)
     this.#ends = new Listeners(logger)
     this.#revocationListeners = new Listeners(logger)
-    this.#status = new StatusKeeper(components, this.statusUri)
-    this.#uses = new Uses(({ consent, campaign, purpose, tasks }) =>
+    this.#status = new StatusSigner(components, this.statusUri)
+    this.#uses = new UseCounter(({ consent, campaign, purpose, tasks }) =>
       this.history.write('used', consent, 'done', { campaign, purpose, tasks }),
     )
     const shared = {
@@ -65,9 +65,9 @@ export class VolunteerRegistry implements ConsentRegistry {
       revocationListeners: this.#revocationListeners,
       epoch: new OwnEpoch(components, records),
     }
-    const enactment = new Enactment(shared)
-    this.#granting = new Granting({ ...shared, enactment })
-    this.#ending = new Ending({ ...shared, enactment })
+    const runner = new EffectRunner(shared)
+    this.#granting = new Granting({ ...shared, runner })
+    this.#ending = new Ending({ ...shared, runner })
   }
 
   invite(text: string): ConsentEntry {
@@ -82,8 +82,8 @@ export class VolunteerRegistry implements ConsentRegistry {
     id: string,
     choices: ConsentChoices,
     containment: 'contained' | 'process',
-    processor: ProcessorHold = 'not-held',
-    domain: DomainStanding = 'unconfirmed',
+    processor: CpuEnforcement = 'not-held',
+    domain: DomainConfirmation = 'unconfirmed',
   ): ConsentReview {
     return this.#granting.review(id, choices, containment, processor, domain)
   }
@@ -148,11 +148,11 @@ export class VolunteerRegistry implements ConsentRegistry {
     return entryOf(this.#consents.find(id), this.#clock.now())
   }
 
-  covering(question: ConsentQuestion): CoveringConsent | undefined {
+  covering(question: WorkRequest): CoveringConsent | undefined {
     return this.#gate.covering(question)
   }
 
-  check(consentId: string, question: ConsentQuestion): ConsentPermissions {
+  check(consentId: string, question: WorkRequest): ConsentPermissions {
     return this.#gate.check(consentId, question)
   }
 

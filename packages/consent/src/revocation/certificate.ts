@@ -8,20 +8,20 @@ import { openJws, signJws } from '../token/jws.ts'
 
 /** `typ` of a revocation certificate. */
 export const CERTIFICATE_TYPE = 'consent-revocation+jwt'
-/** A line of 32 tokens and the envelope. */
+/** Enough for a renewal chain of 32 tokens and the envelope. */
 export const MAX_CERTIFICATE_BYTES = 4096
 
 /**
- * Ends consents of its issuer: those of one line, or all below an epoch. It says nothing of why, for whom, or since when,
- * because it is signed at the grant and read by strangers.
+ * Revokes tokens of its issuer: one renewal chain, or all below an epoch. It holds no reason, requester or time of revocation, because
+ * it is signed at the grant and is public.
  */
 export interface RevocationCertificate {
   readonly id: string
   readonly issuer: NodeId
   readonly issuedAt: Timestamp
-  /** When everything that it ends has ended by itself. */
+  /** When all tokens that it covers have expired. */
   readonly until: Timestamp
-  /** Ids of tokens, or null when `minEpoch` says which. */
+  /** Token ids; null if `minEpoch` selects the tokens. */
   readonly consents: readonly string[] | null
   readonly minEpoch: number | null
 }
@@ -69,13 +69,13 @@ export function signCertificate(
   return signJws(issuer, CERTIFICATE_TYPE, payload)
 }
 
-/** Whose certificate it says it is; its signature is not looked at. @throws AskeeError with a ConsentErrorCode */
+/** The claimed issuer, without checking the signature. @throws AskeeError with a ConsentErrorCode */
 export function issuerOf(text: string): string {
   return openJws(text, CERTIFICATE_TYPE, MAX_CERTIFICATE_BYTES).issuer
 }
 
 /**
- * A certificate whose signature was checked. It speaks for tokens of its issuer alone.
+ * Verifies a certificate. It applies only to tokens of its own issuer.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function verifyCertificate(text: string): RevocationCertificate {

@@ -15,10 +15,10 @@ import type { Identity } from '@askee/keys'
 import { refuse } from '../errors.ts'
 import type { ConsentRegistry, OwnRevocation } from '../life/registry.ts'
 import type { ConsentPhase } from '../life/state.ts'
-import type { RevocationBook } from './book.ts'
 import type { RevocationSource } from './lookup.ts'
-import { EVERYTHING, RevocationRecords } from './records.ts'
-import { Retelling } from './retelling.ts'
+import { Rebroadcaster } from './rebroadcaster.ts'
+import { REVOKE_ALL_RECORD, RevocationRecords } from './records.ts'
+import type { RevocationStore } from './store.ts'
 import {
   REVOCATION_LIMITS,
   REVOCATION_PROTOCOL,
@@ -39,30 +39,30 @@ export interface ExchangeComponents {
   readonly registry: ConsentRegistry
   /** The key that signs status lists. */
   readonly statusKey: () => Promise<Identity>
-  readonly book: RevocationBook
+  readonly book: RevocationStore
 }
 
 export interface ExchangeInit {
-  /** First wait before a revocation is told again; doubles. Default 1 s. */
+  /** Initial delay before a revocation is sent again. It doubles on each retry. Default 1 s. */
   readonly retellFirst?: Milliseconds
-  /** Longest wait: a mesh that was split hears of it this much after it is whole. Default 5 min. */
+  /** Maximum retry delay, and so the longest wait after a network partition heals. Default 5 min. */
   readonly retellLongest?: Milliseconds
   /** How long a node may take to answer. Default 5 s. */
   readonly requestTimeout?: Milliseconds
 }
 
-/** How long the machine is left to the kill before the mesh is told: as long as a kill may take (CON-5). */
-const TELL_AFTER: Milliseconds = 100
-/** After a start: soon, when there are peers to ask, and once more for a node that found them late. */
-const RECALL_AFTER: readonly Milliseconds[] = [15_000, 300_000]
-/** Consents that are asked for; those that are over or revoked need no question. */
-const MAX_RECALLED = 64
-const RECALLED: readonly ConsentPhase[] = ['granted', 'renewed', 'suspended']
-/** What a node answers that keeps the revocation; one that answers anything else may not know of it. */
-const KNOWS: readonly string[] = ['new', 'known'] satisfies Verdict[]
+/** Delay before publishing, which leaves the CPU to killing the tasks. It equals the time allowed for a kill (CON-5). */
+const PUBLISH_DELAY_MS: Milliseconds = 100
+/** When to look up our own revocations after startup: once early, and once more in case peers were found late. */
+const OWN_LOOKUP_DELAYS_MS: readonly Milliseconds[] = [15_000, 300_000]
+/** Maximum number of consents whose revocation is looked up. Expired and revoked ones are skipped. */
+const MAX_OWN_LOOKUPS = 64
+const LOOKED_UP_PHASES: readonly ConsentPhase[] = ['granted', 'renewed', 'suspended']
+/** Responses that confirm that a node has stored the revocation. */
+const ACKNOWLEDGEMENTS: readonly string[] = ['new', 'known'] satisfies Verdict[]
 /**
- * Tells the mesh of revocations three ways (CON-5): gossip reaches who is there, a request reaches the requester of the
- * consent for certain, records and status lists reach who comes later. Takes what others tell the same ways.
+ * Publishes and receives revocations in three ways (CON-5): gossip for connected nodes, an acknowledged request to the consent's
+ * requester, and DHT records and status lists for nodes that join later.
  */
 export interface RevocationExchange extends Startable, StatusSource, RevocationSource {}
 
@@ -73,14 +73,14 @@ export function createRevocationExchange(
   return new MeshExchange(components, init)
 }
 
-type Verdict = ReturnType<RevocationBook['take']>
+type Verdict = ReturnType<RevocationStore['take']>
 
-interface Telling {
+interface Publication {
   readonly revocation: OwnRevocation
   cancel: () => void
-  /** The requester has said that it knows. */
+  /** Whether the requester has acknowledged the revocation. */
   isAcknowledged: boolean
-  /** By the clock, when it was looked at last, all that it ends had ended by itself. */
+  /** Whether the revocation had expired at the last check. */
   wasOver: boolean
   record: 'to do' | 'under way' | 'done'
 }
@@ -88,8 +88,8 @@ interface Telling {
 class MeshExchange implements RevocationExchange {
   readonly #components: ExchangeComponents
   readonly #init: Required<ExchangeInit>
-  readonly #tellings = new Map<string, Telling>()
-  readonly #retelling: Retelling
+  readonly #publications = new Map<string, Publication>()
+  readonly #rebroadcaster: Rebroadcaster
   readonly #records: RevocationRecords
   readonly #cleanup: (() => void)[] = []
   #abort = new AbortController()
@@ -97,7 +97,7 @@ class MeshExchange implements RevocationExchange {
   constructor(components: ExchangeComponents, init: ExchangeInit) {
     this.#components = components
     this.#init = { retellFirst: 1000, retellLongest: 300_000, requestTimeout: 5000, ...init }
-    this.#retelling = new Retelling(components, this.#init.retellFirst)
+    this.#rebroadcaster = new Rebroadcaster(components, this.#init.retellFirst)
     this.#records = new RevocationRecords(components)
   }
 
@@ -108,26 +108,28 @@ class MeshExchange implements RevocationExchange {
     this.#abort = new AbortController()
     this.#cleanup.push(
       mesh.subscribe(REVOCATION_TOPIC, ({ body }) => this.#take(body)),
-      mesh.handle(REVOCATION_PROTOCOL, REVOCATION_LIMITS, async ({ body }) => utf8(this.#hear(textOf(body)))),
+      mesh.handle(REVOCATION_PROTOCOL, REVOCATION_LIMITS, async ({ body }) =>
+        utf8(this.#receive(textOf(body))),
+      ),
       mesh.handle(STATUS_PROTOCOL, STATUS_LIMITS, async () => utf8(registry.statusList())),
       mesh.handle(STATUS_KEY_PROTOCOL, STATUS_KEY_LIMITS, async () =>
         utf8(registry.statusList(await statusKey())),
       ),
-      // Later: now work is being killed, and nothing may hold that up.
-      registry.onRevoked((revocation) => this.#soon(revocation)),
+      // Deferred, so that it does not delay killing the tasks.
+      registry.onRevoked((revocation) => this.#publishLater(revocation)),
       mesh.onPeer((peer, state) => {
-        if (state === 'connected') this.#greet(peer)
+        if (state === 'connected') this.#onConnected(peer)
       }),
-      ...RECALL_AFTER.map((wait) => timers.after(wait, () => void this.#recall())),
+      ...OWN_LOOKUP_DELAYS_MS.map((wait) => timers.after(wait, () => void this.#lookUpOwn())),
     )
-    for (const revocation of registry.revocations()) this.#tell(revocation)
+    for (const revocation of registry.revocations()) this.#publish(revocation)
   }
 
   async stop(): Promise<void> {
     for (const clean of this.#cleanup.splice(0)) clean()
-    for (const { cancel } of this.#tellings.values()) cancel()
-    this.#tellings.clear()
-    this.#retelling.stop()
+    for (const { cancel } of this.#publications.values()) cancel()
+    this.#publications.clear()
+    this.#rebroadcaster.stop()
     this.#abort.abort(refuse('consent/phase', 'the exchange of revocations has stopped'))
   }
 
@@ -153,7 +155,7 @@ class MeshExchange implements RevocationExchange {
     return this.#records.find(token, subject, this.#abort.signal)
   }
 
-  /** The own book is for those who ask it on this machine: on a full disk the mesh is told all the same. */
+  /** Stores our own revocation for local verifiers. A failed write must not prevent publishing. */
   #note(certificate: string): void {
     try {
       this.#components.book.take(certificate)
@@ -162,8 +164,8 @@ class MeshExchange implements RevocationExchange {
     }
   }
 
-  /** A database that was put back learns here what its owner revoked since the copy was made. */
-  #hear(text: string): Verdict {
+  /** Stores a received certificate. A restored database learns its owner's later revocations this way. */
+  #receive(text: string): Verdict {
     const { book, registry, logger } = this.#components
     const verdict = book.take(text)
     try {
@@ -177,15 +179,15 @@ class MeshExchange implements RevocationExchange {
     return verdict
   }
 
-  /** Asks the records of this node what it once told, for what it shows as given, or held up. */
-  async #recall(): Promise<void> {
+  /** Looks up in the DHT whether this node once revoked consents that it shows as granted or suspended. */
+  async #lookUpOwn(): Promise<void> {
     const { registry, mesh, logger } = this.#components
     const { signal } = this.#abort
-    const given = registry.list().filter(({ phase }) => RECALLED.includes(phase))
-    const names = given.flatMap(({ tokens }) => tokens.slice(0, 1)).slice(-MAX_RECALLED)
-    for (const name of [EVERYTHING, ...names]) {
+    const given = registry.list().filter(({ phase }) => LOOKED_UP_PHASES.includes(phase))
+    const names = given.flatMap(({ tokens }) => tokens.slice(0, 1)).slice(-MAX_OWN_LOOKUPS)
+    for (const name of [REVOKE_ALL_RECORD, ...names]) {
       try {
-        for (const text of await this.#records.read(name, mesh.self, signal)) this.#hear(text)
+        for (const text of await this.#records.read(name, mesh.self, signal)) this.#receive(text)
       } catch (error) {
         if (signal.aborted) return
         logger.debug(
@@ -199,72 +201,72 @@ class MeshExchange implements RevocationExchange {
   #take(body: Uint8Array): void {
     const { logger } = this.#components
     try {
-      if (this.#hear(textOf(body)) === 'new') logger.info({}, 'a revocation was heard')
+      if (this.#receive(textOf(body)) === 'new') logger.info({}, 'a revocation was heard')
     } catch (error) {
       logger.debug({ error: errorText(error) }, 'a revocation was not understood')
     }
   }
 
-  #soon(revocation: OwnRevocation): void {
+  #publishLater(revocation: OwnRevocation): void {
     const { timers } = this.#components
     const { signal } = this.#abort
-    // One that the node stops before is told after its next start.
-    timers.after(TELL_AFTER, () => {
-      if (!signal.aborted) this.#tell(revocation)
+    // If the node stops first, the revocation is published after the next start.
+    timers.after(PUBLISH_DELAY_MS, () => {
+      if (!signal.aborted) this.#publish(revocation)
     })
   }
 
-  #tell(revocation: OwnRevocation): void {
-    if (this.#tellings.has(revocation.certificate)) return
-    const telling: Telling = {
+  #publish(revocation: OwnRevocation): void {
+    if (this.#publications.has(revocation.certificate)) return
+    const publication: Publication = {
       revocation,
       cancel: () => {},
       isAcknowledged: false,
       wasOver: false,
       record: 'to do',
     }
-    this.#tellings.set(revocation.certificate, telling)
+    this.#publications.set(revocation.certificate, publication)
     this.#spread(revocation)
-    this.#round(telling, this.#init.retellFirst)
+    this.#round(publication, this.#init.retellFirst)
   }
 
-  /** To those who ask on this machine, and to whoever is there. */
+  /** Stores a revocation locally and gossips it. */
   #spread({ certificate }: OwnRevocation): void {
     this.#note(certificate)
-    this.#retelling.add(certificate)
+    this.#rebroadcaster.add(certificate)
   }
 
-  #round(telling: Telling, wait: Milliseconds): void {
-    // It stays while the node runs: the clock that says that it is over may be put right.
-    if (this.#isOver(telling)) telling.wasOver = true
-    else this.#repeat(telling)
-    telling.cancel = this.#components.timers.after(wait, () =>
-      this.#round(telling, Math.min(this.#init.retellLongest, wait * 2)),
+  #round(publication: Publication, wait: Milliseconds): void {
+    // Keep the entry even after it expires, because the clock may be corrected later.
+    if (this.#isOver(publication)) publication.wasOver = true
+    else this.#repeat(publication)
+    publication.cancel = this.#components.timers.after(wait, () =>
+      this.#round(publication, Math.min(this.#init.retellLongest, wait * 2)),
     )
   }
 
-  #repeat(telling: Telling): void {
-    const { revocation } = telling
-    if (telling.wasOver) {
-      telling.wasOver = false
+  #repeat(publication: Publication): void {
+    const { revocation } = publication
+    if (publication.wasOver) {
+      publication.wasOver = false
       this.#spread(revocation)
-      // The mesh does not put a record again that was over.
-      if (telling.record === 'done') telling.record = 'to do'
+      // The mesh does not republish an expired record.
+      if (publication.record === 'done') publication.record = 'to do'
     }
-    if (!telling.isAcknowledged && revocation.requester !== null)
-      void this.#request(telling, revocation.requester)
-    if (telling.record === 'to do') void this.#record(telling)
-    else if (telling.record === 'done' && this.#records.isListDue())
+    if (!publication.isAcknowledged && revocation.requester !== null)
+      void this.#request(publication, revocation.requester)
+    if (publication.record === 'to do') void this.#record(publication)
+    else if (publication.record === 'done' && this.#records.isListDue())
       void this.#recordList().catch(() => undefined)
   }
 
-  #isOver({ revocation }: Telling): boolean {
+  #isOver({ revocation }: Publication): boolean {
     return this.#components.clock.now() >= revocation.until
   }
 
-  async #request(telling: Telling, to: NodeId): Promise<void> {
+  async #request(publication: Publication, to: NodeId): Promise<void> {
     const { mesh, registry } = this.#components
-    const { certificate, tokens } = telling.revocation
+    const { certificate, tokens } = publication.revocation
     try {
       const { signal } = this.#abort
       const answer = await mesh.request(to, REVOCATION_PROTOCOL, utf8(certificate), {
@@ -272,38 +274,38 @@ class MeshExchange implements RevocationExchange {
         signal,
         repeatable: true,
       })
-      // Whose clock is ahead keeps nothing and says that it is over: it is told again.
-      if (telling.isAcknowledged || !KNOWS.includes(textOf(answer))) return
-      telling.isAcknowledged = true
+      // A node whose clock is ahead answers `over` and stores nothing, so it needs a retry.
+      if (publication.isAcknowledged || !ACKNOWLEDGEMENTS.includes(textOf(answer))) return
+      publication.isAcknowledged = true
       registry.history.write('told', tokens.at(-1) ?? 'all', 'done', { node: to })
     } catch {
-      // Not there now: the next round, or its next connection, is the next chance.
+      // Unreachable: retry in the next round or when it reconnects.
     }
   }
 
-  async #record(telling: Telling): Promise<void> {
-    const { certificate, tokens, until } = telling.revocation
-    telling.record = 'under way'
+  async #record(publication: Publication): Promise<void> {
+    const { certificate, tokens, until } = publication.revocation
+    publication.record = 'under way'
     try {
       await this.#records.put(certificate, tokens, until, this.#abort.signal)
-      telling.record = 'done'
+      publication.record = 'done'
       await this.#recordList()
     } catch (error) {
-      if (telling.record !== 'done') telling.record = 'to do'
+      if (publication.record !== 'done') publication.record = 'to do'
       this.#components.logger.debug({ error: errorText(error) }, 'a revocation was not recorded')
     }
   }
 
-  /** Signed anew, which a certificate needs not: the owner's key may be lost. */
+  /** Separate from recording the certificate, because the list needs a new signature and the owner's key may be lost. */
   async #recordList(): Promise<void> {
     await this.#records.putList(this.#components.registry.statusList(), this.#abort.signal)
   }
 
-  /** A requester that comes back is told at once what it missed. */
-  #greet(peer: NodeId): void {
-    for (const telling of this.#tellings.values()) {
-      if (telling.isAcknowledged || telling.revocation.requester !== peer) continue
-      if (!this.#isOver(telling)) void this.#request(telling, peer)
+  /** Sends unacknowledged revocations to a requester as soon as it reconnects. */
+  #onConnected(peer: NodeId): void {
+    for (const publication of this.#publications.values()) {
+      if (publication.isAcknowledged || publication.revocation.requester !== peer) continue
+      if (!this.#isOver(publication)) void this.#request(publication, peer)
     }
   }
 }

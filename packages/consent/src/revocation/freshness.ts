@@ -7,10 +7,10 @@ import type { StatusList } from './status-list.ts'
 export type Risk = 'plain' | 'personal'
 
 /**
- * How old the newest evidence may be that a consent was not revoked. Work on personal data stops after minutes without news
- * (fails closed); plain computation may go on for a day, for it can do no more harm than waste some electricity.
+ * Maximum age of the newest evidence that a consent is not revoked. Work on personal data fails closed after minutes. Other work may
+ * continue for a day, because at worst it wastes electricity.
  */
-export const FRESH_FOR: Readonly<Record<Risk, Milliseconds>> = {
+export const MAX_EVIDENCE_AGE_MS: Readonly<Record<Risk, Milliseconds>> = {
   personal: 5 * 60_000,
   plain: 24 * 3_600_000,
 }
@@ -20,31 +20,31 @@ export function riskOf(data: readonly DataCategory[]): Risk {
   return data.includes('personal') ? 'personal' : 'plain'
 }
 
-/** When it was last certain that the token was good: its own signature says so of its beginning, a list of its own time. */
+/** When the token was last known to be valid: its issue time, or that of a newer status list. */
 export function lastKnownGood(claims: ConsentClaims, list: StatusList | undefined): Timestamp {
   return Math.max(claims.issuedAt, list?.issuedAt ?? 0)
 }
 
-/** Whether newer evidence than this is wanted; asked at half the time, so that a lost answer closes no door. */
-export function wantsNews(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp): boolean {
-  return now - lastKnownGood(claims, list) > FRESH_FOR[riskOf(claims.data)] / 2
+/** Whether to fetch a new status list. It is due at half the maximum age, so that one lost response does not block work. */
+export function needsRefresh(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp): boolean {
+  return now - lastKnownGood(claims, list) > MAX_EVIDENCE_AGE_MS[riskOf(claims.data)] / 2
 }
 
 /**
- * Judges one token by its status list, if there is one.
- * @throws AskeeError `consent/revoked` | `consent/suspended` | `consent/stale`
+ * Checks a token against its status list, if there is one.
+ * @throws AskeeError `consent/revoked`, `consent/suspended` or `consent/stale`
  */
 export function checkStatus(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp): void {
   const status = list?.at(claims.status.index) ?? 'valid'
   if (status === 'suspended') throw refuse('consent/suspended', 'the consent is suspended for now')
-  // A status of a later version of the list is no good one.
+  // Treat a status from a later version of the format as revoked.
   if (status !== 'valid') throw refuse('consent/revoked', 'the consent was revoked')
   const risk = riskOf(claims.data)
   const age = now - lastKnownGood(claims, list)
-  if (age > FRESH_FOR[risk]) {
+  if (age > MAX_EVIDENCE_AGE_MS[risk]) {
     throw refuse(
       'consent/stale',
-      `the consent was last confirmed ${Math.round(age / 1000)} s ago; the limit for ${risk} data is ${FRESH_FOR[risk] / 1000} s`,
+      `the consent was last confirmed ${Math.round(age / 1000)} s ago; the limit for ${risk} data is ${MAX_EVIDENCE_AGE_MS[risk] / 1000} s`,
     )
   }
 }

@@ -1,45 +1,45 @@
 import { type Clock, errorText, type Logger, type Milliseconds, type NodeId } from '@askee/core'
 import type { ConsentClaims } from '../token/claims.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
-import type { RevocationBook } from './book.ts'
 import { verifyCertificate } from './certificate.ts'
-import { LookedFor, Turns } from './turns.ts'
+import { FairSemaphore, LookupTimes } from './fair-semaphore.ts'
+import type { RevocationStore } from './store.ts'
 
-/** Where certificates are found that nobody told: the mesh's records. */
+/** Source of revocation certificates that gossip did not deliver, normally the DHT. */
 export interface RevocationSource {
-  /** Texts that say they end this token; who asks verifies them. */
+  /** Returns unverified certificates that claim to revoke this token. */
   find(token: string, subject: NodeId): Promise<readonly string[]>
 }
 
-/** Asks the mesh's records about tokens, for gossip does not reach who was not there when it was said (CON-5). */
+/** Looks tokens up in the DHT, because gossip misses nodes that were offline (CON-5). */
 export interface RevocationLookup {
   /**
-   * Looks once in a while for each token, and takes what is found into the book, which tells those who listen. Never
-   * throws. Resolves when the records were asked, or at once when that was lately.
+   * Looks a token up, at most once per period, and adds any revocation to the store, which notifies its listeners. Never throws.
+   * Resolves when the lookup ends, or at once if there was a recent one.
    */
   look(consent: VerifiedConsent): Promise<void>
 }
 
 export interface LookupComponents {
   readonly clock: Clock
-  readonly book: RevocationBook
+  readonly book: RevocationStore
   readonly records: RevocationSource
   readonly logger: Logger
 }
 
-/** Between two looks for one token: a node that was cut off when it was told learns of it this much later, at its next use. */
-export const LOOK_PERIOD_MS: Milliseconds = 5 * 60_000
-/** Looks at once; a look is two walks through the records. */
-const MAX_UNDER_WAY = 8
+/** Minimum time between lookups of one token. A node that missed a revocation learns of it at the first use after this time. */
+export const LOOKUP_PERIOD_MS: Milliseconds = 5 * 60_000
+/** Maximum concurrent lookups. Each makes two DHT queries. */
+const MAX_CONCURRENT_LOOKUPS = 8
 
 type Link = Pick<ConsentClaims, 'id' | 'issuer' | 'subject'>
 
 export function createRevocationLookup({ clock, book, records, logger }: LookupComponents): RevocationLookup {
-  const looked = new LookedFor()
-  const turns = new Turns(MAX_UNDER_WAY)
+  const looked = new LookupTimes()
+  const semaphore = new FairSemaphore(MAX_CONCURRENT_LOOKUPS)
   const ask = async ({ id, issuer, subject }: Link): Promise<void> => {
     for (const text of await records.find(id, subject)) {
-      // Its owner may put anything there: only what ends this issuer's tokens is an answer, and junk hides no other.
+      // A record's owner controls its content. Accept only this issuer's certificates, and skip invalid ones.
       try {
         if (verifyCertificate(text).issuer !== issuer) continue
         if (book.take(text) === 'new')
@@ -53,15 +53,15 @@ export function createRevocationLookup({ clock, book, records, logger }: LookupC
     async look(consent) {
       const now = clock.monotonic()
       const last = looked.at(consent)
-      if (last !== undefined && now - last < LOOK_PERIOD_MS) return
-      // Who was here before comes before whoever shows a first token: those are free to make up.
-      const turn = turns.take(consent.subject, last === undefined ? 'new' : 'known')
-      if (turn === undefined) return
+      if (last !== undefined && now - last < LOOKUP_PERIOD_MS) return
+      // Known tokens take priority, because new ones cost an attacker nothing to create.
+      const permit = semaphore.acquire(consent.subject, last === undefined ? 'new' : 'known')
+      if (permit === undefined) return
       looked.note(consent, now)
-      await turn
+      await permit
       try {
         for (const link of [consent, ...consent.ancestors]) {
-          // A link that cannot be looked up hides none above it.
+          // A failed lookup must not skip the remaining ancestors.
           await ask(link).catch((error: unknown) =>
             logger.debug(
               { token: link.id, error: errorText(error) },
@@ -70,7 +70,7 @@ export function createRevocationLookup({ clock, book, records, logger }: LookupC
           )
         }
       } finally {
-        turns.pass()
+        semaphore.release()
       }
     },
   }

@@ -11,28 +11,28 @@ import {
 import { verifyCertificate } from './certificate.ts'
 import { REVOCATION_RECORDS, STATUS_RECORDS, textOf } from './topic.ts'
 
-/** Nodes that should hold a record before it counts as told there. */
+/** Nodes that must store a record before it counts as published. */
 const QUORUM = 1
-/** Name of the record that ends everything below an epoch; all others are named by a token. */
-export const EVERYTHING = 'all'
-/** A recorded status list is good for a day, and recorded anew in time. */
+/** Record name of a revoke-all. Other records are named by token id. */
+export const REVOKE_ALL_RECORD = 'all'
+/** A status list record is valid for a day, and is republished before it expires. */
 const LIST_RECORD_MS: Milliseconds = 24 * 3_600_000
 const RERECORD_LIST_MS: Milliseconds = LIST_RECORD_MS / 2
 
 interface RecordedList {
   readonly text: string
-  /** Monotonic: on a clock that is set back it would be over before it is recorded anew. */
+  /** Monotonic, so that setting the clock back does not delay republishing past the expiry. */
   readonly at: Milliseconds
 }
 
 const NO_LIST: RecordedList = { text: '', at: Number.NEGATIVE_INFINITY }
 
-/** What this node writes into the mesh's records of revocations, and what it reads there of others. */
+/** Writes and reads the DHT records of revocations and status lists. */
 export class RevocationRecords {
   readonly #mesh: Mesh
   readonly #clock: Clock
   readonly #own: OwnRecords
-  /** The status list that was recorded last. */
+  /** The status list that was published last. */
   #list: RecordedList = NO_LIST
 
   constructor({ mesh, clock }: { readonly mesh: Mesh; readonly clock: Clock }) {
@@ -42,12 +42,12 @@ export class RevocationRecords {
   }
 
   /**
-   * Texts that may end the token, or everything of its node. One of the two that cannot be read hides not the other.
-   * @throws what the mesh says when neither can be read
+   * Returns the unverified certificates stored for a token and for its node's revoke-all.
+   * @throws the mesh's error if a read failed and nothing was found
    */
   async find(token: string, subject: NodeId, signal: AbortSignal): Promise<readonly string[]> {
     const looks = await Promise.allSettled(
-      [token, EVERYTHING].map((name) => this.read(name, subject, signal)),
+      [token, REVOKE_ALL_RECORD].map((name) => this.read(name, subject, signal)),
     )
     const [failed] = looks.filter((look) => look.status === 'rejected')
     const found = looks.flatMap((look) => (look.status === 'fulfilled' ? look.value : []))
@@ -66,7 +66,8 @@ export class RevocationRecords {
   }
 
   /**
-   * Puts a certificate under each token of its line (who is shown one knows no other), or under everything.
+   * Publishes a certificate under each token of its renewal chain, because a verifier knows only one of them; without tokens, as the
+   * revoke-all record.
    * @throws the first error, after all were tried
    */
   async put(
@@ -77,9 +78,9 @@ export class RevocationRecords {
   ): Promise<void> {
     const value = utf8(certificate)
     const errors: unknown[] = []
-    // One of before that is told late must not take the place of the one that ends more.
-    const more = tokens.length === 0 ? { suffices: endsMoreThan(certificate) } : {}
-    for (const name of tokens.length === 0 ? [EVERYTHING] : tokens) {
+    // A delayed certificate must not replace one with a higher epoch.
+    const more = tokens.length === 0 ? { suffices: hasHigherEpochThan(certificate) } : {}
+    for (const name of tokens.length === 0 ? [REVOKE_ALL_RECORD] : tokens) {
       const draft = { namespace: REVOCATION_RECORDS, name, value, expires }
       await this.#own
         .putNext(draft, { quorum: QUORUM, signal, ...more })
@@ -88,12 +89,12 @@ export class RevocationRecords {
     if (errors.length > 0) throw errors[0]
   }
 
-  /** Whether the list is to be recorded although nothing has changed. */
+  /** Whether the unchanged list must be republished before its record expires. */
   isListDue(): boolean {
     return this.#clock.monotonic() - this.#list.at >= RERECORD_LIST_MS
   }
 
-  /** Unless this very list stands there already. The mesh itself puts a record again and again, until it expires. */
+  /** Publishes the list unless it is already published. The mesh republishes a record until it expires. */
   async putList(text: string, signal: AbortSignal): Promise<void> {
     if (text === this.#list.text && !this.isListDue()) return
     this.#list = { text, at: this.#clock.monotonic() }
@@ -109,14 +110,14 @@ export class RevocationRecords {
   }
 }
 
-/** Whether what stands under everything ends what the certificate does and more. What it cannot read says nothing. */
-function endsMoreThan(certificate: string): (standing: SignedRecord) => boolean {
+/** Returns a check for whether a stored record has a higher epoch than this certificate. An unreadable record does not. */
+function hasHigherEpochThan(certificate: string): (stored: SignedRecord) => boolean {
   return ({ value }) => {
     try {
-      const standing = verifyCertificate(textOf(value))
+      const stored = verifyCertificate(textOf(value))
       const own = verifyCertificate(certificate)
-      if (standing.minEpoch === null || own.minEpoch === null) return false
-      return standing.issuer === own.issuer && standing.minEpoch > own.minEpoch
+      if (stored.minEpoch === null || own.minEpoch === null) return false
+      return stored.issuer === own.issuer && stored.minEpoch > own.minEpoch
     } catch {
       return false
     }

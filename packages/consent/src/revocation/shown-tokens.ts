@@ -4,29 +4,29 @@ import type { RevokedToken } from '../gate.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
 
-/** How many tokens are remembered, about 400 bytes each. */
+/** Capacity limits. A token takes about 400 bytes. */
 export interface ShownLimits {
-  /** Nodes whose tokens are remembered. */
+  /** Maximum number of nodes tracked. */
   readonly nodes: number
-  /** Tokens of one node: those that it works under, and what was revoked of it. */
+  /** Maximum number of tokens for each node, valid or revoked. */
   readonly tokensOfNode: number
 }
 
-/** A node that shows no token for so long has no work from here; another may take its place. */
+/** A node that presents no token for this long may be evicted. */
 const IDLE_MS: Milliseconds = 24 * 3_600_000
-/** So often it is written that a token was shown again. */
+/** Minimum interval between updates of a token's last use. */
 const TOUCH_MS: Milliseconds = 3_600_000
 
 export type TokenLink = Pick<ConsentClaims, 'issuer' | 'id' | 'epoch'>
 
-/** The links of a token: itself and what it narrows, nearest first. */
+/** A token and its ancestors, nearest first. */
 export function linksOf(consent: VerifiedConsent): readonly TokenLink[] {
   return [consent, ...consent.ancestors]
 }
 
 /**
- * Tokens that were shown here and verified: those that a revocation matters for. Each node has its own places, so that
- * whatever one shows displaces its own alone, and no newcomer displaces a node that was here within a day.
+ * The verified tokens that were presented to this node, and whose revocation therefore matters. Each node has its own quota and can
+ * evict only its own tokens. A new node never evicts one that was active within a day.
  */
 export class ShownTokens {
   readonly #clock: Clock
@@ -44,7 +44,7 @@ export class ShownTokens {
   readonly #revoke
   readonly #admit: (consent: VerifiedConsent, revoked: 0 | 1) => void
 
-  /** @param database with `CONSENT_MIGRATIONS` */
+  /** @param database migrated with `CONSENT_MIGRATIONS` */
   constructor(database: Database, clock: Clock, limits: ShownLimits) {
     this.#clock = clock
     this.#limits = limits
@@ -74,7 +74,7 @@ export class ShownTokens {
       const now = this.#clock.now()
       const { issuer, id, subject, expires } = consent
       const held = this.#countOf.get(subject) as number
-      if (held === 0 && !this.#hasRoom(now)) return
+      if (held === 0 && !this.#hasCapacity(now)) return
       if (held >= this.#limits.tokensOfNode) this.#dropOldest.run(subject, now)
       const { lastInsertRowid } = this.#insert.run(issuer, id, subject, expires, now, revoked)
       for (const link of linksOf(consent)) {
@@ -83,27 +83,27 @@ export class ShownTokens {
     })
   }
 
-  /** Whether this token, as it was shown before, was found to be revoked. */
+  /** Whether this previously presented token is known to be revoked. */
   isRevoked({ issuer, id }: Pick<TokenLink, 'issuer' | 'id'>): boolean {
     return (this.#find.get(issuer, id) as { revoked: number } | undefined)?.revoked === 1
   }
 
-  /** Remembers a token that was verified. @throws what the disk says */
+  /** Records a verified token. @throws if the write fails */
   note(consent: VerifiedConsent, state: 'good' | 'revoked'): void {
     const known = this.#find.get(consent.issuer, consent.id) as { number: number; last: number } | undefined
     const now = this.#clock.now()
     if (known === undefined) this.#admit(consent, state === 'revoked' ? 1 : 0)
-    // In either direction: a clock that was wrong must not make it old, or new for ever.
+    // Absolute difference, so that a timestamp from a wrong clock is corrected in either direction.
     else if (Math.abs(now - known.last) >= TOUCH_MS) this.#touch.run(now, known.number)
   }
 
-  /** Tokens that stand on this one and were not known to be revoked. */
-  standingOn(issuer: NodeId, token: string): readonly ShownToken[] {
+  /** The unrevoked tokens whose chain includes this one. */
+  dependingOn(issuer: NodeId, token: string): readonly ShownToken[] {
     return this.#ofToken.all(issuer, token) as ShownToken[]
   }
 
-  /** The same for every token of the issuer below the epoch. */
-  standingBelow(issuer: NodeId, epoch: number): readonly ShownToken[] {
+  /** The unrevoked tokens whose chain includes a token of this issuer below the epoch. */
+  belowEpoch(issuer: NodeId, epoch: number): readonly ShownToken[] {
     return this.#belowEpoch.all(issuer, epoch) as ShownToken[]
   }
 
@@ -111,7 +111,7 @@ export class ShownTokens {
     for (const { number } of tokens) this.#revoke.run(number)
   }
 
-  #hasRoom(now: number): boolean {
+  #hasCapacity(now: number): boolean {
     if ((this.#nodes.get() as number) < this.#limits.nodes) return true
     return this.#dropIdle.run(now - IDLE_MS, now).changes > 0
   }

@@ -6,14 +6,14 @@ import { nodeIdSchema, secondsSchema } from '../signed-fields.ts'
 import { openJws, signJws } from '../token/jws.ts'
 
 /**
- * The owner's word that a key may sign a status list. So the owner's own key, which can give the machine away, need not sign
- * whenever somebody asks; authorities of certificates do the same with their OCSP responders.
+ * The owner's delegation of status list signing to another key, like a CA's to its OCSP responder. The owner's key, which can grant
+ * consents, then need not sign on request.
  */
 
 const GRANT_TYPE = 'statuskey+jwt'
 export const MAX_GRANT_BYTES = 1024
 const GRANT_LIFETIME_MS: Milliseconds = 7 * 24 * 3_600_000
-/** Clocks differ by so much; as tokens allow. */
+/** Tolerated clock skew, the same as for tokens. */
 const MAX_AHEAD_MS = 5 * 60_000
 
 const grantSchema = z.strictObject({
@@ -21,7 +21,7 @@ const grantSchema = z.strictObject({
   sub: z.string().min(1).max(128),
   iat: secondsSchema,
   exp: secondsSchema,
-  /** The id of the key, which holds it. */
+  /** The id of the delegated key, which embeds its public key. */
   key: nodeIdSchema,
 })
 

@@ -7,16 +7,16 @@ import { nodeIdSchema, secondsSchema } from '../signed-fields.ts'
 import { openJws, signJws } from '../token/jws.ts'
 import { MAX_GRANT_BYTES, verifyStatusKey } from './status-key.ts'
 
-/** Token Status List (IETF draft-ietf-oauth-status-list): one JWT that says of many tokens whether they are good. */
+/** Token Status List (IETF draft-ietf-oauth-status-list): one JWT with the status of many tokens. */
 
-/** Clocks differ by so much; as tokens allow. */
+/** Tolerated clock skew, the same as for tokens. */
 const MAX_AHEAD_MS = 5 * 60_000
 const LIST_TYPE = 'statuslist+jwt'
 /** Fits into one record of the mesh. 4,096 entries of which 1,000 are revoked take about 1 KiB. */
 export const MAX_LIST_BYTES = 6144
-/** Behind the owner's word for the key that signed it. */
+/** Maximum size of a list with its key delegation. */
 export const MAX_GRANTED_LIST_BYTES = MAX_GRANT_BYTES + 1 + MAX_LIST_BYTES
-/** Largest inflated list: 4 million entries of two bits. More is a bomb, not a list. */
+/** Maximum inflated size, against decompression bombs: 4 million entries of two bits. */
 const MAX_INFLATED_BYTES = 1024 * 1024
 /** Valid, invalid and suspended need two bits. */
 const BITS = 2
@@ -75,8 +75,8 @@ export function signStatusList(
 }
 
 /**
- * A list whose signature is its issuer's, or of a key that the issuer let sign: `<status key>~<list>`.
- * @throws AskeeError with a ConsentErrorCode; `consent/expired` when it is over
+ * Verifies a list signed by its issuer, or by a delegated key in the form `<status key>~<list>`.
+ * @throws AskeeError with a ConsentErrorCode; `consent/expired` if it has expired
  */
 export function verifyStatusList(
   text: string,
@@ -100,7 +100,7 @@ export function verifyStatusList(
     throw refuse('consent/subject', `expected the list ${expected.uri}, received ${payload.sub}`)
   }
   if (payload.iat * 1000 > now + MAX_AHEAD_MS) {
-    // Taken for the newest it would stand above every later one until its time has come.
+    // A future list would otherwise count as newer than every real one until that date.
     throw refuse('consent/not-yet-valid', 'the status list is dated in the future: a clock is wrong')
   }
   if (now >= payload.exp * 1000) throw refuse('consent/expired', 'the status list has expired')

@@ -2,23 +2,23 @@ import type { Clock, ProtocolLimits, ProtocolName, TopicName, TopicRules } from 
 import { MAX_CERTIFICATE_BYTES, verifyCertificate } from './certificate.ts'
 import { MAX_GRANTED_LIST_BYTES, MAX_LIST_BYTES } from './status-list.ts'
 
-/** Where revocations are told: certificates, nothing else. */
+/** Gossip topic for revocation certificates. */
 export const REVOCATION_TOPIC: TopicName = '/askee/topic/revocations/1'
 
-/** Takes a certificate, so that who is told for certain can say that it knows. */
+/** Delivers a certificate to one node, which acknowledges it. */
 export const REVOCATION_PROTOCOL: ProtocolName = '/askee/consent/revocation/1'
-/** Gives the signed status list of the node that is asked. */
+/** Returns a node's status list, signed by its owner. */
 export const STATUS_PROTOCOL: ProtocolName = '/askee/consent/status/1'
-/** The same, signed by the node's status key: nodes of version 0.1.0 know only the owner's. */
+/** Returns the list signed by the node's status key. Nodes of version 0.1.0 do not support it. */
 export const STATUS_KEY_PROTOCOL: ProtocolName = '/askee/consent/status/2'
-/** What is asked and told between two nodes, beside gossip and records. */
+/** The request protocols of this package. */
 export const CONSENT_PROTOCOLS: readonly ProtocolName[] = [
   REVOCATION_PROTOCOL,
   STATUS_PROTOCOL,
   STATUS_KEY_PROTOCOL,
 ]
 
-/** A volunteer revokes now and then, and perhaps all at once; to verify a certificate costs 0.3 ms. */
+/** Rate limit for revocations. The burst allows revoking many consents at once; verifying one takes 0.3 ms. */
 const PER_SECOND = 2
 const BURST = 100
 
@@ -46,9 +46,8 @@ export const REVOCATION_RECORDS = 'consent-revocation'
 export const STATUS_RECORDS = 'consent-status'
 
 /**
- * The topic of revocations with its rules, to be declared when the mesh is made. What is no certificate is rejected, at
- * its author's cost; what is over, or signed later than now, is dropped without blame. What is known is passed on all the
- * same: it is said again for those whom a split of the mesh kept from hearing it.
+ * The revocation topic and its rules, to pass to the mesh at creation. An invalid certificate is rejected and penalizes its author; an
+ * expired or future one is ignored. A known one is still forwarded, because repeats are meant for nodes behind a partition.
  */
 export function consentTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([
@@ -73,7 +72,7 @@ export function consentTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> 
 /** How far ahead the clock of an honest node may be. */
 const MAX_AHEAD_MS = 300_000
 
-/** The text of a message; what is no ASCII is no JWS. */
+/** Decodes a message body. A JWS is ASCII, so Latin-1 is enough. */
 export function textOf(body: Uint8Array): string {
   return Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString('latin1')
 }

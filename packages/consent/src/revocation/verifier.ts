@@ -2,39 +2,39 @@ import { type Clock, errorText, type Logger, type Milliseconds, type NodeId } fr
 import type { TokenVerifier } from '../gate.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import { verifyConsent } from '../token/verify.ts'
-import type { RevocationBook } from './book.ts'
-import { checkStatus, wantsNews } from './freshness.ts'
+import { FairSemaphore } from './fair-semaphore.ts'
+import { checkStatus, needsRefresh } from './freshness.ts'
 import type { RevocationLookup } from './lookup.ts'
 import { type StatusList, verifyStatusList } from './status-list.ts'
-import { Turns } from './turns.ts'
+import type { RevocationStore } from './store.ts'
 
-/** Where status lists come from: the node that the token is about, or the mesh's records. */
+/** Source of status lists: the token's subject node, or the DHT. */
 export interface StatusSource {
-  /** The newest signed list at `uri`, or undefined when nobody has it. */
+  /** The newest signed list at `uri`; undefined if it is not found. */
   fetch(uri: string, subject: NodeId): Promise<string | undefined>
 }
 
 export interface VerifierComponents {
   readonly clock: Clock
-  readonly revocations?: RevocationBook
+  readonly revocations?: RevocationStore
   readonly statuses?: StatusSource
-  /** Asked in the background: what it finds refuses the token the next time, and tells those who listen to the book at once. */
+  /** Runs in the background. A revocation that it finds notifies the store's listeners at once, and fails the next verification. */
   readonly lookup?: RevocationLookup
-  /** Calls back when keys of a node are void: lists of a void status key are no evidence any more. */
+  /** Subscribes to key revocations. Lists signed by a revoked status key no longer count as evidence. */
   readonly onVoid?: (listener: (node: NodeId, use: string) => void) => void
   readonly logger?: Logger
 }
 
-/** Lists kept, the least recently used dropped. */
-const KEPT_LISTS = 4096
-/** Fetches at once; one is a question, and a walk through the records where it has no answer. */
+/** Size of the LRU cache of status lists. */
+const MAX_CACHED_LISTS = 4096
+/** Maximum concurrent fetches. Each is a request, with a DHT query as fallback. */
 const MAX_FETCHES = 16
-/** Between two fetches of one list. */
+/** Minimum time between two fetches of one list. */
 const FETCH_PAUSE_MS = 10_000
 
 /**
- * The verifier of whoever is shown tokens: offline, then by the revocations that were heard of, then by the token's status
- * list where the evidence is getting old.
+ * Creates a verifier for presented tokens. It checks a token offline, then against known revocations, then against its status list if
+ * the evidence is getting old.
  */
 export function createTokenVerifier(components: VerifierComponents): TokenVerifier {
   const lists = new Lists(components)
@@ -46,80 +46,80 @@ export function createTokenVerifier(components: VerifierComponents): TokenVerifi
     for (const link of [consent, ...consent.ancestors]) {
       checkStatus(link, await lists.of(link), clock.now())
     }
-    // Something may have been heard while lists were fetched.
+    // A revocation may have arrived while the lists were fetched.
     revocations?.check(consent)
     return consent
   }
 }
 
-interface HeldList {
+interface CachedList {
   readonly list: StatusList | undefined
-  /** Monotonic: a clock that is set back must not keep anybody from asking again. */
+  /** Monotonic, so that setting the clock back does not delay the next fetch. */
   readonly asked: Milliseconds
 }
 
 class Lists {
   readonly #components: VerifierComponents
-  readonly #held = new Map<string, HeldList>()
-  readonly #turns = new Turns(MAX_FETCHES)
-  /** Asked for now: however many tokens name it, one question is on its way. */
-  readonly #asking = new Map<string, Promise<StatusList | undefined>>()
+  readonly #cache = new Map<string, CachedList>()
+  readonly #semaphore = new FairSemaphore(MAX_FETCHES)
+  /** Fetches in flight, shared by all tokens that name the same list. */
+  readonly #inFlight = new Map<string, Promise<StatusList | undefined>>()
 
   constructor(components: VerifierComponents) {
     this.#components = components
     components.onVoid?.((node, use) => {
-      if (use === 'status') this.#doubt(node)
+      if (use === 'status') this.#invalidate(node)
     })
   }
 
-  /** What the lists of a node say against a token stays; what they say for it counts no more, and new ones are asked for. */
-  #doubt(node: NodeId): void {
-    for (const [key, { list }] of this.#held) {
+  /** Keeps the revocations in a node's cached lists, but discards their freshness and allows a new fetch. */
+  #invalidate(node: NodeId): void {
+    for (const [key, { list }] of this.#cache) {
       if (list === undefined || key.split(' ')[1] !== node) continue
-      this.#held.set(key, { list: { ...list, issuedAt: 0 }, asked: Number.NEGATIVE_INFINITY })
+      this.#cache.set(key, { list: { ...list, issuedAt: 0 }, asked: Number.NEGATIVE_INFINITY })
     }
   }
 
   async of(claims: ConsentClaims): Promise<StatusList | undefined> {
     const { clock, statuses } = this.#components
     const key = `${claims.issuer} ${claims.subject} ${claims.status.list}`
-    const held = this.#held.get(key)
-    if (statuses === undefined || !wantsNews(claims, held?.list, clock.now())) return held?.list
+    const held = this.#cache.get(key)
+    if (statuses === undefined || !needsRefresh(claims, held?.list, clock.now())) return held?.list
     if (held !== undefined && clock.monotonic() - held.asked < FETCH_PAUSE_MS) return held.list
-    const asking = this.#asking.get(key)
+    const asking = this.#inFlight.get(key)
     if (asking !== undefined) return asking
-    // As for looks: whoever shows much waits behind himself.
-    const turn = this.#turns.take(claims.subject, held === undefined ? 'new' : 'known')
-    if (turn === undefined) return held?.list
-    const asked = turn.then(() => this.#ask(key, statuses, claims))
-    this.#asking.set(key, asked)
+    // As with lookups, a node that presents many tokens delays only itself.
+    const permit = this.#semaphore.acquire(claims.subject, held === undefined ? 'new' : 'known')
+    if (permit === undefined) return held?.list
+    const asked = permit.then(() => this.#ask(key, statuses, claims))
+    this.#inFlight.set(key, asked)
     return asked
   }
 
   async #ask(key: string, statuses: StatusSource, claims: ConsentClaims): Promise<StatusList | undefined> {
     try {
       const list = await this.#fetch(key, statuses, claims)
-      this.#held.delete(key)
-      this.#held.set(key, { list, asked: this.#components.clock.monotonic() })
-      if (this.#held.size > KEPT_LISTS) this.#held.delete(this.#held.keys().next().value as string)
+      this.#cache.delete(key)
+      this.#cache.set(key, { list, asked: this.#components.clock.monotonic() })
+      if (this.#cache.size > MAX_CACHED_LISTS) this.#cache.delete(this.#cache.keys().next().value as string)
       return list
     } finally {
-      this.#asking.delete(key)
-      this.#turns.pass()
+      this.#inFlight.delete(key)
+      this.#semaphore.release()
     }
   }
 
-  /** The newest list there is, of what is held and what is given. */
+  /** Returns the newer of the cached and the fetched list. */
   async #fetch(key: string, statuses: StatusSource, claims: ConsentClaims): Promise<StatusList | undefined> {
     const { clock, logger } = this.#components
     const { list: uri } = claims.status
-    const held = (): StatusList | undefined => this.#held.get(key)?.list
+    const held = (): StatusList | undefined => this.#cache.get(key)?.list
     try {
       const text = await statuses.fetch(uri, claims.subject)
       if (text === undefined) return held()
       const list = verifyStatusList(text, { uri, issuer: claims.issuer }, clock.now())
       const before = held()
-      // An old list that is shown again takes nothing back.
+      // A replayed older list must not undo a revocation.
       return before !== undefined && before.issuedAt > list.issuedAt ? before : list
     } catch (error) {
       logger?.debug({ uri, error: errorText(error) }, 'no status list of a consent')

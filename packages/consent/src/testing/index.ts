@@ -1,4 +1,4 @@
-/** What tests of other packages need of consents: a registry in memory and grants without a person. */
+/** Test helpers for other packages: an in-memory registry, and grants without user interaction. */
 import { type Clock, type NodeId, type Random, silentLogger, systemClock, systemRandom } from '@askee/core'
 import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
@@ -13,7 +13,7 @@ export interface TestRegistry {
   readonly database: Database
 }
 
-/** A registry over a database in memory, with an owner of its own. */
+/** Creates a registry with an in-memory database and a new owner key. */
 export function testRegistry(
   subject: NodeId,
   given: { clock?: Clock; random?: Random; volunteer?: Identity; database?: Database } = {},
@@ -29,7 +29,7 @@ export function testRegistry(
   return { registry, volunteer, database }
 }
 
-/** Terms that allow an hour of everything but data about persons. */
+/** Terms for an hour of scientific computation on non-personal data. */
 export const TEST_TERMS: ConsentTerms = {
   permissions: {
     resources: { cpuPercentMax: 50, ramMbMax: 256, storageGbMax: 1, bandwidthMbpsMax: 10 },
@@ -42,7 +42,7 @@ export const TEST_TERMS: ConsentTerms = {
   maxRenewals: 3,
 }
 
-/** Goes the whole way of a grant: proposed, shown, agreed to. */
+/** Proposes, reviews and grants a consent. */
 export function grantForTest(
   registry: ConsentRegistry,
   requester: NodeId,

@@ -3,9 +3,8 @@ import { type AuditSink, concat, encode } from '@askee/core'
 import type { Database } from '@askee/store'
 
 /**
- * Writes acts into a table of their own that only grows, with the leaf hash that RFC 6962 gives them: stands in where there
- * is no Merkle log. It proves nothing to others.
- * @param database with `CONSENT_MIGRATIONS`
+ * A stand-in for the Merkle log: appends events to a table with their RFC 6962 leaf hash. It gives no proofs.
+ * @param database migrated with `CONSENT_MIGRATIONS`
  */
 export function createTableAuditSink(database: Database): AuditSink {
   database.exec(`

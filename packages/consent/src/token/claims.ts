@@ -5,12 +5,9 @@ import { digestSchema, idSchema, nodeIdSchema, secondsSchema } from '../signed-f
 import { type ConsentPermissions, type ConsentTerms, type DataCategory, MAX_RENEWALS } from '../terms.ts'
 import { permissionsOf, permissionsPayload, permissionsShape } from './terms-payload.ts'
 
-/** `typ` of the token's header: nothing signed for another use passes for a consent. */
+/** `typ` of a token's header, so that no other signed document passes as a consent. */
 export const TOKEN_TYPE = 'consent+jwt'
-/**
- * Version 1 is refused, not read: it names no holder, no status list and no revocation certificate, so that a consent of
- * version 1 could not be revoked anywhere but on its own machine.
- */
+/** Version 1 is refused: it has no holder, status list or revocation certificate, so it could be revoked only on its own machine. */
 export const TOKEN_VERSION = 2
 /** Longest accepted token, its parents included. */
 export const MAX_TOKEN_BYTES = 8192
@@ -42,9 +39,9 @@ export interface ConsentClaims {
   readonly renewOf: string | null
   /** Renewals left. */
   readonly maxRenewals: number
-  /** Who may show it, and sign children of it. */
+  /** The key that may present the token and sign its children. */
   readonly holder: NodeId
-  /** Below the issuer's minimum epoch nothing is valid. */
+  /** A token below its issuer's minimum epoch is revoked. */
   readonly epoch: number
   readonly status: { readonly list: string; readonly index: number }
   /** SHA-256 of the revocation certificate that was signed with it, hexadecimal. */
@@ -53,7 +50,7 @@ export interface ConsentClaims {
   readonly parents: readonly string[]
 }
 
-/** Claims as they stand in the token. Names follow RFC 7519, RFC 7800 (`cnf`) and the IETF Token Status List (`status`). */
+/** The token's payload. Names follow RFC 7519, RFC 7800 (`cnf`) and the IETF Token Status List (`status`). */
 const payloadSchema = z.strictObject({
   ver: z.literal(TOKEN_VERSION),
   jti: idSchema,
@@ -117,9 +114,8 @@ export function toPayload(claims: ConsentClaims): ConsentPayload {
 }
 
 /**
- * Claims of a payload that came from outside. The version is looked at first, so that another format is named as such
- * and not as damage.
- * @throws AskeeError `consent/version` | `consent/malformed`
+ * Parses an untrusted payload. The version is checked first, so that another format is not reported as damage.
+ * @throws AskeeError `consent/version` or `consent/malformed`
  */
 export function fromPayload(value: unknown): ConsentClaims {
   const version = (value as { ver?: unknown } | null)?.ver
@@ -157,7 +153,7 @@ function parsed(value: unknown): ConsentPayload {
   }
 }
 
-/** What a token allows, as terms; its time stands in `lifetime` from its beginning to its end. */
+/** A token's terms. `lifetime` is its validity period. */
 export function termsOf(claims: ConsentClaims): ConsentTerms {
   const { permissions, purposes, data, maxRenewals, notBefore, expires } = claims
   return { permissions, purposes, data, maxRenewals, lifetime: expires - notBefore }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { NodeId, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { refuse } from '../errors.ts'
-import { assertWithin, type ConsentChoices, meet } from '../meet.ts'
+import { assertWithin, type ConsentChoices, intersectTerms } from '../intersect.ts'
 import { signCertificate } from '../revocation/certificate.ts'
 import { type ConsentTerms, MAX_LIFETIME_MS } from '../terms.ts'
 import { type ConsentClaims, fromPayload, MAX_TOKEN_BYTES, TOKEN_TYPE, termsOf, toPayload } from './claims.ts'
@@ -23,7 +23,7 @@ export interface ConsentGrant {
   readonly manifest: string
   readonly epoch: number
   readonly status: ConsentClaims['status']
-  /** Who may show it. Default: the subject. */
+  /** The key that may present the token. Default: the subject. */
   readonly holder?: NodeId
 }
 
@@ -43,8 +43,8 @@ export function grantConsent(volunteer: Identity, grant: ConsentGrant): SignedCo
 }
 
 /**
- * Signs the next token of a line. Its terms and its time are never wider than those of the one before.
- * @param line ids of the tokens before, newest first
+ * Signs the next token of a renewal chain. Its terms and lifetime are never wider than the previous token's.
+ * @param line ids of the earlier tokens, newest first
  * @throws AskeeError `consent/widened`, `consent/renewals`
  */
 export function renewConsent(
@@ -85,7 +85,7 @@ export function attenuateConsent(
   if (own.holder !== holder.id) {
     throw refuse('consent/chain', `the token was given to ${own.holder}, not to ${holder.id}`)
   }
-  const { permissions, purposes, data, maxRenewals } = meet(termsOf(own), child.choices)
+  const { permissions, purposes, data, maxRenewals } = intersectTerms(termsOf(own), child.choices)
   const certificate = signCertificate(holder, {
     id: child.id,
     now: child.now,

@@ -3,13 +3,12 @@ import { type Identity, publicKeyFromNodeId, verifySignature } from '@askee/keys
 import { refuse } from '../errors.ts'
 
 /**
- * Compact JWS (RFC 7515) with EdDSA (RFC 8037), in one form only: the header is `{alg, typ, kid}`, `kid` is the
- * issuer's id and holds its key, both parts are JSON as `JSON.stringify` writes it, and base64url has no padding and no
- * stray bits. So a document has one spelling, nothing in it chooses a key or an algorithm, and the signature is checked
- * by the product's one verifier.
+ * Compact JWS (RFC 7515) with EdDSA (RFC 8037), in one canonical form: the header is `{alg, typ, kid}`, `kid` is the issuer's id and
+ * embeds its key, both parts are JSON as `JSON.stringify` writes it, and base64url has no padding or stray bits. A document therefore
+ * has one encoding, and cannot select a key or an algorithm.
  */
 
-/** What a document says of itself, before or after its signature was checked. */
+/** A parsed JWS, whose signature is not checked until `verify` is called. */
 export interface OpenedJws {
   /** `iss`, the key that must have signed. */
   readonly issuer: string
@@ -32,8 +31,8 @@ export function signJws(identity: Identity, type: string, payload: { readonly is
 }
 
 /**
- * Takes a document apart. Nothing of it may be believed before `verify` was called, but its version may be looked at.
- * @throws AskeeError `consent/malformed` | `consent/type` | `consent/algorithm` | `consent/header`
+ * Parses a JWS. Trust nothing but its version field before calling `verify`.
+ * @throws AskeeError `consent/malformed`, `consent/type`, `consent/algorithm` or `consent/header`
  */
 export function openJws(text: string, type: string, maxBytes: number): OpenedJws {
   if (text.length > maxBytes) {
@@ -92,7 +91,7 @@ function checkHeader(header: unknown, type: string): void {
   }
 }
 
-/** JSON of one part. Written in any other way (a key twice, spaces, escapes) it is refused: JSON parsers differ. */
+/** Parses one segment. Non-canonical JSON (duplicate keys, spaces, escapes) is refused, because parsers differ on it. */
 function jsonOf(what: string, segment: string): unknown {
   if (!isSegment(segment)) throw refuse('consent/malformed', `the ${what} is not canonical base64url`)
   let value: unknown

@@ -1,15 +1,15 @@
 import { AskeeError } from '@askee/core'
-import type { ConsentQuestion } from '../gate.ts'
+import type { WorkRequest } from '../gate.ts'
 import type { ConsentClaims } from './claims.ts'
 
 const MIB = 1_048_576
 const HOUR_MS = 3_600_000
 
 /**
- * Whether a consent's permissions cover what is asked; the time of the consent itself is checked apart.
- * @throws AskeeError `consent/audience` | `consent/kind` | `consent/purpose` | `consent/limits`
+ * Checks that a consent's permissions cover the work. It does not check expiry.
+ * @throws AskeeError `consent/audience`, `consent/kind`, `consent/purpose` or `consent/limits`
  */
-export function checkScope(claims: ConsentClaims, question: ConsentQuestion): void {
+export function checkScope(claims: ConsentClaims, question: WorkRequest): void {
   const { resources, tasks } = claims.permissions
   if (claims.audience !== question.requester) {
     throw new AskeeError(
@@ -23,12 +23,11 @@ export function checkScope(claims: ConsentClaims, question: ConsentQuestion): vo
       `${question.kind} is not among the allowed kinds: ${tasks.kinds.join(', ')}`,
     )
   }
-  // Whether it is true nobody can see. But a requester who says another thing than what was agreed to is not let in, and one
-  // who says the same has signed it.
+  // The purpose cannot be verified, but a requester must at least sign the one that was agreed to.
   if (!claims.purposes.includes(question.purpose)) {
     throw new AskeeError(
       'consent/purpose',
-      // In no text: texts stand in logs, and what somebody agreed to is nobody else's.
+      // Keep the purposes out of the message: messages are logged, and purposes are private.
       'the work names a purpose that the consent does not allow',
       { said: question.purpose, agreed: claims.purposes },
     )

@@ -17,7 +17,7 @@ import {
   purposeSchema,
 } from '../terms.ts'
 
-/** Terms as they stand in tokens and manifests: the names of `LIMITS` and `MONITORING`, in their order. */
+/** The encoding of terms in tokens and manifests, with the claim names and order of `LIMITS` and `MONITORING`. */
 
 type Part = (typeof LIMITS)[LimitName]['part']
 type Claims<P extends Part, T> = {

@@ -1,33 +1,32 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { refuse } from '../errors.ts'
-import { assertWithin } from '../meet.ts'
+import { assertWithin } from '../intersect.ts'
 import { type ConsentClaims, fromPayload, MAX_CHAIN, MAX_TOKEN_BYTES, TOKEN_TYPE, termsOf } from './claims.ts'
 import { openJws } from './jws.ts'
 
-/** Clocks of honest machines differ by minutes, as sessions allow; a token is taken this much before its time. */
+/** Tolerated clock skew, the same as for sessions: a token is accepted this long before it becomes valid. */
 export const CLOCK_SKEW_MS = 300_000
 
 export interface ExpectedConsent {
   readonly subject: NodeId
   readonly audience: NodeId
-  /** When given, only what goes back to this volunteer passes: a node obeys its own owner alone. */
+  /** If set, the chain must start at this volunteer's grant. A node accepts only its own owner's grants. */
   readonly issuer?: NodeId
-  /** Who shows the token, proven by the channel; must be the key it was given to. Default: the subject. */
+  /** The authenticated peer that presents the token. It must be the token's holder. Default: the subject. */
   readonly holder?: NodeId
 }
 
-/** A token whose every signature, and whose every step from the volunteer's own grant, was checked. */
+/** A token whose signatures and attenuation chain have been verified. */
 export interface VerifiedConsent extends ConsentClaims {
   /** The tokens that it narrows, nearest first; the last is the volunteer's own. */
   readonly ancestors: readonly ConsentClaims[]
-  /** The volunteer who granted it at first. */
+  /** The volunteer who signed the root token. */
   readonly grantor: NodeId
 }
 
 /**
- * Checks a token offline, in this order: size, form, type, algorithm, header, version, signature, then each parent the
- * same way and that nothing is wider than it, then issuer, subject, audience, holder and time. Whether it was revoked
- * is not in the token: `createTokenVerifier` asks for that too.
+ * Verifies a token offline, in this order: size, form, type, algorithm, header, version and signature; the same for each parent, and
+ * that no child is wider; then issuer, subject, audience, holder and time. `createTokenVerifier` also checks revocation.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function verifyConsent(token: string, expected: ExpectedConsent, now: Timestamp): VerifiedConsent {
@@ -38,7 +37,7 @@ export function verifyConsent(token: string, expected: ExpectedConsent, now: Tim
 }
 
 /**
- * A token for whomever it is: signatures and attenuation are checked, and its time when `now` is given.
+ * Verifies signatures and attenuation, and the time if `now` is given, but not the parties.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function inspectToken(token: string, now?: Timestamp): VerifiedConsent {
@@ -49,7 +48,7 @@ export function inspectToken(token: string, now?: Timestamp): VerifiedConsent {
 }
 
 /**
- * Claims of a token and its parents, nearest first, with signatures and attenuation checked, and no party or time.
+ * Returns the claims of a token and its parents, nearest first. Checks signatures and attenuation, but not parties or time.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function verifiedChain(token: string): readonly ConsentClaims[] {
@@ -94,7 +93,7 @@ export function checkAttenuation(child: ConsentClaims, parent: ConsentClaims): v
       fields: ['time'],
     })
   }
-  // Times were compared as they stand, which is stricter than their spans.
+  // The absolute times were compared above, which is stricter than comparing lifetimes.
   assertWithin({ ...termsOf(child), lifetime: 0 }, { ...termsOf(parent), lifetime: 0 })
 }
 

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import {
   attenuateConsent,
   CONSENT_MIGRATIONS,
-  createRevocationBook,
+  createRevocationStore,
   inspectToken,
   type RevokedToken,
 } from '../src/index.ts'
@@ -30,7 +30,7 @@ const HOUR = 3_600_000
 const SMALL = { tokensOfStrangers: 50, epochsOfStrangers: 10, nodes: 4, tokensOfNode: 6 }
 
 function setUp(clock = new VirtualTime(NOW), database = openDatabase(':memory:', CONSENT_MIGRATIONS)) {
-  const open = () => createRevocationBook({ database, clock }, SMALL)
+  const open = () => createRevocationStore({ database, clock }, SMALL)
   const book = open()
   const dead: string[] = []
   book.onRevoked(({ tokens }) => dead.push(...tokens.map(({ id }) => id)))
@@ -40,7 +40,7 @@ function setUp(clock = new VirtualTime(NOW), database = openDatabase(':memory:',
 const rows = (database: Database, table: string): number =>
   database.prepare(`SELECT count(*) FROM ${table}`).pluck().get() as number
 
-/** A token of some volunteer for a node of its own. */
+/** A token from the issuer for a new node. */
 function tokenOf(issuer: Identity, subject = createIdentity(systemRandom).id, now = NOW): SignedConsent {
   return grantConsent(issuer, {
     id: freshId(),
@@ -62,8 +62,8 @@ const raising = (issuer: Identity, minEpoch = 1): string =>
 
 const strangers = Array.from({ length: 40 }, () => createIdentity(systemRandom))
 
-describe('the book of revocations', () => {
-  it('CON-5 ends no work because a stranger signs that its token is revoked', () => {
+describe('the revocation store', () => {
+  it('CON-5 ignores a revocation that was not signed by the issuer', () => {
     const { book } = setUp()
     const dead: RevokedToken[] = []
     book.onRevoked(({ tokens }) => dead.push(...tokens))
@@ -72,7 +72,7 @@ describe('the book of revocations', () => {
     book.check(inspectToken(own.token))
     book.take(ending(stranger, [id]))
     expect(dead).toEqual([])
-    // Nor when a stranger's node has shown a token of the same id: ids are their issuers' choice.
+    // The same holds if another issuer presents a token with the same id.
     const other = createIdentity(systemRandom).id
     book.check(inspectToken(forged({ jti: id, sub: other, cnf: { kid: other }, epoch: 1 }, strangers[0])))
     book.take(raising(strangers[0] as Identity, 5))
@@ -82,7 +82,7 @@ describe('the book of revocations', () => {
     expect(dead.slice(1)).toEqual([{ id, subject }])
   })
 
-  it('CON-5 tells of a token that was shown before a restart, and of what narrows it', () => {
+  it('CON-5 reports the revocation of a token presented before a restart, and of its children', () => {
     const { open, book } = setUp()
     const parent = granted()
     const child = attenuateConsent(node, parent.token, {
@@ -101,7 +101,7 @@ describe('the book of revocations', () => {
     expect(dead).toHaveLength(1)
   })
 
-  it('CON-5 forgets no revocation of a token that was shown here, and no epoch, for all that strangers make up', () => {
+  it('CON-5 keeps revocations and epochs of presented tokens during a flood from unknown peers', () => {
     const { book, dead, database, open, clock } = setUp()
     const [revoked, below, good] = [granted(), tokenOf(createIdentity(systemRandom)), granted()]
     const issuer = createIdentity(systemRandom)
@@ -117,17 +117,17 @@ describe('the book of revocations', () => {
     for (let i = 0; i < 300; i++) book.take(raising(createIdentity(systemRandom)))
     expect(rows(database, 'revocations')).toBeLessThanOrEqual(SMALL.tokensOfStrangers)
     expect(rows(database, 'epochs')).toBeLessThanOrEqual(SMALL.epochsOfStrangers + 1 + 257)
-    for (const known of [book, open(), createRevocationBook({ database, clock }, SMALL)]) {
+    for (const known of [book, open(), createRevocationStore({ database, clock }, SMALL)]) {
       const verdicts = [revoked, raised, good, below].map(({ token }) =>
         codeOf(() => known.check(inspectToken(token))),
       )
       expect(verdicts).toEqual(['consent/revoked', 'consent/revoked', undefined, undefined])
-      // A new token of an old epoch too.
+      // A new token with an old epoch is refused too.
       expect(codeOf(() => known.check(inspectToken(tokenOf(issuer).token)))).toBe('consent/revoked')
     }
   })
 
-  it('CON-5 keeps what matters of each node, whatever others show, in whatever order', async () => {
+  it('CON-5 keeps the tokens of each node, whatever other nodes present', async () => {
     const node = fc.nat(7)
     const step = fc.oneof(
       { weight: 4, arbitrary: fc.record({ type: fc.constant('show' as const), node }) },
@@ -158,7 +158,7 @@ describe('the book of revocations', () => {
           const code = claims.id === victim.claims.id ? 'consent/revoked' : undefined
           expect(codeOf(() => book.check(inspectToken(token)))).toBe(code)
         }
-        // Of all that are good it still tells.
+        // Revocations of the valid tokens are still reported.
         const dead: string[] = []
         book.onRevoked(({ tokens }) => dead.push(...tokens.map(({ id }) => id)))
         for (const { certificate } of own) book.take(certificate)
@@ -173,7 +173,7 @@ describe('the book of revocations', () => {
     )
   })
 
-  it('CON-5 gives the place of a node that shows nothing for a day to another', async () => {
+  it('CON-5 evicts a node that has presented nothing for a day', async () => {
     const { book, dead, clock } = setUp()
     const all = Array.from({ length: 6 }, () => tokenOf(createIdentity(systemRandom)))
     for (const { token } of all) book.check(inspectToken(token))
@@ -186,7 +186,7 @@ describe('the book of revocations', () => {
     expect(dead).toEqual([all[4]?.claims.id])
   })
 
-  it('CON-5 looks by an index, however much it has heard', () => {
+  it('CON-5 uses an index for lookups', () => {
     const { database } = setUp()
     const queries = [
       'SELECT 1 FROM revocations WHERE issuer = ? AND token = ?',
@@ -202,14 +202,14 @@ describe('the book of revocations', () => {
     }
   })
 
-  it('CON-5 tells those who work under a token that it ended although the disk takes nothing', () => {
+  it('CON-5 notifies listeners of a revocation on a full disk', () => {
     const { book, dead, database } = setUp()
     const own = granted()
     book.check(inspectToken(own.token))
     database.pragma('query_only = 1')
     expect(codeOf(() => book.take(own.certificate))).toContain('readonly database')
     expect(dead).toEqual([own.claims.id])
-    // A token that is shown for the first time is judged all the same.
+    // A new token is still checked.
     expect(codeOf(() => book.check(inspectToken(granted().token)))).toBeUndefined()
     database.pragma('query_only = 0')
     expect(book.take(own.certificate)).toBe('new')
@@ -217,7 +217,7 @@ describe('the book of revocations', () => {
     expect(dead).toHaveLength(2)
   })
 
-  it('CON-5 reads a book of an earlier version', () => {
+  it('CON-5 migrates a store of an earlier version', () => {
     const database = openDatabase(':memory:', CONSENT_MIGRATIONS.slice(0, 3))
     const [own, other] = [granted(), granted()]
     database
@@ -228,7 +228,7 @@ describe('the book of revocations', () => {
       database.exec(sql)
       database.pragma(`user_version = ${version}`)
     }
-    const book = createRevocationBook({ database, clock: new VirtualTime(NOW) })
+    const book = createRevocationStore({ database, clock: new VirtualTime(NOW) })
     const verdict = (token: string) => codeOf(() => book.check(inspectToken(token)))
     expect([verdict(own.token), verdict(other.token)]).toEqual(['consent/revoked', undefined])
     expect(verdict(forged({ epoch: 2 }, stranger))).toBe('consent/revoked')

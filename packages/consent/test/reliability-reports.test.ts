@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { type ConsentQuestion, textDigest } from '../src/index.ts'
+import { textDigest, type WorkRequest } from '../src/index.ts'
 import { earlierText } from '../src/life/earlier-text.ts'
 import { isTold } from '../src/life/machine.ts'
-import { untoldDigest } from '../src/life/text.ts'
+import { digestWithoutReports } from '../src/life/text.ts'
 import { TEST_TERMS, testRegistry } from '../src/testing/index.ts'
 import { codeOf, node, requester } from './support.ts'
 
-const question: ConsentQuestion = {
+const question: WorkRequest = {
   requester: requester.id,
   kind: 'scientific-compute',
   purpose: 'tests',
@@ -15,9 +15,9 @@ const question: ConsentQuestion = {
   requesterReputation: 0,
 }
 
-describe('what others are told of a node', () => {
-  it('CON-1 CON-3 is how reliable it is only where its owner agreed to a text that says so', () => {
-    const conducts = [textDigest, untoldDigest].map((digestOf) => {
+describe('reliability reports', () => {
+  it('CON-1 CON-3 are allowed only if the owner agreed to a text that mentions them', () => {
+    const conducts = [textDigest, digestWithoutReports].map((digestOf) => {
       const { registry } = testRegistry(node.id)
       const { id } = registry.propose(requester.id, TEST_TERMS)
       const { text } = registry.review(id, {}, 'contained')
@@ -31,7 +31,7 @@ describe('what others are told of a node', () => {
     expect(conducts).toEqual(['told', 'kept'])
   })
 
-  it('CON-3 is nothing under consents that were given before any text said so, and no other text is agreed to', () => {
+  it('CON-3 are not allowed under older consents, and a digest of another text is refused', () => {
     const { registry } = testRegistry(node.id)
     const { id } = registry.propose(requester.id, TEST_TERMS)
     const { text, textDigest: shown } = registry.review(id, {}, 'contained')

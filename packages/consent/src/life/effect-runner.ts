@@ -9,33 +9,33 @@ import { step } from './machine.ts'
 import type { ConsentRecords } from './records.ts'
 import type { ConsentEntry, OwnRevocation } from './registry.ts'
 import type { ConsentAction } from './state.ts'
-import type { StatusKeeper } from './status-keeper.ts'
-import type { Uses } from './uses.ts'
+import type { StatusSigner } from './status-signer.ts'
+import type { UseCounter } from './use-counter.ts'
 
-export interface EnactmentParts {
+export interface EffectRunnerParts {
   readonly clock: Clock
   readonly records: ConsentRecords
   readonly history: ConsentHistory
   readonly consents: Consents
-  readonly status: StatusKeeper
-  readonly uses: Uses
-  /** Hear at once that a door closed, before anything is written. */
+  readonly status: StatusSigner
+  readonly uses: UseCounter
+  /** Notified as soon as a consent closes, before anything is written. */
   readonly ends: Listeners<EndedConsents>
-  /** Hear of revocations, to tell the mesh. */
+  /** Notified of revocations, so that they can be published. */
   readonly revocationListeners: Listeners<OwnRevocation>
 }
 
-/** Carries the machine's steps out: closing and killing first, then the disk, then opening, then telling. */
-export class Enactment {
-  readonly #parts: EnactmentParts
-  /** What was closed while the disk did not take it. It is written as soon as the disk does. */
+/** Runs the state machine's effects in order: close the gate and kill work, persist, open the gate, notify. */
+export class EffectRunner {
+  readonly #parts: EffectRunnerParts
+  /** Retry callbacks for closed consents whose new state could not be written. */
   readonly #unwritten = new Map<Consent, () => void>()
 
-  constructor(parts: EnactmentParts) {
+  constructor(parts: EffectRunnerParts) {
     this.#parts = parts
   }
 
-  /** @throws AskeeError with the machine's reason; writes a refused grant down, for somebody tried */
+  /** @throws AskeeError if the state machine rejects the action; the attempt is recorded in the history */
   assertPossible(consent: Consent, action: ConsentAction): void {
     const rejected = step(consent.state, action).effects.find((effect) => effect.type === 'reject')
     if (rejected === undefined) return
@@ -45,7 +45,7 @@ export class Enactment {
     throw refuse(rejected.code, rejected.text)
   }
 
-  /** @throws AskeeError with the machine's reason, `consent/not-written` when it holds and the disk did not take it */
+  /** @throws AskeeError if the state machine rejects the action; `consent/not-written` if it took effect but could not be stored */
   act(
     consent: Consent,
     action: ConsentAction,
@@ -57,11 +57,11 @@ export class Enactment {
     for (const effect of effects) {
       if (effect.type === 'reject') throw refuse(effect.code, effect.text)
       if (effect.type === 'close') consent.state = state
-      if (effect.type === 'kill') ends.tell(effect)
+      if (effect.type === 'kill') ends.emit(effect)
     }
     const changed = clock.now()
     const write = (): void => {
-      // By itself: a count that is undone with the rest would be lost.
+      // Outside the transaction: a rollback would lose the counts.
       uses.flush(consent.id)
       records.atomically(() => {
         records.saveConsent({
@@ -84,22 +84,22 @@ export class Enactment {
       consents.add(consent)
       status.changed()
     }
-    let untold = effects.some(({ type }) => type === 'tell')
-    const tell = (): void => {
-      const revocation = untold ? revocationOf(consent) : null
-      untold = false
-      if (revocation !== null) revocationListeners.tell(revocation)
+    let isPending = effects.some(({ type }) => type === 'tell')
+    const emit = (): void => {
+      const revocation = isPending ? revocationOf(consent) : null
+      isPending = false
+      if (revocation !== null) revocationListeners.emit(revocation)
     }
     const attempt = (): void => {
       try {
         write()
-        tell()
+        emit()
       } catch (cause) {
         if (consent.state !== state) throw cause
         this.#unwritten.set(consent, attempt)
         status.changed()
-        // The certificate was signed at the grant: no disk is needed to tell others.
-        tell()
+        // The certificate was signed at the grant, so publishing it needs no write.
+        emit()
         const text = `the consent is closed and its work is stopped, but this could not be saved (${errorText(cause)}). Free some space before you stop the agent. It retries every second`
         throw refuse('consent/not-written', text, { consent: consent.id }, cause)
       }
@@ -109,9 +109,9 @@ export class Enactment {
   }
 
   /**
-   * Writes what was closed while the disk did not take it.
-   * @returns whether there was something
-   * @throws AskeeError `consent/not-written` when the disk still does not
+   * Retries the failed write of a closed consent.
+   * @returns whether a write was pending
+   * @throws AskeeError `consent/not-written` if it fails again
    */
   settle(consent: Consent): boolean {
     const attempt = this.#unwritten.get(consent)
@@ -119,20 +119,20 @@ export class Enactment {
     return attempt !== undefined
   }
 
-  /** One attempt for each consent that is not written. */
+  /** One retry callback for each consent with a pending write. */
   unwritten(): readonly (() => void)[] {
     return [...this.#unwritten.values()]
   }
 }
 
-/** What the mesh is to hear of a revoked consent, or null when its token is damaged. */
+/** The revocation to publish for a consent; null if its token is damaged. */
 export function revocationOf({ held, state }: Consent): OwnRevocation | null {
   if (held === null) return null
   const { claims, certificate } = held
   return { requester: claims.audience, tokens: tokensOf(state), certificate, until: claims.expires }
 }
 
-/** What the history says of every act, beside the act's own words. */
+/** Adds the fields that every history entry has. */
 function contentOf({ manifest, digest }: Consent, content: AuditEvent['content']): AuditEvent['content'] {
   return { requester: manifest.requester, manifest: digest, ...content }
 }

@@ -1,28 +1,28 @@
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { ConsentClaims } from '../token/claims.ts'
 
-/** Looks of one node that wait; beyond them a token is looked for when it is shown again. */
-const WAITING_OF_NODE = 64
-/** Looks that wait, of nodes known from before, and as many of others. */
-const WAITING = 4096
-/** Turns that nobody takes who shows a first token, so that others never wait for all of theirs. */
-const KEPT_FREE = 2
-/** Nodes whose looks are remembered, and of each the tokens; what is forgotten is looked for once more. */
+/** Maximum queued lookups for each node. A dropped token is looked up when it is presented again. */
+const MAX_QUEUED_PER_NODE = 64
+/** Maximum length of each of the two queues. */
+const MAX_QUEUED = 4096
+/** Permits reserved for known tokens, so that new tokens cannot starve them. */
+const RESERVED_PERMITS = 2
+/** Nodes and tokens per node whose lookup time is tracked. An evicted token is looked up again. */
 const NODES = 4096
 const TOKENS_OF_NODE = 64
 
-/** `known`: the token was looked for before. */
-export type Standing = 'known' | 'new'
+/** `known` means that the token was looked up before. */
+export type Priority = 'known' | 'new'
 
-/** Those who wait, one after the other of each node: whoever asks for much waits behind himself. */
+/** A round-robin queue by node, so that a node with many requests delays only itself. */
 class Queue {
   readonly #byNode = new Map<NodeId, (() => void)[]>()
   #length = 0
 
-  /** False when there is no place. */
+  /** Returns false if the queue is full. */
   add(node: NodeId, begin: () => void): boolean {
     const own = this.#byNode.get(node) ?? []
-    if (this.#length >= WAITING || own.length >= WAITING_OF_NODE) return false
+    if (this.#length >= MAX_QUEUED || own.length >= MAX_QUEUED_PER_NODE) return false
     own.push(begin)
     this.#byNode.set(node, own)
     this.#length++
@@ -41,40 +41,40 @@ class Queue {
   }
 }
 
-/** A number of turns, given to those known from before first, and node by node. */
-export class Turns {
-  readonly #most: number
+/** A semaphore that serves known tokens first, and nodes in round-robin order. */
+export class FairSemaphore {
+  readonly #max: number
   readonly #known = new Queue()
   readonly #new = new Queue()
-  #underWay = 0
+  #active = 0
 
   constructor(most: number) {
-    this.#most = most
+    this.#max = most
   }
 
-  /** Resolves with a turn, which `pass` hands on; undefined when too many wait. */
-  take(node: NodeId, standing: Standing): Promise<void> | undefined {
-    const queue = standing === 'known' ? this.#known : this.#new
+  /** Resolves with a permit, which `release` returns. Undefined if the queue is full. */
+  acquire(node: NodeId, priority: Priority): Promise<void> | undefined {
+    const queue = priority === 'known' ? this.#known : this.#new
     let begin = (): void => {}
-    const turn = new Promise<void>((resolve) => {
+    const permit = new Promise<void>((resolve) => {
       begin = resolve
     })
     if (!queue.add(node, begin)) return undefined
     this.#next()
-    return turn
+    return permit
   }
 
-  pass(): void {
-    this.#underWay--
+  release(): void {
+    this.#active--
     this.#next()
   }
 
   #next(): void {
-    while (this.#underWay < this.#most) {
-      const isLast = this.#underWay >= this.#most - KEPT_FREE
+    while (this.#active < this.#max) {
+      const isLast = this.#active >= this.#max - RESERVED_PERMITS
       const begin = this.#known.next() ?? (isLast ? undefined : this.#new.next())
       if (begin === undefined) return
-      this.#underWay++
+      this.#active++
       begin()
     }
   }
@@ -82,11 +82,11 @@ export class Turns {
 
 type Shown = Pick<ConsentClaims, 'issuer' | 'id' | 'subject'>
 
-/** When tokens were looked for. Of each node apart: what one shows makes nobody forget what another showed. */
-export class LookedFor {
+/** The last lookup time of each token. Each node has its own quota and cannot evict another's entries. */
+export class LookupTimes {
   readonly #byNode = new Map<NodeId, Map<string, Milliseconds>>()
 
-  /** Monotonic time, or undefined. */
+  /** Monotonic time of the last lookup, if any. */
   at({ issuer, id, subject }: Shown): Milliseconds | undefined {
     return this.#byNode.get(subject)?.get(`${issuer} ${id}`)
   }
@@ -95,7 +95,7 @@ export class LookedFor {
     const own = this.#byNode.get(subject) ?? new Map<string, Milliseconds>()
     this.#byNode.delete(subject)
     this.#byNode.set(subject, own)
-    // Ids are the issuer's choice: another's token of the same id is another token.
+    // Issuers choose token ids, so an id is unique only for one issuer.
     const key = `${issuer} ${id}`
     own.delete(key)
     own.set(key, now)

@@ -9,22 +9,21 @@ import {
 } from '@askee/core'
 import { REVOCATION_TOPIC } from './topic.ts'
 
-/** Times that a revocation is gossiped: with doubling waits, over four minutes. Later ones are told by request and record. */
+/** Number of times a revocation is gossiped, over about four minutes. After that, requests and DHT records deliver it. */
 const ROUNDS = 8
 
-interface Told {
+interface Broadcast {
   readonly certificate: string
   rounds: number
-  /** Monotonic. */
+  /** Monotonic time of the next broadcast. */
   due: Milliseconds
 }
 
 /**
- * Gossips revocations, each at once and then again with doubling waits, for those whom a split of the mesh kept from
- * hearing it. A new one goes before every repetition, and there is one repetition at a time: however many consents a person
- * revokes at once, what is repeated never uses up the rate that the topic gives this node.
+ * Gossips each revocation at once, then again with exponential backoff for nodes behind a network partition. New revocations go first
+ * and each round sends one repeat, so repeats never exhaust this node's rate limit on the topic.
  */
-export class Retelling {
+export class Rebroadcaster {
   readonly #components: {
     readonly mesh: Mesh
     readonly clock: Clock
@@ -32,11 +31,11 @@ export class Retelling {
     readonly logger: Logger
   }
   readonly #first: Milliseconds
-  readonly #told = new Map<string, Told>()
+  readonly #broadcasts = new Map<string, Broadcast>()
   #end: (() => void) | null = null
   #isBusy = false
 
-  /** @param first wait before the first repetition, and between two looks at what is due */
+  /** @param first initial backoff, and the polling interval */
   constructor(
     components: {
       readonly mesh: Mesh
@@ -51,7 +50,7 @@ export class Retelling {
   }
 
   add(certificate: string): void {
-    this.#told.set(certificate, { certificate, rounds: 0, due: Number.NEGATIVE_INFINITY })
+    this.#broadcasts.set(certificate, { certificate, rounds: 0, due: Number.NEGATIVE_INFINITY })
     this.#end ??= this.#components.timers.every(this.#first, () => void this.#round())
     void this.#round()
   }
@@ -59,7 +58,7 @@ export class Retelling {
   stop(): void {
     this.#end?.()
     this.#end = null
-    this.#told.clear()
+    this.#broadcasts.clear()
   }
 
   async #round(): Promise<void> {
@@ -76,33 +75,33 @@ export class Retelling {
     }
   }
 
-  #fresh(): Told | undefined {
-    return [...this.#told.values()].find(({ rounds }) => rounds === 0)
+  #fresh(): Broadcast | undefined {
+    return [...this.#broadcasts.values()].find(({ rounds }) => rounds === 0)
   }
 
-  /** What waits longest; what was said often enough is dropped. */
-  #due(): Told | undefined {
+  /** Returns the most overdue entry, and drops those that have had all their rounds. */
+  #due(): Broadcast | undefined {
     const at = this.#components.clock.monotonic()
-    for (const { certificate, rounds } of [...this.#told.values()]) {
-      if (rounds >= ROUNDS) this.#told.delete(certificate)
+    for (const { certificate, rounds } of [...this.#broadcasts.values()]) {
+      if (rounds >= ROUNDS) this.#broadcasts.delete(certificate)
     }
-    if (this.#told.size === 0) {
+    if (this.#broadcasts.size === 0) {
       this.#end?.()
       this.#end = null
     }
-    return [...this.#told.values()].filter(({ due }) => at >= due).sort((a, b) => a.due - b.due)[0]
+    return [...this.#broadcasts.values()].filter(({ due }) => at >= due).sort((a, b) => a.due - b.due)[0]
   }
 
-  /** False when it could not be said now: nobody is there, or too much was said lately. The next round is the next chance. */
-  async #publish(told: Told): Promise<boolean> {
+  /** Returns false if there are no peers or the rate limit is reached; the next round retries. */
+  async #publish(broadcast: Broadcast): Promise<boolean> {
     const { mesh, clock, logger } = this.#components
     try {
-      await mesh.publish(REVOCATION_TOPIC, utf8(told.certificate))
+      await mesh.publish(REVOCATION_TOPIC, utf8(broadcast.certificate))
     } catch (error) {
       logger.debug({ error: errorText(error) }, 'a revocation was not published')
       return false
     }
-    told.due = clock.monotonic() + this.#first * 2 ** told.rounds++
+    broadcast.due = clock.monotonic() + this.#first * 2 ** broadcast.rounds++
     return true
   }
 }

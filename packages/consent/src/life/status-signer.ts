@@ -6,25 +6,25 @@ import { signStatusList } from '../revocation/status-list.ts'
 import { STATUS_ENTRIES } from '../token/claims.ts'
 import type { Consent } from './consents.ts'
 
-/** How long a signed list is good for. */
+/** Validity period of a signed list. */
 const LIST_LIFETIME_MS = 24 * 3_600_000
-/** It is signed anew after this long, so that it is young evidence for those who need that. */
+/** A list is signed again after this time, because consents for personal data need recent evidence. */
 const RESIGN_MS = 60_000
-/** The owner's word for a status key is given anew after this long. */
-const GRANT_AGAIN_MS = 24 * 3_600_000
+/** The owner's delegation to a status key is renewed after this time. */
+const REDELEGATE_MS = 24 * 3_600_000
 
-/** `at` is monotonic: on a clock that is set back one would stand until it is there again. */
-interface Held {
+/** `at` is monotonic, so that setting the clock back does not keep a stale list in the cache. */
+interface CachedList {
   readonly text: string
   readonly at: Milliseconds
 }
 
-/** The status list of this node's own consents: signed when somebody asks, and kept until something changes. */
-export class StatusKeeper {
+/** Signs the status list of this node's consents on demand, and caches it until something changes. */
+export class StatusSigner {
   readonly #components: { readonly clock: Clock; readonly random: Random; readonly volunteer: Identity }
   readonly #uri: string
-  /** By who signed them. */
-  readonly #lists = new Map<NodeId, Held>()
+  /** Cached lists by signer. */
+  readonly #lists = new Map<NodeId, CachedList>()
   #grant: { readonly key: NodeId; readonly text: string; readonly from: Timestamp } | null = null
 
   constructor(
@@ -36,7 +36,7 @@ export class StatusKeeper {
   }
 
   /**
-   * A place in the list that no consent has, drawn by lot: places in order would tell how many there are.
+   * Picks a free index at random, because sequential indexes would reveal the number of consents.
    * @throws AskeeError `consent/full`
    */
   freeIndex(consents: readonly Consent[]): number {
@@ -62,9 +62,9 @@ export class StatusKeeper {
   #granted(key: NodeId): string {
     const { clock, volunteer } = this.#components
     const from = clock.now()
-    // On a clock that was set right a word of before may be over, or of the future.
+    // After a clock correction, the earlier delegation may be expired or not yet valid.
     const age = this.#grant?.key === key ? from - this.#grant.from : -1
-    if (this.#grant === null || age < 0 || age >= GRANT_AGAIN_MS) {
+    if (this.#grant === null || age < 0 || age >= REDELEGATE_MS) {
       this.#grant = { key, from, text: signStatusKey(volunteer, key, this.#uri, from) }
     }
     return this.#grant.text

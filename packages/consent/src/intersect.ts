@@ -13,7 +13,7 @@ import {
   type TaskKind,
 } from './terms.ts'
 
-/** What a person narrows or declines; what is not named stays as it was. */
+/** The terms that a user narrows or declines. Omitted fields stay unchanged. */
 export interface ConsentChoices extends Partial<Limits> {
   readonly kinds?: readonly TaskKind[]
   readonly resourceMonitoring?: boolean
@@ -23,14 +23,14 @@ export interface ConsentChoices extends Partial<Limits> {
   readonly maxRenewals?: number
 }
 
-/** Every grant has them, whatever was asked or granted before: this machine knows no work without them. */
+/** Every grant includes these protections, whatever the manifest or an earlier grant says. */
 const PROTECTIONS = { userActivityYield: true, auditLogging: true } as const
 
 /**
- * The meet of what is asked and what is chosen: never more than either; a choice of more than asked for counts as asked.
- * @throws AskeeError `consent/limits` when nothing is left of kinds or purposes: that is a refusal, not a grant
+ * Intersects the requested terms with the user's choices. A choice above the request is capped.
+ * @throws AskeeError `consent/limits` if no kind or no purpose remains
  */
-export function meet(asked: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
+export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
   const { tasks, monitoring } = asked.permissions
   const limits = limitsOf(asked.permissions)
   const least = (own: number, choice: number | undefined): number => Math.min(own, choice ?? own)
@@ -58,8 +58,8 @@ export function meet(asked: ConsentTerms, chosen: ConsentChoices): ConsentTerms 
 }
 
 /**
- * What holds, with every choice in place of it and as it was made, also where that is more: for whoever refuses more.
- * @throws AskeeError `consent/limits` when no kind or no purpose was chosen
+ * Applies choices to terms without capping them, for a caller that rejects wider terms itself.
+ * @throws AskeeError `consent/limits` if no kind or no purpose was chosen
  */
 export function chosenTerms(held: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
   const { tasks, monitoring } = held.permissions
@@ -82,16 +82,16 @@ export function chosenTerms(held: ConsentTerms, chosen: ConsentChoices): Consent
   }
 }
 
-/** One term that is not the same in two sets of terms. */
+/** One difference between two sets of terms. */
 export interface TermDifference {
   readonly field: string
   readonly before: string
   readonly after: string
-  /** What the change does to the volunteer's promise. */
+  /** Whether the change allows the requester more or less. */
   readonly effect: 'wider' | 'narrower'
 }
 
-/** What changes from `before` to `after`, term by term. No difference is `wider` exactly when `after` never allows more. */
+/** Lists the differences between two sets of terms. `after` is within `before` exactly if none is `wider`. */
 export function differences(before: ConsentTerms, after: ConsentTerms): readonly TermDifference[] {
   const found: TermDifference[] = []
   const add = (field: string, from: unknown, to: unknown, effect: TermDifference['effect']): void => {
@@ -114,7 +114,7 @@ export function differences(before: ConsentTerms, after: ConsentTerms): readonly
   among('kinds', old.tasks.kinds, now.tasks.kinds)
   for (const name of MONITORING_NAMES) {
     const [from, to] = [old.monitoring[name], now.monitoring[name]]
-    // A protection that is dropped widens, a permission that is given does.
+    // Dropping a protection widens the terms, and so does adding a permission.
     const isWider = to === (MONITORING[name].is === 'permission')
     if (from !== to) add(MONITORING[name].claim, from, to, isWider ? 'wider' : 'narrower')
   }

@@ -1,15 +1,15 @@
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
-import { CONSENT_MIGRATIONS, createConsentHoldings } from '../src/index.ts'
+import { CONSENT_MIGRATIONS, createConsentInventory } from '../src/index.ts'
 
 const open = () => openDatabase(':memory:', CONSENT_MIGRATIONS)
 const block = (n: number): Uint8Array => new Uint8Array(100).fill(n)
 
-describe('what is kept under a consent', () => {
-  it('CON-5 goes with it, but for what another consent or the owner needs', async () => {
+describe('data stored under a consent', () => {
+  it('CON-5 is erased with it, unless another consent or the owner needs it', async () => {
     const blocks = createMemoryBlockStore()
-    const holdings = createConsentHoldings(open())
+    const holdings = createConsentInventory(open())
     const [own, shared, pinned] = [
       await blocks.put(block(1)),
       await blocks.put(block(2)),
@@ -31,30 +31,30 @@ describe('what is kept under a consent', () => {
       true,
     ])
     expect(holdings.tokens()).toEqual(['b'])
-    // Both tokens of one line go together.
+    // Both tokens of one renewal chain are erased together.
     holdings.note('c', shared)
     expect(await holdings.erase(['b', 'c'], blocks)).toMatchObject({ shared: [] })
     expect(await blocks.has(shared)).toBe(false)
     unpin()
   })
 
-  it('CON-5 is erased by the next start when a crash came between the end and the erasure', async () => {
+  it('CON-5 is erased at the next start after a crash interrupted the erasure', async () => {
     const database = open()
     const blocks = createMemoryBlockStore()
-    createConsentHoldings(database).note('a', await blocks.put(block(1)))
-    const again = createConsentHoldings(database)
+    createConsentInventory(database).note('a', await blocks.put(block(1)))
+    const again = createConsentInventory(database)
     expect(again.tokens()).toEqual(['a'])
     await again.erase(again.tokens(), blocks)
     expect(blocks.size()).toBe(0)
-    // Noted again, it is written again.
+    // A block that is recorded again is written again.
     const digest = await blocks.put(block(1))
     again.note('a', digest)
     expect(again.tokens()).toEqual(['a'])
   })
 
-  it('CON-5 leaves the note when the erasure fails, so that it is tried again', async () => {
+  it('CON-5 stays recorded when the erasure fails, so that it is retried', async () => {
     const blocks = createMemoryBlockStore()
-    const holdings = createConsentHoldings(open())
+    const holdings = createConsentInventory(open())
     holdings.note('a', await blocks.put(block(1)))
     const failing = { ...blocks, remove: async () => Promise.reject(new Error('the disk')) }
     await expect(holdings.erase(['a'], failing)).rejects.toThrow('the disk')

@@ -2,51 +2,50 @@ import { type BlockStore, type Digest, errorText } from '@askee/core'
 import type { Database } from '@askee/store'
 import { refuse } from '../errors.ts'
 
-/** What was erased, and what stays because somebody else on this machine needs it. */
-export interface Erased {
+/** The blocks that were erased, and those that stay because something else on this machine needs them. */
+export interface ErasureResult {
   readonly erased: readonly Digest[]
   readonly shared: readonly Digest[]
 }
 
-/** What is kept on this machine under which consent, so that its end can take all of it away (CON-5). */
-export interface ConsentHoldings {
-  /** Written down before anything of it is on disk: a crash in between leaves a note without bytes, never the reverse. */
+/** Inventory of the blocks stored under each consent, so that they can be erased when it ends (CON-5). */
+export interface ConsentInventory {
+  /** Records a block. Call it before storing the block: a crash may then leave a record without data, but never the reverse. */
   note(token: string, digest: Digest): void
   /**
-   * Erases what is kept under these tokens and under no other; one piece that cannot be erased keeps none of the others. What
-   * is left by a crash is erased by the next call.
-   * @param forget erases what others made of the bytes: compiled code
-   * @throws AskeeError `consent/not-written` with `Erased` as details: the bytes are gone, and the disk did not take that it is
-   * so, which the next call makes up for; and the first error of a piece that could not be erased
+   * Erases the blocks that only these tokens use, continuing past failures. The next call erases whatever a crash left.
+   * @param forget erases data derived from a block, such as compiled code
+   * @throws AskeeError `consent/not-written` with `ErasureResult` as details if the blocks are gone but the inventory could not be
+   * updated, which the next call repairs; otherwise the first error of a block that could not be erased
    */
   erase(
     tokens: readonly string[],
     blocks: BlockStore,
     forget?: (digest: Digest) => Promise<void>,
-  ): Promise<Erased>
-  /** Tokens with notes. */
+  ): Promise<ErasureResult>
+  /** Tokens that have recorded blocks. */
   tokens(): readonly string[]
-  /** Everything that is noted. */
+  /** All recorded blocks. */
   digests(): readonly Digest[]
   /**
-   * False after the database was put back: what came here since its copy was made has no note in it, and would never be
-   * erased. Whoever erased what has no note says so with `complete`.
+   * False after a database restore: blocks stored since the backup are unrecorded and would never be erased. Call `complete` after
+   * erasing them.
    */
   areComplete(): boolean
   complete(): void
-  /** What is noted under any of these tokens, each once. */
+  /** The distinct blocks recorded under any of these tokens. */
   of(tokens: readonly string[]): readonly Digest[]
-  /** Whether it is noted under another token than these. */
+  /** Whether the block is also recorded under another token. */
   isHeldElsewhere(tokens: readonly string[], digest: Digest): boolean
-  /** Takes notes back, after the bytes are gone or when others alone need them. */
+  /** Removes the records of a block that is gone or that these tokens no longer need. */
   drop(tokens: readonly string[], digest: Digest): void
 }
 
-/** Notes remembered as written; a forgotten one is written once more, to no effect. */
-const KEPT_NOTED = 65_536
+/** Size of the cache of written records. Writing an evicted record again is harmless. */
+const CACHE_SIZE = 65_536
 
-/** @param database with `CONSENT_MIGRATIONS` */
-export function createConsentHoldings(database: Database): ConsentHoldings {
+/** @param database migrated with `CONSENT_MIGRATIONS` */
+export function createConsentInventory(database: Database): ConsentInventory {
   const insert = database.prepare('INSERT OR IGNORE INTO holdings (token, digest) VALUES (?, ?)')
   const remove = database.prepare('DELETE FROM holdings WHERE token = ? AND digest = ?')
   const of = database.prepare('SELECT digest FROM holdings WHERE token = ?').pluck()
@@ -56,7 +55,7 @@ export function createConsentHoldings(database: Database): ConsentHoldings {
   const removeAll = database.transaction((over: readonly (readonly [token: string, digest: Digest])[]) => {
     for (const [token, digest] of over) {
       remove.run(token, digest)
-      // Before it is certain: a note that is written twice says the same.
+      // Safe even if the transaction rolls back, because the insert is idempotent.
       noted.delete(`${token} ${digest}`)
     }
   })
@@ -65,11 +64,11 @@ export function createConsentHoldings(database: Database): ConsentHoldings {
 
   return {
     note(token, digest) {
-      // A campaign's module is noted for each of its tasks.
+      // A campaign's module is recorded for each of its tasks.
       const key = `${token} ${digest}`
       if (noted.has(key)) return
       insert.run(token, digest)
-      if (noted.size >= KEPT_NOTED) noted.clear()
+      if (noted.size >= CACHE_SIZE) noted.clear()
       noted.add(key)
     },
     async erase(tokens, blocks, forget) {
@@ -91,7 +90,7 @@ export function createConsentHoldings(database: Database): ConsentHoldings {
           }
         }
       }
-      // Last, so that what a crash interrupts is done again; and of a full disk nothing is asked before the bytes are gone.
+      // Last, so that an interrupted erasure is repeated, and a full disk is written only after space was freed.
       try {
         removeAll(over)
       } catch (cause) {

@@ -10,9 +10,9 @@ import {
   CONSENT_MIGRATIONS,
   type ConsentRegistry,
   consentTopics,
-  createConsentHoldings,
-  createRevocationBook,
+  createConsentInventory,
   createRevocationExchange,
+  createRevocationStore,
   inspectToken,
 } from '../src/index.ts'
 import { signCertificate } from '../src/revocation/certificate.ts'
@@ -24,7 +24,7 @@ const folder = mkdtempSync(join(tmpdir(), 'askee-put-back-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 let files = 0
 
-/** Copies a database; what it returns opens the copy, as often as it is called. */
+/** Copies a database, and returns a function that opens a fresh copy. */
 function copyOf(database: Database): () => Database {
   const path = join(folder, `${files++}.copy`)
   database.exec(`VACUUM INTO '${path}'`)
@@ -35,12 +35,12 @@ function copyOf(database: Database): () => Database {
   }
 }
 
-/** A machine, the copy of its database, and a peer that hears what it tells. */
+/** A node, a backup of its database, and a peer that receives its revocations. */
 function setUp() {
   const clock = new VirtualTime(NOW)
   const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
   const { registry } = testRegistry(node.id, { clock, volunteer, database })
-  const peer = createRevocationBook({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
+  const peer = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
   const hearing = (from: ConsentRegistry) => {
     from.onRevoked(({ certificate }) => peer.take(certificate))
     return from
@@ -53,7 +53,7 @@ function setUp() {
     copy: () => {
       opened = copyOf(database)
     },
-    /** As the machine is after its owner has put the copy back. */
+    /** The node after its owner has restored the backup. */
     putBack: () => {
       const old = opened()
       const again = hearing(testRegistry(node.id, { clock, volunteer, database: old }).registry)
@@ -64,8 +64,8 @@ function setUp() {
   }
 }
 
-describe('a database of consents that was put back', () => {
-  it('CON-5 CON-2 grants what peers take that know of a later epoch, however often it is put back', async () => {
+describe('a consent database restored from a backup', () => {
+  it('CON-5 CON-2 grants tokens that peers with a later epoch accept, after any number of restores', async () => {
     const { clock, registry, copy, putBack, verdict } = setUp()
     const before = grantForTest(registry, requester.id)
     copy()
@@ -74,7 +74,7 @@ describe('a database of consents that was put back', () => {
     for (let round = 0; round < 3; round++) {
       await clock.advance(10_000)
       const { again } = putBack()
-      // Resumed, it is void for everybody who heard.
+      // A resumed consent is still refused by peers that received its revocation.
       again.resume(before.id)
       expect(verdict(again.show(before.id).token as string)).toBe('consent/revoked')
       expect(verdict(again.renew(before.id).token as string)).toBe('consent/revoked')
@@ -86,7 +86,7 @@ describe('a database of consents that was put back', () => {
     }
   })
 
-  it('CON-5 is suspended whole, revokes nothing by itself, and keeps both over a restart', () => {
+  it('CON-5 suspends all consents, revokes none, and keeps that state after a restart', () => {
     const { clock, registry, copy, putBack, verdict } = setUp()
     const entries = ['one', 'two'].map((purpose) =>
       grantForTest(registry, requester.id, { purposes: [purpose] }),
@@ -105,7 +105,7 @@ describe('a database of consents that was put back', () => {
     expect(grantForTest(restarted, requester.id).claims?.epoch).toBeGreaterThan(1000)
   })
 
-  it('CON-5 CON-3 opens nothing that time has ended when a clock that was wrong is put right', async () => {
+  it('CON-5 CON-3 does not reopen expired consents when a wrong clock is corrected', async () => {
     const { clock, registry, copy, putBack } = setUp()
     const { id } = grantForTest(registry, requester.id, { lifetime: HOUR })
     copy()
@@ -117,7 +117,7 @@ describe('a database of consents that was put back', () => {
   })
 
   it.each(['the note', 'the second consent', 'a page'] as const)(
-    'CON-5 stays suspended on disk too when that gives out at %s, and is done when it is done again',
+    'CON-5 keeps consents suspended on disk when the write fails at %s, and completes on a retry',
     async (where) => {
       const clock = new VirtualTime(NOW)
       const path = join(folder, `${files++}.db`)
@@ -136,14 +136,14 @@ describe('a database of consents that was put back', () => {
       }
       const reason = 'long enough that not all of it fits '.repeat(100)
       const phases = (of: ConsentRegistry) => new Set(ids.map((id) => of.show(id).phase))
-      // As often as it takes to be sure that a failed attempt undoes nothing of the next.
+      // Twice, to show that a failed attempt does not affect the next.
       for (let i = 0; i < 2; i++) {
         expect(codeOf(() => registry.suspendAfterRestore(reason))).toBe('consent/not-written')
         expect(phases(registry)).toEqual(new Set(['suspended']))
       }
       if (where === 'a page') database.pragma('max_page_count = 100000')
       else database.exec('DROP TRIGGER full')
-      // By its released name.
+      // Uses the deprecated name.
       const suspended = registry.putBack(reason).map(({ id }) => id)
       expect(suspended.sort()).toEqual([...ids].sort())
       expect(registry.suspendAfterRestore(reason)).toEqual([])
@@ -153,26 +153,26 @@ describe('a database of consents that was put back', () => {
       const old = openDatabase(path, CONSENT_MIGRATIONS)
       const again = testRegistry(node.id, { clock, volunteer, database: old }).registry
       expect(phases(again)).toEqual(new Set(['suspended']))
-      expect(createConsentHoldings(old).areComplete()).toBe(false)
+      expect(createConsentInventory(old).areComplete()).toBe(false)
       expect(grantForTest(again, requester.id).claims?.epoch).toBeGreaterThan(1000)
       old.close()
     },
   )
 
-  it('CON-5 says that what is kept may have no note, until somebody has looked', () => {
+  it('CON-5 marks the block inventory as incomplete until it is checked', () => {
     const { registry, copy, putBack } = setUp()
     grantForTest(registry, requester.id)
     copy()
     const { old } = putBack()
-    const holdings = createConsentHoldings(old)
+    const holdings = createConsentInventory(old)
     expect(holdings.areComplete()).toBe(false)
     holdings.complete()
-    expect(createConsentHoldings(old).areComplete()).toBe(true)
+    expect(createConsentInventory(old).areComplete()).toBe(true)
   })
 })
 
-describe('what an owner revoked and its machine does not know', () => {
-  it('CON-5 is learned from certificates of the owner alone, kills, tells, and is kept', () => {
+describe('a revocation missing from a restored database', () => {
+  it('CON-5 is accepted only from the owner, kills work, and is published and stored', () => {
     const { clock, registry, copy, putBack } = setUp()
     const [one, two] = ['one', 'two'].map((purpose) =>
       grantForTest(registry, requester.id, { purposes: [purpose] }),
@@ -203,14 +203,14 @@ describe('what an owner revoked and its machine does not know', () => {
     expect(grantForTest(restarted, requester.id).claims?.epoch).toBe(2 ** 31 - 5)
   })
 
-  it('CON-5 is found in the records of the mesh by a node that was put back', async () => {
+  it('CON-5 is found in the DHT', async () => {
     const clock = new VirtualTime(systemClock.now())
     const network = createMemoryMeshNetwork({ clock, timers: clock })
     const identity = createIdentity(systemRandom)
     const start = async (self: typeof identity.id, registry: ConsentRegistry) => {
       const mesh = network.node(self, { topics: consentTopics(clock) })
       await mesh.start()
-      const book = createRevocationBook({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
+      const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
       const exchange = createRevocationExchange({
         mesh,
         clock,

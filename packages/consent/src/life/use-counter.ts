@@ -1,23 +1,23 @@
-/** What is counted of one consent and campaign and not written yet. */
-interface Counted {
+/** Unwritten task count of one consent and campaign. */
+interface UseCount {
   readonly consent: string
   readonly campaign: string
   readonly purpose: string
   tasks: number
 }
 
-/** Campaigns remembered as written; a forgotten one is written as a first use once more. */
-const KEPT = 4096
+/** Number of campaigns tracked. An evicted campaign is written as a first use again. */
+const MAX_CAMPAIGNS = 4096
 
 /**
- * Counts uses, so that the first of each campaign is written at once and the others together: a row on disk for each of a
- * thousand short tasks a second would cost more than the tasks.
+ * Counts uses of consents. The first use by each campaign is written at once and later ones in batches, because a row for each short
+ * task would cost more than the task.
  */
-export class Uses {
-  readonly #write: (use: Readonly<Counted>) => void
-  readonly #counted = new Map<string, Counted>()
+export class UseCounter {
+  readonly #write: (use: Readonly<UseCount>) => void
+  readonly #counted = new Map<string, UseCount>()
 
-  constructor(write: (use: Readonly<Counted>) => void) {
+  constructor(write: (use: Readonly<UseCount>) => void) {
     this.#write = write
   }
 
@@ -30,20 +30,20 @@ export class Uses {
     }
     this.#write({ consent, campaign, purpose, tasks: 1 })
     this.#counted.set(key, { consent, campaign, purpose, tasks: 0 })
-    if (this.#counted.size <= KEPT) return
-    const [oldest, counted] = this.#counted.entries().next().value as [string, Counted]
+    if (this.#counted.size <= MAX_CAMPAIGNS) return
+    const [oldest, counted] = this.#counted.entries().next().value as [string, UseCount]
     this.#flush(counted)
     this.#counted.delete(oldest)
   }
 
-  /** Writes what was counted since the last time, of one consent or of all. */
+  /** Writes the pending counts of one consent or of all. */
   flush(consent?: string): void {
     for (const counted of this.#counted.values()) {
       if (consent === undefined || counted.consent === consent) this.#flush(counted)
     }
   }
 
-  #flush(counted: Counted): void {
+  #flush(counted: UseCount): void {
     if (counted.tasks === 0) return
     this.#write(counted)
     counted.tasks = 0
