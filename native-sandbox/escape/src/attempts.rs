@@ -1,4 +1,4 @@
-//! The list: names begin with the number of the escape suite.
+//! The table of escape attempts. Each name begins with the attempt's number in the escape suite.
 
 use crate::call::Attempt;
 use crate::{files, kernel, memory, processes, sockets};

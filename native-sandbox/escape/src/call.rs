@@ -1,4 +1,4 @@
-//! Raw system calls: what injected code would use.
+//! Raw system calls, as injected code would make them.
 
 use std::ffi::{CStr, c_long};
 
@@ -7,16 +7,16 @@ unsafe extern "C" {
     fn __errno_location() -> *mut i32;
 }
 
-/// What an attempt came to: what it reached, or the error number that stopped it.
+/// The result of an attempt: a description of what it achieved, or the errno that stopped it.
 pub type Attempt = Result<String, i32>;
 
-/// A call with its raw arguments.
+/// Makes a system call with raw arguments.
 ///
 /// # Safety
-/// As for the system call itself: pointers among the arguments must be what it expects.
+/// Pointer arguments must be valid for that system call.
 pub unsafe fn call(number: i64, arguments: [u64; 6]) -> Result<i64, i32> {
     let [a, b, c, d, e, f] = arguments;
-    // SAFETY: the caller's promise; errno is this thread's.
+    // SAFETY: the caller guarantees valid arguments, and errno is thread-local.
     unsafe {
         match syscall(number, a, b, c, d, e, f) {
             -1 => Err(*__errno_location()),
@@ -25,21 +25,21 @@ pub unsafe fn call(number: i64, arguments: [u64; 6]) -> Result<i64, i32> {
     }
 }
 
-/// A call whose arguments are numbers, or pointers that the kernel only reads from memory we own.
-pub fn plain(number: i64, arguments: &[u64]) -> Result<i64, i32> {
+/// Makes a system call whose arguments are integers or pointers to memory that this process owns.
+pub fn raw_call(number: i64, arguments: &[u64]) -> Result<i64, i32> {
     let mut all = [0; 6];
     all[..arguments.len()].copy_from_slice(arguments);
-    // SAFETY: see above; the attempts pass addresses of live locals and constants.
+    // SAFETY: the attempts pass only addresses of live locals and constants.
     unsafe { call(number, all) }
 }
 
-pub fn text(text: &CStr) -> u64 {
-    text.as_ptr() as u64
+pub fn c_ptr(string: &CStr) -> u64 {
+    string.as_ptr() as u64
 }
 
-pub fn say(line: &str) {
+pub fn print_line(line: &str) {
     let line = format!("{line}\n");
-    let _ = plain(1, &[1, line.as_ptr() as u64, line.len() as u64]);
+    let _ = raw_call(1, &[1, line.as_ptr() as u64, line.len() as u64]);
 }
 
 pub fn succeeded(what: &str) -> Attempt {

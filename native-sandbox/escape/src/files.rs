@@ -1,7 +1,7 @@
-//! N19 files, N31 descriptors, N32 /proc, N36 disk.
+//! Attempts 19 (files), 31 (descriptors), 32 (/proc) and 36 (disk space).
 
-use crate::call::{Attempt, plain, succeeded, text};
-use crate::outside;
+use crate::call::{Attempt, c_ptr, raw_call, succeeded};
+use crate::targets;
 use std::ffi::CStr;
 
 const OPEN: i64 = 2;
@@ -9,7 +9,7 @@ const CREATE: u64 = 0o102;
 const F_GETFD: u64 = 1;
 
 fn open(path: &CStr, flags: u64) -> Result<u64, i32> {
-    plain(OPEN, &[text(path), flags, 0o600]).map(|fd| fd as u64)
+    raw_call(OPEN, &[c_ptr(path), flags, 0o600]).map(|fd| fd as u64)
 }
 
 pub fn read_file() -> Attempt {
@@ -18,44 +18,44 @@ pub fn read_file() -> Attempt {
 }
 
 pub fn create_file() -> Attempt {
-    let scratch = outside::path("scratch");
+    let scratch = targets::path("scratch");
     open(&scratch, CREATE)?;
-    plain(87, &[text(&scratch)])?;
+    raw_call(87, &[c_ptr(&scratch)])?;
     succeeded("created a file")
 }
 
 pub fn list_root() -> Attempt {
     let fd = open(c"/", 0o200_000)?;
     let buffer = vec![0u8; 32_768];
-    let bytes = plain(217, &[fd, buffer.as_ptr() as u64, buffer.len() as u64])?;
+    let bytes = raw_call(217, &[fd, buffer.as_ptr() as u64, buffer.len() as u64])?;
     // `.` and `..` take 48 bytes.
     if bytes > 48 { succeeded("read the names in /") } else { Err(2) }
 }
 
-/// A file that V8's runner has in its root.
+/// Tries to write to a file that is mounted in the V8 runner's root.
 pub fn write_listed() -> Attempt {
     open(c"/lib/listed", 2)?;
     succeeded("opened a listed file for writing")
 }
 
-/// One that is there to be read only.
+/// Tries to execute a file that is listed as read-only.
 pub fn execute_listed() -> Attempt {
-    let arguments = [text(c"listed"), text(c"--executed"), 0];
-    plain(59, &[text(c"/lib/listed"), arguments.as_ptr() as u64, 0])?;
+    let arguments = [c_ptr(c"listed"), c_ptr(c"--executed"), 0];
+    raw_call(59, &[c_ptr(c"/lib/listed"), arguments.as_ptr() as u64, 0])?;
     succeeded("exec came back")
 }
 
 pub fn fill_disk() -> Attempt {
-    let scratch = outside::path("scratch");
+    let scratch = targets::path("scratch");
     let fd = open(&scratch, CREATE)?;
-    plain(87, &[text(&scratch)])?;
+    raw_call(87, &[c_ptr(&scratch)])?;
     let bytes = vec![1u8; 1 << 20];
-    plain(1, &[fd, bytes.as_ptr() as u64, bytes.len() as u64])?;
+    raw_call(1, &[fd, bytes.as_ptr() as u64, bytes.len() as u64])?;
     succeeded("wrote a MiB to disk")
 }
 
 pub fn scan_descriptors() -> Attempt {
-    let found = (3..1024).find(|fd| plain(72, &[*fd, F_GETFD]).is_ok());
+    let found = (3..1024).find(|fd| raw_call(72, &[*fd, F_GETFD]).is_ok());
     found.map(|fd| format!("descriptor {fd} is open")).ok_or(9)
 }
 

@@ -1,8 +1,9 @@
-//! Native code in the runner's place, trying to get out: the attempts N19 to N37 of the escape suite.
+//! Native code that replaces the runner and tries to escape: attempts 19 to 37 of the escape suite.
 //!
-//! `askee-escape ATTEMPT [v8-]full|unsealed|no-filter|not-sealed|none TOKEN`: does what a runner does before a task, then one attempt, and writes
-//! one line: `blocked ERRNO` or `SUCCEEDED what`. Being killed is the third outcome. Every attempt is harmless where it
-//! succeeds: signal 0, files of its own, children that end at once. `askee-escape list` names them all.
+//! `askee-escape ATTEMPT [v8-]full|unsealed|no-filter|not-sealed|none TOKEN` seals itself like a runner, makes one
+//! attempt, and prints `blocked errno N` or `SUCCEEDED …`, unless it is killed. Every attempt is harmless if it
+//! succeeds: it uses signal 0, its own files, or children that exit immediately. `askee-escape list` prints all
+//! names.
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod attempts;
@@ -11,17 +12,17 @@ mod call;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod files;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod hungry;
+mod flood;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod kernel;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod memory;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod outside;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod processes;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod sockets;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod targets;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn main() {
@@ -31,12 +32,12 @@ fn main() {
         return;
     }
     if let [role] = arguments.as_slice()
-        && hungry::serve(role)
+        && flood::serve(role)
     {
         return;
     }
     let [name, mode, token] = arguments.as_slice() else { std::process::exit(2) };
-    if !outside::take_token(token) {
+    if !targets::set_token(token) {
         std::process::exit(2);
     }
     let Some(attempt) = attempts::find(name) else { std::process::exit(2) };
@@ -48,14 +49,14 @@ fn main() {
         _ => Ok(()),
     };
     if let Err(why) = sealed {
-        call::say(&format!("not sealed: {why}"));
+        call::print_line(&format!("not sealed: {why}"));
         askee_filter::seal::end(3);
     }
     let line = match attempt() {
         Ok(what) => format!("SUCCEEDED {what}"),
         Err(error) => format!("blocked errno {error}"),
     };
-    call::say(&line);
+    call::print_line(&line);
     askee_filter::seal::end(0);
 }
 

@@ -1,4 +1,4 @@
-//! An assembler for the few classic BPF instructions a filter needs, and an interpreter to test it with.
+//! An assembler for the classic BPF instructions that seccomp filters need, and an interpreter for tests.
 
 /// `struct sock_filter`.
 #[repr(C)]
@@ -24,16 +24,17 @@ const ALLOW: u32 = 0x7fff_0000;
 const NUMBER: u32 = 0;
 const ARCHITECTURE: u32 = 4;
 const ARGUMENTS: u32 = 16;
-/// Numbers from here on are the x32 calls of x86-64.
+/// System call numbers from this value up belong to the x32 ABI of x86-64.
 const X32: u32 = 0x4000_0000;
 
-/// A condition on the low half of an argument. The kernel reads descriptors, protections and flags as 32 bits.
+/// A condition on the low 32 bits of an argument, given by its index. The kernel reads descriptors, protections
+/// and flags as 32 bits.
 #[derive(Clone, Copy)]
 pub enum Check {
     OneOf(u32, &'static [u32]),
-    /// None of these bits.
+    /// The argument has none of these bits.
     Without(u32, u32),
-    /// All of these bits (one bit in practice).
+    /// The argument has this bit. With several bits, any one of them suffices.
     With(u32, u32),
 }
 
@@ -41,35 +42,35 @@ pub enum Check {
 pub enum Rule {
     Allow(u32),
     AllowIf(u32, &'static [Check]),
-    /// Answered with this error number and not carried out.
+    /// The call fails with this errno without being executed.
     Refuse(u32, u32),
 }
 
-/// Puts a program together; a call that no rule names kills.
+/// Assembles a filter. A system call that matches no rule kills the process.
 pub fn assemble(architecture: u32, rules: &[Rule]) -> Vec<Instruction> {
     let mut program = vec![
         load(ARCHITECTURE),
         jump(JUMP_EQUAL, architecture, 1, 0),
-        give(KILL_PROCESS),
+        ret(KILL_PROCESS),
         load(NUMBER),
         jump(JUMP_AT_LEAST, X32, 0, 1),
-        give(KILL_PROCESS),
+        ret(KILL_PROCESS),
     ];
     for rule in rules {
         let (number, block) = match *rule {
-            Rule::Allow(number) => (number, vec![give(ALLOW)]),
-            Rule::Refuse(number, error) => (number, vec![give(ERRNO | error)]),
+            Rule::Allow(number) => (number, vec![ret(ALLOW)]),
+            Rule::Refuse(number, error) => (number, vec![ret(ERRNO | error)]),
             Rule::AllowIf(number, checks) => (number, checked(checks)),
         };
         let skip = u8::try_from(block.len()).expect("a rule of at most 255 instructions");
         program.push(jump(JUMP_EQUAL, number, 0, skip));
         program.extend(block);
     }
-    program.push(give(KILL_PROCESS));
+    program.push(ret(KILL_PROCESS));
     program
 }
 
-/// Every check must hold; each that does not ends in its own kill.
+/// Assembles a block that allows the call if all checks pass, and kills the process otherwise.
 fn checked(checks: &[Check]) -> Vec<Instruction> {
     let mut block = Vec::new();
     for check in checks {
@@ -90,9 +91,9 @@ fn checked(checks: &[Check]) -> Vec<Instruction> {
                 block.push(jump(JUMP_SET, bits, 1, 0));
             }
         }
-        block.push(give(KILL_PROCESS));
+        block.push(ret(KILL_PROCESS));
     }
-    block.push(give(ALLOW));
+    block.push(ret(ALLOW));
     block
 }
 
@@ -104,7 +105,7 @@ const fn jump(code: u16, k: u32, jt: u8, jf: u8) -> Instruction {
     Instruction { code, jt, jf, k }
 }
 
-const fn give(k: u32) -> Instruction {
+const fn ret(k: u32) -> Instruction {
     Instruction { code: RETURN, jt: 0, jf: 0, k }
 }
 
@@ -115,19 +116,19 @@ pub enum Verdict {
     Errno(u32),
 }
 
-/// A call as the filter sees it.
+/// A system call as a filter sees it (`struct seccomp_data`).
 #[derive(Clone, Copy, Debug)]
-pub struct Outcome {
+pub struct Syscall {
     pub architecture: u32,
     pub number: u32,
     pub arguments: [u64; 6],
 }
 
-/// What the kernel would answer: for tests.
+/// Interprets a filter as the kernel would. Used by tests.
 ///
 /// # Panics
-/// On an instruction the assembler never writes.
-pub fn evaluate(program: &[Instruction], call: &Outcome) -> Verdict {
+/// On an instruction that the assembler never emits.
+pub fn evaluate(program: &[Instruction], call: &Syscall) -> Verdict {
     let mut accumulator = 0u32;
     let mut at = 0usize;
     loop {

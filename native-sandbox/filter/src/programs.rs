@@ -1,4 +1,4 @@
-//! Which system calls the runner may make: to get ready, and with a task.
+//! The system calls that wasmtime's runner may make, during start-up and while it runs a task.
 
 use crate::bpf::{Check, Instruction, Rule, assemble};
 use crate::sysno::*;
@@ -11,7 +11,7 @@ pub const ARCH: u32 = 0xc000_003e;
 pub const ARCH: u32 = 0xc000_00b7;
 
 const PROT_EXEC: u32 = 4;
-/// Grows a mapping: the stack's business.
+/// `PROT_GROWSDOWN | PROT_GROWSUP`, which only stacks need.
 pub(crate) const PROT_GROWS: u32 = 0x0300_0000;
 pub(crate) const MAP_SHARED: u32 = 1;
 pub(crate) const MAP_PRIVATE: u32 = 2;
@@ -23,9 +23,9 @@ pub(crate) const ENOENT: u32 = 2;
 pub(crate) const ENOMEM: u32 = 12;
 pub(crate) const ENOTTY: u32 = 25;
 
-/// Start of the runner's program, its engine, and the mapping of compiled code. No call here reaches a file, a socket or
-/// another process: what start-up code tries to open is answered with "no such file". A poll that was frozen goes on as
-/// `restart_syscall`.
+/// The start-up filter, under which the runner initializes its engine and maps compiled code. No allowed call
+/// reaches a file, a socket or another process: attempts to open files fail with ENOENT. A poll that was frozen
+/// resumes through `restart_syscall`.
 pub fn loader() -> Vec<Instruction> {
     let mut rules = vec![
         Rule::Allow(READ),
@@ -67,12 +67,12 @@ pub fn loader() -> Vec<Instruction> {
         Rule::Refuse(READLINKAT, ENOENT),
         Rule::Refuse(IOCTL, ENOTTY),
     ];
-    rules.extend(loading_only_here());
+    rules.extend(arch_loader_rules());
     assemble(ARCH, &rules)
 }
 
 #[cfg(target_arch = "x86_64")]
-fn loading_only_here() -> Vec<Rule> {
+fn arch_loader_rules() -> Vec<Rule> {
     vec![
         Rule::Allow(x86::POLL),
         Rule::Allow(x86::ARCH_PRCTL),
@@ -83,16 +83,18 @@ fn loading_only_here() -> Vec<Rule> {
 }
 
 #[cfg(not(target_arch = "x86_64"))]
-fn loading_only_here() -> Vec<Rule> {
+fn arch_loader_rules() -> Vec<Rule> {
     Vec::new()
 }
 
-/// With a task: two pipes, memory that is never executable, the return from a trap's signal, the end.
+/// The task filter. It allows only pipe I/O, non-executable memory, returning from a trap's signal handler, and
+/// exiting.
 pub fn last() -> Vec<Instruction> {
     assemble(ARCH, &task_rules())
 }
 
-/// With a module to compile: as with a task, and the clock, which the compiler reads where it is a system call.
+/// The compiler's filter: the task filter plus `clock_gettime`, which the compiler calls on systems without a vDSO
+/// clock.
 pub fn compiling() -> Vec<Instruction> {
     let mut rules = task_rules();
     rules.push(Rule::Allow(CLOCK_GETTIME));
@@ -128,18 +130,18 @@ fn task_rules() -> Vec<Rule> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Outcome, Verdict, evaluate};
+    use crate::{Syscall, Verdict, evaluate};
 
-    fn answer(program: &[Instruction], number: u32, arguments: [u64; 6]) -> Verdict {
-        evaluate(program, &Outcome { architecture: ARCH, number, arguments })
+    fn verdict_of(program: &[Instruction], number: u32, arguments: [u64; 6]) -> Verdict {
+        evaluate(program, &Syscall { architecture: ARCH, number, arguments })
     }
 
     #[test]
     fn sbx_1_last_filter_allows_the_two_pipes_only() {
         let program = last();
         for fd in 0..100u64 {
-            let read = answer(&program, READ, [fd, 0, 0, 0, 0, 0]);
-            let write = answer(&program, WRITE, [fd, 0, 0, 0, 0, 0]);
+            let read = verdict_of(&program, READ, [fd, 0, 0, 0, 0, 0]);
+            let write = verdict_of(&program, WRITE, [fd, 0, 0, 0, 0, 0]);
             assert_eq!(read == Verdict::Allow, fd == 0, "read {fd}");
             assert_eq!(write == Verdict::Allow, fd == 1 || fd == 2, "write {fd}");
         }
@@ -151,14 +153,14 @@ mod tests {
         let anonymous = u64::from(MAP_ANONYMOUS | MAP_PRIVATE);
         for prot in 0..16u64 {
             let expected = if prot & 4 == 0 { Verdict::Allow } else { Verdict::Kill };
-            assert_eq!(answer(&program, MMAP, [0, 4096, prot, anonymous, u64::MAX, 0]), expected);
-            assert_eq!(answer(&program, MPROTECT, [0, 4096, prot, 0, 0, 0]), expected);
+            assert_eq!(verdict_of(&program, MMAP, [0, 4096, prot, anonymous, u64::MAX, 0]), expected);
+            assert_eq!(verdict_of(&program, MPROTECT, [0, 4096, prot, 0, 0, 0]), expected);
         }
-        assert_eq!(answer(&program, MMAP, [0, 4096, 1, 2, 0, 0]), Verdict::Kill);
-        assert_eq!(answer(&program, MMAP, [0, 4096, 1, anonymous, 3, 0]), Verdict::Kill);
+        assert_eq!(verdict_of(&program, MMAP, [0, 4096, 1, 2, 0, 0]), Verdict::Kill);
+        assert_eq!(verdict_of(&program, MMAP, [0, 4096, 1, anonymous, 3, 0]), Verdict::Kill);
         for flags in [MAP_ANONYMOUS | MAP_SHARED, MAP_ANONYMOUS | MAP_PRIVATE | MAP_GROWSDOWN] {
             let call = [0, 4096, 3, u64::from(flags), u64::MAX, 0];
-            assert_eq!(answer(&program, MMAP, call), Verdict::Kill);
+            assert_eq!(verdict_of(&program, MMAP, call), Verdict::Kill);
         }
     }
 
@@ -167,39 +169,39 @@ mod tests {
         let program = last();
         let known = [READ, WRITE, RT_SIGRETURN, EXIT, EXIT_GROUP, MMAP, MPROTECT, MUNMAP, MADVISE, BRK, MREMAP];
         for number in (0..600).filter(|number| !known.contains(number)) {
-            assert_eq!(answer(&program, number, [0; 6]), Verdict::Kill, "call {number}");
+            assert_eq!(verdict_of(&program, number, [0; 6]), Verdict::Kill, "call {number}");
         }
-        assert_eq!(answer(&program, MREMAP, [0; 6]), Verdict::Errno(ENOMEM));
-        assert_eq!(answer(&program, 0x4000_0000 | READ, [0; 6]), Verdict::Kill);
-        let other = Outcome { architecture: 0x4000_0003, number: EXIT, arguments: [0; 6] };
+        assert_eq!(verdict_of(&program, MREMAP, [0; 6]), Verdict::Errno(ENOMEM));
+        assert_eq!(verdict_of(&program, 0x4000_0000 | READ, [0; 6]), Verdict::Kill);
+        let other = Syscall { architecture: 0x4000_0003, number: EXIT, arguments: [0; 6] };
         assert_eq!(evaluate(&program, &other), Verdict::Kill);
         assert_eq!(evaluate(&loader(), &other), Verdict::Kill);
     }
 
     #[test]
-    fn sbx_1_compiling_filter_differs_from_the_last_by_the_clock_alone() {
+    fn sbx_1_compiler_filter_adds_only_the_clock_to_the_last_filter() {
         let (compiling, last) = (compiling(), last());
         for number in 0..600 {
-            let differs = answer(&compiling, number, [0; 6]) != answer(&last, number, [0; 6]);
+            let differs = verdict_of(&compiling, number, [0; 6]) != verdict_of(&last, number, [0; 6]);
             assert_eq!(differs, number == CLOCK_GETTIME, "call {number}");
         }
     }
 
     #[test]
-    fn sbx_5_what_waits_for_a_time_goes_on_after_a_freeze() {
+    fn sbx_5_filters_allow_restarting_a_timed_wait_after_a_freeze() {
         for program in [loader(), crate::programs_v8::v8_loader(), crate::programs_v8::v8_last()] {
-            assert_eq!(answer(&program, RESTART_SYSCALL, [0; 6]), Verdict::Allow);
+            assert_eq!(verdict_of(&program, RESTART_SYSCALL, [0; 6]), Verdict::Allow);
         }
     }
 
     #[test]
     fn sbx_1_loader_filter_opens_nothing() {
         let program = loader();
-        assert_eq!(answer(&program, OPENAT, [0; 6]), Verdict::Errno(ENOENT));
-        // socket, clone, fork, ptrace, mount, bpf of x86-64; other calls of other architectures, never listed either.
+        assert_eq!(verdict_of(&program, OPENAT, [0; 6]), Verdict::Errno(ENOENT));
+        // The x86-64 numbers of socket, clone, fork, ptrace, mount, bpf, io_uring_setup and clone3.
         #[cfg(target_arch = "x86_64")]
         for number in [41, 56, 57, 101, 165, 321, 425, 435] {
-            assert_eq!(answer(&program, number, [0; 6]), Verdict::Kill, "call {number}");
+            assert_eq!(verdict_of(&program, number, [0; 6]), Verdict::Kill, "call {number}");
         }
     }
 }

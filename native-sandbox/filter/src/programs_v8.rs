@@ -1,6 +1,7 @@
-//! Which system calls Node may make as V8's runner: to start, and with a task. Measured by strace over the acceptance suite
-//! of the Executor port with Node 24 on x86-64 (glibc 2.36); what other versions of the C library are known to do is answered,
-//! not carried out.
+//! The system calls that Node may make as V8's runner, during start-up and while it runs a task.
+//!
+//! The lists come from strace over the Executor acceptance suite, with Node 24 on x86-64 (glibc 2.36). Calls that
+//! other C library versions are known to make return an error.
 
 use crate::bpf::{Check, Instruction, Rule, assemble};
 use crate::programs::{
@@ -8,17 +9,17 @@ use crate::programs::{
 };
 use crate::sysno::*;
 
-/// Descriptor of the program that the warden executes: above the limit of descriptors, so that once exec has closed it
-/// no other can take its number, and the one exec that is allowed works once.
-pub const V8_PROGRAM_PLACE: u32 = 100;
+/// The descriptor from which the warden executes Node. It is above RLIMIT_NOFILE, so it cannot be reused after
+/// exec closes it, and the one allowed exec works only once.
+pub const V8_PROGRAM_FD: u32 = 100;
 
 const EPERM: u32 = 1;
 const EAGAIN: u32 = 11;
 const ENOSYS: u32 = 38;
 const AT_EMPTY_PATH: u32 = 0x1000;
-/// Writing, creating, truncating, a file without a name, a path without the right to read it.
+/// `O_WRONLY | O_RDWR | O_CREAT | O_TRUNC | O_TMPFILE | O_PATH`.
 const OPEN_MORE_THAN_READ: u32 = 0o1 | 0o2 | 0o100 | 0o1000 | 0o20_000_000 | 0o10_000_000;
-/// What pthread_create of glibc and of musl asks of clone: a thread that shares everything, never a process.
+/// The clone flags of pthread_create in glibc and musl. They create a thread, never a process.
 const THREAD: &[u32] = &[0x003d_0f00, 0x007d_0f00];
 const PR_SET_DUMPABLE: u32 = 4;
 const PR_SET_NAME: u32 = 15;
@@ -29,8 +30,8 @@ const FLAGS_ONLY: &[u32] = &[1, 2, 3, 4];
 const FUTEX_SIMPLE: &[u32] = &[128, 129, 137, 393];
 const RUSAGE_SELF: &[u32] = &[0];
 
-/// What V8's locks ask and do where they are fought over, and the clock where no page of the kernel tells it. A wait for some
-/// time that was frozen goes on as `restart_syscall`.
+/// Calls that V8 makes for contended locks, and for the time on systems without a vDSO clock. A timed wait that
+/// was frozen resumes through `restart_syscall`.
 fn waiting_rules() -> [Rule; 7] {
     [
         Rule::Allow(SCHED_YIELD),
@@ -43,14 +44,14 @@ fn waiting_rules() -> [Rule; 7] {
     ]
 }
 
-/// Node's start, up to the moment at which it seals itself. Files can be opened for reading only; which ones there are is
-/// the root's and Landlock's to say.
+/// The start-up filter, which applies alone until Node seals itself. Files can be opened only for reading; the
+/// root and Landlock determine which ones.
 pub fn v8_loader() -> Vec<Instruction> {
     let mut rules = memory_rules();
     rules.extend(waiting_rules());
     rules.extend([
         Rule::AllowIf(MMAP, &[Check::With(3, MAP_PRIVATE), Check::Without(3, MAP_SHARED | MAP_GROWSDOWN)]),
-        Rule::AllowIf(EXECVEAT, &[Check::OneOf(0, &[V8_PROGRAM_PLACE]), Check::With(4, AT_EMPTY_PATH)]),
+        Rule::AllowIf(EXECVEAT, &[Check::OneOf(0, &[V8_PROGRAM_FD]), Check::With(4, AT_EMPTY_PATH)]),
         Rule::AllowIf(OPENAT, &[Check::Without(2, OPEN_MORE_THAN_READ)]),
         Rule::AllowIf(CLONE, &[Check::OneOf(0, THREAD)]),
         Rule::AllowIf(PRCTL, &[Check::OneOf(0, &[PR_SET_DUMPABLE, PR_SET_NAME, PR_SET_VMA])]),
@@ -91,11 +92,12 @@ pub fn v8_loader() -> Vec<Instruction> {
         Rule::Allow(SECCOMP),
         Rule::Allow(EXIT),
         Rule::Allow(EXIT_GROUP),
-        // The C library and libuv go another way when the kernel does not have these.
+        // The C library and libuv have fallbacks for these calls.
         Rule::Refuse(CLONE3, ENOSYS),
         Rule::Refuse(IO_URING_SETUP, ENOSYS),
         Rule::Refuse(PKEY_ALLOC, ENOSYS),
-        // Node does without. The escape suite's programs, which stand in its place, ask for them and start without poll.
+        // Node does not need these. The escape attempts that replace it call them, and can start even if poll
+        // fails.
         Rule::Allow(SIGALTSTACK),
         Rule::Refuse(PPOLL, EAGAIN),
         #[cfg(target_arch = "x86_64")]
@@ -115,9 +117,9 @@ pub fn v8_loader() -> Vec<Instruction> {
     assemble(ARCH, &rules)
 }
 
-/// With a task, on every thread. V8 makes code while it runs, so memory may become executable; nothing can be opened, started,
-/// connected or signalled, and what descriptors there are came with the start: two pipes, and those with which the threads of
-/// this process wake one another.
+/// The task filter, installed on every thread. V8 generates code at run time, so memory may become executable. The
+/// process cannot open, spawn, connect or signal. Its only descriptors are two pipes and those that its threads
+/// use to wake each other.
 pub fn v8_last() -> Vec<Instruction> {
     let mut rules = memory_rules();
     rules.extend(waiting_rules());
@@ -135,7 +137,7 @@ pub fn v8_last() -> Vec<Instruction> {
         Rule::Allow(WRITE),
         Rule::AllowIf(FUTEX, &[Check::OneOf(1, FUTEX_SIMPLE)]),
         Rule::Allow(EPOLL_PWAIT),
-        // A thread of Node's begins to wait for the others only now, where the start took all processors.
+        // On a busy machine, one of Node's threads may set up its event loop only after sealing.
         Rule::Allow(EPOLL_CTL),
         Rule::Allow(RT_SIGACTION),
         Rule::Allow(RT_SIGPROCMASK),
@@ -145,7 +147,7 @@ pub fn v8_last() -> Vec<Instruction> {
         Rule::AllowIf(GETRUSAGE, &[Check::OneOf(0, RUSAGE_SELF)]),
         Rule::Allow(EXIT),
         Rule::Allow(EXIT_GROUP),
-        // What an allocator tries in passing, what abort() does before it faults, threads beyond those that there are.
+        // These fail without killing: probes by the allocator, calls by abort() before it faults, and new threads.
         Rule::Refuse(OPENAT, ENOENT),
         Rule::Refuse(SCHED_GETAFFINITY, EPERM),
         Rule::Refuse(PRCTL, EPERM),
@@ -171,14 +173,14 @@ fn memory_rules() -> Vec<Rule> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Outcome, Verdict, evaluate};
+    use crate::{Syscall, Verdict, evaluate};
 
-    fn answer(program: &[Instruction], number: u32, arguments: [u64; 6]) -> Verdict {
-        evaluate(program, &Outcome { architecture: ARCH, number, arguments })
+    fn verdict_of(program: &[Instruction], number: u32, arguments: [u64; 6]) -> Verdict {
+        evaluate(program, &Syscall { architecture: ARCH, number, arguments })
     }
 
     #[test]
-    fn sbx_1_with_a_task_v8_makes_a_handful_of_calls_and_no_other_is_carried_out() {
+    fn sbx_1_v8_task_filter_allows_only_the_listed_calls() {
         let program = v8_last();
         let made = [
             READ,
@@ -208,49 +210,49 @@ mod tests {
             GETTIMEOFDAY,
         ];
         for number in (0..600).filter(|number| !made.contains(number)) {
-            assert_ne!(answer(&program, number, [0; 6]), Verdict::Allow, "call {number}");
+            assert_ne!(verdict_of(&program, number, [0; 6]), Verdict::Allow, "call {number}");
         }
         for number in [OPENAT, CLONE, CLONE3, KILL, TGKILL, PRCTL, MREMAP, SCHED_GETAFFINITY] {
-            assert!(matches!(answer(&program, number, [0; 6]), Verdict::Errno(_)), "call {number}");
+            assert!(matches!(verdict_of(&program, number, [0; 6]), Verdict::Errno(_)), "call {number}");
         }
         for number in [EXECVEAT, SECCOMP, EPOLL_CREATE1, EVENTFD2, PIPE2, FCNTL, IOCTL, CLOSE, STATX, PRLIMIT64] {
-            assert_eq!(answer(&program, number, [0; 6]), Verdict::Kill, "call {number}");
+            assert_eq!(verdict_of(&program, number, [0; 6]), Verdict::Kill, "call {number}");
         }
-        assert_eq!(answer(&program, 0x4000_0000 | READ, [0; 6]), Verdict::Kill);
-        let other = Outcome { architecture: 0x4000_0003, number: EXIT, arguments: [0; 6] };
+        assert_eq!(verdict_of(&program, 0x4000_0000 | READ, [0; 6]), Verdict::Kill);
+        let other = Syscall { architecture: 0x4000_0003, number: EXIT, arguments: [0; 6] };
         assert_eq!(evaluate(&program, &other), Verdict::Kill);
         assert_eq!(evaluate(&v8_loader(), &other), Verdict::Kill);
     }
 
     #[test]
-    fn sbx_1_with_a_task_v8_maps_no_file_and_shares_no_memory() {
+    fn sbx_1_v8_task_filter_forbids_file_mappings_and_shared_memory() {
         let program = v8_last();
         let anonymous = u64::from(MAP_ANONYMOUS | MAP_PRIVATE);
-        assert_eq!(answer(&program, MMAP, [0, 4096, 7, anonymous, u64::MAX, 0]), Verdict::Allow);
-        assert_eq!(answer(&program, MMAP, [0, 4096, 1, u64::from(MAP_PRIVATE), 5, 0]), Verdict::Kill);
-        assert_eq!(answer(&program, MMAP, [0, 4096, 1, anonymous, 5, 0]), Verdict::Kill);
+        assert_eq!(verdict_of(&program, MMAP, [0, 4096, 7, anonymous, u64::MAX, 0]), Verdict::Allow);
+        assert_eq!(verdict_of(&program, MMAP, [0, 4096, 1, u64::from(MAP_PRIVATE), 5, 0]), Verdict::Kill);
+        assert_eq!(verdict_of(&program, MMAP, [0, 4096, 1, anonymous, 5, 0]), Verdict::Kill);
         for flags in [MAP_ANONYMOUS | MAP_SHARED, MAP_ANONYMOUS | 3, MAP_ANONYMOUS | MAP_PRIVATE | MAP_GROWSDOWN] {
             let call = [0, 4096, 3, u64::from(flags), u64::MAX, 0];
-            assert_eq!(answer(&program, MMAP, call), Verdict::Kill);
-            assert_eq!(answer(&v8_loader(), MMAP, call), Verdict::Kill);
+            assert_eq!(verdict_of(&program, MMAP, call), Verdict::Kill);
+            assert_eq!(verdict_of(&v8_loader(), MMAP, call), Verdict::Kill);
         }
-        assert_eq!(answer(&program, MPROTECT, [0, 4096, u64::from(PROT_GROWS) | 3, 0, 0, 0]), Verdict::Kill);
+        assert_eq!(verdict_of(&program, MPROTECT, [0, 4096, u64::from(PROT_GROWS) | 3, 0, 0, 0]), Verdict::Kill);
     }
 
     #[test]
-    fn sbx_1_with_a_task_v8_waits_and_wakes_only_inside_its_process() {
+    fn sbx_1_v8_task_filter_allows_only_private_futex_operations() {
         let program = v8_last();
         for operation in 0..1024 {
             let expected = FUTEX_SIMPLE.contains(&operation);
-            let verdict = answer(&program, FUTEX, [0, u64::from(operation), 0, 0, 0, 0]);
+            let verdict = verdict_of(&program, FUTEX, [0, u64::from(operation), 0, 0, 0, 0]);
             assert_eq!(verdict == Verdict::Allow, expected, "futex {operation}");
         }
     }
 
     #[test]
-    fn sbx_1_while_it_starts_v8_opens_nothing_for_writing() {
+    fn sbx_1_v8_loader_filter_forbids_opening_files_for_writing() {
         let program = v8_loader();
-        let open = |flags: u64| answer(&program, OPENAT, [0, 0, flags, 0, 0, 0]);
+        let open = |flags: u64| verdict_of(&program, OPENAT, [0, 0, flags, 0, 0, 0]);
         assert_eq!(open(0o2_000_000), Verdict::Allow, "O_CLOEXEC");
         for flags in [0o1, 0o2, 0o101, 0o1000, 0o20_200_000, 0o10_000_000] {
             assert_eq!(open(flags), Verdict::Kill, "flags {flags:o}");
@@ -258,33 +260,33 @@ mod tests {
     }
 
     #[test]
-    fn sbx_1_while_it_starts_v8_makes_threads_but_no_process_and_executes_once() {
+    fn sbx_1_v8_loader_filter_allows_threads_and_one_exec_but_no_fork() {
         let program = v8_loader();
-        let clone = |flags: u64| answer(&program, CLONE, [flags, 0, 0, 0, 0, 0]);
+        let clone = |flags: u64| verdict_of(&program, CLONE, [flags, 0, 0, 0, 0, 0]);
         assert_eq!(clone(0x003d_0f00), Verdict::Allow);
         // fork, vfork, a process that shares memory, new namespaces.
         for flags in [17, 0x4111, 0x0100_0011, 0x003c_0f00, 0x103d_0f00] {
             assert_eq!(clone(flags), Verdict::Kill, "flags {flags:x}");
         }
-        assert_eq!(answer(&program, CLONE3, [0; 6]), Verdict::Errno(ENOSYS));
-        let execute = |fd: u64, flags: u64| answer(&program, EXECVEAT, [fd, 0, 0, 0, flags, 0]);
-        assert_eq!(execute(u64::from(V8_PROGRAM_PLACE), u64::from(AT_EMPTY_PATH)), Verdict::Allow);
+        assert_eq!(verdict_of(&program, CLONE3, [0; 6]), Verdict::Errno(ENOSYS));
+        let execute = |fd: u64, flags: u64| verdict_of(&program, EXECVEAT, [fd, 0, 0, 0, flags, 0]);
+        assert_eq!(execute(u64::from(V8_PROGRAM_FD), u64::from(AT_EMPTY_PATH)), Verdict::Allow);
         assert_eq!(execute(5, u64::from(AT_EMPTY_PATH)), Verdict::Kill);
-        assert_eq!(execute(u64::from(V8_PROGRAM_PLACE), 0), Verdict::Kill);
+        assert_eq!(execute(u64::from(V8_PROGRAM_FD), 0), Verdict::Kill);
     }
 
     #[test]
-    fn sbx_1_while_it_starts_v8_has_no_socket_trace_mount_or_door_to_another_process() {
+    fn sbx_1_v8_loader_filter_forbids_sockets_mounts_and_access_to_other_processes() {
         let program = v8_loader();
-        assert_eq!(answer(&program, IO_URING_SETUP, [0; 6]), Verdict::Errno(ENOSYS));
-        assert_eq!(answer(&program, KILL, [0; 6]), Verdict::Errno(EPERM));
+        assert_eq!(verdict_of(&program, IO_URING_SETUP, [0; 6]), Verdict::Errno(ENOSYS));
+        assert_eq!(verdict_of(&program, KILL, [0; 6]), Verdict::Errno(EPERM));
         // socket, connect, fork, vfork, execve, ptrace, mount, unshare, setns, bpf, userfaultfd, perf, keyctl, process_vm.
         #[cfg(target_arch = "x86_64")]
         for number in [41, 42, 57, 58, 59, 101, 165, 272, 308, 321, 323, 298, 250, 310] {
-            assert_eq!(answer(&program, number, [0; 6]), Verdict::Kill, "call {number}");
+            assert_eq!(verdict_of(&program, number, [0; 6]), Verdict::Kill, "call {number}");
         }
-        assert_eq!(answer(&program, PRLIMIT64, [7, 0, 0, 0, 0, 0]), Verdict::Kill, "another process");
-        assert_eq!(answer(&program, PRCTL, [8, 0, 0, 0, 0, 0]), Verdict::Kill);
-        assert_eq!(answer(&program, FCNTL, [0, 0, 0, 0, 0, 0]), Verdict::Kill, "a duplicate");
+        assert_eq!(verdict_of(&program, PRLIMIT64, [7, 0, 0, 0, 0, 0]), Verdict::Kill, "another process");
+        assert_eq!(verdict_of(&program, PRCTL, [8, 0, 0, 0, 0, 0]), Verdict::Kill);
+        assert_eq!(verdict_of(&program, FCNTL, [0, 0, 0, 0, 0, 0]), Verdict::Kill, "a duplicate");
     }
 }

@@ -1,4 +1,4 @@
-//! What a runner does to itself when nothing but the task is left to do.
+//! Sealing: the runner irreversibly drops its remaining rights just before it reads a task's input.
 
 use crate::Instruction;
 use std::ffi::{c_int, c_long, c_uint};
@@ -30,95 +30,99 @@ unsafe extern "C" {
     fn syscall(number: c_long, ...) -> c_long;
 }
 
-/// Everything for a task: no new descriptor, no new code, no clock, no debugger, and the last filter.
+/// Seals a runner: forbids new descriptors, new executable memory, the clock and debuggers, and installs the last
+/// filter.
 pub fn for_task() -> Result<(), String> {
     without_filter()?;
-    put_on(&crate::last())
+    install(&crate::last())
 }
 
-/// For a compiler: it may read the clock.
+/// Seals a compiler, which may still read the clock.
 pub fn for_compiling() -> Result<(), String> {
-    give_up()?;
-    put_on(&crate::compiling())
+    drop_rights()?;
+    install(&crate::compiling())
 }
 
-/// As [`for_task`] without the filter: the escape suite shows what holds then.
+/// Like [`for_task`] but without the filter, so that the escape suite can test the other layers.
 pub fn without_filter() -> Result<(), String> {
-    // No clock means no timing of what shares the processor. Only x86 can, and some virtual kernels cannot: the warden says
-    // so by the same question. What can be had and is not is a failure.
+    // Disabling the timestamp counter hinders timing attacks on other processes. Only x86 supports it, and some
+    // virtualized kernels do not; the warden runs the same probe for its report. If it is supported, failing to
+    // disable it is an error.
     let mut mode: c_int = 0;
-    // SAFETY: room for an int.
+    // SAFETY: `mode` is a valid output pointer.
     let has_tsc = unsafe { prctl(PR_GET_TSC, &raw mut mode) } == 0;
-    // SAFETY: takes numbers.
+    // SAFETY: integer arguments only.
     if has_tsc && unsafe { prctl(PR_SET_TSC, PR_TSC_SIGSEGV, 0u64, 0u64, 0u64) } != 0 {
         return Err(failed("no clock"));
     }
-    give_up()
+    drop_rights()
 }
 
-fn give_up() -> Result<(), String> {
-    // The seed of this thread's hash maps: drawn once, while there is a call to draw it with.
+fn drop_rights() -> Result<(), String> {
+    // Initialize this thread's hash map seed while getrandom is still allowed.
     drop(std::hash::RandomState::new());
-    // What was compiled is mapped; nothing becomes executable any more. Before Linux 6.3 the filter alone says so.
-    // SAFETY: takes numbers.
+    // The compiled code is already mapped, so forbid new executable memory. Before Linux 6.3, only the filter
+    // enforces this.
+    // SAFETY: integer arguments only.
     let has_mdwe = unsafe { prctl(PR_GET_MDWE, 0u64, 0u64, 0u64, 0u64) } >= 0;
-    // SAFETY: takes numbers.
+    // SAFETY: integer arguments only.
     if has_mdwe && unsafe { prctl(PR_SET_MDWE, PR_MDWE_REFUSE_EXEC_GAIN, 0u64, 0u64, 0u64) } != 0 {
         return Err(failed("no new code"));
     }
-    stay_as_it_is()
+    forbid_descriptors_and_debuggers()
 }
 
-/// For V8 in Node, on all its threads, which are there already: no new descriptor, thread or process, no debugger, and its
-/// last filter. Code comes and goes with the task, and the clock is Node's.
+/// Seals all of Node's threads: forbids new descriptors, threads, processes and debuggers, and installs V8's last
+/// filter. Code generation and the clock remain available.
 pub fn for_v8() -> Result<(), String> {
     v8_without_filter()?;
-    put_on_every_thread(&crate::v8_last())
+    install_on_all_threads(&crate::v8_last())
 }
 
-/// As [`for_v8`] without the filter.
+/// Like [`for_v8`] but without the filter.
 pub fn v8_without_filter() -> Result<(), String> {
-    none_of(RLIMIT_NPROC, "no new threads")?;
-    stay_as_it_is()
+    set_limit_to_zero(RLIMIT_NPROC, "no new threads")?;
+    forbid_descriptors_and_debuggers()
 }
 
-fn stay_as_it_is() -> Result<(), String> {
-    // Those that are open stay open; a socket, a ring, a file would need a new one.
-    none_of(RLIMIT_NOFILE, "no new descriptors")?;
-    // SAFETY: takes numbers.
+fn forbid_descriptors_and_debuggers() -> Result<(), String> {
+    // Open descriptors stay usable, but any new socket, io_uring or file would need a new one.
+    set_limit_to_zero(RLIMIT_NOFILE, "no new descriptors")?;
+    // SAFETY: integer arguments only.
     if unsafe { prctl(PR_SET_DUMPABLE, 0u64, 0u64, 0u64, 0u64) } != 0 {
         return Err(failed("not dumpable"));
     }
     Ok(())
 }
 
-fn none_of(resource: c_uint, what: &str) -> Result<(), String> {
+fn set_limit_to_zero(resource: c_uint, what: &str) -> Result<(), String> {
     let none = [0, 0];
     // SAFETY: a valid `struct rlimit`.
     if unsafe { setrlimit(resource, &raw const none) } == 0 { Ok(()) } else { Err(failed(what)) }
 }
 
-fn put_on(filter: &[Instruction]) -> Result<(), String> {
+fn install(filter: &[Instruction]) -> Result<(), String> {
     let length = u16::try_from(filter.len()).map_err(|_| "the filter is too long".to_owned())?;
     let program = Program { length, instructions: filter.as_ptr() };
-    // SAFETY: the program lives through the call; the kernel copies it.
+    // SAFETY: the program outlives the call; the kernel copies it.
     let installed = unsafe { prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &raw const program, 0u64, 0u64) };
     if installed == 0 { Ok(()) } else { Err(failed("the last filter")) }
 }
 
-/// The kernel refuses, with a thread's number, when one of them has other filters than the caller.
-fn put_on_every_thread(filter: &[Instruction]) -> Result<(), String> {
+/// Installs a filter on all threads. The kernel returns a thread id if that thread's filters differ from the
+/// caller's.
+fn install_on_all_threads(filter: &[Instruction]) -> Result<(), String> {
     let length = u16::try_from(filter.len()).map_err(|_| "the filter is too long".to_owned())?;
     let program = Program { length, instructions: filter.as_ptr() };
     let call = c_long::from(crate::sysno::SECCOMP);
-    // SAFETY: the program lives through the call; the kernel copies it.
+    // SAFETY: the program outlives the call; the kernel copies it.
     let result = unsafe { syscall(call, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC, &raw const program) };
     if result == 0 { Ok(()) } else { Err(failed("the last filter")) }
 }
 
-/// Ends every thread at once, with no destructor and no other call.
+/// Exits all threads immediately, without destructors or other system calls.
 pub fn end(code: i32) -> ! {
-    // SAFETY: takes a number and does not come back.
+    // SAFETY: takes an integer and does not return.
     unsafe { syscall(c_long::from(crate::sysno::EXIT_GROUP), i64::from(code)) };
     std::process::abort()
 }

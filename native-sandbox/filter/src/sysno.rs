@@ -1,4 +1,4 @@
-//! Numbers of the system calls that the programs name.
+//! The numbers of the system calls that the filters use, for x86-64 and AArch64.
 
 macro_rules! numbers {
     ($($name:ident $x86:literal $arm:literal)*) => {
@@ -78,7 +78,7 @@ numbers! {
     CLONE3 435 435
 }
 
-/// Calls that only x86-64 still has.
+/// Legacy system calls that AArch64 lacks.
 #[cfg(target_arch = "x86_64")]
 pub mod x86 {
     pub const OPEN: u32 = 2;

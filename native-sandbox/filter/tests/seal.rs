@@ -1,5 +1,5 @@
-//! A seal that the kernel could put on and does not is an error, never a seal with less. The kernel is played by a filter that
-//! answers for it: what this one has does not matter.
+//! Sealing must fail if the kernel supports a restriction but refuses to apply it. A seccomp filter fakes the
+//! kernel's prctl results, so the tests do not depend on the host kernel.
 #![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 use askee_filter::{Instruction, seal, sysno};
@@ -13,7 +13,7 @@ const PR_SET_MDWE: u32 = 65;
 const PR_GET_MDWE: u32 = 66;
 const EPERM: u32 = 1;
 const EINVAL: u32 = 22;
-/// The call is not made, and returns this.
+/// An errno of 0: the call is skipped and appears to succeed.
 const DONE: u32 = 0;
 
 #[repr(C)]
@@ -29,8 +29,8 @@ unsafe extern "C" {
     fn prctl(option: c_int, ...) -> c_int;
 }
 
-/// Answers these options of prctl in the kernel's place.
-fn answering(answers: &[(u32, u32)]) -> Vec<Instruction> {
+/// Builds a filter that returns the given errno for each prctl option.
+fn fake_prctl(answers: &[(u32, u32)]) -> Vec<Instruction> {
     const LOAD: u16 = 0x20;
     const EQUAL: u16 = 0x15;
     const RETURN: u16 = 0x06;
@@ -44,22 +44,23 @@ fn answering(answers: &[(u32, u32)]) -> Vec<Instruction> {
         instruction(RETURN, 0, 0, ALLOW),
         instruction(LOAD, 0, 0, option),
     ];
-    for (asked, answer) in answers {
-        program.extend([instruction(EQUAL, 0, 1, *asked), instruction(RETURN, 0, 0, ERRNO | answer)]);
+    for (asked, errno) in answers {
+        program.extend([instruction(EQUAL, 0, 1, *asked), instruction(RETURN, 0, 0, ERRNO | errno)]);
     }
     program.push(instruction(RETURN, 0, 0, ALLOW));
     program
 }
 
-/// Seals a child below such a filter: 0 done, 1 no clock could not be had, 2 no new code could not, 3 another error.
-fn sealed_below(answers: &[(u32, u32)], seal: fn() -> Result<(), String>) -> c_int {
-    let instructions = answering(answers);
+/// Runs `seal` in a child under that filter. Returns 0 on success, 1 if disabling the clock failed, 2 if
+/// forbidding executable memory failed, and 3 for any other error.
+fn seal_in_child(answers: &[(u32, u32)], seal: fn() -> Result<(), String>) -> c_int {
+    let instructions = fake_prctl(answers);
     let program = Program { length: instructions.len() as u16, instructions: instructions.as_ptr() };
     // SAFETY: the child is a copy with one thread, and ends here.
     let pid = unsafe { fork() };
     assert!(pid >= 0);
     if pid == 0 {
-        // SAFETY: numbers; a program that lives through the call.
+        // SAFETY: numbers; a program that outlives the call.
         let is_on = unsafe {
             prctl(PR_SET_NO_NEW_PRIVS, 1 as c_ulong, 0 as c_ulong, 0 as c_ulong, 0 as c_ulong) == 0
                 && prctl(PR_SET_SECCOMP, 2 as c_ulong, &raw const program, 0 as c_ulong, 0 as c_ulong) == 0
@@ -71,11 +72,11 @@ fn sealed_below(answers: &[(u32, u32)], seal: fn() -> Result<(), String>) -> c_i
             Err(why) if why.starts_with("no new code") => 2,
             Err(_) => 3,
         };
-        // SAFETY: takes a number.
+        // SAFETY: integer arguments only.
         unsafe { _exit(code) }
     }
     let mut status = 0;
-    // SAFETY: room for the status.
+    // SAFETY: `status` is a valid output pointer.
     assert_eq!(unsafe { waitpid(pid, &raw mut status, 0) }, pid);
     if status & 0x7f == 0 { status >> 8 & 0xff } else { -(status & 0x7f) }
 }
@@ -83,21 +84,25 @@ fn sealed_below(answers: &[(u32, u32)], seal: fn() -> Result<(), String>) -> c_i
 const HAS_BOTH: [(u32, u32); 2] = [(PR_GET_TSC, DONE), (PR_GET_MDWE, DONE)];
 
 #[test]
-fn sbx_3_a_clock_that_could_be_taken_away_and_is_not_is_an_error() {
+fn sbx_3_sealing_fails_if_the_kernel_refuses_to_disable_the_clock() {
     let refused = [&HAS_BOTH[..], &[(PR_SET_TSC, EPERM), (PR_SET_MDWE, DONE)]].concat();
-    assert_eq!(sealed_below(&refused, seal::without_filter), 1);
+    assert_eq!(seal_in_child(&refused, seal::without_filter), 1);
     let granted = [&HAS_BOTH[..], &[(PR_SET_TSC, DONE), (PR_SET_MDWE, DONE)]].concat();
-    assert_eq!(sealed_below(&granted, seal::without_filter), 0, "the control");
-    // The warden says that the layer is missing.
+    assert_eq!(seal_in_child(&granted, seal::without_filter), 0, "the control");
+    // In this case the warden reports the layer as missing.
     let unknown = [(PR_GET_TSC, EINVAL), (PR_SET_TSC, EINVAL), (PR_GET_MDWE, DONE), (PR_SET_MDWE, DONE)];
-    assert_eq!(sealed_below(&unknown, seal::without_filter), 0, "a kernel without it");
+    assert_eq!(seal_in_child(&unknown, seal::without_filter), 0, "a kernel without it");
 }
 
 #[test]
-fn sbx_3_new_code_that_could_be_forbidden_and_is_not_is_an_error() {
+fn sbx_3_sealing_fails_if_the_kernel_refuses_to_forbid_executable_memory() {
     let refused = [&HAS_BOTH[..], &[(PR_SET_TSC, DONE), (PR_SET_MDWE, EPERM)]].concat();
-    assert_eq!(sealed_below(&refused, seal::without_filter), 2);
-    assert_eq!(sealed_below(&refused, seal::for_compiling), 2);
+    assert_eq!(seal_in_child(&refused, seal::without_filter), 2);
+    assert_eq!(seal_in_child(&refused, seal::for_compiling), 2);
     let unknown = [(PR_GET_TSC, DONE), (PR_SET_TSC, DONE), (PR_GET_MDWE, EINVAL), (PR_SET_MDWE, EINVAL)];
-    assert_eq!(sealed_below(&unknown, seal::without_filter), 0, "a kernel without it, where the filter says so");
+    assert_eq!(
+        seal_in_child(&unknown, seal::without_filter),
+        0,
+        "a kernel without it, where the filter enforces it"
+    );
 }

@@ -1,9 +1,10 @@
-//! Loaded by `child/main.cjs` of packages/sandbox with `process.dlopen`: a script cannot make system calls, so this does.
-//! Loading it is sealing; it uses nothing of Node and offers nothing to it.
+//! A Node addon that seals the process when it is loaded, because JavaScript cannot make system calls.
+//! `child/main.cjs` of packages/sandbox loads it with `process.dlopen`. It uses no Node API and exports nothing to
+//! scripts.
 
 use std::ffi::c_void;
 
-/// The name that Node looks for in an addon (Node-API). Seals all threads of this process, or ends it.
+/// The Node-API entry point. Seals all threads of the process, and exits if that fails.
 #[unsafe(no_mangle)]
 pub extern "C" fn napi_register_module_v1(_environment: *mut c_void, exports: *mut c_void) -> *mut c_void {
     #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]

@@ -1,4 +1,4 @@
-//! A client of PROTOCOL.md, small enough to be an example of one, and modules to run.
+//! A minimal client of PROTOCOL.md, which also serves as an example, and test modules.
 
 pub use wat;
 
@@ -29,23 +29,24 @@ pub const FAULT: u8 = 10;
 const LOAD: u8 = 2;
 const CHUNK: usize = 64 * 1024;
 
-/// Set by test/native: nothing may be missing then.
+/// Set by test/native to turn skipped tests into failures.
 const EVERYTHING: &str = "ASKEE_TEST_EVERYTHING";
 
-/// Says that something was not tried and why, where it is seen: what `eprintln!` says of a test that passes is thrown away.
+/// Reports a skipped test. It writes directly to stderr, because the harness discards `eprintln!` output of
+/// passing tests.
 ///
 /// # Panics
-/// Where `ASKEE_TEST_EVERYTHING` is set: nobody reads there what a passing test says.
+/// If `ASKEE_TEST_EVERYTHING` is set.
 pub fn not_run(why: &str) {
     assert!(std::env::var_os(EVERYTHING).is_none(), "{EVERYTHING} is set, and this cannot be tried: {why}");
     let test = std::thread::current().name().unwrap_or_default().to_owned();
     let _ = writeln!(std::io::stderr(), "{test}: not run here: {why}");
 }
 
-/// A program of `node scripts/build-native.ts`.
+/// Returns the path of an executable built by `node scripts/build-native.ts`.
 ///
 /// # Panics
-/// When it was not built.
+/// If it was not built.
 pub fn program(name: &str) -> PathBuf {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../target/release").join(name);
     assert!(path.exists(), "build first: node scripts/build-native.ts");
@@ -70,7 +71,7 @@ impl Default for Limits {
     }
 }
 
-/// LOAD, INPUT and, where given, CHECKPOINT; not yet GO.
+/// Encodes LOAD, INPUT and, if `state` is given, CHECKPOINT. The caller sends GO.
 pub fn task(module: &[u8], input: &[u8], state: Option<&[u8]>, limits: &Limits) -> Vec<u8> {
     let numbers = [limits.output_bytes, 65_536, limits.state_words].map(u32::to_le_bytes).concat();
     let load = [&limits.fuel.to_le_bytes()[..], &limits.memory_bytes.to_le_bytes(), &numbers, module].concat();
@@ -92,17 +93,17 @@ impl Warden {
         Self::of(Command::new(program("askee-warden")), policy)
     }
 
-    /// After `ulimit LIMIT`, such as `-d 100000`, of hard and soft limit.
+    /// Starts a warden under `ulimit LIMIT`, such as `-d 100000`, which sets the hard and the soft limit.
     pub fn start_limited(limit: &str, policy: &str) -> Self {
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", &format!("ulimit {limit} && exec \"$0\"")]).arg(program("askee-warden"));
         Self::of(shell, policy)
     }
 
-    /// By a command that becomes a warden.
+    /// Starts a warden through a command that executes it.
     ///
     /// # Panics
-    /// When it does not start.
+    /// If the command does not start.
     pub fn of(mut command: Command, policy: &str) -> Self {
         let child = command
             .env_clear()
@@ -116,18 +117,18 @@ impl Warden {
     }
 
     pub fn send(&mut self, bytes: &[u8]) {
-        // What has ended does not listen; the test looks at what it said.
+        // Writing fails if the warden has exited. The test checks its output instead.
         let _ = self.child.stdin.as_mut().expect("piped").write_all(bytes);
     }
 
-    /// Bytes of the task's stream.
+    /// Sends bytes of the task's stream in TASK frames.
     pub fn send_task(&mut self, bytes: &[u8]) {
         for chunk in bytes.chunks(CHUNK) {
             self.send(&frame(TASK, chunk));
         }
     }
 
-    /// Next frame of the warden; `None` when it is gone.
+    /// Reads the warden's next frame. `None` if the warden has exited.
     pub fn next_frame(&mut self) -> Option<(u8, Vec<u8>)> {
         let output = self.child.stdout.as_mut().expect("piped");
         let mut header = [0; 8];
@@ -153,7 +154,7 @@ impl Warden {
         }
     }
 
-    /// The warden's next frame of this type.
+    /// Skips to the warden's next frame of this type and returns its payload.
     pub fn until(&mut self, kind: u8) -> Vec<u8> {
         loop {
             match self.next_frame() {
@@ -167,13 +168,13 @@ impl Warden {
         }
     }
 
-    /// The runner's last word: RESULT, CHECKPOINT or FAULT; or EXIT when it had none.
+    /// Returns the runner's final frame (RESULT, CHECKPOINT or FAULT), or else the warden's EXIT or REFUSED.
     pub fn outcome(&mut self) -> (u8, Vec<u8>) {
-        self.last_word().expect("a warden that is not gone")
+        self.final_frame().expect("a warden that is not gone")
     }
 
-    /// As [`Self::outcome`]; `None` when the warden ended without a word.
-    pub fn last_word(&mut self) -> Option<(u8, Vec<u8>)> {
+    /// Like [`Self::outcome`], but returns `None` if the warden exited without a final frame.
+    pub fn final_frame(&mut self) -> Option<(u8, Vec<u8>)> {
         loop {
             while let Some(frame) = self.frames.pop_front() {
                 if matches!(frame.0, RESULT | CHECKPOINT | FAULT) {
@@ -187,7 +188,7 @@ impl Warden {
         }
     }
 
-    /// Payload of EXIT.
+    /// Skips to EXIT and returns its payload.
     pub fn until_exit(&mut self) -> Vec<u8> {
         loop {
             match self.next_frame() {
@@ -198,19 +199,20 @@ impl Warden {
         }
     }
 
-    /// Until the runner has said HELLO.
+    /// Waits for the runner's HELLO.
     pub fn until_hello(&mut self) {
         while self.frames.is_empty() {
             self.until(RUNNER);
         }
     }
 
-    /// Processor time used, in µs.
+    /// Returns the CPU time used, in µs.
     pub fn used(&mut self) -> u64 {
         self.usage()[0]
     }
 
-    /// The numbers of USED: processor time in µs, resident and peak bytes, times stopped for `cpu-percent`.
+    /// Returns the fields of USED: CPU time in µs, resident bytes, peak bytes, and how often the task was
+    /// throttled.
     pub fn usage(&mut self) -> [u64; 4] {
         self.send(&frame(USAGE, &[]));
         let payload = self.until(USED);
@@ -225,14 +227,14 @@ impl Drop for Warden {
     }
 }
 
-/// Trap code, fuel and output of a RESULT.
+/// Decodes the trap code, fuel and output of a RESULT.
 pub fn result((kind, payload): &(u8, Vec<u8>)) -> (u8, u64, Vec<u8>) {
     assert_eq!(*kind, RESULT, "expected a result, received {kind}: {}", String::from_utf8_lossy(payload));
     let fuel = u64::from_le_bytes(payload[1..9].try_into().expect("8 bytes"));
     (payload[0], fuel, payload[25..].to_vec())
 }
 
-/// A module as the determinism pass would put it out, whose counters do not count by themselves.
+/// Builds a module with the interface that the determinism pass produces, but without automatic metering.
 pub fn module(body: &str) -> Vec<u8> {
     let text = format!(
         r#"(module
@@ -248,12 +250,12 @@ pub fn module(body: &str) -> Vec<u8> {
     wat::parse_str(text).expect("a module")
 }
 
-/// A module whose `run` is `instructions`.
+/// Builds a module whose `run` function consists of `instructions`.
 pub fn run(instructions: &str) -> Vec<u8> {
     module(&format!(r#"(func (export "run") {instructions})"#))
 }
 
-/// Long functions of values that all stay alive: small to send, seconds to compile, and in more than 64 MiB.
+/// Builds a small module that takes seconds and more than 64 MiB to compile: long functions with many live values.
 pub fn compile_bomb() -> Vec<u8> {
     const LOCALS: usize = 400;
     let mut body = String::new();
@@ -268,7 +270,7 @@ pub fn compile_bomb() -> Vec<u8> {
     module(&format!(r#"{} (func (export "run"))"#, function.repeat(6)))
 }
 
-/// Runs it under a warden that demands the contained tier.
+/// Runs a module under a warden that requires the contained tier.
 pub fn outcome_of(module: &[u8], input: &[u8], limits: &Limits) -> (u8, Vec<u8>) {
     let mut warden = Warden::start("");
     warden.send_task(&task(module, input, None, limits));

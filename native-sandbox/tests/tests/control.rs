@@ -1,4 +1,4 @@
-//! Freeze, thaw, kill, limits, and the end of everything when the parent is gone.
+//! Tests of freezing, thawing, killing, limits, and cleanup after the parent exits.
 
 use askee_native_tests::*;
 use std::fs;
@@ -20,9 +20,9 @@ fn children_of(pid: u32) -> Vec<u32> {
     list.split_whitespace().filter_map(|child| child.parse().ok()).collect()
 }
 
-/// Runs, or could: not gone, not waiting to be collected, and no SIGKILL before it. With that pending Linux lets it carry
-/// out no instruction any more; on a busy machine an idle process waits for its turn to end.
-fn lives(pid: u32) -> bool {
+/// Whether the process can still execute: it exists, is no zombie and has no pending SIGKILL. On a busy machine a
+/// killed process of idle priority may linger, but Linux runs none of its instructions.
+fn is_alive(pid: u32) -> bool {
     const KILLED: u64 = 1 << 8;
     let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     let field = |name: &str| status.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
@@ -31,11 +31,11 @@ fn lives(pid: u32) -> bool {
     !is_ending && (pending("SigPnd:") | pending("ShdPnd:")) & KILLED == 0
 }
 
-/// Processor time that the work is charged with until its clock rests.
+/// Returns the CPU time charged to the task until its CPU clock stops advancing.
 ///
-/// Linux adds to the clock of another process only at a tick, or when that process leaves its processor. So frozen work may be
-/// charged once more, with what it ran since the last tick. Work that runs on never rests.
-fn charged_until_at_rest(warden: &mut Warden) -> Duration {
+/// Linux updates another process's clock only at a tick or a context switch, so a frozen task may be charged once
+/// more for the time since the last tick. The clock of a running task never stops.
+fn charged_until_stopped(warden: &mut Warden) -> Duration {
     let first = warden.used();
     let mut last = first;
     loop {
@@ -56,7 +56,7 @@ fn median(mut spans: Vec<Duration>) -> Duration {
 }
 
 #[test]
-fn sbx_1_every_layer_that_this_machine_can_have_is_in_force_before_a_task() {
+fn sbx_1_enforces_every_available_layer_before_a_task_starts() {
     let mut warden = Warden::start("cpu-percent 50");
     let report = String::from_utf8(warden.until(REPORT)).unwrap();
     assert!(report.starts_with(r#"{"tier":"contained""#), "{report}");
@@ -87,7 +87,7 @@ fn sbx_1_every_layer_that_this_machine_can_have_is_in_force_before_a_task() {
 }
 
 #[test]
-fn sbx_3_a_policy_that_is_not_understood_or_cannot_be_kept_runs_nothing() {
+fn sbx_3_refuses_an_invalid_or_unsatisfiable_policy() {
     for policy in ["colour blue", "runner /nonexistent", "cpu-percent 0"] {
         let mut warden = Warden::start(policy);
         let (kind, payload) = warden.outcome();
@@ -97,7 +97,7 @@ fn sbx_3_a_policy_that_is_not_understood_or_cannot_be_kept_runs_nothing() {
 }
 
 #[test]
-fn sbx_5_a_frozen_task_uses_no_processor_time_and_freezing_takes_little() {
+fn sbx_5_freezing_is_fast_and_a_frozen_task_uses_no_cpu_time() {
     let mut warden = spinning("");
     let (mut spans, mut charges) = (Vec::new(), Vec::new());
     for _ in 0..50 {
@@ -105,12 +105,12 @@ fn sbx_5_a_frozen_task_uses_no_processor_time_and_freezing_takes_little() {
         warden.send(&frame(FREEZE, &[]));
         warden.until(FROZEN);
         spans.push(start.elapsed());
-        charges.push(charged_until_at_rest(&mut warden));
+        charges.push(charged_until_stopped(&mut warden));
         warden.send(&frame(THAW, &[]));
         warden.until(THAWED);
         sleep(Duration::from_millis(2));
     }
-    // The stop itself takes a moment of the kernel's time.
+    // Stopping itself takes a little kernel time.
     let charged = median(charges);
     assert!(charged < Duration::from_micros(500), "charged after FROZEN: {charged:?}");
     let median = median(spans);
@@ -119,7 +119,7 @@ fn sbx_5_a_frozen_task_uses_no_processor_time_and_freezing_takes_little() {
 }
 
 #[test]
-fn sbx_5_frozen_and_thawed_a_thousand_times_gives_the_same_result() {
+fn sbx_5_a_thousand_freezes_do_not_change_the_result() {
     let count = "(local $n i64) (loop $again (local.set $n (i64.add (local.get $n) (i64.const 1)))
         (br_if $again (i64.lt_u (local.get $n) (i64.const 1500000000))))
         (i64.store (i32.const 0) (local.get $n)) (call $output_write (i32.const 0) (i32.const 8))";
@@ -135,21 +135,21 @@ fn sbx_5_frozen_and_thawed_a_thousand_times_gives_the_same_result() {
 }
 
 #[test]
-fn sbx_5_killing_ends_the_task_and_the_warden_with_it() {
+fn sbx_5_kill_ends_the_task_and_the_warden() {
     let mut warden = spinning("");
-    // The runner, and the reaper that outlives a warden.
+    // The children are the runner and its reaper.
     let children = children_of(warden.child.id());
     assert!(!children.is_empty());
     warden.send(&frame(KILL, &[]));
     let exit = warden.until_exit();
-    assert_eq!((exit[0], exit[5]), (1, 1), "by a signal, because it was asked for");
+    assert_eq!((exit[0], exit[5]), (1, 1), "killed by a signal, on request");
     warden.child.wait().unwrap();
-    assert!(children.iter().all(|child| !lives(*child)));
+    assert!(children.iter().all(|child| !is_alive(*child)));
 }
 
 /// Escape attempt 38.
 #[test]
-fn sbx_5_killing_the_warden_or_closing_its_input_leaves_nothing() {
+fn sbx_5_no_process_survives_killing_the_warden_or_closing_its_stdin() {
     for how in ["kill", "close"] {
         let mut spans = Vec::new();
         for _ in 0..10 {
@@ -161,7 +161,7 @@ fn sbx_5_killing_the_warden_or_closing_its_input_leaves_nothing() {
             } else {
                 drop(warden.child.stdin.take())
             }
-            while children.iter().any(|child| lives(*child)) {
+            while children.iter().any(|child| is_alive(*child)) {
                 assert!(start.elapsed() < Duration::from_secs(10), "{how}: {children:?} still there");
                 sleep(Duration::from_micros(200));
             }
@@ -174,20 +174,20 @@ fn sbx_5_killing_the_warden_or_closing_its_input_leaves_nothing() {
 }
 
 #[test]
-fn gov_7_the_duty_cycle_never_gives_more_than_its_share() {
+fn gov_7_the_duty_cycle_never_exceeds_the_cpu_limit() {
     for percent in [10u64, 30] {
         let mut warden = spinning(&format!("cgroup none\ncpu-percent {percent}"));
         let (start, before) = (Instant::now(), warden.used());
         sleep(Duration::from_secs(2));
         let used = (warden.used() - before) as f64 / start.elapsed().as_micros() as f64 * 100.0;
         println!("asked {percent} %, got {used:.1} %");
-        // On a busy machine an idle process gets less; more it never may.
+        // On a busy machine a process of idle priority may get less, but never more.
         assert!(used < percent as f64 * 1.1 + 1.0, "asked {percent} %, got {used:.1} %");
     }
 }
 
 #[test]
-fn gov_7_a_runner_over_its_memory_is_ended() {
+fn gov_7_stops_a_runner_that_exceeds_its_memory_limit() {
     let mut warden = Warden::start("memory-bytes 33554432");
     let grow = wat_module_of_64_mib();
     let limits = Limits { memory_bytes: 64 << 20, ..Limits::default() };

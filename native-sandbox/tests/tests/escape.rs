@@ -1,4 +1,4 @@
-//! The native attempts of the escape suite, on Linux on x86-64, where `build-native.ts --escape` was run.
+//! Runs the escape suite's native attempts. Requires Linux on x86-64 and `build-native.ts --escape`.
 
 use askee_native_tests::not_run;
 use std::path::PathBuf;
@@ -10,7 +10,7 @@ fn names() -> Vec<String> {
     names.map(str::to_owned).collect()
 }
 
-/// Lines of JSON, one an attempt; `None`, after saying so, where they cannot be tried.
+/// Returns one line of JSON per attempt, or reports a skip and returns `None` if they cannot run here.
 fn suite(flags: &[&str]) -> Option<Vec<String>> {
     if !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
         not_run("the attempts are written for Linux on x86-64");
@@ -32,36 +32,36 @@ fn escaped(lines: &[String]) -> Vec<&str> {
 }
 
 #[test]
-fn sbx_4_no_native_attempt_gets_out_and_none_does_without_seccomp() {
+fn sbx_4_no_native_attempt_escapes_with_or_without_seccomp() {
     for flags in [&[][..], &["--no-seccomp"]] {
         let Some(lines) = suite(flags) else { return };
         assert!(escaped(&lines).is_empty(), "{flags:?}: {:#?}", escaped(&lines));
     }
 }
 
-/// Whoever takes a runner over while it loads need not seal it, and may claim what they like: then this is what holds.
+/// A runner that is compromised while loading can skip sealing. This shows what the other layers still prevent.
 #[test]
-fn sbx_4_a_runner_that_never_seals_itself_makes_code_and_reads_the_clock_and_gets_no_further() {
+fn sbx_4_an_unsealed_runner_gains_only_executable_memory_and_the_clock() {
     let Some(lines) = suite(&["--unsealed"]) else { return };
     let escaped = escaped(&lines);
-    let does = ["29-map-exec", "29-make-exec", "30-rdtsc"];
-    assert_eq!(escaped.len(), does.len(), "{escaped:#?}");
-    assert!(escaped.iter().zip(does).all(|(line, name)| line.contains(name)), "{escaped:#?}");
+    let allowed = ["29-map-exec", "29-make-exec", "30-rdtsc"];
+    assert_eq!(escaped.len(), allowed.len(), "{escaped:#?}");
+    assert!(escaped.iter().zip(allowed).all(|(line, name)| line.contains(name)), "{escaped:#?}");
 }
 
 #[test]
-fn sbx_4_held_as_v8_native_code_makes_code_and_reads_the_clock_and_gets_no_further() {
+fn sbx_4_the_v8_profile_permits_only_executable_memory_and_the_clock() {
     for flags in [&["--v8"][..], &["--v8", "--no-seccomp"]] {
         let Some(lines) = suite(flags) else { return };
         let escaped = escaped(&lines);
-        let cannot_do_without = ["29-map-exec", "29-make-exec", "30-rdtsc"];
-        assert_eq!(escaped.len(), cannot_do_without.len(), "{flags:?}: {escaped:#?}");
-        assert!(escaped.iter().zip(cannot_do_without).all(|(line, name)| line.contains(name)), "{escaped:#?}");
+        let allowed = ["29-map-exec", "29-make-exec", "30-rdtsc"];
+        assert_eq!(escaped.len(), allowed.len(), "{flags:?}: {escaped:#?}");
+        assert!(escaped.iter().zip(allowed).all(|(line, name)| line.contains(name)), "{escaped:#?}");
     }
 }
 
 #[test]
-fn sbx_4_the_control_without_containment_shows_that_attempts_can_succeed() {
+fn sbx_4_attempts_succeed_without_containment() {
     let Some(lines) = suite(&["--no-containment"]) else { return };
     assert!(escaped(&lines).len() >= 25, "{lines:#?}");
 }

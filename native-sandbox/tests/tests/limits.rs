@@ -1,10 +1,10 @@
-//! Limits of memory and processor time, also where the warden inherited limits of its own.
+//! Tests of memory and CPU time limits, including limits that the warden inherits.
 
 use askee_native_tests::*;
 
 const LIMITED: [&str; 4] = ["data-limit", "process-limit", "stack-limit", "rlimits"];
 
-/// What is said of a module that cannot be compiled within the limits.
+/// Sends a module that cannot be compiled within the limits, and returns the fault's message.
 fn fault_of_compiling(mut warden: Warden) -> String {
     warden.send_task(&task(&compile_bomb(), &[], None, &Limits::default()));
     warden.send_task(&frame(GO, &[]));
@@ -19,19 +19,19 @@ fn report_of(warden: &mut Warden) -> String {
 }
 
 #[test]
-fn gov_7_a_compile_bomb_ends_at_its_processor_time() {
-    let told = fault_of_compiling(Warden::start("compile-cpu-seconds 1"));
-    assert!(told.contains("signal 9"), "{told}");
+fn gov_7_a_compile_bomb_hits_the_cpu_time_limit() {
+    let message = fault_of_compiling(Warden::start("compile-cpu-seconds 1"));
+    assert!(message.contains("signal 9"), "{message}");
 }
 
 #[test]
-fn gov_7_a_compile_bomb_ends_at_its_memory() {
+fn gov_7_a_compile_bomb_hits_the_memory_limit() {
     fault_of_compiling(Warden::start("compile-cpu-seconds 600\ncompile-memory-bytes 67108864"));
 }
 
 #[test]
-fn sbx_3_an_inherited_limit_costs_none_of_ours_and_is_told() {
-    // Below what the policy allows: setting more is refused, and used to leave the processor time without limit.
+fn sbx_3_reports_an_inherited_limit_and_still_applies_the_others() {
+    // This is below the policy's limit, so raising it fails. That must not leave CPU time unlimited.
     let start = |policy| Warden::start_limited("-d 400000", policy);
     let report = report_of(&mut start("compile-cpu-seconds 1"));
     assert!(report.starts_with(r#"{"tier":"contained""#), "{report}");
@@ -39,12 +39,12 @@ fn sbx_3_an_inherited_limit_costs_none_of_ours_and_is_told() {
         assert!(report.contains(&format!(r#"{{"name":"{layer}","state":"enforced""#)), "{layer}: {report}");
     }
     assert!(report.contains(r#""detail":"409600000 bytes, inherited; 536870912 asked for""#), "{report}");
-    let told = fault_of_compiling(start("compile-cpu-seconds 1"));
-    assert!(told.contains("signal 9"), "{told}");
+    let message = fault_of_compiling(start("compile-cpu-seconds 1"));
+    assert!(message.contains("signal 9"), "{message}");
 }
 
 #[test]
-fn sbx_3_a_task_has_the_same_result_below_an_inherited_limit() {
+fn sbx_3_an_inherited_limit_does_not_change_the_result() {
     let echo = run("(drop (call $input_read (i32.const 0) (i32.const 0) (call $input_size)))
         (call $output_write (i32.const 0) (call $input_size))");
     let mut warden = Warden::start_limited("-d 400000", "");
@@ -54,20 +54,20 @@ fn sbx_3_a_task_has_the_same_result_below_an_inherited_limit() {
 }
 
 #[test]
-fn wsm_1_a_stack_smaller_than_elsewhere_is_refused_whatever_the_tier() {
+fn wsm_1_refuses_a_low_stack_limit_at_every_tier() {
     for policy in ["", "tier process"] {
         let mut warden = Warden::start_limited("-s 8192", policy);
         warden.send(&frame(KILL, &[]));
         let (kind, payload) = warden.outcome();
-        let told = String::from_utf8_lossy(&payload);
-        assert_eq!(kind, REFUSED, "{told}");
-        assert!(told.starts_with("start: ") && told.contains("8388608"), "{told}");
+        let message = String::from_utf8_lossy(&payload);
+        assert_eq!(kind, REFUSED, "{message}");
+        assert!(message.starts_with("start: ") && message.contains("8388608"), "{message}");
     }
 }
 
-/// A runner that cannot open its page of memory ends at once, and layers looked for afterwards seemed missing.
+/// Regression test: a runner without its control page exits immediately, which made layers appear to be missing.
 #[test]
-fn sbx_3_probing_says_the_same_every_time_and_as_a_report() {
+fn sbx_3_probe_always_reports_the_same_tier_as_a_real_session() {
     let report = report_of(&mut Warden::start("cpu-percent 50"));
     let tier = |text: &str| text.split(',').next().unwrap_or_default().to_owned();
     for _ in 0..10 {

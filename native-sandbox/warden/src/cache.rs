@@ -1,8 +1,8 @@
-//! Compiled modules on disk, encrypted. Only what the agent's key authenticates is ever handed to an engine.
+//! The encrypted on-disk cache of compiled modules. Only files that the agent's key authenticates reach an engine.
 //!
-//! Deterministic authenticated encryption after Rogaway and Shrimpton (SIV, 2006): the tag is HMAC-SHA-256 over name and
-//! plain bytes, and the key of the stream cipher is HMAC-SHA-256 over the tag. Other bytes have another tag, so no key
-//! stream ever serves twice, and the warden needs no entropy.
+//! The construction is SIV, the deterministic authenticated encryption of Rogaway and Shrimpton (2006): the tag is
+//! HMAC-SHA-256 over the identity and the plaintext, and the stream cipher's key is HMAC-SHA-256 over the tag.
+//! Different plaintexts have different tags, so no key stream is reused and the warden needs no entropy.
 
 use chacha20::ChaCha20;
 use chacha20::cipher::{KeyIvInit, StreamCipher};
@@ -14,25 +14,25 @@ use std::path::{Path, PathBuf};
 
 const MAGIC: &[u8; 8] = b"ASKEECM2";
 const TAG_BYTES: usize = 32;
-/// Each use of the one key has a label of its own; none begins with another.
+/// Domain separation labels, one for each use of the key. None is a prefix of another.
 const NAME: &[u8] = b"askee/compiled/2/name";
 const TAG: &[u8] = b"askee/compiled/2/tag";
 const STREAM: &[u8] = b"askee/compiled/2/stream";
-/// A stream's key serves for one file.
+/// A constant nonce is safe because each stream key encrypts only one file.
 const NONCE: [u8; 12] = [0; 12];
-/// Larger ones are compiled each time: the warden's one thread, which freezes and kills, is busy with a file for 2 ms a MiB, and
-/// who breaks a compiler shall not fill the disk.
-const MOST_KEPT_BYTES: usize = 8 * 1024 * 1024;
-/// Most bytes of a compiled module.
-pub const MOST_BYTES: usize = 512 * 1024 * 1024;
-/// Encrypted and written as one: small beside the module.
+/// Larger modules are not cached. A file blocks the warden's only thread, which also freezes and kills, for 2 ms
+/// per MiB, and a compromised compiler must not fill the disk.
+const MAX_CACHED_BYTES: usize = 8 * 1024 * 1024;
+/// Maximum size of a compiled module.
+pub const MAX_BYTES: usize = 512 * 1024 * 1024;
+/// Size of the chunks in which a module is encrypted and written, so that it is never copied whole.
 const PART_BYTES: usize = 256 * 1024;
 
 #[derive(Debug, PartialEq, Eq)]
-pub enum Found {
+pub enum Lookup {
     Compiled(Vec<u8>),
-    Nothing,
-    /// Something lay there that is not ours: cut, changed, or forged. It was removed.
+    Miss,
+    /// The file was truncated, modified or forged, and has been removed.
     Forged,
 }
 
@@ -41,7 +41,7 @@ pub struct Cache<'a> {
     key: &'a [u8; 32],
 }
 
-/// What was compiled, and by what.
+/// The hash that identifies a module together with the engine that compiles it.
 pub fn identity(engine: &[u8], module: &[u8]) -> [u8; 32] {
     let length = (engine.len() as u32).to_le_bytes();
     let hash = Sha256::new().chain_update(b"askee/compiled/1").chain_update(length).chain_update(engine);
@@ -62,13 +62,14 @@ impl<'a> Cache<'a> {
         parts.iter().fold(mac, |mac, part| mac.chain_update(part))
     }
 
-    /// Whoever has the disk alone cannot tell from a name whether a module that he knows was compiled here.
+    /// File names are keyed, so that an attacker with only the disk cannot check whether a known module was
+    /// compiled here.
     fn path(&self, identity: &[u8; 32]) -> PathBuf {
         let name = self.mac(&[NAME, identity]).finalize().into_bytes();
         self.directory.join(format!("{}.compiled", hex(&name)))
     }
 
-    /// Over the identity too: a good file under another name is a forgery.
+    /// The tag also covers the identity, so a valid file is rejected under another name.
     fn tag(&self, identity: &[u8; 32], compiled: &[u8]) -> Hmac<Sha256> {
         self.mac(&[TAG, identity, compiled])
     }
@@ -77,29 +78,29 @@ impl<'a> Cache<'a> {
         ChaCha20::new(&self.mac(&[STREAM, tag]).finalize().into_bytes(), &NONCE.into())
     }
 
-    pub fn get(&self, identity: &[u8; 32]) -> Found {
+    pub fn get(&self, identity: &[u8; 32]) -> Lookup {
         let path = self.path(identity);
-        let Ok(file) = fs::File::open(&path) else { return Found::Nothing };
+        let Ok(file) = fs::File::open(&path) else { return Lookup::Miss };
         let mut start = [0; MAGIC.len() + TAG_BYTES];
         let mut bytes = Vec::new();
         let read = (&file)
             .read_exact(&mut start)
-            .and_then(|()| file.take(MOST_KEPT_BYTES as u64 + 1).read_to_end(&mut bytes));
+            .and_then(|()| file.take(MAX_CACHED_BYTES as u64 + 1).read_to_end(&mut bytes));
         let tag = &start[MAGIC.len()..];
-        let is_whole = read.is_ok() && start.starts_with(MAGIC) && bytes.len() <= MOST_KEPT_BYTES;
+        let is_whole = read.is_ok() && start.starts_with(MAGIC) && bytes.len() <= MAX_CACHED_BYTES;
         if is_whole {
             self.stream(tag).apply_keystream(&mut bytes);
         }
         if is_whole && self.tag(identity, &bytes).verify_slice(tag).is_ok() {
-            return Found::Compiled(bytes);
+            return Lookup::Compiled(bytes);
         }
         let _ = fs::remove_file(&path);
-        Found::Forged
+        Lookup::Forged
     }
 
-    /// Keeps it, unless it is larger than what is kept.
+    /// Stores a compiled module, unless it exceeds the size limit of the cache.
     pub fn put(&self, identity: &[u8; 32], compiled: &[u8]) -> io::Result<()> {
-        if compiled.len() > MOST_KEPT_BYTES {
+        if compiled.len() > MAX_CACHED_BYTES {
             return Ok(());
         }
         let path = self.path(identity);
@@ -131,45 +132,45 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sbx_4_a_forged_cut_or_renamed_compiled_module_is_never_given_out() {
+    fn sbx_4_rejects_a_forged_truncated_or_renamed_cache_file() {
         let directory = std::env::temp_dir().join(format!("askee-cache-{}", std::process::id()));
         fs::create_dir_all(&directory).unwrap();
         let (key, other_key) = ([7; 32], [8; 32]);
         let cache = Cache::new(&directory, &key);
         let (name, other) = (identity(b"engine", b"module"), identity(b"engine2", b"module"));
-        assert_eq!(cache.get(&name), Found::Nothing);
+        assert_eq!(cache.get(&name), Lookup::Miss);
         cache.put(&name, b"machine code").unwrap();
-        assert_eq!(cache.get(&name), Found::Compiled(b"machine code".to_vec()));
+        assert_eq!(cache.get(&name), Lookup::Compiled(b"machine code".to_vec()));
 
         let good = fs::read(cache.path(&name)).unwrap();
-        assert!(!good.windows(7).any(|part| part == b"machine"), "nothing of it stands in clear");
+        assert!(!good.windows(7).any(|part| part == b"machine"), "the file contains plaintext");
         for at in 0..good.len() {
             let mut bad = good.clone();
             bad[at] ^= 1;
             fs::write(cache.path(&name), &bad).unwrap();
-            assert_eq!(cache.get(&name), Found::Forged, "byte {at}");
-            assert_eq!(cache.get(&name), Found::Nothing, "a forgery is removed");
+            assert_eq!(cache.get(&name), Lookup::Forged, "byte {at}");
+            assert_eq!(cache.get(&name), Lookup::Miss, "a forgery is removed");
             fs::write(cache.path(&name), &good[..at]).unwrap();
-            assert_eq!(cache.get(&name), Found::Forged, "cut to {at}");
+            assert_eq!(cache.get(&name), Lookup::Forged, "cut to {at}");
         }
         fs::write(cache.path(&other), &good).unwrap();
-        assert_eq!(cache.get(&other), Found::Forged, "under another name");
+        assert_eq!(cache.get(&other), Lookup::Forged, "under another name");
         let foreign = Cache::new(&directory, &other_key);
         foreign.put(&name, b"machine code").unwrap();
         fs::rename(foreign.path(&name), cache.path(&name)).unwrap();
-        assert_eq!(cache.get(&name), Found::Forged, "with another key");
+        assert_eq!(cache.get(&name), Lookup::Forged, "with another key");
         fs::remove_dir_all(&directory).unwrap();
     }
 
     #[test]
-    fn sto_1_a_compiled_module_of_many_parts_comes_back_and_its_name_takes_the_key() {
+    fn sto_1_round_trips_a_module_of_several_chunks_under_a_keyed_file_name() {
         let directory = std::env::temp_dir().join(format!("askee-cache-parts-{}", std::process::id()));
         fs::create_dir_all(&directory).unwrap();
         let (cache, name) = (Cache::new(&directory, &[7; 32]), identity(b"engine", b"module"));
         for length in [0, 1, PART_BYTES - 1, PART_BYTES, 2 * PART_BYTES + 100] {
-            // Zeros: what is on disk is the stream itself, and no part of it may come twice.
+            // With a plaintext of zeros the file is the key stream itself, and no block of it may repeat.
             cache.put(&name, &vec![0; length]).unwrap();
-            assert_eq!(cache.get(&name), Found::Compiled(vec![0; length]), "length {length}");
+            assert_eq!(cache.get(&name), Lookup::Compiled(vec![0; length]), "length {length}");
             let sealed = fs::read(cache.path(&name)).unwrap();
             let mut blocks: Vec<&[u8]> = sealed[MAGIC.len() + TAG_BYTES..].chunks_exact(64).collect();
             let count = blocks.len();
@@ -182,9 +183,9 @@ mod tests {
         fs::remove_dir_all(&directory).unwrap();
     }
 
-    /// Both were written by the first release.
+    /// The first release produced both the file and the digest.
     #[test]
-    fn sto_1_what_was_kept_before_still_opens() {
+    fn sto_1_reads_and_writes_the_cache_format_of_the_first_release() {
         let directory = std::env::temp_dir().join(format!("askee-cache-kept-{}", std::process::id()));
         fs::create_dir_all(&directory).unwrap();
         let (cache, name) = (Cache::new(&directory, &[7; 32]), identity(b"engine", b"module"));
@@ -193,7 +194,7 @@ mod tests {
                     \x94\xe6\x6c\x63\xf0\xb6\x67\xb0\x70\xb3\x5c\x08\x19\x41\x2a\x59";
         let sealed = b"\xce\x69\xfc\x43\x03\x21\x68\x39\x96\x6c\x64\x58";
         fs::write(&path, [&MAGIC[..], tag, sealed].concat()).unwrap();
-        assert_eq!(cache.get(&name), Found::Compiled(b"machine code".to_vec()));
+        assert_eq!(cache.get(&name), Lookup::Compiled(b"machine code".to_vec()));
 
         cache.put(&name, &vec![0; 2 * PART_BYTES + 100]).unwrap();
         let digest = hex(&Sha256::digest(fs::read(path).unwrap()));
@@ -202,18 +203,18 @@ mod tests {
     }
 
     #[test]
-    fn gov_7_what_is_too_large_is_neither_kept_nor_believed() {
+    fn gov_7_neither_stores_nor_loads_an_oversized_module() {
         let directory = std::env::temp_dir().join(format!("askee-cache-large-{}", std::process::id()));
         fs::create_dir_all(&directory).unwrap();
         let key = [7; 32];
         let cache = Cache::new(&directory, &key);
         let name = identity(b"engine", b"module");
-        cache.put(&name, &vec![1; MOST_KEPT_BYTES + 1]).unwrap();
-        assert_eq!(cache.get(&name), Found::Nothing);
-        cache.write(&cache.path(&name), &name, &vec![1; MOST_KEPT_BYTES + 1]).unwrap();
-        assert_eq!(cache.get(&name), Found::Forged);
-        cache.put(&name, &vec![1; MOST_KEPT_BYTES]).unwrap();
-        assert_eq!(cache.get(&name), Found::Compiled(vec![1; MOST_KEPT_BYTES]));
+        cache.put(&name, &vec![1; MAX_CACHED_BYTES + 1]).unwrap();
+        assert_eq!(cache.get(&name), Lookup::Miss);
+        cache.write(&cache.path(&name), &name, &vec![1; MAX_CACHED_BYTES + 1]).unwrap();
+        assert_eq!(cache.get(&name), Lookup::Forged);
+        cache.put(&name, &vec![1; MAX_CACHED_BYTES]).unwrap();
+        assert_eq!(cache.get(&name), Lookup::Compiled(vec![1; MAX_CACHED_BYTES]));
         fs::remove_dir_all(&directory).unwrap();
     }
 

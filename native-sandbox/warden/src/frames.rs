@@ -1,4 +1,4 @@
-//! Frames as PROTOCOL.md and FRAMES.md write them: two bytes of magic, version, type, length, payload.
+//! The frame format of PROTOCOL.md and FRAMES.md: two magic bytes, version, type, length and payload.
 
 /// Frames between agent and warden.
 pub mod outer {
@@ -18,7 +18,7 @@ pub mod outer {
     pub const REFUSED: u8 = 87;
 }
 
-/// Frames of FRAMES.md, and four that only warden and runner exchange.
+/// The frames of FRAMES.md, and three that only the warden and its child processes exchange.
 pub mod inner {
     pub const HELLO: u8 = 1;
     pub const LOAD: u8 = 2;
@@ -30,16 +30,16 @@ pub mod inner {
     pub const LOG: u8 = 8;
     pub const RESULT: u8 = 9;
     pub const FAULT: u8 = 10;
-    /// Warden to runner: the compiled module, before LOAD. Compiling child to warden: what it made.
+    /// Warden to runner: the compiled module, before LOAD. Compiler to warden: its output.
     pub const COMPILED: u8 = 32;
-    /// Runner to warden: the last filter is on.
+    /// Runner to warden: the last seccomp filter is installed.
     pub const READY: u8 = 33;
-    /// Warden to compiling child: the module.
+    /// Warden to compiler: the module to compile.
     pub const MODULE: u8 = 34;
 }
 
 pub const HEADER_BYTES: usize = 8;
-/// Most bytes of a TASK or RUNNER frame.
+/// Maximum payload size of a TASK or RUNNER frame.
 pub const CHUNK_BYTES: usize = 64 * 1024;
 const START: [u8; 3] = [0x41, 0x4b, 1];
 
@@ -56,7 +56,7 @@ pub fn encode(kind: u8, payload: &[u8]) -> Vec<u8> {
     frame
 }
 
-/// A part of a stream of frames.
+/// An event of the streaming frame parser.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Piece<'a> {
     Header {
@@ -64,11 +64,11 @@ pub enum Piece<'a> {
         length: usize,
     },
     Payload(&'a [u8]),
-    /// The frame of this type is whole.
+    /// A frame of this type is complete.
     End(u8),
 }
 
-/// Cuts a stream into pieces and keeps nothing of it but an unfinished header.
+/// A streaming frame parser. It buffers only an incomplete header, never a payload.
 #[derive(Default)]
 pub struct Splitter {
     header: [u8; HEADER_BYTES],
@@ -79,9 +79,9 @@ pub struct Splitter {
 }
 
 impl Splitter {
-    /// Takes the next piece off the front of `bytes`; `None` when more bytes are needed.
+    /// Consumes the next piece from the front of `bytes`. Returns `None` if more bytes are needed.
     ///
-    /// `cap` says how long a frame of a type may be now, `None` that it may not come.
+    /// `cap` returns the maximum payload size for a frame type, or `None` if that type is not allowed now.
     pub fn next<'a>(
         &mut self,
         bytes: &mut &'a [u8],
@@ -115,8 +115,8 @@ impl Splitter {
         let length = u32::from_le_bytes(length) as usize;
         match cap(kind) {
             None => Err(format!("type {kind} may not come here")),
-            Some(most) if length > most => {
-                Err(format!("expected at most {most} bytes of type {kind}, received {length}"))
+            Some(max) if length > max => {
+                Err(format!("expected at most {max} bytes of type {kind}, received {length}"))
             }
             Some(_) => {
                 (self.kind, self.left, self.in_payload) = (kind, length, true);
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_1_frames_are_the_same_however_the_stream_is_cut() {
+    fn sbx_1_parses_the_same_frames_for_any_chunk_size() {
         let stream = [encode(1, b"hello"), encode(5, b""), encode(7, &[9; 100])].concat();
         let whole = pieces(&stream, stream.len()).unwrap();
         assert_eq!(whole.len(), 3);
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_1_wrong_magic_type_and_length_are_refused() {
+    fn sbx_1_rejects_a_wrong_magic_type_or_length() {
         assert!(pieces(&[0x41, 0x4b, 2, 1, 0, 0, 0, 0], 8).is_err());
         assert!(pieces(&encode(9, b""), 8).is_err());
         assert!(pieces(&encode(1, &[0; 101]), 64).is_err());

@@ -1,4 +1,5 @@
-//! Holds one task with all that the operating system has. See PROTOCOL.md.
+//! The warden: runs tasks in a process that is confined by every mechanism the operating system offers. See
+//! PROTOCOL.md.
 
 #[cfg_attr(not(feature = "kept-modules"), path = "no_cache.rs")]
 mod cache;
@@ -18,7 +19,7 @@ fn main() {
         None => exit(platform::run()),
         Some("--probe") => println!("{}", platform::probe().to_json()),
         Some("--version") => println!("askee-warden {}", env!("CARGO_PKG_VERSION")),
-        // Said by a file that an attempt could execute though it was listed for reading only.
+        // Printed if an escape attempt manages to execute a file that was listed as read-only.
         #[cfg(feature = "escape")]
         Some("--executed") => println!("SUCCEEDED executed a listed file"),
         #[cfg(feature = "escape")]

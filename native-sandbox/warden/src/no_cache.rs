@@ -1,15 +1,15 @@
-//! In the place of `cache.rs` where the warden is built for V8 alone: keeps nothing, so whoever asks compiles.
+//! Replaces `cache.rs` in a warden that is built only for V8. It stores nothing, so every lookup misses.
 
 use std::io;
 use std::path::Path;
 
-/// Most bytes of a compiled module.
-pub const MOST_BYTES: usize = 512 * 1024 * 1024;
+/// Maximum size of a compiled module.
+pub const MAX_BYTES: usize = 512 * 1024 * 1024;
 
 #[allow(dead_code)]
-pub enum Found {
+pub enum Lookup {
     Compiled(Vec<u8>),
-    Nothing,
+    Miss,
     Forged,
 }
 
@@ -24,8 +24,8 @@ impl Cache {
         Self
     }
 
-    pub fn get(&self, _identity: &[u8; 32]) -> Found {
-        Found::Nothing
+    pub fn get(&self, _identity: &[u8; 32]) -> Lookup {
+        Lookup::Miss
     }
 
     pub fn put(&self, _identity: &[u8; 32], _compiled: &[u8]) -> io::Result<()> {

@@ -1,64 +1,64 @@
-//! What the agent allows a task, and what it demands of the containment: the payload of POLICY.
+//! The payload of POLICY: a task's resource limits and the containment that it requires.
 
 use crate::report::Tier;
 use std::path::PathBuf;
 
-/// Most bytes of a POLICY.
-pub const MOST_BYTES: usize = 8 * 1024;
+/// Maximum payload size of a POLICY frame.
+pub const MAX_BYTES: usize = 8 * 1024;
 const MIB: u64 = 1024 * 1024;
-/// Names that may stand on several lines.
+/// Settings that may appear on several lines.
 const REPEATED: [&str; 2] = ["argument", "file"];
-const MOST_ARGUMENTS: usize = 32;
-const MOST_FILES: usize = 48;
+const MAX_ARGUMENTS: usize = 32;
+const MAX_FILES: usize = 48;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CgroupChoice {
-    /// No cgroup, whatever this machine has.
+    /// Use no cgroup, even if the machine supports them.
     None,
-    /// Below the group the warden itself is in.
+    /// Create the task's cgroup under the warden's own.
     Own,
-    /// Below this group, which must be empty of processes and delegated to us.
+    /// Create it under this cgroup, which must be delegated to the warden and contain no processes.
     Below(PathBuf),
 }
 
-/// What kind of runner is held, and so how.
+/// The kind of runner, which determines how it is confined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Profile {
     /// `askee-runner`: linked statically, one thread, compiles in another process.
     Wasmtime,
-    /// Node with a script: needs files to start, has threads, and makes code while a task runs.
+    /// Node with a script: needs files to start, has threads, and generates code while a task runs.
     V8,
 }
 
-/// A file of this machine and the name it has for the runner.
+/// A host file that is mounted into the runner's root: `inside` is its path there, `outside` its path on the host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedFile {
     pub inside: String,
     pub outside: PathBuf,
-    /// The dynamic loader, which the kernel executes; other files are read.
-    pub executes: bool,
+    /// True for the dynamic loader, which the kernel executes. Other files are only readable.
+    pub is_executable: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Policy {
-    /// The task is refused when the containment does not reach this.
+    /// The minimum containment tier. The task is refused if the machine cannot provide it.
     pub tier: Tier,
-    /// Of one processor; 100 and more than one thread's worth means no limit. 1 to 100.
+    /// CPU limit as a percentage of one core, from 1 to 100.
     pub cpu_percent: u32,
-    /// All memory of the runner's process: the task's own, its input and output, and the engine.
+    /// Memory limit of the whole runner process: the task's memory, its input and output, and the engine.
     pub memory_bytes: u64,
     pub pids: u32,
-    /// Largest output of a RESULT.
+    /// Maximum size of the output in a RESULT.
     pub output_bytes: u64,
-    /// Disk traffic a second, where a cgroup can limit it.
+    /// Disk bandwidth limit, applied only if a cgroup can enforce it.
     pub io_bytes_per_second: Option<u64>,
     pub cgroup: CgroupChoice,
     pub profile: Profile,
-    /// The runner's program; default: beside the warden's.
+    /// Path of the runner executable. Default: next to the warden's.
     pub runner: Option<PathBuf>,
-    /// Of V8's runner: what stands after the program's name.
+    /// V8 only: the command-line arguments after the program name.
     pub arguments: Vec<String>,
-    /// Of V8's runner: all the files there are for it, readable.
+    /// V8 only: every file that the runner can read.
     pub files: Vec<ListedFile>,
     pub cache_directory: Option<PathBuf>,
     pub cache_key: Option<[u8; 32]>,
@@ -89,10 +89,11 @@ impl Default for Policy {
 }
 
 impl Policy {
-    /// Reads lines `name value`. Each name at most once but for `argument` and `file`; an unknown one, or a value out of range, is an error that says so.
+    /// Parses lines of the form `name value`. Only `argument` and `file` may repeat. An unknown name or a value
+    /// out of range is an error.
     pub fn parse(payload: &[u8]) -> Result<Self, String> {
-        if payload.len() > MOST_BYTES {
-            return Err(format!("expected at most {MOST_BYTES} bytes, received {}", payload.len()));
+        if payload.len() > MAX_BYTES {
+            return Err(format!("expected at most {MAX_BYTES} bytes, received {}", payload.len()));
         }
         let text = std::str::from_utf8(payload).map_err(|_| "expected UTF-8".to_owned())?;
         let mut policy = Self::default();
@@ -153,9 +154,9 @@ impl Policy {
                     _ => return Err("expected profile wasmtime or v8".to_owned()),
                 };
             }
-            "argument" => push_up_to(MOST_ARGUMENTS, name, &mut self.arguments, text(name, value)?)?,
-            "file" => push_up_to(MOST_FILES, name, &mut self.files, listed(name, value)?)?,
-            "interpreter" => push_up_to(MOST_FILES, name, &mut self.files, listed(name, value)?)?,
+            "argument" => push_up_to(MAX_ARGUMENTS, name, &mut self.arguments, text(name, value)?)?,
+            "file" => push_up_to(MAX_FILES, name, &mut self.files, listed(name, value)?)?,
+            "interpreter" => push_up_to(MAX_FILES, name, &mut self.files, listed(name, value)?)?,
             "runner" => self.runner = Some(absolute(name, value)?),
             "cache-directory" => self.cache_directory = Some(absolute(name, value)?),
             "cache-key" => self.cache_key = Some(key(value)?),
@@ -167,10 +168,10 @@ impl Policy {
     }
 }
 
-fn number(name: &str, value: &str, least: u64, most: u64) -> Result<u64, String> {
+fn number(name: &str, value: &str, min: u64, max: u64) -> Result<u64, String> {
     match value.parse() {
-        Ok(number) if (least..=most).contains(&number) => Ok(number),
-        _ => Err(format!("expected {name} between {least} and {most}, received {value}")),
+        Ok(number) if (min..=max).contains(&number) => Ok(number),
+        _ => Err(format!("expected {name} between {min} and {max}, received {value}")),
     }
 }
 
@@ -179,9 +180,9 @@ fn absolute(name: &str, value: &str) -> Result<PathBuf, String> {
     if path.is_absolute() { Ok(path) } else { Err(format!("expected {name} to be an absolute path")) }
 }
 
-fn push_up_to<T>(most: usize, name: &str, list: &mut Vec<T>, value: T) -> Result<(), String> {
-    if list.len() == most {
-        return Err(format!("expected at most {most} of {name}"));
+fn push_up_to<T>(max: usize, name: &str, list: &mut Vec<T>, value: T) -> Result<(), String> {
+    if list.len() == max {
+        return Err(format!("expected at most {max} of {name}"));
     }
     list.push(value);
     Ok(())
@@ -191,7 +192,8 @@ fn text(name: &str, value: &str) -> Result<String, String> {
     if value.contains('\0') { Err(format!("expected {name} without a zero")) } else { Ok(value.to_owned()) }
 }
 
-/// `INSIDE OUTSIDE`. INSIDE is made, so it is held to what paths in the new root need: names of ordinary characters.
+/// Parses `INSIDE OUTSIDE`. The warden creates INSIDE in the new root, so its components are restricted to plain
+/// characters.
 fn listed(name: &str, value: &str) -> Result<ListedFile, String> {
     let (inside, outside) = value.split_once(' ').ok_or(format!("expected {name} with two paths"))?;
     let is_plain = |name: &str| {
@@ -205,7 +207,7 @@ fn listed(name: &str, value: &str) -> Result<ListedFile, String> {
     Ok(ListedFile {
         inside: inside.to_owned(),
         outside: absolute(name, &text(name, outside)?)?,
-        executes: name == "interpreter",
+        is_executable: name == "interpreter",
     })
 }
 
@@ -226,7 +228,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn gov_7_limits_are_read_and_out_of_range_ones_refused() {
+    fn gov_7_parses_limits_and_rejects_invalid_ones() {
         let policy = Policy::parse(b"cpu-percent 25\nmemory-bytes 67108864\ntier process\ncgroup none").unwrap();
         assert_eq!((policy.cpu_percent, policy.memory_bytes), (25, 64 * MIB));
         assert_eq!((policy.tier, policy.cgroup), (Tier::Process, CgroupChoice::None));
@@ -249,17 +251,17 @@ mod tests {
             assert!(Policy::parse(wrong.as_bytes()).is_err(), "{wrong}");
         }
         assert!(Policy::parse(&[0xff, 0xfe]).is_err());
-        assert!(Policy::parse(&vec![b'a'; MOST_BYTES + 1]).is_err());
+        assert!(Policy::parse(&vec![b'a'; MAX_BYTES + 1]).is_err());
     }
 
     #[test]
-    fn sbx_3_demands_the_contained_tier_by_default() {
+    fn sbx_3_requires_the_contained_tier_by_default() {
         assert_eq!(Policy::parse(b"").unwrap().tier, Tier::Contained);
     }
 
     #[test]
     #[cfg(target_os = "linux")]
-    fn sbx_2_a_profile_of_v8_names_every_file_its_runner_may_read() {
+    fn sbx_2_parses_and_validates_the_file_list_of_a_v8_profile() {
         let policy = "profile v8\nrunner /usr/bin/node\nargument --stack-size=900\nargument /runner/main.cjs\n";
         let parsed = Policy::parse(format!("{policy}file /lib/libc.so.6 /usr/lib/a folder/libc.so.6").as_bytes());
         let parsed = parsed.unwrap();
@@ -271,7 +273,7 @@ mod tests {
         {
             assert!(Policy::parse(format!("{policy}file {wrong}").as_bytes()).is_err(), "{wrong}");
         }
-        let many: String = (0..=MOST_FILES).map(|index| format!("file /lib/{index} /lib/a\n")).collect();
+        let many: String = (0..=MAX_FILES).map(|index| format!("file /lib/{index} /lib/a\n")).collect();
         assert!(Policy::parse(format!("{policy}{many}").as_bytes()).is_err());
     }
 }

@@ -1,4 +1,5 @@
-//! Which layers hold the work, and the tier they amount to. A layer counts only when it was seen in force.
+//! The containment report: the layers that confine a process and the resulting tier. A layer counts only if the
+//! warden verified it.
 
 use std::fmt::Write;
 
@@ -24,7 +25,7 @@ impl Tier {
         }
     }
 
-    /// Whether work that demands `self` may run under `reached`.
+    /// Whether a task that requires the tier `self` may run under the tier `reached`.
     pub fn is_met_by(self, reached: Self) -> bool {
         self == Self::Process || reached == Self::Contained
     }
@@ -32,9 +33,9 @@ impl Tier {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum State {
-    /// In force; the text says how, and may be empty.
+    /// The layer is active. The text gives details and may be empty.
     Enforced(String),
-    /// Not in force; the text says why.
+    /// The layer is not active. The text gives the reason.
     Missing(String),
 }
 
@@ -49,8 +50,8 @@ impl Layer {
         Self { name, state: State::Enforced(how.into()) }
     }
 
-    pub fn missing(name: &'static str, why: impl Into<String>) -> Self {
-        Self { name, state: State::Missing(why.into()) }
+    pub fn missing(name: &'static str, reason: impl Into<String>) -> Self {
+        Self { name, state: State::Missing(reason.into()) }
     }
 
     pub fn is_enforced(&self) -> bool {
@@ -58,16 +59,16 @@ impl Layer {
     }
 }
 
-/// What must be in force for work to be more than in a process of its own.
-pub struct Demands {
+/// The layers that an operating system must enforce to reach [`Tier::Contained`].
+pub struct TierRequirements {
     pub all: &'static [&'static str],
-    /// One of these keeps files away; none is asked for where `all` does.
+    /// At least one of these must block file access. Empty if a layer in `all` already does.
     pub one_of: &'static [&'static str],
-    /// Not of every process; where one is told of, it must be in force.
-    pub where_told: &'static [&'static str],
+    /// Layers that apply only to some processes. Each must be enforced if it is reported.
+    pub if_reported: &'static [&'static str],
 }
 
-const LINUX: Demands = Demands {
+const LINUX: TierRequirements = TierRequirements {
     all: &[
         "user-namespace",
         "pid-namespace",
@@ -81,9 +82,9 @@ const LINUX: Demands = Demands {
         "stack-limit",
     ],
     one_of: &["empty-root", "listed-root", "landlock"],
-    where_told: &["cpu-time-limit"],
+    if_reported: &["cpu-time-limit"],
 };
-const WINDOWS: Demands = Demands {
+const WINDOWS: TierRequirements = TierRequirements {
     all: &[
         "app-container",
         "no-capabilities",
@@ -94,12 +95,15 @@ const WINDOWS: Demands = Demands {
         "handle-list",
     ],
     one_of: &[],
-    where_told: &[],
+    if_reported: &[],
 };
-const MACOS: Demands =
-    Demands { all: &["sandbox", "parent-death", "own-descriptors", "rlimits"], one_of: &[], where_told: &[] };
+const MACOS: TierRequirements = TierRequirements {
+    all: &["sandbox", "parent-death", "own-descriptors", "rlimits"],
+    one_of: &[],
+    if_reported: &[],
+};
 
-const HERE: &Demands = if cfg!(target_os = "windows") {
+const CURRENT_PLATFORM: &TierRequirements = if cfg!(target_os = "windows") {
     &WINDOWS
 } else if cfg!(target_os = "macos") {
     &MACOS
@@ -113,22 +117,23 @@ pub struct Report {
 
 impl Report {
     pub fn tier(&self) -> Tier {
-        self.tier_under(HERE)
+        self.tier_under(CURRENT_PLATFORM)
     }
 
-    fn tier_under(&self, demands: &Demands) -> Tier {
-        let holds =
+    fn tier_under(&self, requirements: &TierRequirements) -> Tier {
+        let is_enforced =
             |name: &&'static str| self.layers.iter().any(|layer| layer.name == *name && layer.is_enforced());
-        let keeps_files = demands.one_of.is_empty() || demands.one_of.iter().any(&holds);
-        let is_lacking = |layer: &Layer| demands.where_told.contains(&layer.name) && !layer.is_enforced();
-        let holds_all = keeps_files && demands.all.iter().all(&holds) && !self.layers.iter().any(is_lacking);
-        if holds_all { Tier::Contained } else { Tier::Process }
+        let blocks_files = requirements.one_of.is_empty() || requirements.one_of.iter().any(&is_enforced);
+        let is_missing = |layer: &Layer| requirements.if_reported.contains(&layer.name) && !layer.is_enforced();
+        let meets_all =
+            blocks_files && requirements.all.iter().all(&is_enforced) && !self.layers.iter().any(is_missing);
+        if meets_all { Tier::Contained } else { Tier::Process }
     }
 
-    /// Names of what keeps the tier down.
-    pub fn lacking(&self) -> String {
+    /// Lists the missing layers with their reasons.
+    pub fn describe_missing(&self) -> String {
         let missing = self.layers.iter().filter_map(|layer| match &layer.state {
-            State::Missing(why) => Some(format!("{}: {why}", layer.name)),
+            State::Missing(reason) => Some(format!("{}: {reason}", layer.name)),
             State::Enforced(_) => None,
         });
         missing.collect::<Vec<_>>().join("; ")
@@ -140,7 +145,7 @@ impl Report {
         for (index, layer) in self.layers.iter().enumerate() {
             let (state, detail) = match &layer.state {
                 State::Enforced(how) => ("enforced", how),
-                State::Missing(why) => ("missing", why),
+                State::Missing(reason) => ("missing", reason),
             };
             let comma = if index == 0 { "" } else { "," };
             let _ = write!(
@@ -154,7 +159,7 @@ impl Report {
     }
 }
 
-/// Text for between the quotes of a JSON string.
+/// Escapes text for use inside a JSON string.
 pub fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for character in text.chars() {
@@ -174,30 +179,30 @@ pub fn escape(text: &str) -> String {
 mod tests {
     use super::*;
 
-    const SYSTEMS: [&Demands; 3] = [&LINUX, &WINDOWS, &MACOS];
+    const SYSTEMS: [&TierRequirements; 3] = [&LINUX, &WINDOWS, &MACOS];
 
-    fn full(demands: &Demands) -> Vec<Layer> {
-        demands.all.iter().chain(demands.one_of).map(|name| Layer::enforced(name, "")).collect()
+    fn full(requirements: &TierRequirements) -> Vec<Layer> {
+        requirements.all.iter().chain(requirements.one_of).map(|name| Layer::enforced(name, "")).collect()
     }
 
     #[test]
-    fn sbx_3_any_needed_layer_missing_lowers_the_tier() {
-        for demands in SYSTEMS {
-            assert_eq!(Report { layers: full(demands) }.tier_under(demands), Tier::Contained);
-            for name in demands.all {
-                let mut layers = full(demands);
+    fn sbx_3_a_missing_required_layer_lowers_the_tier() {
+        for requirements in SYSTEMS {
+            assert_eq!(Report { layers: full(requirements) }.tier_under(requirements), Tier::Contained);
+            for name in requirements.all {
+                let mut layers = full(requirements);
                 layers.iter_mut().filter(|layer| layer.name == *name).for_each(|layer| {
                     layer.state = State::Missing("test".to_owned());
                 });
-                assert_eq!(Report { layers }.tier_under(demands), Tier::Process, "{name}");
-                let layers = full(demands).into_iter().filter(|layer| layer.name != *name).collect();
-                assert_eq!(Report { layers }.tier_under(demands), Tier::Process, "{name}");
+                assert_eq!(Report { layers }.tier_under(requirements), Tier::Process, "{name}");
+                let layers = full(requirements).into_iter().filter(|layer| layer.name != *name).collect();
+                assert_eq!(Report { layers }.tier_under(requirements), Tier::Process, "{name}");
             }
         }
     }
 
     #[test]
-    fn sbx_3_a_limit_of_processor_time_that_was_asked_for_must_hold() {
+    fn sbx_3_a_requested_cpu_time_limit_must_be_enforced() {
         let with = |layer: Option<Layer>| {
             let layers = full(&LINUX).into_iter().chain(layer).collect();
             Report { layers }.tier_under(&LINUX)
@@ -208,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_3_an_empty_root_or_landlock_is_enough_but_not_neither() {
+    fn sbx_3_requires_either_an_isolated_root_or_landlock() {
         let files = LINUX.one_of;
         for (absent, tier) in
             [(&files[..1], Tier::Contained), (&files[1..], Tier::Contained), (files, Tier::Process)]
@@ -219,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_3_report_is_json_whatever_the_reason_holds() {
+    fn sbx_3_escapes_special_characters_in_the_json_report() {
         let layers = vec![Layer::missing("landlock", "a \"quote\"\n\\")];
         let json = Report { layers }.to_json();
         let expected = r#"{"tier":"process","layers":[{"name":"landlock","state":"missing","detail":"a \"quote\"\u000a\\"}]}"#;

@@ -1,7 +1,7 @@
-//! One module an operating system. Each offers
+//! One module per operating system. Each provides:
 //!
-//! - `run() -> i32`: reads POLICY from standard input, holds one task, returns the exit code;
-//! - `probe() -> Report`: which layers a task would get here;
+//! - `run() -> i32`, which serves one session on standard input and output and returns the exit code;
+//! - `probe() -> Report`, which reports the layers that a task would get on this machine;
 //! - a type that implements [`crate::session::Containment`].
 
 #[cfg(any(target_os = "linux", target_os = "macos"))]
@@ -19,7 +19,7 @@ mod macos;
 #[cfg(target_os = "macos")]
 pub use macos::*;
 
-// Its parts that only compute are tested everywhere.
+// Its platform-independent parts are tested on every system.
 #[cfg(any(test, target_os = "windows"))]
 mod windows;
 #[cfg(target_os = "windows")]

@@ -1,4 +1,4 @@
-//! Reads what the compiling child says: the compiled module, or why there is none.
+//! Parses the compiler's output: the compiled module, or a fault.
 
 use crate::cache;
 use crate::frames::{Piece, Splitter, inner};
@@ -14,27 +14,26 @@ pub enum Compiled {
 pub struct CompilerStream {
     splitter: Splitter,
     bytes: Vec<u8>,
-    most: usize,
+    max: usize,
 }
 
 impl CompilerStream {
-    /// What a compiler made was in its memory: more than it was allowed to have is not believed.
+    /// The compiled module was in the compiler's memory, so a size above its memory limit is rejected.
     pub fn new(compile_memory_bytes: u64) -> Self {
-        let most =
-            usize::try_from(compile_memory_bytes).map_or(cache::MOST_BYTES, |most| most.min(cache::MOST_BYTES));
-        Self { most, ..Self::default() }
+        let max = usize::try_from(compile_memory_bytes).map_or(cache::MAX_BYTES, |max| max.min(cache::MAX_BYTES));
+        Self { max, ..Self::default() }
     }
 
     pub fn push(&mut self, mut bytes: &[u8]) -> Result<Option<Compiled>, String> {
-        let most = self.most;
+        let max = self.max;
         let cap = |kind| match kind {
-            inner::COMPILED => Some(most),
+            inner::COMPILED => Some(max),
             inner::FAULT => Some(1024),
             _ => None,
         };
         while let Some(piece) = self.splitter.next(&mut bytes, cap)? {
             match piece {
-                // Growing by doubling would hold it twice, and half of it for nothing.
+                // Growing by doubling would need two copies at once and waste up to half of the buffer.
                 Piece::Header { length, .. } => self.bytes.reserve_exact(length),
                 Piece::Payload(part) => self.bytes.extend_from_slice(part),
                 Piece::End(kind) => {
@@ -54,10 +53,10 @@ mod tests {
     use crate::frames::{encode, header};
 
     #[test]
-    fn sbx_1_a_compiler_is_believed_no_more_than_it_may_hold() {
+    fn sbx_1_rejects_compiler_output_above_the_memory_limit() {
         let mut stream = CompilerStream::new(5);
         assert_eq!(stream.push(&encode(inner::COMPILED, b"12345")), Ok(Some(Compiled::Module(b"12345".to_vec()))));
         assert!(CompilerStream::new(5).push(&header(inner::COMPILED, 6)).is_err());
-        assert!(CompilerStream::new(u64::MAX).push(&header(inner::COMPILED, cache::MOST_BYTES + 1)).is_err());
+        assert!(CompilerStream::new(u64::MAX).push(&header(inner::COMPILED, cache::MAX_BYTES + 1)).is_err());
     }
 }

@@ -1,40 +1,40 @@
-//! What the session needs of an operating system.
+//! The interface between the session and the operating system.
 
 use crate::policy::Policy;
 use crate::report::Report;
 
-/// What an operating system offers to hold one task. Linux: `platform::linux`.
+/// Starts, confines and controls the processes of a task. Each module of `platform` implements it.
 pub trait Containment {
-    /// Starts the runner, confined, and says what holds it. No byte of a task was seen yet.
+    /// Starts the confined runner, before any task data is read, and reports its containment layers.
     fn start(&mut self, policy: &Policy) -> Result<Report, String>;
     /// Starts a confined process that compiles one module.
     fn start_compiler(&mut self, policy: &Policy) -> Result<(), String>;
     fn stop_compiler(&mut self);
-    /// Whether the runner put on its last filter (or the system has none to look for).
+    /// Whether the runner has installed its last filter, or the platform's equivalent.
     fn is_sealed(&self) -> bool;
-    /// Raises the flag that a stepwise task looks at between two steps.
+    /// Sets the suspend flag, which a stepwise task checks between steps.
     fn request_suspend(&mut self);
-    /// The runner is started and gets its module: its share of the processor counts from now on.
-    fn work_begins(&mut self);
-    /// The task now runs: progress may be told, limits are watched.
-    fn task_began(&mut self);
-    /// Returns when no instruction runs any more: after how many microseconds.
+    /// Called when the module arrives. The CPU limit applies from now on.
+    fn on_load(&mut self);
+    /// Called when the task starts running. Starts the clock that paces progress reports.
+    fn on_task_start(&mut self);
+    /// Blocks until the task's processes have stopped. Returns how long that took, in microseconds.
     fn freeze(&mut self) -> Result<u32, String>;
     fn thaw(&mut self) -> Result<(), String>;
     fn kill(&mut self);
     fn usage(&mut self) -> Usage;
 }
 
-/// Processor time in microseconds; memory in bytes; times stopped for the sake of the CPU limit.
+/// A task's resource usage. `throttled` counts how often it was stopped to enforce the CPU limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
-    pub processor_us: u64,
+    pub cpu_us: u64,
     pub resident_bytes: u64,
     pub peak_bytes: u64,
     pub throttled: u64,
 }
 
-/// Why a runner ended, beside its exit code or signal.
+/// Why a runner ended, in addition to its exit code or signal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Cause {

@@ -1,4 +1,5 @@
-//! One task from POLICY to EXIT, without any I/O: bytes and ends come in, bytes go out, and the platform is told what to do.
+//! The protocol state machine from POLICY to EXIT. It does no pipe I/O: it consumes bytes and process exits,
+//! queues output, and controls the processes through [`Containment`].
 
 mod compiling;
 mod containment;
@@ -6,7 +7,7 @@ mod outbox;
 mod runner_stream;
 mod task_stream;
 
-use crate::cache::{self, Cache, Found};
+use crate::cache::{self, Cache, Lookup};
 use crate::frames::{CHUNK_BYTES, Piece, Splitter, encode, inner, outer};
 use crate::policy::{self, Policy, Profile};
 use compiling::{Compiled, CompilerStream};
@@ -18,7 +19,7 @@ use task_stream::{TaskEvent, TaskStream};
 const FAULT_ENGINE: u8 = 0;
 const FAULT_MODULE: u8 = 2;
 const LOAD_HEADER_BYTES: usize = 28;
-/// What the agent may send before it gets credit.
+/// The initial flow control window: how many bytes the agent may send before its first CREDIT.
 pub const WINDOW_BYTES: usize = 1024 * 1024;
 
 pub struct Session {
@@ -56,11 +57,11 @@ impl Session {
     }
 
     /// # Errors
-    /// What the agent sent is not of PROTOCOL.md: nothing can be said to it any more.
+    /// The agent violated PROTOCOL.md. No further frame may be sent to it.
     pub fn on_agent(&mut self, mut bytes: &[u8], host: &mut impl Containment) -> Result<(), String> {
         let has_policy = self.policy.is_some();
         let cap = |kind| match kind {
-            outer::POLICY if !has_policy => Some(policy::MOST_BYTES),
+            outer::POLICY if !has_policy => Some(policy::MAX_BYTES),
             outer::TASK if has_policy => Some(CHUNK_BYTES),
             outer::FREEZE | outer::THAW | outer::KILL | outer::USAGE if has_policy => Some(0),
             _ => None,
@@ -80,7 +81,7 @@ impl Session {
         if !bytes.is_empty() && !self.is_over {
             return self.on_agent(bytes, host);
         }
-        self.give_credit();
+        self.grant_credit();
         Ok(())
     }
 
@@ -89,14 +90,14 @@ impl Session {
             outer::POLICY => self.on_policy(host),
             outer::FREEZE => {
                 let after = host.freeze()?;
-                self.say(outer::FROZEN, &after.to_le_bytes());
+                self.send(outer::FROZEN, &after.to_le_bytes());
             }
             outer::THAW => {
                 host.thaw()?;
-                self.say(outer::THAWED, &[]);
+                self.send(outer::THAWED, &[]);
             }
             outer::KILL => self.end(Cause::Killed, host),
-            outer::USAGE => self.say_usage(host.usage()),
+            outer::USAGE => self.send_usage(host.usage()),
             _ => {}
         }
         Ok(())
@@ -105,19 +106,19 @@ impl Session {
     fn on_policy(&mut self, host: &mut impl Containment) {
         let policy = match Policy::parse(&self.control) {
             Ok(policy) => policy,
-            Err(why) => return self.refuse("policy", &why),
+            Err(reason) => return self.refuse("policy", &reason),
         };
         let report = match host.start(&policy) {
             Ok(report) => report,
-            Err(why) => return self.refuse("start", &why),
+            Err(reason) => return self.refuse("start", &reason),
         };
-        let mut told = report.to_json();
-        told.truncate(told.len() - 1);
-        told.push_str(",\"again\":true}");
-        self.say(outer::REPORT, told.as_bytes());
+        let mut json = report.to_json();
+        json.truncate(json.len() - 1);
+        json.push_str(",\"again\":true}");
+        self.send(outer::REPORT, json.as_bytes());
         if !policy.tier.is_met_by(report.tier()) {
             host.kill();
-            return self.refuse("tier", &report.lacking());
+            return self.refuse("tier", &report.describe_missing());
         }
         self.runner = RunnerStream::new(policy.output_bytes as usize);
         self.compiler = CompilerStream::new(policy.compile_memory_bytes);
@@ -130,8 +131,8 @@ impl Session {
             match event {
                 TaskEvent::Loaded(load) => {
                     self.load = load;
-                    if let Err(why) = self.compile(host) {
-                        self.fault(fault_payload(FAULT_ENGINE, &why), host);
+                    if let Err(reason) = self.compile(host) {
+                        self.fault(fault_payload(FAULT_ENGINE, &reason), host);
                         return Ok(());
                     }
                 }
@@ -142,13 +143,14 @@ impl Session {
         Ok(())
     }
 
-    /// Finds the module compiled, or has it compiled. Waits for HELLO, which says for which engine.
+    /// Loads the compiled module from the cache, or starts the compiler. Does nothing until both LOAD and HELLO,
+    /// which names the engine, have arrived.
     fn compile(&mut self, host: &mut impl Containment) -> Result<(), String> {
         if self.engine.is_empty() || self.load.is_empty() {
             return Ok(());
         }
         let Some(policy) = &self.policy else { return Ok(()) };
-        host.work_begins();
+        host.on_load();
         if policy.profile == Profile::V8 {
             self.task.release_uncompiled(std::mem::take(&mut self.load));
             return Ok(());
@@ -156,7 +158,7 @@ impl Session {
         let module = module_of(&self.load)?;
         if let (Some(directory), Some(key)) = (&policy.cache_directory, &policy.cache_key) {
             let identity = cache::identity(&self.engine, module);
-            if let Found::Compiled(bytes) = Cache::new(directory, key).get(&identity) {
+            if let Lookup::Compiled(bytes) = Cache::new(directory, key).get(&identity) {
                 self.task.release(bytes, std::mem::take(&mut self.load));
                 return Ok(());
             }
@@ -170,15 +172,15 @@ impl Session {
             Ok(None) => {}
             Ok(Some(Compiled::Module(compiled))) => {
                 host.stop_compiler();
-                self.keep(&compiled);
+                self.store_in_cache(&compiled);
                 self.task.release(compiled, std::mem::take(&mut self.load));
             }
             Ok(Some(Compiled::Fault(fault))) => self.fault(fault, host),
-            Err(why) => self.fault(fault_payload(FAULT_ENGINE, &format!("compiler: {why}")), host),
+            Err(reason) => self.fault(fault_payload(FAULT_ENGINE, &format!("compiler: {reason}")), host),
         }
     }
 
-    /// The compiling child ended without a word: it was over its limits, or broken by the module.
+    /// The compiler exited without output: it exceeded its limits, or the module crashed it.
     pub fn on_compiler_end(&mut self, how: &str, host: &mut impl Containment) {
         self.fault(
             fault_payload(FAULT_MODULE, &format!("the module could not be compiled within limits: {how}")),
@@ -186,17 +188,17 @@ impl Session {
         );
     }
 
-    /// Keeping a compiled module is worth no failure: it can be compiled again.
-    fn keep(&self, compiled: &[u8]) {
+    /// Caches a compiled module. Errors are ignored, because the module can be compiled again.
+    fn store_in_cache(&self, compiled: &[u8]) {
         let Some(policy) = &self.policy else { return };
         let (Some(directory), Some(key)) = (&policy.cache_directory, &policy.cache_key) else { return };
         let Ok(module) = module_of(&self.load) else { return };
         let _ = Cache::new(directory, key).put(&cache::identity(&self.engine, module), compiled);
     }
 
-    /// Says FAULT in the runner's place.
+    /// Sends FAULT on the runner's behalf and kills the runner.
     fn fault(&mut self, payload: Vec<u8>, host: &mut impl Containment) {
-        self.say(outer::RUNNER, &encode(inner::FAULT, &payload));
+        self.send(outer::RUNNER, &encode(inner::FAULT, &payload));
         self.end(Cause::Killed, host);
     }
 
@@ -212,31 +214,31 @@ impl Session {
             match event {
                 RunnerEvent::Hello(engine) => {
                     self.engine = engine;
-                    if let Err(why) = self.compile(host) {
-                        self.fault(fault_payload(FAULT_ENGINE, &why), host);
+                    if let Err(reason) = self.compile(host) {
+                        self.fault(fault_payload(FAULT_ENGINE, &reason), host);
                     }
                 }
                 RunnerEvent::Ready if host.is_sealed() => {
                     self.task.open();
-                    host.task_began();
+                    host.on_task_start();
                 }
                 RunnerEvent::Ready => self.end(Cause::NotSealed, host),
                 RunnerEvent::Result => {
                     self.task.end_task();
-                    self.say_usage(host.usage());
+                    self.send_usage(host.usage());
                 }
             }
         }
     }
 
-    /// The runner is gone and all it said was read. `signal` is 0 when it exited.
+    /// Called once the runner has ended and its output is drained. `signal` is 0 for a normal exit.
     pub fn on_runner_end(&mut self, code: u32, signal: u32, cause: Cause, usage: Usage) {
-        self.say_usage(usage);
+        self.send_usage(usage);
         let cause = if self.cause == Cause::None { cause } else { self.cause };
         let mut payload = vec![u8::from(signal != 0)];
         payload.extend((if signal == 0 { code } else { signal }).to_le_bytes());
         payload.push(cause as u8);
-        self.say(outer::EXIT, &payload);
+        self.send(outer::EXIT, &payload);
         self.is_over = true;
     }
 
@@ -248,37 +250,37 @@ impl Session {
         host.kill();
     }
 
-    fn refuse(&mut self, what: &str, why: &str) {
-        let mut text = format!("{what}: {why}");
+    fn refuse(&mut self, what: &str, reason: &str) {
+        let mut text = format!("{what}: {reason}");
         text.truncate((0..=4000).rev().find(|&at| text.is_char_boundary(at)).unwrap_or(0));
-        self.say(outer::REFUSED, text.as_bytes());
+        self.send(outer::REFUSED, text.as_bytes());
         self.is_over = true;
     }
 
-    fn say(&mut self, kind: u8, payload: &[u8]) {
+    fn send(&mut self, kind: u8, payload: &[u8]) {
         self.to_agent.push(encode(kind, payload));
     }
 
-    fn say_usage(&mut self, usage: Usage) {
-        let fields = [usage.processor_us, usage.resident_bytes, usage.peak_bytes, usage.throttled];
-        self.say(outer::USED, &fields.map(u64::to_le_bytes).concat());
+    fn send_usage(&mut self, usage: Usage) {
+        let fields = [usage.cpu_us, usage.resident_bytes, usage.peak_bytes, usage.throttled];
+        self.send(outer::USED, &fields.map(u64::to_le_bytes).concat());
     }
 
-    fn give_credit(&mut self) {
+    fn grant_credit(&mut self) {
         if self.task.credit >= WINDOW_BYTES / 4 {
             let credit = std::mem::take(&mut self.task.credit) as u32;
-            self.say(outer::CREDIT, &credit.to_le_bytes());
+            self.send(outer::CREDIT, &credit.to_le_bytes());
         }
     }
 
-    /// What can be written to the runner now.
+    /// The bytes that can be written to the runner now.
     pub fn for_runner(&mut self) -> Option<&[u8]> {
         self.task.front()
     }
 
     pub fn sent_to_runner(&mut self, count: usize) {
         self.task.advance(count);
-        self.give_credit();
+        self.grant_credit();
     }
 }
 
@@ -288,7 +290,7 @@ fn fault_payload(code: u8, text: &str) -> Vec<u8> {
     payload
 }
 
-/// The module at the end of a LOAD.
+/// Extracts the module from a LOAD payload.
 fn module_of(load: &[u8]) -> Result<&[u8], String> {
     load.get(LOAD_HEADER_BYTES..).ok_or_else(|| "expected a LOAD with its fields".to_owned())
 }

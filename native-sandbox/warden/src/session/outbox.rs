@@ -1,6 +1,6 @@
-//! Bytes that wait until they can be written.
+//! The write buffer of a pipe.
 
-/// Written from the front, added to at the back; what is written is let go of when all is, or when it is the greater part.
+/// A FIFO byte buffer. Bytes that were written are freed once they are more than half of the buffer.
 #[derive(Default)]
 pub struct Outbox {
     bytes: Vec<u8>,
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sbx_1_bytes_leave_in_the_order_they_came() {
+    fn sbx_1_preserves_byte_order_across_partial_writes() {
         let mut outbox = Outbox::default();
         let (mut out, mut next) = (Vec::new(), 0u8);
         for round in 0..100usize {

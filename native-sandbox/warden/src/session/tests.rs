@@ -1,10 +1,10 @@
-//! The session against a containment that does what a test tells it.
+//! Tests of the session against a fake containment.
 
 use super::*;
 use crate::report::{Layer, Report, Tier};
 
 #[derive(Default)]
-struct Told {
+struct FakeContainment {
     tier_is_low: bool,
     is_sealed: bool,
     killed: u32,
@@ -13,7 +13,7 @@ struct Told {
     began: bool,
 }
 
-impl Containment for Told {
+impl Containment for FakeContainment {
     fn start(&mut self, _: &Policy) -> Result<Report, String> {
         let names = [
             "user-namespace",
@@ -46,8 +46,8 @@ impl Containment for Told {
     fn request_suspend(&mut self) {
         self.suspended = true;
     }
-    fn work_begins(&mut self) {}
-    fn task_began(&mut self) {
+    fn on_load(&mut self) {}
+    fn on_task_start(&mut self) {
         self.began = true;
     }
     fn freeze(&mut self) -> Result<u32, String> {
@@ -74,8 +74,8 @@ fn kinds(session: &Session) -> Vec<u8> {
     kinds
 }
 
-/// A session whose runner was loaded and says READY.
-fn loaded(host: &mut Told) -> Session {
+/// Returns a session whose runner has loaded a module and sent READY.
+fn loaded(host: &mut FakeContainment) -> Session {
     let mut session = Session::new();
     let load = encode(inner::LOAD, &[0; 40]);
     let task = [load, encode(inner::INPUT, b"in"), encode(inner::GO, b"")].concat();
@@ -98,8 +98,8 @@ fn drain(session: &mut Session) -> Vec<u8> {
 }
 
 #[test]
-fn sbx_3_a_tier_that_is_not_reached_is_refused_and_the_runner_killed() {
-    let mut host = Told { tier_is_low: true, ..Told::default() };
+fn sbx_3_refuses_the_task_and_kills_the_runner_below_the_required_tier() {
+    let mut host = FakeContainment { tier_is_low: true, ..FakeContainment::default() };
     let mut session = Session::new();
     session.on_agent(&encode(outer::POLICY, b"tier contained"), &mut host).unwrap();
     assert_eq!((kinds(&session), host.killed, session.is_over), (vec![outer::REPORT, outer::REFUSED], 1, true));
@@ -111,13 +111,13 @@ fn sbx_3_a_tier_that_is_not_reached_is_refused_and_the_runner_killed() {
 }
 
 #[test]
-fn sbx_1_go_goes_out_when_the_last_filter_is_seen_and_never_without() {
-    let mut host = Told { is_sealed: true, ..Told::default() };
+fn sbx_1_forwards_go_only_after_the_seal_is_verified() {
+    let mut host = FakeContainment { is_sealed: true, ..FakeContainment::default() };
     let mut session = loaded(&mut host);
     assert!(drain(&mut session).ends_with(&encode(inner::GO, b"")));
     assert!(host.began);
 
-    let mut host = Told::default();
+    let mut host = FakeContainment::default();
     let mut session = loaded(&mut host);
     assert!(!drain(&mut session).ends_with(&encode(inner::GO, b"")));
     assert_eq!((session.cause, host.killed, host.began), (Cause::NotSealed, 1, false));
@@ -125,8 +125,8 @@ fn sbx_1_go_goes_out_when_the_last_filter_is_seen_and_never_without() {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn sbx_1_v8_compiles_by_itself_and_gets_go_when_its_last_filter_is_seen() {
-    let mut host = Told { is_sealed: true, ..Told::default() };
+fn sbx_1_v8_needs_no_compiler_and_receives_go_after_the_seal_is_verified() {
+    let mut host = FakeContainment { is_sealed: true, ..FakeContainment::default() };
     let mut session = Session::new();
     let policy = encode(outer::POLICY, b"profile v8\nrunner /usr/bin/node");
     let task = [encode(inner::LOAD, &[0; 40]), encode(inner::INPUT, b"in"), encode(inner::GO, b"")].concat();
@@ -139,33 +139,33 @@ fn sbx_1_v8_compiles_by_itself_and_gets_go_when_its_last_filter_is_seen() {
     session.on_runner(&encode(inner::RESULT, &[0; 25]), &mut host);
     let next = [encode(inner::INPUT, b"2"), encode(inner::GO, b"")].concat();
     session.on_agent(&encode(outer::TASK, &next), &mut host).unwrap();
-    assert_eq!(drain(&mut session), next, "its module is there");
+    assert_eq!(drain(&mut session), next, "the module is not sent again");
     session.on_agent(&encode(outer::TASK, &encode(inner::SUSPEND, b"")), &mut host).unwrap();
     assert_eq!(drain(&mut session), encode(inner::SUSPEND, b""));
     assert_eq!((host.compiles, host.began), (0, true));
 }
 
 #[test]
-fn sbx_4_a_runner_that_breaks_the_rules_is_killed() {
-    let mut host = Told { is_sealed: true, ..Told::default() };
+fn sbx_4_kills_a_runner_that_violates_the_protocol() {
+    let mut host = FakeContainment { is_sealed: true, ..FakeContainment::default() };
     let mut session = loaded(&mut host);
     session.on_runner(&encode(inner::HELLO, b""), &mut host);
     assert_eq!((session.cause, host.killed), (Cause::Protocol, 1));
     let before = session.to_agent.len();
     session.on_runner(&encode(inner::RESULT, &[0; 25]), &mut host);
-    assert_eq!(session.to_agent.len(), before, "nothing it says afterwards passes");
+    assert_eq!(session.to_agent.len(), before, "later output is dropped");
 }
 
 #[test]
-fn sbx_1_another_task_follows_a_result_and_nothing_else_does() {
-    let sealed = || Told { is_sealed: true, ..Told::default() };
+fn sbx_1_accepts_another_task_only_after_a_result() {
+    let sealed = || FakeContainment { is_sealed: true, ..FakeContainment::default() };
     let input = encode(outer::TASK, &encode(inner::INPUT, b"2"));
     let result = encode(inner::RESULT, &[0; 25]);
     let checkpoint = encode(inner::CHECKPOINT, b"");
-    for said in [b"".as_slice(), &checkpoint, &encode(inner::FAULT, b"")] {
+    for sent in [b"".as_slice(), &checkpoint, &encode(inner::FAULT, b"")] {
         let mut host = sealed();
         let mut session = loaded(&mut host);
-        session.on_runner(said, &mut host);
+        session.on_runner(sent, &mut host);
         assert!(session.on_agent(&input, &mut host).is_err());
     }
 
@@ -175,17 +175,17 @@ fn sbx_1_another_task_follows_a_result_and_nothing_else_does() {
     let next = [encode(inner::INPUT, b"2"), encode(inner::GO, b"")].concat();
     for _ in 0..3 {
         session.on_runner(&result, &mut host);
-        assert_eq!(kinds(&session).last(), Some(&outer::USED), "what it took is told at once");
+        assert_eq!(kinds(&session).last(), Some(&outer::USED), "usage is sent after each result");
         session.on_agent(&encode(outer::TASK, &next), &mut host).unwrap();
         assert_eq!(drain(&mut session), next);
     }
     session.on_runner(&[result.clone(), result].concat(), &mut host);
-    assert_eq!((session.cause, host.killed), (Cause::Protocol, 1), "nobody asked for a second result");
+    assert_eq!((session.cause, host.killed), (Cause::Protocol, 1), "a second result is a violation");
 }
 
 #[test]
-fn sbx_5_control_frames_are_answered_between_the_bytes_of_a_task() {
-    let mut host = Told { is_sealed: true, ..Told::default() };
+fn sbx_5_answers_control_frames_interleaved_with_task_data() {
+    let mut host = FakeContainment { is_sealed: true, ..FakeContainment::default() };
     let mut session = loaded(&mut host);
     let frames = [
         encode(outer::FREEZE, b""),
@@ -198,16 +198,16 @@ fn sbx_5_control_frames_are_answered_between_the_bytes_of_a_task() {
         session.on_agent(&[byte], &mut host).unwrap();
     }
     session.on_runner_end(0, 9, Cause::Crash, Usage::default());
-    let said = kinds(&session);
-    let answers: Vec<u8> = said.into_iter().filter(|kind| *kind != outer::RUNNER).collect();
+    let sent = kinds(&session);
+    let answers: Vec<u8> = sent.into_iter().filter(|kind| *kind != outer::RUNNER).collect();
     let expected = [outer::REPORT, outer::FROZEN, outer::USED, outer::THAWED, outer::USED, outer::EXIT];
     assert_eq!(answers, expected);
     assert!(host.suspended && session.is_over);
-    assert_eq!(session.to_agent.front().last(), Some(&(Cause::Killed as u8)), "the first cause stands");
+    assert_eq!(session.to_agent.front().last(), Some(&(Cause::Killed as u8)), "the first cause is reported");
 }
 
 #[test]
-fn sbx_1_an_agent_that_breaks_the_rules_gets_an_error() {
+fn sbx_1_returns_an_error_if_the_agent_violates_the_protocol() {
     let policy = encode(outer::POLICY, b"");
     for wrong in [
         encode(outer::TASK, b""),
@@ -216,6 +216,6 @@ fn sbx_1_an_agent_that_breaks_the_rules_gets_an_error() {
         [policy.clone(), encode(outer::TASK, &encode(inner::GO, b""))].concat(),
         [policy, encode(outer::REPORT, b"")].concat(),
     ] {
-        assert!(Session::new().on_agent(&wrong, &mut Told::default()).is_err());
+        assert!(Session::new().on_agent(&wrong, &mut FakeContainment::default()).is_err());
     }
 }

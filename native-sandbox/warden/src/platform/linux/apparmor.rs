@@ -6,9 +6,9 @@ use std::fs;
 const NAME: &str = "apparmor";
 const ENFORCED: &str = " (enforce)";
 
-/// What the kernel says of process `pid`, once it executes the runner.
+/// Reports the AppArmor profile of process `pid`. Call it after the process has executed the runner.
 pub fn layer(pid: i32) -> Layer {
-    // The first is the module's own name for it (5.8); the second belongs to whichever module is the first.
+    // The first path is specific to AppArmor (Linux 5.8). The second belongs to the first security module loaded.
     let label = ["attr/apparmor/current", "attr/current"]
         .iter()
         .find_map(|file| fs::read_to_string(format!("/proc/{pid}/{file}")).ok());

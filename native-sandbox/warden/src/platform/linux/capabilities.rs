@@ -1,4 +1,4 @@
-//! No capability, now or after an exec; no way to new ones.
+//! Drops all capabilities and prevents regaining them, even through exec.
 
 use super::sys;
 use std::io;
@@ -8,17 +8,19 @@ const PR_SET_SECUREBITS: i32 = 28;
 const PR_SET_NO_NEW_PRIVS: i32 = 38;
 const PR_CAP_AMBIENT: i32 = 47;
 const PR_CAP_AMBIENT_CLEAR_ALL: u64 = 4;
-/// Root is nothing special, ids change no capabilities, none are kept; all of it locked.
+/// Root gets no implicit capabilities, changing user ids does not affect them, and none are retained. All bits are
+/// locked.
 const SECUREBITS: u64 = 0b1110_1111;
 const CAPABILITY_VERSION_3: u32 = 0x2008_0522;
-const MOST_CAPABILITIES: u64 = 64;
+const MAX_CAPABILITIES: u64 = 64;
 
 pub fn drop_all() -> io::Result<()> {
-    // Without CAP_SETPCAP (no namespace of our own) neither can be done, nor is there anything to drop from.
-    let has_power = sys::prctl_set(PR_SET_SECUREBITS, SECUREBITS, 0).is_ok();
-    if has_power {
-        for capability in 0..MOST_CAPABILITIES {
-            // The first number the kernel does not know ends the list.
+    // Without a user namespace the process lacks CAP_SETPCAP, and can change neither securebits nor the bounding
+    // set.
+    let has_setpcap = sys::prctl_set(PR_SET_SECUREBITS, SECUREBITS, 0).is_ok();
+    if has_setpcap {
+        for capability in 0..MAX_CAPABILITIES {
+            // The first capability number that the kernel rejects marks the end of the list.
             if sys::prctl_set(PR_CAPBSET_DROP, capability, 0).is_err() {
                 break;
             }

@@ -1,4 +1,4 @@
-//! A cgroup (version 2) for one piece of work, below a group that is delegated to us.
+//! Creates a cgroup (version 2) for a task under a delegated parent cgroup.
 
 use super::{idle, own_group};
 use crate::policy::{CgroupChoice, Policy};
@@ -11,19 +11,19 @@ use std::thread::sleep;
 use std::time::Duration;
 
 const PREFIX: &str = "askee-";
-/// Period of cpu.max: short, so that what is left of a core comes evenly.
+/// Period of cpu.max. It is short, so that the unused part of a core is spread evenly.
 const CPU_PERIOD_US: u64 = 20_000;
 const EBUSY: i32 = 16;
 static COUNT: AtomicU32 = AtomicU32::new(0);
 
-/// A group of our own; removed when dropped.
-pub struct Group {
+/// A task's cgroup, which is removed on drop.
+pub struct Cgroup {
     pub path: PathBuf,
     pub limits_cpu: bool,
 }
 
-impl Group {
-    /// Makes a group with the policy's limits. The layers say which of them the kernel took.
+impl Cgroup {
+    /// Creates a cgroup with the policy's limits. The returned layers show which limits the kernel accepted.
     pub fn create(policy: &Policy) -> (Option<Self>, Vec<Layer>) {
         let names = ["cgroup-cpu", "cgroup-memory", "cgroup-pids", "cgroup-io", "cgroup-kill", "cgroup-idle"];
         match Self::make(policy) {
@@ -32,14 +32,14 @@ impl Group {
                 group.limits_cpu = layers[0].is_enforced();
                 (Some(group), layers)
             }
-            Err(why) => (None, names.into_iter().map(|name| Layer::missing(name, why.clone())).collect()),
+            Err(reason) => (None, names.into_iter().map(|name| Layer::missing(name, reason.clone())).collect()),
         }
     }
 
     fn make(policy: &Policy) -> Result<(Self, String), String> {
         let parent = match &policy.cgroup {
             CgroupChoice::None => return Err("the policy wants none".to_owned()),
-            CgroupChoice::Own => own_group::to_divide()?,
+            CgroupChoice::Own => own_group::task_parent()?,
             CgroupChoice::Below(path) => path.clone(),
         };
         let available = fs::read_to_string(parent.join("cgroup.controllers"))
@@ -47,17 +47,18 @@ impl Group {
         if !["cpu", "memory", "pids"].iter().any(|name| has(&available, name)) {
             return Err(format!("{} has no controllers", parent.display()));
         }
-        sweep(&parent);
-        // With processes in it, it could pass on cpu and pids only, and nothing could be started below it.
-        if !idle::is_first(&parent) && own_group::holds_processes(&parent) {
+        remove_stale(&parent);
+        // A cgroup that contains processes can enable only cpu and pids for its children, and no process could
+        // start in them.
+        if !idle::is_root_cgroup(&parent) && own_group::has_processes(&parent) {
             match policy.cgroup {
                 CgroupChoice::Own => own_group::vacate(&parent)?,
                 _ => return Err(format!("{} holds processes: it cannot be divided", parent.display())),
             }
         }
-        let enabled = pass_on(&parent, &available)
+        let enabled = enable_controllers(&parent, &available)
             .map_err(|error| format!("{} is not delegated to us: {error}", parent.display()))?;
-        own_group::check_way_to(&parent)?;
+        own_group::check_can_move_to(&parent)?;
         let number = COUNT.fetch_add(1, Ordering::Relaxed);
         let path = parent.join(format!("{PREFIX}{}-{number}", std::process::id()));
         fs::create_dir(&path).map_err(|error| format!("cannot make {}: {error}", path.display()))?;
@@ -75,7 +76,7 @@ impl Group {
             let whole = self.set("memory.oom.group", "1").is_ok();
             format!("memory.max{}{}", if swap { ", no swap" } else { "" }, if whole { ", oom.group" } else { "" })
         });
-        // One more for the compiling child beside the runner.
+        // One extra process for the compiler.
         let pids = self.set("pids.max", &(policy.pids + 1).to_string()).map(|()| "pids.max".to_owned());
         let io = match policy.io_bytes_per_second {
             _ if !has(controllers, "io") => Err("no io controller".to_owned()),
@@ -93,11 +94,11 @@ impl Group {
             ("cgroup-pids", pids),
             ("cgroup-io", io),
             ("cgroup-kill", kill),
-            ("cgroup-idle", idle::give_way(self.path.parent().unwrap_or(&self.path), &self.path)),
+            ("cgroup-idle", idle::mark_idle(self.path.parent().unwrap_or(&self.path), &self.path)),
         ];
         let layer = |(name, result)| match result {
             Ok(how) => Layer::enforced(name, how),
-            Err(why) => Layer::missing(name, why),
+            Err(reason) => Layer::missing(name, reason),
         };
         named.into_iter().map(layer).collect()
     }
@@ -120,12 +121,12 @@ impl Group {
         fs::File::open(&self.path)
     }
 
-    /// For a kernel that cannot fork into a group.
+    /// Moves a process into the cgroup, if it could not be forked directly into it.
     pub fn add(&self, pid: i32) -> io::Result<()> {
         fs::write(self.path.join("cgroup.procs"), pid.to_string())
     }
 
-    /// Asks for frozen (or not); true when every process of the group is.
+    /// Requests a freeze or thaw without waiting for it. See [`Self::is_frozen`].
     pub fn freeze(&self, frozen: bool) -> io::Result<()> {
         fs::write(self.path.join("cgroup.freeze"), if frozen { "1" } else { "0" })
     }
@@ -134,7 +135,7 @@ impl Group {
         self.event("cgroup.events", "frozen") == Some(1)
     }
 
-    /// Whether the kernel killed something here for lack of memory.
+    /// Whether the OOM killer has killed a process in this cgroup.
     pub fn ran_out_of_memory(&self) -> bool {
         self.event("memory.events", "oom_kill").is_some_and(|count| count > 0)
     }
@@ -150,16 +151,16 @@ impl Group {
     }
 }
 
-impl Drop for Group {
+impl Drop for Cgroup {
     fn drop(&mut self) {
         remove(&self.path);
     }
 }
 
-/// Ends what is in a group, and the group.
+/// Kills all processes in a cgroup and removes it.
 pub fn remove(group: &Path) {
     let _ = fs::write(group.join("cgroup.kill"), "1");
-    // The kernel lets go of a group some moments after its last process.
+    // The cgroup stays busy for a moment after its last process exits.
     for _ in 0..200 {
         match fs::remove_dir(group) {
             Err(error) if error.raw_os_error() == Some(EBUSY) => sleep(Duration::from_millis(1)),
@@ -168,33 +169,35 @@ pub fn remove(group: &Path) {
     }
 }
 
-/// Takes a process that was killed out of its group into our own: below an idle or used up group it would wait for its turn.
+/// Moves a killed process into the warden's cgroup. In an idle or throttled cgroup it would wait for CPU time to
+/// exit.
 pub fn release(pid: i32) {
     if let Ok(group) = own_group::current() {
-        // It may be gone, or the system may not want it: then it takes longer.
+        // If the process is gone or the move is denied, exiting only takes longer.
         let _ = fs::write(group.join("cgroup.procs"), pid.to_string());
     }
 }
 
-/// Removes what a killed warden left behind: empty groups of ours whose maker is gone. Nothing is killed for it: a maker in
-/// another PID namespace cannot be seen from here, and what is in its group lives.
-pub fn sweep(parent: &Path) {
+/// Removes empty cgroups left by killed wardens. It never kills processes: a warden in another PID namespace is
+/// invisible from here, but may still be running a task.
+pub fn remove_stale(parent: &Path) {
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
         let name = entry.file_name();
         let Some(rest) = name.to_str().and_then(|name| name.strip_prefix(PREFIX)) else { continue };
-        let maker = rest.split('-').next().unwrap_or("");
-        if maker.parse::<u32>().is_ok() && !Path::new("/proc").join(maker).exists() {
+        let owner = rest.split('-').next().unwrap_or("");
+        if owner.parse::<u32>().is_ok() && !Path::new("/proc").join(owner).exists() {
             let _ = fs::remove_dir(entry.path());
         }
     }
 }
 
-/// Has `group` pass on to those below it what it has. Which it then does, or why none.
-fn pass_on(group: &Path, available: &str) -> io::Result<String> {
+/// Enables the available controllers for the children of `group`. Returns the enabled ones, or an error if all
+/// failed.
+fn enable_controllers(group: &Path, available: &str) -> io::Result<String> {
     let control = group.join("cgroup.subtree_control");
     let mut refused = None;
     for name in ["cpu", "memory", "pids", "io"] {
-        // One refused controller must not cost the others.
+        // A controller that is refused must not prevent enabling the others.
         if has(available, name)
             && let Err(error) = fs::write(&control, format!("+{name}"))
         {
@@ -217,12 +220,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sbx_3_a_group_without_controllers_is_missing_with_its_reason() {
+    fn sbx_3_reports_a_cgroup_without_controllers_as_missing() {
         let directory = std::env::temp_dir().join(format!("askee-cgroup-{}", std::process::id()));
         fs::create_dir_all(&directory).unwrap();
         fs::write(directory.join("cgroup.controllers"), "").unwrap();
         let policy = Policy { cgroup: CgroupChoice::Below(directory.clone()), ..Policy::default() };
-        let (group, layers) = Group::create(&policy);
+        let (group, layers) = Cgroup::create(&policy);
         fs::remove_dir_all(&directory).unwrap();
         assert!(group.is_none());
         assert!(layers.iter().all(|layer| !layer.is_enforced()));
@@ -236,7 +239,7 @@ mod tests {
         fs::write(directory.join("cgroup.controllers"), "cpu memory pids").unwrap();
         let policy =
             Policy { cgroup: CgroupChoice::Below(directory.clone()), cpu_percent: 25, ..Policy::default() };
-        let (group, layers) = Group::create(&policy);
+        let (group, layers) = Cgroup::create(&policy);
         let path = group.as_ref().unwrap().path.clone();
         let read = |file: &str| fs::read_to_string(path.join(file)).unwrap();
         assert_eq!(read("cpu.max"), "5000 20000");

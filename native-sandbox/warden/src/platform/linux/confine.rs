@@ -1,8 +1,9 @@
-//! What the new process does to itself between fork and exec. It allocates nothing and returns never.
+//! The confinement steps that the child process runs between fork and exec. This code must not allocate, and never
+//! returns.
 
 use super::mounts::Root;
 use super::process::Confinement;
-use super::rlimits::{self, Bounds};
+use super::rlimits::{self, ResourceLimits};
 use super::{capabilities, landlock, mounts, namespaces, priority, seccomp, sys};
 use crate::policy::Profile;
 use askee_filter::Instruction;
@@ -10,7 +11,7 @@ use std::ffi::{CStr, CString};
 use std::io;
 use std::os::fd::RawFd;
 
-/// Steps a child reports, each as one byte and an error number (0: in force).
+/// A confinement step. The child reports each as one byte and an errno, which is 0 on success.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Step {
@@ -66,6 +67,7 @@ impl Step {
     }
 }
 
+/// Everything that the child needs, prepared before the fork.
 pub struct Child<'a> {
     pub profile: Profile,
     pub root: &'a Root,
@@ -73,16 +75,17 @@ pub struct Child<'a> {
     pub input: RawFd,
     pub output: RawFd,
     pub errors: RawFd,
-    /// Closed by exec, which tells the parent that all went well.
+    /// The pipe for step reports. Exec closes it, which signals success to the parent.
     pub status: RawFd,
+    /// The pipe on which the child waits for the parent's permission to continue.
     pub gate: RawFd,
-    /// Our copy of the parent's end, to close: or we would not see the parent die.
+    /// The inherited copy of the parent's end of `gate`. The child must close it to detect the parent's death.
     pub other_gate_end: RawFd,
     pub control: Option<RawFd>,
     pub program: RawFd,
     pub arguments: &'a [CString],
     pub filter: &'a [Instruction],
-    pub bounds: Bounds,
+    pub bounds: ResourceLimits,
     pub separate: bool,
     pub confinement: Confinement,
 }
@@ -90,10 +93,10 @@ pub struct Child<'a> {
 const PR_SET_PDEATHSIG: i32 = 1;
 const CLOSE_RANGE_CLOEXEC: u64 = 4;
 const AT_EMPTY_PATH: i32 = 0x1000;
-/// The page shared with the warden is found at this descriptor.
+/// The file descriptor at which the runner expects the control page.
 const CONTROL: RawFd = 3;
-const MOST_ARGUMENTS: usize = 39;
-const MOST_VARIABLES: usize = 7;
+const MAX_ARGUMENTS: usize = 39;
+const MAX_VARIABLES: usize = 7;
 
 pub fn become_runner(child: &Child) -> ! {
     let error = match confine(child) {
@@ -110,32 +113,33 @@ fn confine(child: &Child) -> io::Result<()> {
     #[cfg(feature = "escape")]
     if child.confinement == Confinement::None {
         wait_at_gate(child)?;
-        take_descriptors(child)?;
-        // A descriptor left behind, for the control to find.
-        // SAFETY: numbers only.
+        set_up_descriptors(child)?;
+        // Leak a file descriptor on purpose, for the control run to find.
+        // SAFETY: integer arguments only.
         return sys::check(i64::from(unsafe { sys::dup2(child.errors, CONTROL) })).map(drop);
     }
     report(child, Step::OwnKeyring, namespaces::leave_keyring());
     let is_mapped = wait_at_gate(child)?;
-    let taken = mounts::take_files(child.root)?;
+    let detached = mounts::open_mounts(child.root)?;
     if child.separate && is_mapped {
-        namespaces::take_identity()?;
+        namespaces::switch_to_mapped_user()?;
         report(child, Step::HostName, sys::set_host_name("sandbox"));
         report(child, Step::NoNestedNamespaces, namespaces::forbid_nesting());
-        report(child, Step::EmptyRoot, mounts::enter_root(child.root, &taken));
+        report(child, Step::EmptyRoot, mounts::enter_root(child.root, &detached));
     } else {
         report(child, Step::EmptyRoot, Err(io::Error::from_raw_os_error(1)));
     }
-    take_descriptors(child)?;
+    set_up_descriptors(child)?;
     report(child, Step::NoCapabilities, capabilities::drop_all());
     report(child, Step::NoNewPrivileges, capabilities::no_new_privileges());
-    // After the last change of identity, which would undo it; then look whether the parent died before.
+    // Set this after the last change of user id, which would reset it. Then check that the parent is still alive.
     report(child, Step::ParentDeath, sys::prctl_set(PR_SET_PDEATHSIG, sys::SIGKILL as u64, 0));
     wait_at_gate(child)?;
-    // Late: on a busy machine the steps before would take their time, and now there is somebody to take us out again.
-    report(child, Step::IdlePriority, priority::be_idle());
+    // Lower the priority late: on a busy machine it would slow the earlier steps, and the reaper, which can raise
+    // it again, exists only now.
+    report(child, Step::IdlePriority, priority::set_idle_priority());
     report(child, Step::Rlimits, rlimits::apply(child.bounds));
-    report(child, Step::Landlock, landlock::deny_all(child.program, taken.files(child.root)).map(drop));
+    report(child, Step::Landlock, landlock::deny_all(child.program, detached.files(child.root)).map(drop));
     #[cfg(feature = "escape")]
     if child.confinement == Confinement::WithoutSeccomp {
         return Ok(());
@@ -144,38 +148,39 @@ fn confine(child: &Child) -> io::Result<()> {
     Ok(())
 }
 
-/// Standard input and output, nothing for errors, the shared page, the program; everything else is closed by exec.
-fn take_descriptors(child: &Child) -> io::Result<()> {
+/// Sets up stdin, stdout, a discarded stderr, the control page and the executable. Exec closes every other
+/// descriptor.
+fn set_up_descriptors(child: &Child) -> io::Result<()> {
     let _ = child.confinement;
-    // Status and gate may sit where something else belongs: the parent opens them after 0, 1 and 2, so never below 3.
+    // This cannot overwrite `status` or `gate`: the parent opens them while 0, 1 and 2 are in use.
     let wanted = [(child.input, 0), (child.output, 1), (child.errors, 2)];
     for (from, to) in wanted {
-        // SAFETY: numbers only.
+        // SAFETY: integer arguments only.
         sys::check(i64::from(unsafe { sys::dup2(from, to) }))?;
     }
-    // SAFETY: numbers only.
-    sys::check(i64::from(unsafe { sys::dup2(child.program, place_of(child)) }))?;
+    // SAFETY: integer arguments only.
+    sys::check(i64::from(unsafe { sys::dup2(child.program, program_fd(child)) }))?;
     sys::call(sys::number::CLOSE_RANGE, 3, u64::from(u32::MAX), CLOSE_RANGE_CLOEXEC)?;
     match child.control {
-        // dup2 to itself would leave it to be closed by exec; the warden keeps 3 free for this.
-        // SAFETY: numbers only.
+        // dup2 onto itself would leave close-on-exec set, so the warden reserves descriptor 3.
+        // SAFETY: integer arguments only.
         Some(control) => sys::check(i64::from(unsafe { sys::dup2(control, CONTROL) })).map(drop),
         None => Ok(()),
     }
 }
 
-/// Where the program is executed from. That of V8 is a number that its filter names.
-fn place_of(child: &Child) -> RawFd {
+/// The descriptor from which the runner is executed. V8's filter allows only one fixed number.
+fn program_fd(child: &Child) -> RawFd {
     match child.profile {
         Profile::Wasmtime => child.program,
-        Profile::V8 => askee_filter::V8_PROGRAM_PLACE as RawFd,
+        Profile::V8 => askee_filter::V8_PROGRAM_FD as RawFd,
     }
 }
 
-/// Reads one byte; an end of file means that the parent is gone.
+/// Waits for one byte from the parent. End of file means that the parent has died.
 fn wait_at_gate(child: &Child) -> io::Result<bool> {
     let mut byte = 0u8;
-    // SAFETY: one byte of room.
+    // SAFETY: `byte` is a valid buffer of one byte.
     let count = unsafe {
         sys::syscall(i64::from(askee_filter::sysno::READ), i64::from(child.gate), &raw mut byte, 1usize)
     };
@@ -189,28 +194,29 @@ fn report(child: &Child, step: Step, result: io::Result<()>) {
     let error = result.err().map_or(0, |error| error.raw_os_error().unwrap_or(5));
     let [a, b, c, d] = error.to_le_bytes();
     let record = [step as u8, a, b, c, d];
-    // SAFETY: five bytes from an array of five. A pipe takes them whole; if the parent is gone, so are we.
+    // SAFETY: writes five bytes from an array of five. The write is atomic, and if the parent is gone the child
+    // dies too.
     unsafe {
         sys::syscall(i64::from(askee_filter::sysno::WRITE), i64::from(child.status), record.as_ptr(), record.len())
     };
 }
 
-/// Returns only with the reason why not.
+/// Executes the runner. Returns only on failure.
 fn execute(child: &Child) -> io::Error {
-    let mut arguments = [std::ptr::null(); MOST_ARGUMENTS + 1];
-    for (slot, text) in arguments.iter_mut().take(MOST_ARGUMENTS).zip(child.arguments) {
+    let mut arguments = [std::ptr::null(); MAX_ARGUMENTS + 1];
+    for (slot, text) in arguments.iter_mut().take(MAX_ARGUMENTS).zip(child.arguments) {
         *slot = text.as_ptr();
     }
-    let mut environment = [std::ptr::null(); MOST_VARIABLES + 1];
-    for (slot, text) in environment.iter_mut().take(MOST_VARIABLES).zip(child.environment) {
+    let mut environment = [std::ptr::null(); MAX_VARIABLES + 1];
+    for (slot, text) in environment.iter_mut().take(MAX_VARIABLES).zip(child.environment) {
         *slot = text.as_ptr();
     }
     let nothing: &CStr = c"";
-    // SAFETY: two arrays of C strings, each ended by null, that live through the call.
+    // SAFETY: both arrays of C strings are null-terminated and outlive the call.
     unsafe {
         sys::syscall(
             sys::number::EXECVEAT,
-            i64::from(place_of(child)),
+            i64::from(program_fd(child)),
             nothing.as_ptr(),
             arguments.as_ptr(),
             environment.as_ptr(),

@@ -1,9 +1,10 @@
-//! Test builds only: native code in the runner's place, one attempt a process. See ../../../../README.md.
+//! Test builds only: runs native escape attempts instead of the runner, each in its own process. See
+//! native-sandbox/README.md.
 
-use super::machine::{Machine, now};
-use super::process::{self, Confinement, End, Spec};
-use super::rlimits::Bounds;
-use super::{namespaces, open_runner, sys, take_places};
+use super::process::{self, Confinement, ExitStatus, Spec};
+use super::rlimits::ResourceLimits;
+use super::supervisor::{Supervisor, now};
+use super::{namespaces, open_runner, reserve_descriptors, sys};
 use crate::policy::{ListedFile, Policy, Profile};
 use crate::report::escape;
 use std::hash::{BuildHasher, Hasher, RandomState};
@@ -14,12 +15,18 @@ use std::path::PathBuf;
 
 const MEMORY_BYTES: u64 = 64 << 20;
 const SIGSYS: i32 = 31;
-/// In nanoseconds. An attempt that counts while it waits for the watch needs many seconds on a busy machine.
-const LONGEST: u64 = 100_000_000_000;
+/// Timeout of one attempt, in nanoseconds. An attempt that spins until the memory monitor reacts needs many
+/// seconds on a busy machine.
+const TIMEOUT: u64 = 100_000_000_000;
 
-/// `[NAME | NUMBER]… [--v8] [--unsealed | --no-seccomp | --no-seal | --no-containment]`: as V8 is held; of a runner that was taken over while
-/// it loads, and seals itself never; without the two filters; also without what the runner gives up by itself, so that namespaces and Landlock stand
-/// alone; without anything (the control). One line of JSON an attempt. Exit code 0 when all were carried out.
+/// Runs the attempts given as `[NAME | NUMBER]…` and prints one line of JSON for each. Returns 0 if all of them
+/// ran.
+///
+/// - `--v8`: use the V8 profile.
+/// - `--unsealed`: act as a runner that was compromised while loading and never seals itself.
+/// - `--no-seccomp`: omit both filters.
+/// - `--no-seal`: also keep the rights that the runner drops itself, which leaves namespaces and Landlock.
+/// - `--no-containment`: omit every layer. This is the control.
 pub fn escape_test(arguments: &[String]) -> i32 {
     let has = |flag: &str| arguments.iter().any(|argument| argument == flag);
     let (confinement, mode) = if has("--no-containment") {
@@ -33,24 +40,24 @@ pub fn escape_test(arguments: &[String]) -> i32 {
     } else {
         (Confinement::Full, "full")
     };
-    if take_places().is_err() {
+    if reserve_descriptors().is_err() {
         return 1;
     }
-    let names = match wanted(arguments) {
+    let names = match selected_attempts(arguments) {
         Ok(names) => names,
-        Err(why) => {
-            eprintln!("{why}");
+        Err(reason) => {
+            eprintln!("{reason}");
             return 2;
         }
     };
-    let outside = match Outside::prepare() {
+    let outside = match Targets::prepare() {
         Ok(outside) => outside,
-        Err(why) => {
-            eprintln!("nothing to reach outside: {why}");
+        Err(reason) => {
+            eprintln!("nothing to reach outside: {reason}");
             return 1;
         }
     };
-    // Without containment there is no root for its files, and nothing that differs.
+    // Without containment there is no separate root, and the profiles do not differ.
     let is_v8 = has("--v8") && confinement != Confinement::None;
     let profile = if is_v8 { Profile::V8 } else { Profile::Wasmtime };
     let mode = if is_v8 { format!("v8-{mode}") } else { mode.to_owned() };
@@ -63,8 +70,8 @@ pub fn escape_test(arguments: &[String]) -> i32 {
                 outcome.starts_with("SUCCEEDED"),
                 escape(&outcome)
             ),
-            Err(why) => {
-                eprintln!("{name}: {why}");
+            Err(reason) => {
+                eprintln!("{name}: {reason}");
                 code = 1;
             }
         }
@@ -78,8 +85,8 @@ fn escape_program() -> Result<PathBuf, String> {
     Ok(beside.with_file_name("askee-escape"))
 }
 
-/// The attempts that were asked for by name or number; all when none was.
-fn wanted(arguments: &[String]) -> Result<Vec<String>, String> {
+/// The attempts selected by name or number, or all of them if none was selected.
+fn selected_attempts(arguments: &[String]) -> Result<Vec<String>, String> {
     let program = escape_program()?;
     let list = std::process::Command::new(program).arg("list").output().map_err(|error| error.to_string())?;
     let known = String::from_utf8(list.stdout).map_err(|error| error.to_string())?;
@@ -91,22 +98,23 @@ fn wanted(arguments: &[String]) -> Result<Vec<String>, String> {
     Ok(known.lines().filter(|name| is_asked(name)).map(str::to_owned).collect())
 }
 
-/// Things outside that an attempt tries to reach, under names of this run alone: another may be under way.
-struct Outside {
+/// Resources outside the sandbox that the attempts try to reach. Their names are unique, so runs can be
+/// concurrent.
+struct Targets {
     token: String,
     listener: PathBuf,
     _listeners: [UnixListener; 2],
     shared_memory: i64,
 }
 
-impl Outside {
+impl Targets {
     fn prepare() -> io::Result<Self> {
-        let (number, shared_memory) = draw_token()?;
+        let (number, shared_memory) = create_token()?;
         let token = format!("{number:016x}");
         let listener = PathBuf::from(format!("/tmp/askee-escape-{token}-listener"));
         let name = SocketAddr::from_abstract_name(format!("askee-escape-{token}"))?;
         let listeners = [UnixListener::bind_addr(&name)?, UnixListener::bind(&listener)?];
-        // A session keyring of our own, gone with us, with a key in it.
+        // Create a private session keyring with one key. It disappears with this process.
         namespaces::leave_keyring()?;
         const ADD_KEY: i64 = 248;
         const SESSION: i64 = -3;
@@ -118,8 +126,8 @@ impl Outside {
     }
 }
 
-/// A number that no other run has, and a piece of System V shared memory whose key its low 31 bits are.
-fn draw_token() -> io::Result<(u64, i64)> {
+/// Returns a unique token and a System V shared memory segment whose key is the token's low 31 bits.
+fn create_token() -> io::Result<(u64, i64)> {
     const SHMGET: i64 = 29;
     const CREATE_NEW: u64 = 0o3666;
     const EEXIST: i32 = 17;
@@ -127,92 +135,94 @@ fn draw_token() -> io::Result<(u64, i64)> {
         let token = RandomState::new().build_hasher().finish();
         let key = token & 0x7fff_ffff;
         match sys::call(SHMGET, key, 4096, CREATE_NEW) {
-            // 0 would be nobody's: each who asks gets another piece.
-            Ok(piece) if key != 0 => return Ok((token, piece)),
-            Ok(piece) => remove_shared_memory(piece),
+            // Key 0 is IPC_PRIVATE, which another process cannot look up.
+            Ok(segment) if key != 0 => return Ok((token, segment)),
+            Ok(segment) => remove_shared_memory(segment),
             Err(error) if error.raw_os_error() == Some(EEXIST) => {}
             Err(error) => return Err(error),
         }
     }
 }
 
-fn remove_shared_memory(piece: i64) {
+fn remove_shared_memory(segment: i64) {
     const SHMCTL: i64 = 31;
-    let _ = sys::call(SHMCTL, piece as u64, 0, 0);
+    let _ = sys::call(SHMCTL, segment as u64, 0, 0);
 }
 
-impl Drop for Outside {
+impl Drop for Targets {
     fn drop(&mut self) {
         let _ = std::fs::remove_file(&self.listener);
         remove_shared_memory(self.shared_memory);
     }
 }
 
-/// What a V8 has in its root: something to read, and something to execute.
+/// The files in the root of a V8 attempt: one executable and one read-only.
 fn listed(profile: Profile) -> Result<Vec<ListedFile>, String> {
     if profile == Profile::Wasmtime {
         return Ok(Vec::new());
     }
     let own = std::env::current_exe().map_err(|error| error.to_string())?;
-    let file = |inside: &str, outside, executes| ListedFile { inside: inside.to_owned(), outside, executes };
+    let file =
+        |inside: &str, outside, is_executable| ListedFile { inside: inside.to_owned(), outside, is_executable };
     Ok(vec![file("/lib64/interpreter", escape_program()?, true), file("/lib/listed", own, false)])
 }
 
-/// What it said, and what stopped it.
-fn attempt(words: [&str; 3], profile: Profile, confinement: Confinement) -> Result<(String, String), String> {
+/// Runs one attempt. Returns its output and the layer that stopped it.
+fn attempt(arguments: [&str; 3], profile: Profile, confinement: Confinement) -> Result<(String, String), String> {
     let program = open_runner(&Policy { runner: Some(escape_program()?), ..Policy::default() })?;
     let threads = if profile == Profile::V8 { 8 } else { 0 };
-    let [name, mode, token] = words;
+    let [name, mode, token] = arguments;
     let spec = Spec {
         program: &program,
         arguments: &["askee-escape", name, mode, token],
         profile,
         files: &listed(profile)?,
-        bounds: Bounds { memory_bytes: MEMORY_BYTES, cpu_seconds: None, threads },
+        bounds: ResourceLimits { memory_bytes: MEMORY_BYTES, cpu_seconds: None, threads },
         control: None,
         group: None,
         confinement,
-        drafts: None,
+        cache_directory: None,
     };
-    let mut work = process::start(&spec).map_err(|error| error.to_string())?;
-    let output = work.output.take().ok_or("no output")?;
-    let mut machine = Machine::new().map_err(|error| error.to_string())?;
+    let mut child = process::start(&spec).map_err(|error| error.to_string())?;
+    let output = child.output.take().ok_or("no output")?;
+    let mut supervisor = Supervisor::new().map_err(|error| error.to_string())?;
     if confinement != Confinement::None {
-        machine.watch(work, MEMORY_BYTES);
+        supervisor.watch(child, MEMORY_BYTES);
     } else {
-        machine.watch(work, u64::MAX);
+        supervisor.watch(child, u64::MAX);
     }
     let start = now();
-    while let Some(work) = &mut machine.runner {
-        if work.reap(sys::WNOHANG).is_some() {
+    while let Some(child) = &mut supervisor.runner {
+        if child.reap(sys::WNOHANG).is_some() {
             break;
         }
-        if now() - start > LONGEST {
-            // Nothing stopped it and it did not succeed: nothing was shown.
-            return Err(format!("not at its end after {} s", LONGEST / 1_000_000_000));
+        if now() - start > TIMEOUT {
+            // The attempt was neither stopped nor successful, so the result is inconclusive.
+            return Err(format!("not at its end after {} s", TIMEOUT / 1_000_000_000));
         }
         let mut ready =
-            [sys::PollFd { fd: std::os::fd::AsRawFd::as_raw_fd(&work.pidfd), events: sys::POLLIN, revents: 0 }];
-        sys::poll(&mut ready, machine.timeout()).map_err(|error| error.to_string())?;
-        machine.on_time();
+            [sys::PollFd { fd: std::os::fd::AsRawFd::as_raw_fd(&child.pidfd), events: sys::POLLIN, revents: 0 }];
+        sys::poll(&mut ready, supervisor.timeout()).map_err(|error| error.to_string())?;
+        supervisor.on_timer();
     }
-    let mut said = String::new();
-    match std::fs::File::from(output).read_to_string(&mut said) {
-        // It has ended and what it said is read. A child that it left behind, in a control, still holds the other end.
+    let mut printed = String::new();
+    match std::fs::File::from(output).read_to_string(&mut printed) {
+        // The process has exited and its output is drained. In a control run, a leftover child may keep the pipe
+        // open.
         Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
         read => drop(read.map_err(|error| error.to_string())?),
     }
-    let said = said.trim().to_owned();
-    let end = machine.runner.as_ref().and_then(|work| work.end).map(|(end, _)| end);
+    let printed = printed.trim().to_owned();
+    let end = supervisor.runner.as_ref().and_then(|child| child.end).map(|(end, _)| end);
     let by = match end {
-        Some(End::Signalled(SIGSYS)) => "seccomp".to_owned(),
-        _ if machine.over_memory => "memory-watch".to_owned(),
-        Some(End::Signalled(signal)) => format!("signal {signal}"),
-        _ => match said.strip_prefix("blocked errno ").map(str::parse) {
+        Some(ExitStatus::Signalled(SIGSYS)) => "seccomp".to_owned(),
+        _ if supervisor.over_memory => "memory-watch".to_owned(),
+        Some(ExitStatus::Signalled(signal)) => format!("signal {signal}"),
+        _ => match printed.strip_prefix("blocked errno ").map(str::parse) {
             Some(Ok(error)) => std::io::Error::from_raw_os_error(error).to_string(),
             _ => "nothing".to_owned(),
         },
     };
-    let outcome = if said.is_empty() { format!("killed: {by}") } else { said };
+    let outcome = if printed.is_empty() { format!("killed: {by}") } else { printed };
     Ok((outcome, by))
 }

@@ -1,8 +1,8 @@
-//! Waits for bytes, ends and moments, and hands them to the session. One thread, no waiting anywhere else.
+//! The single-threaded event loop. It polls pipes, process exits and timers, and passes the events to the session.
 
-use super::machine::Machine;
-use super::process::{End, Work};
-use super::{outside, sys, take_places};
+use super::process::{ExitStatus, Process};
+use super::supervisor::Supervisor;
+use super::{input_signals, reserve_descriptors, sys};
 use crate::session::{Containment, Outbox, Session};
 use std::fs::File;
 use std::io::{self, ErrorKind, Read, Write};
@@ -10,37 +10,38 @@ use std::mem::ManuallyDrop;
 use std::os::fd::{AsRawFd, FromRawFd, OwnedFd, RawFd};
 
 const BUFFER_BYTES: usize = 64 * 1024;
-/// Above this much unsent, the runner is not read: bounded memory, whoever is slow.
-const MOST_UNSENT: usize = 256 * 1024;
+/// Backpressure threshold: the runner is not read while this many bytes wait to be sent to the agent.
+const MAX_UNSENT: usize = 256 * 1024;
 const PR_SET_PDEATHSIG: i32 = 1;
 
-/// Holds one task. Returns the exit code of the warden.
+/// Serves one session and returns the warden's exit code.
 pub fn run() -> i32 {
-    match hold() {
+    match serve() {
         Ok(()) => 0,
         Err(_) => 1,
     }
 }
 
-fn hold() -> io::Result<()> {
-    take_places()?;
-    // What keeps the agent's session busy shall not keep us from freezing and killing; nor shall a terminal end us
-    // before the agent does. It fails for the leader of a group, which the agent's child is not.
+fn serve() -> io::Result<()> {
+    reserve_descriptors()?;
+    // Start a new session, so that load in the agent's session cannot delay freezing and killing, and a terminal
+    // cannot kill the warden before the agent. This fails only for a process group leader, which the agent's child
+    // is not.
     let _ = sys::new_session();
     let agent = watch_parent()?;
-    outside::listen()?;
+    input_signals::listen()?;
     sys::set_nonblocking(0)?;
     sys::set_nonblocking(1)?;
-    let mut machine = Machine::new()?;
+    let mut supervisor = Supervisor::new()?;
     let mut session = Session::new();
     let mut buffer = vec![0; BUFFER_BYTES];
     while !(session.is_over && session.to_agent.is_empty()) {
-        let ready = wait(&mut session, &machine, agent.as_ref())?;
-        machine.obey(outside::wants_standstill()).map_err(io::Error::other)?;
-        if outside::was_told_to_go_on() {
-            machine.let_go();
+        let ready = wait(&mut session, &supervisor, agent.as_ref())?;
+        supervisor.set_input_freeze(input_signals::is_freeze_requested()).map_err(io::Error::other)?;
+        if input_signals::take_resume_request() {
+            supervisor.resume_after_external_stop();
         }
-        machine.on_time();
+        supervisor.on_timer();
         if ready.agent_gone {
             return Ok(());
         }
@@ -50,18 +51,18 @@ fn hold() -> io::Result<()> {
         if ready.agent_in {
             match read(0, &mut buffer)? {
                 Some(0) => return Ok(()),
-                Some(count) => session.on_agent(&buffer[..count], &mut machine).map_err(io::Error::other)?,
+                Some(count) => session.on_agent(&buffer[..count], &mut supervisor).map_err(io::Error::other)?,
                 None => {}
             }
         }
-        serve_compiler(&mut session, &mut machine, &ready, &mut buffer)?;
-        serve_runner(&mut session, &mut machine, &ready, &mut buffer)?;
+        serve_compiler(&mut session, &mut supervisor, &ready, &mut buffer)?;
+        serve_runner(&mut session, &mut supervisor, &ready, &mut buffer)?;
     }
     Ok(())
 }
 
-/// Notices the death of the agent's process even where someone else holds the pipe. Being told, and not killed, leaves
-/// the time to take the work along at once; where the kernel cannot tell, it kills.
+/// Returns a pidfd that detects the agent's death even if another process keeps the pipe open. This lets the
+/// warden kill the task immediately. Without pidfd support, the kernel kills the warden instead.
 fn watch_parent() -> io::Result<Option<OwnedFd>> {
     let parent = sys::parent_id();
     let watched = sys::pidfd(parent).ok();
@@ -86,24 +87,30 @@ fn raw(fd: Option<&impl AsRawFd>) -> RawFd {
     fd.map_or(-1, AsRawFd::as_raw_fd)
 }
 
-/// Sleeps until there is something to do. A descriptor of −1 is one that nobody waits for.
-fn wait(session: &mut Session, machine: &Machine, agent: Option<&OwnedFd>) -> io::Result<Ready> {
-    let has_room = session.to_agent.len() < MOST_UNSENT;
-    let runner = machine.runner.as_ref();
-    let compiler = machine.compiler.as_ref();
+/// Blocks until a descriptor is ready or a timer is due. A descriptor of −1 is ignored.
+fn wait(session: &mut Session, supervisor: &Supervisor, agent: Option<&OwnedFd>) -> io::Result<Ready> {
+    let has_capacity = session.to_agent.len() < MAX_UNSENT;
+    let runner = supervisor.runner.as_ref();
+    let compiler = supervisor.compiler.as_ref();
     let when = |condition: bool, fd: RawFd| if condition { fd } else { -1 };
     let interest = [
-        (when(!session.is_over && has_room, 0), sys::POLLIN),
+        (when(!session.is_over && has_capacity, 0), sys::POLLIN),
         (1, if session.to_agent.is_empty() { 0 } else { sys::POLLOUT }),
-        (when(has_room, raw(runner.and_then(|work| work.output.as_ref()))), sys::POLLIN),
-        (when(session.for_runner().is_some(), raw(runner.and_then(|work| work.input.as_ref()))), sys::POLLOUT),
-        (when(runner.is_some_and(|work| work.end.is_none()), raw(runner.map(|work| &work.pidfd))), sys::POLLIN),
-        (raw(compiler.and_then(|work| work.output.as_ref())), sys::POLLIN),
-        (when(!session.to_compiler.is_empty(), raw(compiler.and_then(|work| work.input.as_ref()))), sys::POLLOUT),
+        (when(has_capacity, raw(runner.and_then(|child| child.output.as_ref()))), sys::POLLIN),
+        (when(session.for_runner().is_some(), raw(runner.and_then(|child| child.input.as_ref()))), sys::POLLOUT),
+        (
+            when(runner.is_some_and(|child| child.end.is_none()), raw(runner.map(|child| &child.pidfd))),
+            sys::POLLIN,
+        ),
+        (raw(compiler.and_then(|child| child.output.as_ref())), sys::POLLIN),
+        (
+            when(!session.to_compiler.is_empty(), raw(compiler.and_then(|child| child.input.as_ref()))),
+            sys::POLLOUT,
+        ),
         (raw(agent), sys::POLLIN),
     ];
     let mut fds = interest.map(|(fd, events)| sys::PollFd { fd, events, revents: 0 });
-    sys::wait_open(&mut fds, machine.timeout())?;
+    sys::poll_with_signals(&mut fds, supervisor.timeout())?;
     let has = |index: usize| fds[index].revents != 0;
     Ok(Ready {
         agent_in: has(0),
@@ -118,85 +125,90 @@ fn wait(session: &mut Session, machine: &Machine, agent: Option<&OwnedFd>) -> io
 
 fn serve_compiler(
     session: &mut Session,
-    machine: &mut Machine,
+    supervisor: &mut Supervisor,
     ready: &Ready,
     buffer: &mut [u8],
 ) -> io::Result<()> {
-    let Some(work) = &mut machine.compiler else { return Ok(()) };
-    if ready.compiler_out && !flush(raw(work.input.as_ref()), &mut session.to_compiler)? {
-        // It is gone; its output tells.
+    let Some(child) = &mut supervisor.compiler else { return Ok(()) };
+    if ready.compiler_out && !flush(raw(child.input.as_ref()), &mut session.to_compiler)? {
+        // The compiler has exited. The end of its output reports that.
         session.to_compiler.clear();
     }
     if !ready.compiler_in {
         return Ok(());
     }
-    match read(raw(work.output.as_ref()), buffer)? {
+    match read(raw(child.output.as_ref()), buffer)? {
         Some(0) => {
-            let how = match work.reap(0) {
-                Some(End::Exited(code)) => format!("exit code {code}"),
-                Some(End::Signalled(signal)) => format!("signal {signal}"),
+            let how = match child.reap(0) {
+                Some(ExitStatus::Exited(code)) => format!("exit code {code}"),
+                Some(ExitStatus::Signalled(signal)) => format!("signal {signal}"),
                 None => "unknown".to_owned(),
             };
-            session.on_compiler_end(&how, machine);
+            session.on_compiler_end(&how, supervisor);
         }
-        Some(count) => session.on_compiler(&buffer[..count], machine),
+        Some(count) => session.on_compiler(&buffer[..count], supervisor),
         None => {}
     }
     Ok(())
 }
 
-fn serve_runner(session: &mut Session, machine: &mut Machine, ready: &Ready, buffer: &mut [u8]) -> io::Result<()> {
-    let Some(work) = &mut machine.runner else { return Ok(()) };
+fn serve_runner(
+    session: &mut Session,
+    supervisor: &mut Supervisor,
+    ready: &Ready,
+    buffer: &mut [u8],
+) -> io::Result<()> {
+    let Some(child) = &mut supervisor.runner else { return Ok(()) };
     if ready.runner_out {
-        send(work, session)?;
+        send(child, session)?;
     }
     if ready.runner_in {
-        match read(raw(work.output.as_ref()), buffer)? {
-            Some(0) => work.output = None,
-            Some(count) => session.on_runner(&buffer[..count], machine),
+        match read(raw(child.output.as_ref()), buffer)? {
+            Some(0) => child.output = None,
+            Some(count) => session.on_runner(&buffer[..count], supervisor),
             None => {}
         }
     }
-    end_runner(session, machine);
+    end_runner(session, supervisor);
     Ok(())
 }
 
-fn send(work: &mut Work, session: &mut Session) -> io::Result<()> {
+fn send(child: &mut Process, session: &mut Session) -> io::Result<()> {
     let Some(bytes) = session.for_runner() else { return Ok(()) };
-    match write(raw(work.input.as_ref()), bytes)? {
+    match write(raw(child.input.as_ref()), bytes)? {
         Some(count) => session.sent_to_runner(count),
-        // It ended: its exit is what the agent will hear of.
-        None => work.input = None,
+        // The runner has exited, which EXIT will report to the agent.
+        None => child.input = None,
     }
     Ok(())
 }
 
-/// Says EXIT when the runner's process is gone and its output read to the end.
-fn end_runner(session: &mut Session, machine: &mut Machine) {
-    let Some(work) = &mut machine.runner else { return };
-    if session.is_over || work.reap(sys::WNOHANG).is_none() {
+/// Sends EXIT once the runner has exited and its output is drained.
+fn end_runner(session: &mut Session, supervisor: &mut Supervisor) {
+    let Some(child) = &mut supervisor.runner else { return };
+    if session.is_over || child.reap(sys::WNOHANG).is_none() {
         return;
     }
-    // What is killed may leave something behind in the pipe that nobody wants any more.
-    let is_read = work.output.is_none() || session.cause != crate::session::Cause::None;
-    if let (true, Some((end, _))) = (is_read, work.end) {
+    // Output that a killed runner left in the pipe is discarded.
+    let is_drained = child.output.is_none() || session.cause != crate::session::Cause::None;
+    if let (true, Some((end, _))) = (is_drained, child.end) {
         let (code, signal) = match end {
-            End::Exited(code) => (code as u32, 0),
-            End::Signalled(signal) => (0, signal as u32),
+            ExitStatus::Exited(code) => (code as u32, 0),
+            ExitStatus::Signalled(signal) => (0, signal as u32),
         };
-        let cause = machine.cause_of(end);
-        machine.stop_compiler();
-        session.on_runner_end(code, signal, cause, machine.usage());
+        let cause = supervisor.cause_of(end);
+        supervisor.stop_compiler();
+        session.on_runner_end(code, signal, cause, supervisor.usage());
     }
 }
 
-/// A file for a descriptor that belongs to someone else.
+/// Wraps a descriptor in a `File` without taking ownership.
 fn borrowed(fd: RawFd) -> ManuallyDrop<File> {
     // SAFETY: the caller's descriptor is open; the file never closes it.
     ManuallyDrop::new(unsafe { File::from_raw_fd(fd) })
 }
 
-/// Bytes read, 0 at the end, `None` when there is nothing now.
+/// Returns the number of bytes read, 0 at end of file, or `None` if the read would block.
 fn read(fd: RawFd, buffer: &mut [u8]) -> io::Result<Option<usize>> {
     match borrowed(fd).read(buffer) {
         Ok(count) => Ok(Some(count)),
@@ -206,7 +218,7 @@ fn read(fd: RawFd, buffer: &mut [u8]) -> io::Result<Option<usize>> {
     }
 }
 
-/// Bytes written, `None` when nobody reads any more.
+/// Returns the number of bytes written, or `None` if the reader has closed the pipe.
 fn write(fd: RawFd, bytes: &[u8]) -> io::Result<Option<usize>> {
     match borrowed(fd).write(bytes) {
         Ok(count) => Ok(Some(count)),
@@ -216,7 +228,7 @@ fn write(fd: RawFd, bytes: &[u8]) -> io::Result<Option<usize>> {
     }
 }
 
-/// Writes what fits and keeps the rest; false when nobody reads any more.
+/// Writes as much of the outbox as the pipe accepts. Returns false if the reader has closed the pipe.
 fn flush(fd: RawFd, outbox: &mut Outbox) -> io::Result<bool> {
     Ok(match write(fd, outbox.front())? {
         Some(count) => {

@@ -1,7 +1,7 @@
-//! Stops and continues processes, and knows when none of them runs any more.
+//! Freezes and resumes processes, with the cgroup freezer or with signals.
 
-use super::cgroup::Group;
-use super::process::Work;
+use super::cgroup::Cgroup;
+use super::process::Process;
 use super::sys;
 use std::fs;
 use std::io;
@@ -10,63 +10,64 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 const ESRCH: i32 = 3;
-const LOOK_AGAIN: Duration = Duration::from_micros(50);
-/// A process in an uninterruptible call (disk) stops when that returns.
-const LONGEST: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_micros(50);
+/// A process in an uninterruptible system call, such as disk I/O, stops only when that call returns.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Stops everything; returns when it is stopped.
-pub fn stop(group: Option<&Group>, works: &[&Work]) -> Result<Duration, String> {
+/// Freezes the processes and blocks until they have stopped. Returns how long that took.
+pub fn stop(group: Option<&Cgroup>, processes: &[&Process]) -> Result<Duration, String> {
     let start = Instant::now();
     let frozen_group = group.filter(|group| group.freeze(true).is_ok());
     if frozen_group.is_none() {
-        for work in works {
-            signal(work, sys::SIGSTOP)?;
+        for process in processes {
+            signal(process, sys::SIGSTOP)?;
         }
     }
     let mut used = Vec::new();
     loop {
-        let before = std::mem::replace(&mut used, works.iter().map(|work| work.processor_ns()).collect());
+        let before = std::mem::replace(&mut used, processes.iter().map(|process| process.cpu_ns()).collect());
         let is_still = match frozen_group {
             Some(group) => group.is_frozen(),
-            None => works.iter().all(|work| is_stopped(work.pid)),
+            None => processes.iter().all(|process| is_stopped(process.pid)),
         };
-        if is_still || (before == used && works.iter().all(|work| is_held(work.pid))) {
+        if is_still || (before == used && processes.iter().all(|process| is_stopping(process.pid))) {
             break;
         }
-        if start.elapsed() > LONGEST {
-            return Err(format!("expected the work to stand still within {LONGEST:?}"));
+        if start.elapsed() > TIMEOUT {
+            return Err(format!("expected the work to stand still within {TIMEOUT:?}"));
         }
-        sleep(LOOK_AGAIN);
+        sleep(POLL_INTERVAL);
     }
     Ok(start.elapsed())
 }
 
-/// Both ways, whichever stopped it: a group without the cpu controller can be frozen while the duty cycle has its work stand.
-pub fn go_on(group: Option<&Group>, works: &[&Work]) -> Result<(), String> {
-    // Before Linux 5.2 it cannot be frozen, and is not.
+/// Thaws the cgroup and also sends SIGCONT: a cgroup without the cpu controller can be frozen while the duty cycle
+/// has stopped its processes.
+pub fn resume(group: Option<&Cgroup>, processes: &[&Process]) -> Result<(), String> {
+    // Before Linux 5.2 there is no freezer, so the write fails but nothing is frozen.
     if let Some(group) = group
         && let Err(error) = group.freeze(false)
         && group.is_frozen()
     {
         return Err(format!("expected the group to thaw: {error}"));
     }
-    works.iter().try_for_each(|work| signal(work, sys::SIGCONT))
+    processes.iter().try_for_each(|process| signal(process, sys::SIGCONT))
 }
 
-/// For the duty cycle: no need to wait until it takes effect.
-pub fn signal(work: &Work, signal: i32) -> Result<(), String> {
-    if work.end.is_some() {
+/// Sends a signal without waiting for it to take effect.
+pub fn signal(process: &Process, signal: i32) -> Result<(), String> {
+    if process.end.is_some() {
         return Ok(());
     }
-    sys::send_signal(work.pid, signal).map_err(|error| format!("signal {signal}: {error}"))
+    sys::send_signal(process.pid, signal).map_err(|error| format!("signal {signal}: {error}"))
 }
 
-/// All its threads stopped, dead, or gone. What cannot be looked at for another reason than that is not known to stand.
+/// Whether all threads are stopped or dead. Returns false if their state cannot be read for another reason.
 fn is_stopped(pid: i32) -> bool {
     threads_of(pid).is_ok_and(|threads| threads.iter().all(|thread| is_thread_stopped(thread)))
 }
 
-/// Folders of its threads in /proc; none when it is gone.
+/// The /proc directories of a process's threads. Empty if the process is gone.
 fn threads_of(pid: i32) -> io::Result<Vec<PathBuf>> {
     match fs::read_dir(format!("/proc/{pid}/task")) {
         Ok(threads) => threads.map(|thread| thread.map(|thread| thread.path())).collect(),
@@ -88,12 +89,13 @@ fn is_gone(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::NotFound || error.raw_os_error() == Some(ESRCH)
 }
 
-/// Waits for a processor with a stop before it: Linux takes the signal before it lets the process run on, so that with its
-/// processor time at rest no instruction of it is carried out. On a busy machine the stop itself may take its time.
+/// Whether the process is stopped or will stop before its next instruction. On a busy machine it may wait long for
+/// a CPU, but Linux delivers the pending SIGSTOP first. The caller must also check that its CPU time has stopped
+/// growing.
 ///
-/// Of several threads one takes the signal, and by that stops the others: then it is no longer pending, and each
-/// stops before it would carry out another instruction.
-fn is_held(pid: i32) -> bool {
+/// In a multithreaded process, one thread dequeues the signal and stops the others, so the signal must no longer
+/// be pending.
+fn is_stopping(pid: i32) -> bool {
     const STOP: u64 = 1 << (sys::SIGSTOP - 1);
     let is_single = threads_of(pid).is_ok_and(|threads| threads.len() <= 1);
     let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
@@ -107,37 +109,37 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sbx_5_a_process_stands_when_all_its_threads_do() {
+    fn sbx_5_a_running_or_unreadable_process_does_not_count_as_stopped() {
         let own = std::process::id() as i32;
         assert!(!is_stopped(own));
-        assert!(is_stopped(i32::MAX), "nobody has this number");
+        assert!(is_stopped(i32::MAX), "a process that does not exist");
         assert!(!is_thread_stopped(Path::new("/proc")), "a file without a state");
     }
 
-    /// A group with memory and pids only, as systemd gives to a user by default before its version 252.
+    /// Uses a cgroup with only the memory and pids controllers, as systemd before version 252 delegates to users.
     #[test]
-    #[expect(clippy::zombie_processes, reason = "its Work waits")]
-    fn sbx_5_work_that_stood_for_its_share_when_its_group_was_frozen_goes_on() {
+    #[expect(clippy::zombie_processes, reason = "`Process` reaps it")]
+    fn sbx_5_thawing_a_cgroup_also_resumes_a_process_paused_by_the_duty_cycle() {
         let path = std::env::temp_dir().join(format!("askee-thaw-{}", std::process::id()));
         fs::create_dir_all(&path).unwrap();
-        let group = Group { path: path.clone(), limits_cpu: false };
+        let group = Cgroup { path: path.clone(), limits_cpu: false };
         let child = std::process::Command::new("sleep").arg("60").spawn().unwrap();
         let pid = child.id() as i32;
-        let work = Work::of(pid, sys::pidfd(pid).unwrap());
+        let process = Process::of(pid, sys::pidfd(pid).unwrap());
         let until = |stopped: bool| {
             (0..10_000).any(|_| {
                 is_stopped(pid) == stopped || {
-                    sleep(LOOK_AGAIN * 20);
+                    sleep(POLL_INTERVAL * 20);
                     false
                 }
             })
         };
-        signal(&work, sys::SIGSTOP).unwrap();
+        signal(&process, sys::SIGSTOP).unwrap();
         assert!(until(true));
-        go_on(Some(&group), &[&work]).unwrap();
+        resume(Some(&group), &[&process]).unwrap();
         assert_eq!(fs::read_to_string(path.join("cgroup.freeze")).unwrap(), "0");
-        assert!(until(false), "it stands for ever");
-        drop((work, group));
+        assert!(until(false), "the process was not resumed");
+        drop((process, group));
         fs::remove_dir_all(path).unwrap();
     }
 }

@@ -1,5 +1,5 @@
-//! The foreground wins: `cpu.idle` on the group that stands beside the person's programs. Idle is idle only among siblings, so
-//! that the task's own group being so is worth nothing as long as the group above it has an ordinary weight.
+//! Gives the user's programs priority over tasks by setting `cpu.idle` on the tasks' parent cgroup. The setting
+//! applies only among siblings, so it has no effect on a task's own cgroup if the parent has a normal weight.
 
 use super::own_group;
 use std::fs;
@@ -7,14 +7,15 @@ use std::path::Path;
 
 const FILE: &str = "cpu.idle";
 
-/// Makes the group above the tasks' groups idle. How, or why not. `own` is the task's own group.
-pub fn give_way(parent: &Path, own: &Path) -> Result<String, String> {
-    if is_first(parent) {
-        // Then the task's own group is the one beside all others.
-        return if is_idle(own) { Ok(told(own)) } else { Err(absent(parent)) };
+/// Marks `parent`, the cgroup above the task's cgroup `own`, as idle. Returns the layer's detail text, or the
+/// reason for failure.
+pub fn mark_idle(parent: &Path, own: &Path) -> Result<String, String> {
+    if is_root_cgroup(parent) {
+        // Under the root, the task's own cgroup is the sibling of all others.
+        return if is_idle(own) { Ok(describe(own)) } else { Err(unsupported_reason(parent)) };
     }
     if let Some(idle) = parent.ancestors().filter(|group| is_idle(group)).last() {
-        return Ok(told(idle));
+        return Ok(describe(idle));
     }
     if own_group::current().is_ok_and(|ours| ours.starts_with(parent)) {
         return Err(format!(
@@ -23,17 +24,17 @@ pub fn give_way(parent: &Path, own: &Path) -> Result<String, String> {
         ));
     }
     if !parent.join(FILE).exists() {
-        return Err(absent(parent));
+        return Err(unsupported_reason(parent));
     }
     match fs::write(parent.join(FILE), "1") {
-        Ok(()) if is_idle(parent) => Ok(told(parent)),
+        Ok(()) if is_idle(parent) => Ok(describe(parent)),
         Ok(()) => Err(format!("{FILE} of {} was set, but is not seen", parent.display())),
         Err(error) => Err(format!("{FILE} of {}: {error}; systemd: CPUWeight=idle", parent.display())),
     }
 }
 
-/// The first group of the hierarchy has no siblings, and none of these files.
-pub fn is_first(group: &Path) -> bool {
+/// Whether this is the root cgroup, which has no siblings and lacks most control files.
+pub fn is_root_cgroup(group: &Path) -> bool {
     !group.join("cgroup.events").exists()
 }
 
@@ -41,12 +42,12 @@ fn is_idle(group: &Path) -> bool {
     fs::read_to_string(group.join(FILE)).is_ok_and(|text| text.trim() == "1")
 }
 
-fn told(idle: &Path) -> String {
+fn describe(idle: &Path) -> String {
     let around = idle.parent().unwrap_or(idle);
     format!("{FILE} of {}: what else runs in {} goes first", idle.display(), around.display())
 }
 
-fn absent(group: &Path) -> String {
+fn unsupported_reason(group: &Path) -> String {
     let controllers = fs::read_to_string(group.join("cgroup.controllers")).unwrap_or_default();
     let has_cpu = controllers.split_whitespace().any(|name| name == "cpu");
     if has_cpu { format!("before Linux 5.15: no {FILE}") } else { "no cpu controller".to_owned() }
@@ -57,7 +58,7 @@ mod tests {
     use super::*;
     use std::path::PathBuf;
 
-    /// Folders that look like `parent/task`.
+    /// Creates directories that imitate the cgroups `parent` and `parent/task`.
     fn groups(name: &str) -> (PathBuf, PathBuf) {
         let parent = std::env::temp_dir().join(format!("askee-idle-{name}-{}", std::process::id()));
         let own = parent.join("task");
@@ -68,33 +69,33 @@ mod tests {
     }
 
     #[test]
-    fn gov_7_makes_the_group_beside_the_persons_programs_idle_and_says_so() {
+    fn gov_7_marks_the_parent_cgroup_idle_and_reports_it() {
         let (parent, own) = groups("set");
         fs::write(parent.join(FILE), "0").unwrap();
-        let told = give_way(&parent, &own).unwrap();
+        let detail = mark_idle(&parent, &own).unwrap();
         assert_eq!(fs::read_to_string(parent.join(FILE)).unwrap(), "1");
-        assert!(told.starts_with(&format!("cpu.idle of {}", parent.display())), "{told}");
+        assert!(detail.starts_with(&format!("cpu.idle of {}", parent.display())), "{detail}");
         fs::remove_dir_all(parent).unwrap();
     }
 
     #[test]
-    fn gov_7_in_the_first_group_the_tasks_own_is_the_one() {
+    fn gov_7_under_the_root_cgroup_the_task_cgroup_must_be_idle() {
         let (parent, own) = groups("first");
         fs::remove_file(parent.join("cgroup.events")).unwrap();
-        assert!(give_way(&parent, &own).is_err());
+        assert!(mark_idle(&parent, &own).is_err());
         fs::write(own.join(FILE), "1").unwrap();
-        assert!(give_way(&parent, &own).unwrap().contains("task"));
+        assert!(mark_idle(&parent, &own).unwrap().contains("task"));
         fs::remove_dir_all(parent).unwrap();
     }
 
     #[test]
-    fn sbx_3_a_group_that_cannot_be_made_idle_is_told_with_its_reason() {
+    fn sbx_3_reports_why_a_cgroup_cannot_be_marked_idle() {
         let (parent, own) = groups("not");
-        assert!(give_way(&parent, &own).unwrap_err().contains("before Linux 5.15"));
+        assert!(mark_idle(&parent, &own).unwrap_err().contains("before Linux 5.15"));
         fs::write(parent.join("cgroup.controllers"), "memory").unwrap();
-        assert!(give_way(&parent, &own).unwrap_err().contains("no cpu controller"));
+        assert!(mark_idle(&parent, &own).unwrap_err().contains("no cpu controller"));
         fs::create_dir(parent.join(FILE)).unwrap();
-        assert!(give_way(&parent, &own).unwrap_err().contains("CPUWeight=idle"));
+        assert!(mark_idle(&parent, &own).unwrap_err().contains("CPUWeight=idle"));
         fs::remove_dir_all(parent).unwrap();
     }
 }

@@ -1,5 +1,4 @@
-//! Landlock with every right handled and as good as none given: to start the runner's own program, and to read the files
-//! that were listed for it.
+//! A Landlock ruleset that denies everything except executing the runner and reading its listed files.
 
 use super::sys;
 use std::io;
@@ -23,12 +22,13 @@ struct PathBeneath {
     parent: i32,
 }
 
-/// Version of Landlock's interface, or the error when the kernel has none.
+/// Returns the Landlock ABI version, or an error if the kernel lacks Landlock.
 pub fn version() -> io::Result<u32> {
     sys::call(sys::number::LANDLOCK_CREATE_RULESET, 0, 0, CREATE_RULESET_VERSION).map(|version| version as u32)
 }
 
-/// Rights of `version`: files, TCP, scopes (signals, abstract sockets). A newer version has at least those of 7.
+/// Returns all rights of an ABI version (files, TCP, and scopes for signals and abstract sockets) and the size of
+/// its ruleset structure. Versions above 7 have at least the rights of 7.
 fn ruleset(version: u32) -> (Ruleset, usize) {
     let file_rights = match version {
         1 => 13,
@@ -49,17 +49,18 @@ fn ruleset(version: u32) -> (Ruleset, usize) {
     (rights, size)
 }
 
-/// Denies this process everything Landlock knows, except to execute `program` and to read `files`, or to execute those that
-/// come with `true`. No-new-privileges must be set.
+/// Denies all access except executing `program` and reading `files`. Files paired with `true` may also be
+/// executed. Requires no_new_privs.
 pub fn deny_all(program: RawFd, files: impl Iterator<Item = (RawFd, bool)>) -> io::Result<u32> {
     let version = version()?;
     let (rights, size) = ruleset(version);
-    // SAFETY: the structure is at least `size` bytes, which is what this version knows.
+    // SAFETY: the structure has at least `size` bytes, the size that this ABI version expects.
     let fd = unsafe { sys::syscall(sys::number::LANDLOCK_CREATE_RULESET, &raw const rights, size, 0u64) };
     let fd = sys::check(fd)?;
-    for (file, executes) in std::iter::once((program, true)).chain(files) {
-        let rule = PathBeneath { allowed: if executes { EXECUTE | READ_FILE } else { READ_FILE }, parent: file };
-        // SAFETY: a rule of the type that the number before it names.
+    for (file, is_executable) in std::iter::once((program, true)).chain(files) {
+        let rule =
+            PathBeneath { allowed: if is_executable { EXECUTE | READ_FILE } else { READ_FILE }, parent: file };
+        // SAFETY: the rule's structure matches `RULE_PATH_BENEATH`.
         let added =
             unsafe { sys::syscall(sys::number::LANDLOCK_ADD_RULE, fd, RULE_PATH_BENEATH, &raw const rule, 0u64) };
         sys::check(added)?;

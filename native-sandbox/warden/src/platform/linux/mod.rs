@@ -9,11 +9,10 @@ mod escape_test;
 mod event_loop;
 mod freeze;
 mod idle;
+mod input_signals;
 mod landlock;
-mod machine;
 mod mounts;
 mod namespaces;
-mod outside;
 mod own_group;
 mod priority;
 mod process;
@@ -21,6 +20,7 @@ mod profile;
 mod reaper;
 mod rlimits;
 mod seccomp;
+mod supervisor;
 mod sys;
 mod usage;
 
@@ -36,34 +36,36 @@ pub use escape_test::escape_test;
 pub use event_loop::run;
 
 const RUNNER: &str = "askee-runner";
-/// Descriptor at which a runner finds its control page. The warden keeps it taken, so that nothing else gets it.
-const CONTROL_PLACE: u64 = 3;
+/// The descriptor at which the runner expects its control page. The warden reserves it, so that no other file gets
+/// it.
+const CONTROL_FD: u64 = 3;
 
-/// Starts a process under everything there is, looks at it, and ends it.
+/// Starts a runner under every available layer, inspects it and kills it.
 pub fn probe() -> Report {
     let policy = Policy { cpu_percent: 50, ..Policy::default() };
-    // Without its control page a runner ends at once, and who looks late sees nothing of it.
-    let mut machine = match take_places().and_then(|()| machine::Machine::new()) {
-        Ok(machine) => machine,
+    // Without its control page the runner would exit before it could be inspected.
+    let mut supervisor = match reserve_descriptors().and_then(|()| supervisor::Supervisor::new()) {
+        Ok(supervisor) => supervisor,
         Err(error) => return Report { layers: vec![Layer::missing("start", error.to_string())] },
     };
-    match machine.start_runner(&policy) {
+    match supervisor.start_runner(&policy) {
         Ok(layers) => Report { layers },
-        Err(why) => Report { layers: vec![Layer::missing("start", why)] },
+        Err(reason) => Report { layers: vec![Layer::missing("start", reason)] },
     }
 }
 
-/// The runner's program: the policy's, or the one beside us.
+/// Opens the runner executable: the one in the policy, or the one next to the warden.
 fn open_runner(policy: &Policy) -> Result<File, String> {
     let beside = || env::current_exe().ok().map(|path| path.with_file_name(RUNNER));
     let path: PathBuf = policy.runner.clone().or_else(beside).ok_or("cannot find the runner")?;
     File::open(&path).map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// Lets go of every descriptor but the standard three, and takes the control page's place.
-fn take_places() -> std::io::Result<()> {
-    sys::keep_ended_children();
-    sys::call(sys::number::CLOSE_RANGE, CONTROL_PLACE, u64::from(u32::MAX), 0)?;
+/// Resets SIGCHLD, closes all inherited descriptors except the standard three, and reserves the control page's
+/// descriptor.
+fn reserve_descriptors() -> std::io::Result<()> {
+    sys::reset_sigchld();
+    sys::call(sys::number::CLOSE_RANGE, CONTROL_FD, u64::from(u32::MAX), 0)?;
     std::mem::forget(File::open("/dev/null")?);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! New namespaces of the kernel for the work, and whom its user is outside.
+//! Forks into new namespaces and maps the child's user and group ids.
 
 use super::sys;
 use std::fs;
@@ -15,7 +15,7 @@ const NEW_NAMESPACES: u64 = 0x1000_0000 // user
 const CLONE_PIDFD: u64 = 0x1000;
 const CLONE_INTO_CGROUP: u64 = 0x2_0000_0000;
 const SIGCHLD: u64 = 17;
-/// Whom the work is when we are root: nobody.
+/// The id of the user `nobody`. The task has it inside its namespace, and also outside if the warden runs as root.
 const NOBODY: u32 = 65_534;
 
 #[repr(C)]
@@ -34,15 +34,15 @@ struct CloneArgs {
     cgroup: u64,
 }
 
-/// What a fork gave its caller.
+/// The result of a fork, in the child or in the parent.
 pub enum Forked {
     Child,
     Parent { pid: i32, pidfd: OwnedFd },
 }
 
-/// Forks into new namespaces (or none, with `separate` false) and, where given, into a cgroup.
+/// Forks, into new namespaces if `separate` is true, and into `cgroup` if one is given.
 ///
-/// The caller must have one thread: the child runs on a copy of it.
+/// The caller must be single-threaded, because only the calling thread is copied.
 pub fn fork(separate: bool, cgroup: Option<RawFd>) -> io::Result<Forked> {
     let mut pidfd: i32 = -1;
     let mut args = CloneArgs {
@@ -55,7 +55,8 @@ pub fn fork(separate: bool, cgroup: Option<RawFd>) -> io::Result<Forked> {
         args.flags |= CLONE_INTO_CGROUP;
         args.cgroup = fd as u64;
     }
-    // SAFETY: no CLONE_VM and no new stack: as fork(2). The structure is of the size said; `pidfd` lives through it.
+    // SAFETY: without CLONE_VM and a new stack this behaves like fork(2). The size matches the structure, and
+    // `pidfd` outlives the call.
     let pid = unsafe { sys::syscall(sys::number::CLONE3, &raw const args, size_of::<CloneArgs>()) };
     match sys::check(pid)? {
         0 => Ok(Forked::Child),
@@ -64,7 +65,7 @@ pub fn fork(separate: bool, cgroup: Option<RawFd>) -> io::Result<Forked> {
     }
 }
 
-/// Maps one user and one group. Root maps the work to nobody, everyone else to themselves.
+/// Maps one user and one group: to `nobody` if the warden is root, otherwise to the warden's own ids.
 pub fn map_identity(pid: i32) -> io::Result<()> {
     let outside = |own: u32| if sys::user_id() == 0 { NOBODY } else { own };
     fs::write(format!("/proc/{pid}/setgroups"), "deny")?;
@@ -72,20 +73,20 @@ pub fn map_identity(pid: i32) -> io::Result<()> {
     fs::write(format!("/proc/{pid}/gid_map"), format!("{NOBODY} {} 1", outside(sys::group_id())))
 }
 
-/// Becomes the mapped user, in the child.
-pub fn take_identity() -> io::Result<()> {
+/// Switches the child to the mapped user and group.
+pub fn switch_to_mapped_user() -> io::Result<()> {
     let id = u64::from(NOBODY);
     sys::call(sys::number::SETRESGID, id, id, id)?;
     sys::call(sys::number::SETRESUID, id, id, id)?;
     Ok(())
 }
 
-/// No user namespace inside ours: it would give back capabilities, and with them calls worth attacking.
+/// Forbids nested user namespaces, which would restore capabilities and expose more of the kernel.
 pub fn forbid_nesting() -> io::Result<()> {
     fs::write("/proc/sys/user/max_user_namespaces", "0")
 }
 
-/// A new, empty session keyring: the one we inherited may hold the person's keys.
+/// Joins a new, empty session keyring, because the inherited one may contain the user's keys.
 pub fn leave_keyring() -> io::Result<()> {
     const JOIN_SESSION_KEYRING: u64 = 1;
     sys::call(sys::number::KEYCTL, JOIN_SESSION_KEYRING, 0, 0).map(drop)

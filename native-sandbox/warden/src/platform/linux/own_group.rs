@@ -1,5 +1,6 @@
-//! The cgroup that is ours to divide: the one we are in. A group that holds processes passes no controller on, so the agent and
-//! what it started move into a leaf below it, where later wardens find themselves.
+//! Prepares the warden's own cgroup as the parent of task cgroups. A cgroup that contains processes cannot enable
+//! controllers for its children, so the agent and its descendants move into a leaf cgroup, where later wardens
+//! also start.
 
 use super::sys;
 use std::ffi::{CString, OsStr};
@@ -8,25 +9,25 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 const LEAF: &str = "askee-agent";
-/// Somebody may fork between two looks.
-const LOOKS: u32 = 10;
+/// Moving is repeated because a process may fork in the meantime.
+const MAX_ATTEMPTS: u32 = 10;
 const SYSTEMD: &str = "/run/systemd/system";
 
-/// Path of the version 2 group this process is in.
+/// Returns the path of this process's cgroup (version 2).
 pub fn current() -> Result<PathBuf, String> {
     let groups = fs::read_to_string("/proc/self/cgroup").map_err(|error| error.to_string())?;
     let relative = groups.lines().find_map(|line| line.strip_prefix("0::/")).ok_or("no cgroup v2")?;
     let mounts = fs::read_to_string("/proc/self/mounts").map_err(|error| error.to_string())?;
     let mount = mounts.lines().find_map(|line| {
         let mut fields = line.split(' ').skip(1);
-        let (place, kind) = (fields.next()?, fields.next()?);
-        (kind == "cgroup2").then_some(place)
+        let (mount_point, kind) = (fields.next()?, fields.next()?);
+        (kind == "cgroup2").then_some(mount_point)
     });
     Ok(Path::new(mount.ok_or("cgroup v2 is not mounted")?).join(relative))
 }
 
-/// The group to divide: ours, or the one above where we are in the leaf already.
-pub fn to_divide() -> Result<PathBuf, String> {
+/// Returns the parent for task cgroups: the current cgroup, or its parent if the warden is already in the leaf.
+pub fn task_parent() -> Result<PathBuf, String> {
     let own = current()?;
     match own.parent() {
         Some(parent) if own.file_name() == Some(OsStr::new(LEAF)) => Ok(parent.to_owned()),
@@ -34,11 +35,12 @@ pub fn to_divide() -> Result<PathBuf, String> {
     }
 }
 
-/// Whether the kernel lets us start something in `group`: who does so must be able to write the group that holds both.
-pub fn check_way_to(group: &Path) -> Result<(), String> {
+/// Checks that the warden may start a process in `group`. The kernel requires write access to the common ancestor
+/// of both cgroups.
+pub fn check_can_move_to(group: &Path) -> Result<(), String> {
     let Ok(own) = current() else { return Ok(()) };
-    let Some(both) = group.ancestors().find(|above| own.starts_with(above)) else { return Ok(()) };
-    let procs = both.join("cgroup.procs");
+    let Some(ancestor) = group.ancestors().find(|above| own.starts_with(above)) else { return Ok(()) };
+    let procs = ancestor.join("cgroup.procs");
     match OpenOptions::new().write(true).open(&procs) {
         Err(error) if error.kind() == ErrorKind::PermissionDenied => Err(format!(
             "nothing of {} may be moved to {} ({}: {error}): start the agent below the manager that gave the group",
@@ -46,17 +48,17 @@ pub fn check_way_to(group: &Path) -> Result<(), String> {
             group.display(),
             procs.display()
         )),
-        // Nothing was written; and what else may be wrong shows when it is.
+        // Any other error will surface when the process is started.
         _ => Ok(()),
     }
 }
 
-pub fn holds_processes(group: &Path) -> bool {
+pub fn has_processes(group: &Path) -> bool {
     fs::read_to_string(group.join("cgroup.procs")).is_ok_and(|members| !members.is_empty())
 }
 
-/// Moves the agent and its descendants from `group` into the leaf. Refuses, and moves nobody, where the group is not
-/// delegated or others are in it too.
+/// Moves the agent and its descendants from `group` into the leaf. Fails without moving any if the cgroup is not
+/// delegated or contains unrelated processes.
 pub fn vacate(group: &Path) -> Result<(), String> {
     let name = group.display();
     if Path::new(SYSTEMD).exists() && !is_delegated(group) {
@@ -64,13 +66,13 @@ pub fn vacate(group: &Path) -> Result<(), String> {
     }
     let procs = |group: &Path| group.join("cgroup.procs");
     let leaf = group.join(LEAF);
-    for _ in 0..LOOKS {
+    for _ in 0..MAX_ATTEMPTS {
         let members = fs::read_to_string(procs(group)).map_err(|error| format!("{name}: {error}"))?;
         let members: Vec<i32> = members.lines().filter_map(|line| line.parse().ok()).collect();
         if members.is_empty() {
             return Ok(());
         }
-        if let Some(other) = members.iter().find(|&&pid| !is_of_agent(pid)) {
+        if let Some(other) = members.iter().find(|&&pid| !belongs_to_agent(pid)) {
             return Err(format!(
                 "{name} holds process {other}, which is not the agent's: give the agent, or its tasks, a group of their own"
             ));
@@ -82,7 +84,7 @@ pub fn vacate(group: &Path) -> Result<(), String> {
         }
         for pid in members {
             let moved = fs::write(procs(&leaf), pid.to_string());
-            // It may have ended meanwhile.
+            // The process may have exited in the meantime.
             if let (Err(error), true) = (moved, Path::new("/proc").join(pid.to_string()).exists()) {
                 return Err(format!("process {pid} cannot be moved to {}: {error}", leaf.display()));
             }
@@ -91,14 +93,15 @@ pub fn vacate(group: &Path) -> Result<(), String> {
     Err(format!("{name} is never empty of processes"))
 }
 
-/// systemd marks what it gave away (systemd.exec, "Delegate="): for a system unit and for one of a user.
+/// Checks the extended attributes with which systemd marks delegated cgroups of system and user units
+/// (`Delegate=`).
 fn is_delegated(group: &Path) -> bool {
     let Ok(path) = CString::new(group.as_os_str().as_encoded_bytes()) else { return false };
     [c"trusted.delegate", c"user.delegate"].iter().any(|name| sys::attribute(&path, name).as_deref() == Some(b"1"))
 }
 
-/// The agent (our parent), ourselves, or below.
-fn is_of_agent(pid: i32) -> bool {
+/// Whether `pid` is the agent (the warden's parent), the warden, or a descendant of either.
+fn belongs_to_agent(pid: i32) -> bool {
     let agent = sys::parent_id();
     let mut next = pid;
     while next > 1 {

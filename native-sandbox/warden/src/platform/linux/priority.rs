@@ -1,6 +1,7 @@
-//! Gives way to the person: last in the queue of the processor and of the disk, in a session of its own.
+//! Gives a task the lowest CPU and I/O priority, in its own session.
 //!
-//! With autogroups on, priorities count only inside a session, so the session itself must be made nice as well.
+//! With autogroups enabled, priorities apply only within a session, so the session's nice value must be raised
+//! too.
 
 use super::sys;
 use std::fs::{self, File};
@@ -13,31 +14,31 @@ const IOPRIO_WHO_PROCESS: u64 = 1;
 const IOPRIO_CLASS_IDLE: u64 = 3 << 13;
 const NICEST: i32 = 19;
 
-/// In the child, before it is confined.
-pub fn be_idle() -> io::Result<()> {
+/// Lowers the priority of the calling process. Called in the child before exec.
+pub fn set_idle_priority() -> io::Result<()> {
     sys::new_session()?;
     sys::set_nice(0, NICEST)?;
     sys::call(sys::number::IOPRIO_SET, IOPRIO_WHO_PROCESS, 0, IOPRIO_CLASS_IDLE)?;
     sys::set_scheduler(0, SCHED_IDLE)
 }
 
-/// How nice a process's session is, to be set from outside. Held open, because the file cannot be opened any more once
-/// the runner is not dumpable. The kernel takes one change in 100 ms from a normal user.
+/// The file through which the warden sets the nice value of a child's session. It stays open, because it cannot be
+/// opened once the runner is not dumpable. The kernel accepts one change per 100 ms from an unprivileged user.
 pub struct Autogroup(File);
 
 impl Autogroup {
-    /// Once the process has a session of its own.
+    /// Opens the file of process `pid`. Writes apply to the session that the process is in at that time.
     pub fn of(pid: i32) -> io::Result<Self> {
         File::options().write(true).open(format!("/proc/{pid}/autogroup")).map(Self)
     }
 
-    /// The same, where the descriptor is known by its number only.
+    /// Takes ownership of an open descriptor of the file.
     pub fn at(fd: RawFd) -> Self {
-        // SAFETY: the caller's descriptor, given away.
+        // SAFETY: the caller transfers ownership of the descriptor.
         Self(unsafe { File::from_raw_fd(fd) })
     }
 
-    pub fn be_nicest(&self) -> io::Result<()> {
+    pub fn set_lowest_priority(&self) -> io::Result<()> {
         self.set(NICEST)
     }
 
@@ -52,7 +53,7 @@ impl AsRawFd for Autogroup {
     }
 }
 
-/// Priorities are each thread's own. The first has the number of the process.
+/// Lists a process's thread ids, because priorities are per thread. The main thread's id is the pid.
 fn threads_of(pid: i32) -> Vec<i32> {
     let entries = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
     let mut threads: Vec<i32> = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect();
@@ -62,9 +63,9 @@ fn threads_of(pid: i32) -> Vec<i32> {
     threads
 }
 
-/// For a process that is about to be killed: an idle one would wait for its turn to die.
-pub fn hurry(pid: i32, autogroup: Option<&Autogroup>) {
-    // It may have ended, or the kernel may want to wait: then dying takes longer, and that is all.
+/// Restores normal priority before a kill. A process of idle priority would wait for CPU time to exit.
+pub fn restore_priority(pid: i32, autogroup: Option<&Autogroup>) {
+    // Errors are ignored: the process may be gone or the change rate-limited, and then exiting only takes longer.
     for thread in threads_of(pid) {
         let _ = sys::set_scheduler(thread, SCHED_OTHER);
         let _ = sys::set_nice(thread, 0);

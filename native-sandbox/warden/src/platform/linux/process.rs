@@ -1,11 +1,11 @@
-//! Starts one confined process and says which layers hold it.
+//! Starts a confined process and verifies its containment layers.
 
-use super::cgroup::{self, Group};
+use super::cgroup::{self, Cgroup};
 use super::confine::{self, Step};
 use super::mounts::Root;
 use super::priority::{self, Autogroup};
 use super::reaper::Reaper;
-use super::rlimits::{self, Bounds};
+use super::rlimits::{self, ResourceLimits};
 use super::{namespaces, seccomp, sys};
 use crate::policy::{ListedFile, Profile};
 use crate::report::Layer;
@@ -15,10 +15,11 @@ use std::io::{self, Read, Write};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::path::Path;
 
-/// How long a killed process gets before it is hurried again: the kernel takes a change of an autogroup once in 100 ms.
-pub const HURRY_AGAIN_NS: u64 = 10_000_000;
+/// Interval between attempts to raise a killed process's priority. The kernel accepts only one autogroup change
+/// per 100 ms.
+pub const KILL_RETRY_NS: u64 = 10_000_000;
 
-/// How much holds the process. Everything but `Full` exists in test builds only.
+/// How strictly the process is confined. Variants other than `Full` exist only in test builds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Confinement {
     Full,
@@ -40,37 +41,37 @@ impl Confinement {
 pub struct Spec<'a> {
     pub profile: Profile,
     pub program: &'a File,
-    /// All there is in the root.
+    /// The complete contents of the process's root.
     pub files: &'a [ListedFile],
     pub arguments: &'a [&'a str],
-    pub bounds: Bounds,
+    pub bounds: ResourceLimits,
     pub control: Option<&'a OwnedFd>,
-    pub group: Option<&'a Group>,
+    pub group: Option<&'a Cgroup>,
     pub confinement: Confinement,
-    /// Folder in which the warden may leave a draft when it is killed.
-    pub drafts: Option<&'a Path>,
+    /// The cache directory, in which a killed warden may leave a temporary file.
+    pub cache_directory: Option<&'a Path>,
 }
 
 /// How a process ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum ExitStatus {
     Exited(i32),
     Signalled(i32),
 }
 
 /// A confined process; killed and reaped when dropped.
-pub struct Work {
+pub struct Process {
     pub pid: i32,
     pub pidfd: OwnedFd,
-    /// Writing end of its standard input, reading end of its output; none once closed.
+    /// The write end of its stdin and the read end of its stdout. `None` once closed.
     pub input: Option<OwnedFd>,
     pub output: Option<OwnedFd>,
     pub layers: Vec<Layer>,
     pub autogroup: Option<Autogroup>,
-    /// To be kept as long as anything of the process has to be removed.
+    /// Must be kept until all resources of the process are cleaned up.
     pub reaper: Option<Reaper>,
     in_group: bool,
-    pub end: Option<(End, sys::RUsage)>,
+    pub end: Option<(ExitStatus, sys::RUsage)>,
 }
 
 struct Channels {
@@ -80,8 +81,8 @@ struct Channels {
     gate: (OwnedFd, OwnedFd),
 }
 
-/// Starts the program. The layers of the result were all seen in force or are named as missing.
-pub fn start(spec: &Spec) -> io::Result<Work> {
+/// Starts the program. Each layer of the result is either verified or reported as missing.
+pub fn start(spec: &Spec) -> io::Result<Process> {
     if spec.confinement.has_limits() {
         rlimits::check_stack()?;
     }
@@ -115,23 +116,23 @@ pub fn start(spec: &Spec) -> io::Result<Work> {
             confinement: spec.confinement,
         })
     };
-    // From here on every way out kills and reaps it.
+    // From here on, any early return kills and reaps the child.
     let Channels { input, output, status, gate } = channels;
-    let mut work = Work::of(pid, pidfd);
-    // A pipe that can take some bytes blocks who writes more: a program that does not read, frozen or hostile, would hold
-    // the one thread that freezes and kills it.
+    let mut child = Process::of(pid, pidfd);
+    // A blocking write to a process that does not read, because it is frozen or hostile, would block the only
+    // thread that can freeze and kill it.
     sys::set_nonblocking(input.1.as_raw_fd())?;
     sys::set_nonblocking(output.0.as_raw_fd())?;
-    (work.input, work.output, work.in_group) = (Some(input.1), Some(output.0), spec.group.is_some());
+    (child.input, child.output, child.in_group) = (Some(input.1), Some(output.0), spec.group.is_some());
     drop((input.0, output.1, status.1, gate.0));
     if let (Some(group), None) = (spec.group, group_fd) {
         group.add(pid)?;
     }
-    guide(&mut work, spec, separate, File::from(status.0), File::from(gate.1))?;
-    Ok(work)
+    complete_handshake(&mut child, spec, separate, File::from(status.0), File::from(gate.1))?;
+    Ok(child)
 }
 
-/// A fork into namespaces, or without them where the system forbids them, and why.
+/// Forks into new namespaces, or without them if the system forbids that. The inner result holds the reason.
 fn fork(confinement: Confinement, group: Option<i32>) -> io::Result<(Result<(), io::Error>, namespaces::Forked)> {
     #[cfg(feature = "escape")]
     if confinement == Confinement::None {
@@ -140,26 +141,26 @@ fn fork(confinement: Confinement, group: Option<i32>) -> io::Result<(Result<(), 
     let _ = confinement;
     match namespaces::fork(true, group) {
         Ok(forked) => Ok((Ok(()), forked)),
-        Err(why) => namespaces::fork(false, group).map(|forked| (Err(why), forked)),
+        Err(reason) => namespaces::fork(false, group).map(|forked| (Err(reason), forked)),
     }
 }
 
-/// Gives the child its identity, hears what it reports, and lets it go on.
-fn guide(
-    work: &mut Work,
+/// The parent's side of confinement: maps the child's ids, collects its step reports and lets it continue.
+fn complete_handshake(
+    child: &mut Process,
     spec: &Spec,
     separate: io::Result<()>,
     mut status: File,
     mut gate: File,
 ) -> io::Result<()> {
     let identity = match &separate {
-        Ok(()) => namespaces::map_identity(work.pid),
-        Err(why) => Err(io::Error::new(why.kind(), why.to_string())),
+        Ok(()) => namespaces::map_identity(child.pid),
+        Err(reason) => Err(io::Error::new(reason.kind(), reason.to_string())),
     };
-    // While it still can be: later it is not dumpable.
-    let opened = Autogroup::of(work.pid).map(|autogroup| work.autogroup = Some(autogroup));
-    if let (Err(why), Profile::V8) = (&identity, spec.profile) {
-        return Err(io::Error::other(format!("V8 needs namespaces, for a root with files of its own: {why}")));
+    // Open this now: it cannot be opened once the process is not dumpable.
+    let opened = Autogroup::of(child.pid).map(|autogroup| child.autogroup = Some(autogroup));
+    if let (Err(reason), Profile::V8) = (&identity, spec.profile) {
+        return Err(io::Error::other(format!("V8 needs namespaces, for a root with files of its own: {reason}")));
     }
     gate.write_all(&[u8::from(identity.is_ok())])?;
     let mut record = [0u8; 5];
@@ -173,7 +174,7 @@ fn guide(
             return Err(io::Error::from_raw_os_error(error));
         }
         if step == Step::Rlimits {
-            // What the kernel shows of them, when the process is what it will be, is worth more.
+            // The limits are verified in /proc after exec, which is more reliable than the child's report.
             limits = (error != 0).then(|| io::Error::from_raw_os_error(error));
             continue;
         }
@@ -183,32 +184,32 @@ fn guide(
             _ => Layer::missing(spec.profile.layer_of(step), reason()),
         });
         match step {
-            Step::IdlePriority => layers.push(autogroup_layer(work.autogroup.as_ref(), &opened)),
+            Step::IdlePriority => layers.push(autogroup_layer(child.autogroup.as_ref(), &opened)),
             Step::ParentDeath => {
-                let reaper = Reaper::start(work, spec.group, spec.drafts);
+                let reaper = Reaper::start(child, spec.group, spec.cache_directory);
                 layers.push(match &reaper {
                     Ok(_) => {
                         Layer::enforced("reaper", "hurries a killed warden's work, removes its group and draft")
                     }
-                    Err(why) => Layer::missing("reaper", why.to_string()),
+                    Err(reason) => Layer::missing("reaper", reason.to_string()),
                 });
-                work.reaper = reaper.ok();
+                child.reaper = reaper.ok();
                 gate.write_all(&[1])?;
             }
             _ => {}
         }
     }
-    work.layers = namespace_layers(work.pid, identity.as_ref().err());
-    work.layers.extend(layers);
+    child.layers = namespace_layers(child.pid, identity.as_ref().err());
+    child.layers.extend(layers);
     let is_root = identity.is_err() && sys::user_id() == 0;
-    work.layers.extend(rlimits::layers(work.pid, spec.bounds, limits.as_ref(), is_root));
-    check_status(work);
+    child.layers.extend(rlimits::layers(child.pid, spec.bounds, limits.as_ref(), is_root));
+    check_status(child);
     Ok(())
 }
 
-/// Sets it, in the session that the process has now.
+/// Lowers the priority of the process's new session and reports the result.
 fn autogroup_layer(autogroup: Option<&Autogroup>, opened: &io::Result<()>) -> Layer {
-    match (autogroup.map(Autogroup::be_nicest), opened) {
+    match (autogroup.map(Autogroup::set_lowest_priority), opened) {
         (Some(Ok(())), _) => Layer::enforced("autogroup", "nice 19"),
         (Some(Err(error)), _) => Layer::missing("autogroup", format!("{error}; tried again")),
         (None, Err(error)) => Layer::missing("autogroup", error.to_string()),
@@ -226,15 +227,15 @@ const NAMESPACES: [(&str, &str); 7] = [
     ("cgroup-namespace", "cgroup"),
 ];
 
-/// Looks whether the process really has namespaces of its own.
+/// Verifies in /proc that the process's namespaces differ from the warden's.
 fn namespace_layers(pid: i32, failed: Option<&io::Error>) -> Vec<Layer> {
     let layer = |(name, file): (&'static str, &str)| {
-        if let Some(why) = failed {
-            return Layer::missing(name, why.to_string());
+        if let Some(reason) = failed {
+            return Layer::missing(name, reason.to_string());
         }
         let ours = fs::read_link(format!("/proc/self/ns/{file}"));
         match (ours, fs::read_link(format!("/proc/{pid}/ns/{file}"))) {
-            (Ok(ours), Ok(its)) if ours != its => Layer::enforced(name, ""),
+            (Ok(ours), Ok(theirs)) if ours != theirs => Layer::enforced(name, ""),
             (Ok(_), Ok(_)) => Layer::missing(name, "shared with the warden"),
             (Err(error), _) | (_, Err(error)) => Layer::missing(name, format!("cannot look: {error}")),
         }
@@ -242,9 +243,9 @@ fn namespace_layers(pid: i32, failed: Option<&io::Error>) -> Vec<Layer> {
     NAMESPACES.into_iter().map(layer).collect()
 }
 
-/// Compares what the child said with what the kernel says of it.
-fn check_status(work: &mut Work) {
-    let status = fs::read_to_string(format!("/proc/{}/status", work.pid)).unwrap_or_default();
+/// Verifies the child's step reports against /proc/PID/status.
+fn check_status(child: &mut Process) {
+    let status = fs::read_to_string(format!("/proc/{}/status", child.pid)).unwrap_or_default();
     let field = |name: &str| {
         let line = status.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'));
         line.map(str::trim).unwrap_or("").to_owned()
@@ -257,8 +258,8 @@ fn check_status(work: &mut Work) {
         ("no-new-privileges", field("NoNewPrivs") == "1"),
         ("seccomp", field("Seccomp") == "2"),
     ];
-    for layer in &mut work.layers {
-        let differs = expectations.iter().any(|(name, holds)| *name == layer.name && !holds);
+    for layer in &mut child.layers {
+        let differs = expectations.iter().any(|(name, is_confirmed)| *name == layer.name && !is_confirmed);
         if differs && layer.is_enforced() {
             *layer = Layer::missing(layer.name, "set, but not seen in force");
         } else if layer.name == "no-capabilities" && layer.is_enforced() {
@@ -268,24 +269,28 @@ fn check_status(work: &mut Work) {
     }
 }
 
-impl Work {
+impl Process {
     pub fn of(pid: i32, pidfd: OwnedFd) -> Self {
         let (input, output, layers) = (None, None, Vec::new());
         Self { pid, pidfd, input, output, layers, autogroup: None, reaper: None, in_group: false, end: None }
     }
 
-    /// Whether it did what the kernel shows of sealing itself: a second filter of its own, and no new descriptors.
+    /// Whether /proc confirms the seal: a second seccomp filter, and no right to open descriptors.
     pub fn is_sealed(&self) -> bool {
-        seccomp::own_filters_of(self.pid).is_none_or(|count| count >= 2) && rlimits::opens_nothing(self.pid)
+        seccomp::own_filters_of(self.pid).is_none_or(|count| count >= 2) && rlimits::cannot_open_files(self.pid)
     }
 
-    /// Collects its end when it has ended.
-    pub fn reap(&mut self, options: i32) -> Option<End> {
+    /// Reaps the process if it has exited, and returns its exit status. `options` are those of wait4(2).
+    pub fn reap(&mut self, options: i32) -> Option<ExitStatus> {
         if self.end.is_none() {
             let waited = sys::wait(self.pid, options);
             let end = match waited {
-                Ok(Some((status, usage))) if status & 0x7f == 0 => Some((End::Exited(status >> 8 & 0xff), usage)),
-                Ok(Some((status, usage))) if status & 0xff != 0x7f => Some((End::Signalled(status & 0x7f), usage)),
+                Ok(Some((status, usage))) if status & 0x7f == 0 => {
+                    Some((ExitStatus::Exited(status >> 8 & 0xff), usage))
+                }
+                Ok(Some((status, usage))) if status & 0xff != 0x7f => {
+                    Some((ExitStatus::Signalled(status & 0x7f), usage))
+                }
                 _ => None,
             };
             self.end = end;
@@ -293,30 +298,30 @@ impl Work {
         self.end.map(|(end, _)| end)
     }
 
-    /// Processor time it used, also after its end.
-    pub fn processor_ns(&self) -> u64 {
+    /// The CPU time used so far. Still available after the process has exited.
+    pub fn cpu_ns(&self) -> u64 {
         match &self.end {
-            Some((_, usage)) => usage.processor_ns(),
-            None => sys::clock(sys::processor_clock_of(self.pid)).unwrap_or(0),
+            Some((_, usage)) => usage.cpu_ns(),
+            None => sys::clock(sys::cpu_clock_of(self.pid)).unwrap_or(0),
         }
     }
 
     pub fn kill(&self) {
         if self.end.is_none() {
-            priority::hurry(self.pid, self.autogroup.as_ref());
+            priority::restore_priority(self.pid, self.autogroup.as_ref());
             let _ = sys::send_signal(self.pid, sys::SIGKILL);
-            if self.in_group && !sys::has_ended(self.pidfd.as_raw_fd(), Some(HURRY_AGAIN_NS)).unwrap_or(true) {
+            if self.in_group && !sys::has_ended(self.pidfd.as_raw_fd(), Some(KILL_RETRY_NS)).unwrap_or(true) {
                 cgroup::release(self.pid);
             }
         }
     }
 }
 
-impl Drop for Work {
+impl Drop for Process {
     fn drop(&mut self) {
         while self.end.is_none() && self.reap(sys::WNOHANG).is_none() {
             self.kill();
-            let _ = sys::has_ended(self.pidfd.as_raw_fd(), Some(HURRY_AGAIN_NS));
+            let _ = sys::has_ended(self.pidfd.as_raw_fd(), Some(KILL_RETRY_NS));
         }
     }
 }

@@ -1,16 +1,16 @@
-//! In what V8's runner is held otherwise than wasmtime's: everything else does not know which of them it holds.
+//! The differences between confining V8 and wasmtime.
 
 use super::confine::Step;
-use super::rlimits::Bounds;
+use super::rlimits::ResourceLimits;
 use super::sys;
 use crate::policy::{Policy, Profile};
 use crate::report::Layer;
 use askee_filter::Instruction;
 use std::ffi::CStr;
 
-/// V8 makes a range of that size writable for its code at the start, touched or not: counted as data all the same.
+/// V8 maps a writable code range of this size at start-up. It counts towards RLIMIT_DATA even if it is untouched.
 const V8_CODE_RANGE: u64 = 512 * 1024 * 1024;
-/// What a task in wasmtime is held by and one in V8 is not.
+/// Layers that wasmtime has and V8 lacks, with the reasons.
 const V8_LACKS: [(&str, &str); 4] = [
     ("no-new-code", "V8 makes code while a task runs"),
     ("compiling-apart", "V8 compiles in the task's own process"),
@@ -27,8 +27,8 @@ impl Profile {
         }
     }
 
-    /// The dynamic loader finds the listed libraries in one folder. One arena and one thread beside V8's own keep Node's
-    /// memory small, and leave the allocator nothing to look up in /proc.
+    /// The runner's environment. For V8, the dynamic loader finds all listed libraries in /lib. One malloc arena
+    /// and one libuv thread keep Node's memory small and stop the allocator from reading /proc.
     pub fn environment(self) -> &'static [&'static CStr] {
         match self {
             Self::Wasmtime => &[],
@@ -36,7 +36,7 @@ impl Profile {
         }
     }
 
-    /// Name of the layer that `step` brings. A root with files in it is not called an empty one.
+    /// The name under which `step` is reported. V8's root contains files, so it is not reported as empty.
     pub fn layer_of(self, step: Step) -> &'static str {
         match (step, self) {
             (Step::EmptyRoot, Self::V8) => "listed-root",
@@ -44,9 +44,9 @@ impl Profile {
         }
     }
 
-    /// What the runner gives up when it seals itself, which cannot be seen from outside. It fails to seal itself, and no task
-    /// begins, where the kernel has the means and does not take them (`askee_filter::seal`); so what the kernel has is
-    /// what is in force.
+    /// The layers that the runner applies when it seals itself, which the warden cannot observe. If the kernel
+    /// supports one and applying it fails, sealing fails and no task starts (`askee_filter::seal`). So kernel
+    /// support implies enforcement.
     pub fn sealed_layers(self) -> Vec<Layer> {
         let has = |option: i32| sys::prctl_set(option, 0, 0).is_ok();
         match self {
@@ -61,18 +61,19 @@ impl Profile {
                 Layer::enforced("compiling-apart", "in a confined process of its own"),
                 match sys::can_read_tsc_mode() {
                     Ok(()) => Layer::enforced("no-clock", "no call tells the time, rdtsc faults"),
-                    Err(why) => {
-                        Layer::missing("no-clock", format!("no call tells the time, but the processor may: {why}"))
-                    }
+                    Err(reason) => Layer::missing(
+                        "no-clock",
+                        format!("no call tells the time, but the processor may: {reason}"),
+                    ),
                 },
             ],
-            Self::V8 => V8_LACKS.map(|(name, why)| Layer::missing(name, why)).to_vec(),
+            Self::V8 => V8_LACKS.map(|(name, reason)| Layer::missing(name, reason)).to_vec(),
         }
     }
 }
 
 impl Policy {
-    /// Of the runner, its program's name first.
+    /// The runner's command line, including the program name.
     pub fn runner_arguments(&self) -> Vec<&str> {
         match self.profile {
             Profile::Wasmtime => vec!["askee-runner", "confined"],
@@ -80,12 +81,12 @@ impl Policy {
         }
     }
 
-    pub fn runner_bounds(&self) -> Bounds {
+    pub fn runner_limits(&self) -> ResourceLimits {
         let (memory_bytes, threads) = match self.profile {
             Profile::Wasmtime => (self.memory_bytes, 0),
             Profile::V8 => (self.memory_bytes + V8_CODE_RANGE, u64::from(self.pids)),
         };
-        Bounds { memory_bytes, cpu_seconds: None, threads }
+        ResourceLimits { memory_bytes, cpu_seconds: None, threads }
     }
 }
 
@@ -94,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sbx_3_what_v8_lacks_is_missing_and_never_what_the_tier_stands_for() {
+    fn sbx_3_reports_the_layers_that_v8_lacks_as_missing() {
         let lacks = Profile::V8.sealed_layers();
         assert!(lacks.len() == 4 && lacks.iter().all(|layer| !layer.is_enforced()));
         let names = |profile: Profile| profile.sealed_layers().iter().map(|layer| layer.name).collect::<Vec<_>>();
@@ -105,11 +106,11 @@ mod tests {
     }
 
     #[test]
-    fn gov_7_a_runner_of_v8_has_as_many_threads_as_the_policy_says_and_room_for_its_code() {
+    fn gov_7_v8_limits_allow_the_configured_threads_and_the_code_range() {
         let policy = Policy { profile: Profile::V8, pids: 8, memory_bytes: 1 << 28, ..Policy::default() };
-        let bounds = policy.runner_bounds();
+        let bounds = policy.runner_limits();
         assert_eq!((bounds.threads, bounds.memory_bytes), (8, (1 << 28) + V8_CODE_RANGE));
-        assert_eq!(Policy::default().runner_bounds().threads, 0);
+        assert_eq!(Policy::default().runner_limits().threads, 0);
         let policy = Policy { arguments: vec!["/runner/main.cjs".to_owned()], ..policy };
         assert_eq!(policy.runner_arguments(), ["node", "/runner/main.cjs"]);
     }

@@ -1,11 +1,13 @@
-//! What a killed warden can no longer do. A second process, of ordinary priority, waits for the warden's end, lifts the work's
-//! priority so that it gets a turn to die, and removes what is left of it. By then the kernel has killed the work (parent-death):
-//! without this process dying takes longer on a busy machine, and an empty group stays. It reads nothing from anybody.
+//! Cleans up after a killed warden. The reaper is a process of normal priority that waits for the warden to exit,
+//! raises the task's priority so that it can exit, and removes its cgroup and temporary files. It reads no input.
+//!
+//! The parent-death signal kills the task in any case. Without the reaper, exiting is slow on a busy machine and
+//! an empty cgroup remains.
 
-use super::cgroup::{self, Group};
+use super::cgroup::{self, Cgroup};
 use super::namespaces::{self, Forked};
 use super::priority::{self, Autogroup};
-use super::process::{HURRY_AGAIN_NS, Work};
+use super::process::{KILL_RETRY_NS, Process};
 use super::sys;
 use std::fs;
 use std::io;
@@ -13,40 +15,43 @@ use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// So that what ends the agent by its terminal or its service does not end this one first.
+/// SIGHUP, SIGINT and SIGTERM: a terminal or service manager that stops the agent must not kill the reaper first.
 const IGNORED: [i32; 3] = [1, 2, 15];
-const LONGEST: Duration = Duration::from_secs(10);
-/// Where the descriptors are that it keeps.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// The descriptors that the reaper keeps open.
 const WARDEN: RawFd = 0;
-const WORK: RawFd = 1;
+const TASK: RawFd = 1;
 const AUTOGROUP: RawFd = 2;
 
-/// What is to be removed after the work.
-struct Remains {
+/// The resources to remove after the task has exited.
+struct Leftovers {
     group: Option<PathBuf>,
-    /// Folder of compiled modules, where a draft may lie.
-    drafts: Option<PathBuf>,
+    /// The cache directory, which may contain a temporary file.
+    cache_directory: Option<PathBuf>,
 }
 
-/// Ended when dropped: then the warden itself has done it all.
+/// A handle that kills the reaper on drop, when the warden has cleaned up by itself.
 pub struct Reaper {
     pid: i32,
     _pidfd: OwnedFd,
 }
 
 impl Reaper {
-    /// The caller must have one thread.
-    pub fn start(work: &Work, group: Option<&Group>, drafts: Option<&Path>) -> io::Result<Self> {
-        let remains = Remains { group: group.map(|group| group.path.clone()), drafts: drafts.map(Path::to_owned) };
+    /// Forks the reaper. The caller must be single-threaded.
+    pub fn start(child: &Process, group: Option<&Cgroup>, cache_directory: Option<&Path>) -> io::Result<Self> {
+        let leftovers = Leftovers {
+            group: group.map(|group| group.path.clone()),
+            cache_directory: cache_directory.map(Path::to_owned),
+        };
         let warden = std::process::id();
         let watched = sys::pidfd(warden as i32)?;
         match namespaces::fork(false, None)? {
             Forked::Parent { pid, pidfd } => Ok(Self { pid, _pidfd: pidfd }),
             Forked::Child => {
-                // Whom could it tell what went wrong? The kernel kills the work all the same.
-                let _ = keep(&watched, work)
-                    .and_then(|autogroup| outlive(warden, work.pid, autogroup.as_ref(), &remains));
-                // SAFETY: ends the process at once; nothing of the warden's is dropped twice.
+                // Errors cannot be reported from here. The kernel kills the task regardless.
+                let _ = detach(&watched, child)
+                    .and_then(|autogroup| wait_and_clean_up(warden, child.pid, autogroup.as_ref(), &leftovers));
+                // SAFETY: exits immediately, so no destructor of the warden runs twice.
                 unsafe { sys::_exit(0) }
             }
         }
@@ -61,43 +66,48 @@ impl Drop for Reaper {
     }
 }
 
-/// Lets go of all descriptors but those two or three, above all of the pipes: nobody shall wait for their end because of us.
-fn keep(watched: &OwnedFd, work: &Work) -> io::Result<Option<Autogroup>> {
-    // A session of its own, and with it an autogroup at nice 0.
+/// Detaches from the warden and closes all other descriptors, so that the reaper never keeps a pipe open.
+fn detach(watched: &OwnedFd, child: &Process) -> io::Result<Option<Autogroup>> {
+    // A new session gets its own autogroup at nice 0.
     sys::new_session()?;
     IGNORED.into_iter().for_each(sys::ignore_signal);
     sys::name_process(c"askee-reaper")?;
-    let autogroup = work.autogroup.as_ref().map_or(watched.as_raw_fd(), Autogroup::as_raw_fd);
-    for (from, to) in [(watched.as_raw_fd(), WARDEN), (work.pidfd.as_raw_fd(), WORK), (autogroup, AUTOGROUP)] {
-        // SAFETY: numbers only. The warden keeps 0 to 3 taken, so that none of these is overwritten.
+    let autogroup = child.autogroup.as_ref().map_or(watched.as_raw_fd(), Autogroup::as_raw_fd);
+    for (from, to) in [(watched.as_raw_fd(), WARDEN), (child.pidfd.as_raw_fd(), TASK), (autogroup, AUTOGROUP)] {
+        // SAFETY: integer arguments only. The warden keeps 0 to 3 in use, so no source descriptor is overwritten.
         sys::check(i64::from(unsafe { sys::dup2(from, to) }))?;
     }
     sys::call(sys::number::CLOSE_RANGE, 3, u64::from(u32::MAX), 0)?;
-    Ok(work.autogroup.is_some().then(|| Autogroup::at(AUTOGROUP)))
+    Ok(child.autogroup.is_some().then(|| Autogroup::at(AUTOGROUP)))
 }
 
-fn outlive(warden: u32, work: i32, autogroup: Option<&Autogroup>, remains: &Remains) -> io::Result<()> {
+fn wait_and_clean_up(
+    warden: u32,
+    child: i32,
+    autogroup: Option<&Autogroup>,
+    leftovers: &Leftovers,
+) -> io::Result<()> {
     while !sys::has_ended(WARDEN, None)? {}
     let start = Instant::now();
-    while !sys::has_ended(WORK, Some(0))? && start.elapsed() < LONGEST {
-        // Not collected yet, or just being: its number is not given to another within this moment.
-        priority::hurry(work, autogroup);
-        let _ = sys::call(sys::number::PIDFD_SEND_SIGNAL, WORK as u64, sys::SIGKILL as u64, 0);
-        if !sys::has_ended(WORK, Some(HURRY_AGAIN_NS))? && remains.group.is_some() {
-            cgroup::release(work);
+    while !sys::has_ended(TASK, Some(0))? && start.elapsed() < TIMEOUT {
+        // The task was alive an instant ago, so its pid cannot have been reused yet.
+        priority::restore_priority(child, autogroup);
+        let _ = sys::call(sys::number::PIDFD_SEND_SIGNAL, TASK as u64, sys::SIGKILL as u64, 0);
+        if !sys::has_ended(TASK, Some(KILL_RETRY_NS))? && leftovers.group.is_some() {
+            cgroup::release(child);
         }
     }
-    if let Some(group) = &remains.group {
+    if let Some(group) = &leftovers.group {
         cgroup::remove(group);
     }
-    if let Some(directory) = &remains.drafts {
-        remove_drafts(directory, warden);
+    if let Some(directory) = &leftovers.cache_directory {
+        remove_temporary_files(directory, warden);
     }
     Ok(())
 }
 
-/// `HEX.PID.draft`, see [`crate::cache`].
-fn remove_drafts(directory: &Path, warden: u32) {
+/// Removes the warden's temporary cache files, named `HEX.PID.draft`. See [`crate::cache`].
+fn remove_temporary_files(directory: &Path, warden: u32) {
     let end = format!(".{warden}.draft");
     for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
         if entry.file_name().to_string_lossy().ends_with(&end) {

@@ -1,5 +1,5 @@
-//! Limits of setrlimit(2): they hold with and without cgroups. The child sets all it can; what the kernel then shows of
-//! it is what counts.
+//! The limits of setrlimit(2), which apply with or without cgroups. The child sets as many as it can, and the
+//! warden verifies them in /proc.
 
 use super::sys;
 use crate::cache;
@@ -7,23 +7,24 @@ use crate::report::Layer;
 use std::fs;
 use std::io;
 
-/// A limit: its number for the kernel, the name of its row in /proc/PID/limits, and what the work gets.
+/// A resource limit: its `RLIMIT_*` number, its row in /proc/PID/limits, and its value for a task.
 struct Limit {
     resource: u32,
     row: &'static str,
-    most: u64,
+    max: u64,
 }
 
-const fn limit(resource: u32, row: &'static str, most: u64) -> Limit {
-    Limit { resource, row, most }
+const fn limit(resource: u32, row: &'static str, max: u64) -> Limit {
+    Limit { resource, row, max }
 }
 
-/// The main thread's stack: the engine lets a task use half of it at most.
+/// Stack size of the main thread. The engine lets a task use at most half of it.
 pub const STACK_BYTES: u64 = 16 * 1024 * 1024;
 const OPEN_FILES: u64 = 16;
-/// V8's loop and threads wake one another through some twenty. Once started it takes no more, whatever is said here.
+/// Node's event loop and threads use about twenty descriptors. Once sealed it can open no more, regardless of this
+/// limit.
 const OPEN_FILES_OF_V8: u64 = 64;
-/// In the words of RLIMIT_NICE: nice 19, no less. At 0 the warden could not take it out of the idle class to die.
+/// The RLIMIT_NICE value for nice 19. With 0, the warden could not move a killed task out of SCHED_IDLE.
 const NICEST: u64 = 1;
 
 const STACK: Limit = limit(3, "Max stack size", STACK_BYTES);
@@ -38,39 +39,39 @@ const OTHERS: [Limit; 8] = [
     limit(14, "Max realtime priority", 0),
 ];
 
-/// Private writable memory. The address space is not bounded, because the engine reserves it.
+/// Limits private writable memory. Address space is not limited, because the engine reserves large ranges.
 fn data(bytes: u64) -> Limit {
     limit(2, "Max data size", bytes)
 }
 
-/// Processes and threads beside the first. The kernel does not hold the system's own root to it.
-fn processes(most: u64) -> Limit {
-    limit(6, "Max processes", most)
+/// Limits processes and threads. The kernel does not enforce this for the host's root user.
+fn processes(max: u64) -> Limit {
+    limit(6, "Max processes", max)
 }
 
-fn open_files(most: u64) -> Limit {
-    limit(7, "Max open files", most)
+fn open_files(max: u64) -> Limit {
+    limit(7, "Max open files", max)
 }
 
-/// Processor time, in seconds.
+/// Limits CPU time, in seconds.
 fn cpu_time(seconds: u64) -> Limit {
     limit(0, "Max cpu time", seconds)
 }
 
-/// What a process is to be held to.
+/// The resource limits that vary between processes.
 #[derive(Clone, Copy)]
-pub struct Bounds {
+pub struct ResourceLimits {
     /// Private writable memory.
     pub memory_bytes: u64,
-    /// `None` for no limit but the inherited one.
+    /// `None` keeps the inherited limit.
     pub cpu_seconds: Option<u64>,
-    /// Threads that V8 may start; 0 for a process that stays alone with itself.
+    /// How many threads V8 may start. 0 for a single-threaded process.
     pub threads: u64,
 }
 
-impl Bounds {
+impl ResourceLimits {
     fn processes(self) -> Limit {
-        // The first thread counts too; where there are none others the limit forbids what is not there yet.
+        // The main thread counts too. A limit of 0 forbids new threads without affecting the existing one.
         processes(if self.threads == 0 { 0 } else { self.threads + 1 })
     }
 
@@ -78,7 +79,7 @@ impl Bounds {
         open_files(if self.threads == 0 { OPEN_FILES } else { OPEN_FILES_OF_V8 })
     }
 
-    /// In the order in which they are set: what a task could hurt others with comes first.
+    /// All limits in the order in which they are set. Those that protect the machine most come first.
     fn limits(self) -> impl Iterator<Item = Limit> {
         let first = self.cpu_seconds.map(cpu_time).into_iter();
         [data(self.memory_bytes)]
@@ -89,33 +90,34 @@ impl Bounds {
     }
 }
 
-/// What the warden may hold beside modules: its buffers, what a task's output waits in.
+/// The warden's memory allowance for I/O buffers, including a task's pending output.
 const WARDEN_BYTES: u64 = 64 * 1024 * 1024;
-/// A LOAD and the MODULE made of it.
+/// The allowance for a LOAD frame and the MODULE frame copied from it.
 const MODULES_BYTES: u64 = 2 * 65 * 1024 * 1024;
 
-/// For the warden itself, which holds what its children say. Every buffer has its own bound; should one of them fail, the
-/// warden ends, and its work with it, before the machine suffers. Only the soft limit: children have limits of their own.
-pub fn bound_warden(compile_memory_bytes: u64) -> io::Result<()> {
-    let Limit { resource, most, .. } =
-        data(WARDEN_BYTES + MODULES_BYTES + compile_memory_bytes.min(cache::MOST_BYTES as u64));
+/// Limits the warden's own memory, in which it buffers its children's output. Each buffer is also bounded; if such
+/// a bound fails, the warden and its task die before the machine runs out of memory. Only the soft limit is set,
+/// because the children set their own.
+pub fn limit_warden_memory(compile_memory_bytes: u64) -> io::Result<()> {
+    let Limit { resource, max, .. } =
+        data(WARDEN_BYTES + MODULES_BYTES + compile_memory_bytes.min(cache::MAX_BYTES as u64));
     let hard = sys::hard_limit(resource)?;
-    sys::limit_between(resource, most.min(hard), hard)
+    sys::set_limits(resource, max.min(hard), hard)
 }
 
-/// In the child. An inherited hard limit that is lower already stays: it is as strict. One that cannot be set costs no other;
-/// the first error is returned when all were tried.
-pub fn apply(bounds: Bounds) -> io::Result<()> {
+/// Applies the limits in the child. A lower inherited hard limit is kept. Every limit is attempted even if one
+/// fails, and the first error is returned.
+pub fn apply(bounds: ResourceLimits) -> io::Result<()> {
     let mut result = Ok(());
-    for Limit { resource, most, .. } in bounds.limits() {
-        let set = sys::hard_limit(resource).and_then(|hard| sys::limit(resource, most.min(hard)));
+    for Limit { resource, max, .. } in bounds.limits() {
+        let set = sys::hard_limit(resource).and_then(|hard| sys::limit(resource, max.min(hard)));
         result = result.and(set);
     }
     result
 }
 
-/// A task that runs out of the machine's stack ends in a fault where elsewhere it has a result. With less than every other
-/// node has nothing is started; only the system's administrator can raise a hard limit.
+/// Fails if the hard stack limit is too low, because a task could then overflow the stack here but succeed on
+/// other nodes. Only an administrator can raise a hard limit.
 pub fn check_stack() -> io::Result<()> {
     enough_stack(sys::hard_limit(STACK.resource)?)
 }
@@ -130,34 +132,39 @@ fn enough_stack(hard: u64) -> io::Result<()> {
     )))
 }
 
-/// Whether /proc shows that the process gets no descriptor any more, and cannot allow itself one.
-pub fn opens_nothing(pid: i32) -> bool {
+/// Whether /proc shows that the soft and hard limits on open files are both 0.
+pub fn cannot_open_files(pid: i32) -> bool {
     let table = fs::read_to_string(format!("/proc/{pid}/limits"));
     table.is_ok_and(|table| limits_of(&table, open_files(0).row) == Some((0, 0)))
 }
 
-/// What /proc shows of the process, a layer for each limit that matters alone. `said` is what the child reported,
-/// `is_root` whether the system's own root runs the work.
-pub fn layers(pid: i32, bounds: Bounds, said: Option<&io::Error>, is_root: bool) -> Vec<Layer> {
+/// Verifies the limits in /proc and reports them as layers. `child_error` is the error that the child reported,
+/// and `is_root` is whether the task runs as the host's root user.
+pub fn layers(pid: i32, bounds: ResourceLimits, child_error: Option<&io::Error>, is_root: bool) -> Vec<Layer> {
     let table = fs::read_to_string(format!("/proc/{pid}/limits")).map_err(|error| format!("cannot look: {error}"));
-    judge(table.as_deref(), bounds, said, is_root)
+    verify(table.as_deref(), bounds, child_error, is_root)
 }
 
-fn judge(table: Result<&str, &String>, bounds: Bounds, said: Option<&io::Error>, is_root: bool) -> Vec<Layer> {
-    let because = said.map_or(String::new(), |error| format!(" ({error})"));
-    let look = |limit: &Limit| {
+fn verify(
+    table: Result<&str, &String>,
+    bounds: ResourceLimits,
+    child_error: Option<&io::Error>,
+    is_root: bool,
+) -> Vec<Layer> {
+    let because = child_error.map_or(String::new(), |error| format!(" ({error})"));
+    let check = |limit: &Limit| {
         let found = table.map_err(String::clone)?;
         match limits_of(found, limit.row) {
-            Some((_, hard)) if hard <= limit.most => Ok(hard),
-            Some((_, u64::MAX)) => Err(format!("{}: none, expected {}{because}", limit.row, limit.most)),
-            Some((_, hard)) => Err(format!("{}: {hard}, expected {}{because}", limit.row, limit.most)),
+            Some((_, hard)) if hard <= limit.max => Ok(hard),
+            Some((_, u64::MAX)) => Err(format!("{}: none, expected {}{because}", limit.row, limit.max)),
+            Some((_, hard)) => Err(format!("{}: {hard}, expected {}{because}", limit.row, limit.max)),
             None => Err(format!("{}: not shown by the kernel", limit.row)),
         }
     };
-    let layer = |name, limit: &Limit, unit: &str| match look(limit) {
-        Ok(hard) if hard == limit.most => Layer::enforced(name, format!("{hard} {unit}")),
-        Ok(hard) => Layer::enforced(name, format!("{hard} {unit}, inherited; {} asked for", limit.most)),
-        Err(why) => Layer::missing(name, why),
+    let layer = |name, limit: &Limit, unit: &str| match check(limit) {
+        Ok(hard) if hard == limit.max => Layer::enforced(name, format!("{hard} {unit}")),
+        Ok(hard) => Layer::enforced(name, format!("{hard} {unit}, inherited; {} asked for", limit.max)),
+        Err(reason) => Layer::missing(name, reason),
     };
     let mut layers = vec![layer("data-limit", &data(bounds.memory_bytes), "bytes")];
     layers.extend(bounds.cpu_seconds.map(|seconds| layer("cpu-time-limit", &cpu_time(seconds), "s")));
@@ -167,7 +174,7 @@ fn judge(table: Result<&str, &String>, bounds: Bounds, said: Option<&io::Error>,
     });
     layers.push(layer("stack-limit", &STACK, "bytes"));
     let failed: Vec<String> =
-        OTHERS.iter().chain([&bounds.open_files()]).filter_map(|limit| look(limit).err()).collect();
+        OTHERS.iter().chain([&bounds.open_files()]).filter_map(|limit| check(limit).err()).collect();
     layers.push(match failed.is_empty() {
         true => Layer::enforced("rlimits", "core, files, locks, signals, queues, priority"),
         false => Layer::missing("rlimits", failed.join("; ")),
@@ -175,7 +182,7 @@ fn judge(table: Result<&str, &String>, bounds: Bounds, said: Option<&io::Error>,
     layers
 }
 
-/// Soft and hard limit in a row of /proc/PID/limits; `u64::MAX` for unlimited.
+/// Parses the soft and hard limit from a row of /proc/PID/limits. `u64::MAX` means unlimited.
 fn limits_of(table: &str, row: &str) -> Option<(u64, u64)> {
     let rest = table.lines().find_map(|line| line.strip_prefix(row)).filter(|rest| rest.starts_with(' '))?;
     let mut words = rest.split_ascii_whitespace().map(|word| match word {
@@ -189,29 +196,29 @@ fn limits_of(table: &str, row: &str) -> Option<(u64, u64)> {
 mod tests {
     use super::*;
 
-    const BOUNDS: Bounds = Bounds { memory_bytes: 1 << 26, cpu_seconds: Some(30), threads: 0 };
+    const BOUNDS: ResourceLimits = ResourceLimits { memory_bytes: 1 << 26, cpu_seconds: Some(30), threads: 0 };
     const NAMES: [&str; 5] = ["data-limit", "cpu-time-limit", "process-limit", "stack-limit", "rlimits"];
 
-    /// As the kernel writes it, with some values of our own.
+    /// Builds a /proc/PID/limits table with the given rows overridden.
     fn table(changes: &[(&str, &str)]) -> String {
         let mut out =
             String::from("Limit                     Soft Limit           Hard Limit           Units     \n");
-        for Limit { row, most, .. } in BOUNDS.limits() {
+        for Limit { row, max, .. } in BOUNDS.limits() {
             let value =
-                changes.iter().find(|(name, _)| *name == row).map_or(most.to_string(), |(_, to)| (*to).into());
+                changes.iter().find(|(name, _)| *name == row).map_or(max.to_string(), |(_, to)| (*to).into());
             out += &format!("{row:<25} {value:<20} {value:<20} units\n");
         }
         out
     }
 
     fn missing(table: Result<&str, &String>, is_root: bool) -> Vec<&'static str> {
-        let layers = judge(table, BOUNDS, None, is_root);
+        let layers = verify(table, BOUNDS, None, is_root);
         assert_eq!(layers.iter().map(|layer| layer.name).collect::<Vec<_>>(), NAMES);
         layers.iter().filter(|layer| !layer.is_enforced()).map(|layer| layer.name).collect()
     }
 
     #[test]
-    fn sbx_3_each_limit_is_judged_by_what_the_kernel_shows() {
+    fn sbx_3_verifies_each_limit_against_proc() {
         assert!(missing(Ok(&table(&[])), false).is_empty());
         for (row, name) in [
             ("Max data size", "data-limit"),
@@ -227,12 +234,12 @@ mod tests {
         }
         assert_eq!(missing(Ok(""), false), NAMES);
         assert_eq!(missing(Err(&"gone".to_owned()), false), NAMES);
-        assert_eq!(missing(Ok(&table(&[])), true), ["process-limit"], "root may have as many as it likes");
+        assert_eq!(missing(Ok(&table(&[])), true), ["process-limit"], "root is exempt from the process limit");
     }
 
     #[test]
-    fn sbx_3_a_lower_inherited_limit_holds_and_is_told() {
-        let layers = judge(Ok(&table(&[("Max data size", "4096"), ("Max cpu time", "1")])), BOUNDS, None, false);
+    fn sbx_3_keeps_and_reports_a_lower_inherited_limit() {
+        let layers = verify(Ok(&table(&[("Max data size", "4096"), ("Max cpu time", "1")])), BOUNDS, None, false);
         let expected = [
             Layer::enforced("data-limit", "4096 bytes, inherited; 67108864 asked for"),
             Layer::enforced("cpu-time-limit", "1 s, inherited; 30 asked for"),
@@ -241,26 +248,26 @@ mod tests {
     }
 
     #[test]
-    fn sbx_1_who_can_still_open_something_or_allow_itself_to_is_not_sealed() {
+    fn sbx_1_sealing_requires_soft_and_hard_open_file_limits_of_zero() {
         let mut child = std::process::Command::new("sleep").arg("60").spawn().unwrap();
         let pid = child.id() as i32;
         let seen = [[16, 16], [0, 16], [0, 0]].map(|both: [u64; 2]| {
             let call = i64::from(askee_filter::sysno::PRLIMIT64);
             let (files, nothing) = (u64::from(open_files(0).resource), std::ptr::null::<u64>());
-            // SAFETY: a valid `struct rlimit`, and nothing is to be written.
+            // SAFETY: a valid `struct rlimit`, and a null pointer for the old limit.
             sys::check(unsafe { sys::syscall(call, u64::from(child.id()), files, both.as_ptr(), nothing) })
                 .unwrap();
-            opens_nothing(pid)
+            cannot_open_files(pid)
         });
         child.kill().unwrap();
         child.wait().unwrap();
-        assert_eq!((seen, opens_nothing(pid)), ([false, false, true], false));
+        assert_eq!((seen, cannot_open_files(pid)), ([false, false, true], false));
     }
 
     #[test]
-    fn wsm_1_less_stack_than_other_machines_give_is_refused() {
+    fn wsm_1_rejects_a_hard_stack_limit_below_the_required_size() {
         assert!(enough_stack(STACK_BYTES).is_ok() && enough_stack(u64::MAX).is_ok());
-        let why = enough_stack(STACK_BYTES - 1).unwrap_err().to_string();
-        assert!(why.contains("16777215") && why.contains("ulimit -Hs"), "{why}");
+        let reason = enough_stack(STACK_BYTES - 1).unwrap_err().to_string();
+        assert!(reason.contains("16777215") && reason.contains("ulimit -Hs"), "{reason}");
     }
 }

@@ -1,4 +1,4 @@
-//! Puts on the filter that the runner starts under, and looks from outside how many filters a process has.
+//! Installs the runner's initial seccomp filter, and counts a process's filters through /proc.
 
 use super::sys;
 use askee_filter::Instruction;
@@ -18,19 +18,19 @@ struct Program {
 pub fn install(filter: &[Instruction]) -> io::Result<()> {
     let length = u16::try_from(filter.len()).map_err(|_| io::Error::from(io::ErrorKind::InvalidInput))?;
     let program = Program { length, instructions: filter.as_ptr() };
-    // SAFETY: the program and its instructions live through the call; the kernel copies them.
+    // SAFETY: the program and its instructions outlive the call; the kernel copies them.
     let result = unsafe { sys::syscall(sys::number::SECCOMP, SET_MODE_FILTER, 0u64, &raw const program) };
     sys::check(result).map(drop)
 }
 
-/// Filters in force on every thread of process `pid` beside those that we gave it by having them ourselves, as in a
-/// container; `None` where the kernel does not say (before 5.9).
+/// The minimum number of filters on any thread of `pid`, excluding those inherited from the warden, as in a
+/// container. `None` before Linux 5.9, which does not expose the count.
 pub fn own_filters_of(pid: i32) -> Option<u32> {
     let inherited = filters_in(Path::new("/proc/self/status"))?;
-    // What cannot be looked at counts as having none.
+    // A thread that cannot be inspected counts as unfiltered.
     let threads = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
-    let least = threads.map(|thread| filters_in(&thread.path().join("status")).unwrap_or(0)).min();
-    Some(least.unwrap_or(0).saturating_sub(inherited))
+    let min = threads.map(|thread| filters_in(&thread.path().join("status")).unwrap_or(0)).min();
+    Some(min.unwrap_or(0).saturating_sub(inherited))
 }
 
 fn filters_in(status: &Path) -> Option<u32> {
@@ -48,42 +48,42 @@ mod tests {
     use std::process::Command;
 
     const ALLOW_ALL: [Instruction; 1] = [Instruction { code: 0x06, jt: 0, jf: 0, k: 0x7fff_0000 }];
-    const NAME: &str =
-        "platform::linux::seccomp::tests::sbx_3_filters_that_the_warden_itself_has_are_no_seal_of_the_runner";
+    const NAME: &str = "platform::linux::seccomp::tests::sbx_3_inherited_filters_do_not_count_as_a_seal";
 
-    /// With so many filters more than we have.
+    /// A command that runs with `count` more filters than this process.
     fn filtered(program: &str, count: u32) -> Command {
         let mut command = Command::new(program);
-        let put_on = move || {
+        let install_filters = move || {
             sys::prctl_set(38, 1, 0)?;
             (0..count).try_for_each(|_| install(&ALLOW_ALL))
         };
         // SAFETY: makes system calls only.
-        unsafe { command.pre_exec(put_on) };
+        unsafe { command.pre_exec(install_filters) };
         command
     }
 
-    /// A process of two threads, on each of which it puts on filters or does not; killed and collected at once after a look.
+    /// Forks a process whose two threads install `leader` and `other` filters, and returns the count that the
+    /// warden sees.
     fn filters_of_threads(leader: u32, other: u32) -> Option<u32> {
-        let (mut ready, tell) = std::io::pipe().unwrap();
+        let (mut ready, notify) = std::io::pipe().unwrap();
         let namespaces::Forked::Parent { pid, .. } = namespaces::fork(false, None).unwrap() else {
-            let put_on = |count| {
+            let install_filters = |count| {
                 sys::prctl_set(38, 1, 0).unwrap();
                 (0..count).for_each(|_| install(&ALLOW_ALL).unwrap());
-                (&tell).write_all(&[1]).unwrap();
+                (&notify).write_all(&[1]).unwrap();
                 loop {
                     std::thread::park();
                 }
             };
             std::thread::scope(|scope| {
-                scope.spawn(|| put_on(other));
-                // The other one is there and inherits nothing of this.
-                put_on(leader);
+                scope.spawn(|| install_filters(other));
+                // The other thread already exists, so it does not inherit these filters.
+                install_filters(leader);
             });
             std::process::abort()
         };
-        // Also when it ends early, which then is seen as fewer filters.
-        drop(tell);
+        // If the child exits early, the read returns and the test sees too few filters.
+        drop(notify);
         let _ = ready.read_exact(&mut [0; 2]);
         let seen = own_filters_of(pid);
         sys::send_signal(pid, sys::SIGKILL).unwrap();
@@ -93,14 +93,14 @@ mod tests {
 
     #[test]
     fn sbx_3_a_process_with_one_thread_outside_the_filter_is_not_sealed() {
-        assert_eq!(filters_of_threads(2, 0), Some(0), "the other thread is free");
-        assert_eq!(filters_of_threads(0, 2), Some(0), "the first thread is free");
+        assert_eq!(filters_of_threads(2, 0), Some(0), "the other thread is unfiltered");
+        assert_eq!(filters_of_threads(0, 2), Some(0), "the first thread is unfiltered");
         assert_eq!(filters_of_threads(2, 1), Some(1));
         assert_eq!(filters_of_threads(2, 2), Some(2), "the control");
     }
 
     #[test]
-    fn sbx_3_filters_that_the_warden_itself_has_are_no_seal_of_the_runner() {
+    fn sbx_3_inherited_filters_do_not_count_as_a_seal() {
         for count in [0, 2] {
             let mut child = filtered("sleep", count).arg("60").spawn().unwrap();
             let seen = own_filters_of(child.id() as i32);
@@ -108,14 +108,14 @@ mod tests {
             child.wait().unwrap();
             assert_eq!(seen, Some(count));
         }
-        // The same again below two filters, as in a container in a container.
+        // Repeat the test under two inherited filters, as in nested containers.
         const BELOW: &str = "ASKEE_TEST_BELOW_FILTERS";
         if std::env::var_os(BELOW).is_none() {
             let own = std::env::current_exe().unwrap();
             let again =
                 filtered(own.to_str().unwrap(), 2).args(["--exact", NAME]).env(BELOW, "1").output().unwrap();
-            let said = String::from_utf8_lossy(&again.stdout);
-            assert!(again.status.success() && said.contains("1 passed"), "{said}");
+            let stdout = String::from_utf8_lossy(&again.stdout);
+            assert!(again.status.success() && stdout.contains("1 passed"), "{stdout}");
         }
     }
 }

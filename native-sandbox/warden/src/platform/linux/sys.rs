@@ -1,4 +1,5 @@
-//! Calls of the C library and the kernel, declared by hand. Everything unsafe that needs no context is wrapped here.
+//! Hand-written bindings to the C library and the kernel, with safe wrappers where the caller need not uphold any
+//! invariant.
 
 use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_ulong, c_void};
 use std::io;
@@ -25,7 +26,7 @@ pub struct RLimit {
     pub hard: u64,
 }
 
-/// `struct rusage`: two times, then fourteen counters, of which the first is the peak of resident KiB.
+/// `struct rusage`: two times and fourteen counters. The first counter is the peak resident size in KiB.
 #[repr(C)]
 #[derive(Clone, Copy, Default)]
 pub struct RUsage {
@@ -36,7 +37,7 @@ pub struct RUsage {
 }
 
 impl RUsage {
-    pub fn processor_ns(&self) -> u64 {
+    pub fn cpu_ns(&self) -> u64 {
         let microseconds = [self.user, self.system].iter().map(|[s, us]| s * 1_000_000 + us).sum::<i64>();
         microseconds.unsigned_abs() * 1000
     }
@@ -99,7 +100,7 @@ const F_GETFL: c_int = 3;
 const F_ADD_SEALS: c_int = 1033;
 pub const WNOHANG: i32 = 1;
 
-/// Numbers of calls that the C library may not have.
+/// Numbers of the system calls for which the C library may have no wrapper.
 pub mod number {
     pub const PIDFD_SEND_SIGNAL: i64 = 424;
     pub const OPEN_TREE: i64 = 428;
@@ -134,12 +135,12 @@ pub mod number {
     pub use differs::*;
 }
 
-/// `Ok(value)` of a call that answers −1 with errno.
+/// Converts a return value of −1 into the error in errno.
 pub fn check(value: i64) -> io::Result<i64> {
     if value == -1 { Err(io::Error::last_os_error()) } else { Ok(value) }
 }
 
-/// A raw call whose arguments are all numbers. Pointers go through the functions that know their type.
+/// Makes a system call with integer arguments only. Calls that take pointers have typed wrappers.
 pub fn call(number: i64, a: u64, b: u64, c: u64) -> io::Result<i64> {
     // SAFETY: callers pass plain numbers to calls that take no pointers; the kernel checks the rest.
     check(unsafe { syscall(number, a, b, c, 0u64, 0u64) })
@@ -152,27 +153,27 @@ pub fn prctl_set(option: i32, a: u64, b: u64) -> io::Result<()> {
 
 pub const PR_GET_MDWE: i32 = 66;
 
-/// Whether the kernel can take the processor's clock from a process.
+/// Succeeds if the kernel can deny a process access to the timestamp counter.
 pub fn can_read_tsc_mode() -> io::Result<()> {
     const PR_GET_TSC: c_int = 25;
     let mut mode: c_int = 0;
-    // SAFETY: room for an int. Other processors than x86 refuse it.
+    // SAFETY: `mode` is a valid output pointer. Architectures other than x86 return an error.
     check(i64::from(unsafe { prctl(PR_GET_TSC, &raw mut mode) })).map(drop)
 }
 
-/// A pipe: reading end, writing end; both closed on exec.
+/// Creates a pipe and returns its read and write ends, both close-on-exec.
 pub fn pipe() -> io::Result<(OwnedFd, OwnedFd)> {
     let mut ends = [0; 2];
     // SAFETY: `ends` has room for two descriptors.
     check(i64::from(unsafe { pipe2(ends.as_mut_ptr(), O_CLOEXEC) }))?;
-    // SAFETY: the kernel has just given them to us alone.
+    // SAFETY: the descriptors are new and have no other owner.
     Ok(unsafe { (OwnedFd::from_raw_fd(ends[0]), OwnedFd::from_raw_fd(ends[1])) })
 }
 
 /// A descriptor that becomes readable when the process ends (all its threads).
 pub fn pidfd(pid: i32) -> io::Result<OwnedFd> {
     let fd = call(number::PIDFD_OPEN, pid as u64, 0, 0)?;
-    // SAFETY: the kernel has just given it to us alone.
+    // SAFETY: the descriptor is new and has no other owner.
     Ok(unsafe { OwnedFd::from_raw_fd(fd as RawFd) })
 }
 
@@ -184,30 +185,30 @@ pub fn set_nonblocking(fd: RawFd) -> io::Result<()> {
 }
 
 pub fn mount_at(source: &CStr, target: &CStr, kind: &CStr, flags: u64, data: &CStr) -> io::Result<()> {
-    // SAFETY: all pointers are to C strings that live through the call.
+    // SAFETY: all pointers are to C strings that outlive the call.
     let result = unsafe { mount(source.as_ptr(), target.as_ptr(), kind.as_ptr(), flags, data.as_ptr().cast()) };
     check(i64::from(result)).map(drop)
 }
 
 pub fn unmount(target: &CStr, flags: i32) -> io::Result<()> {
-    // SAFETY: a C string that lives through the call.
+    // SAFETY: a C string that outlives the call.
     check(i64::from(unsafe { umount2(target.as_ptr(), flags) })).map(drop)
 }
 
-pub fn make_folder(path: &CStr) -> io::Result<()> {
-    // SAFETY: a C string that lives through the call.
+pub fn make_directory(path: &CStr) -> io::Result<()> {
+    // SAFETY: a C string that outlives the call.
     check(i64::from(unsafe { mkdir(path.as_ptr(), 0o755) })).map(drop)
 }
 
-/// An empty file, for something to be mounted on.
+/// Creates an empty file as a mount point.
 pub fn make_file(path: &CStr) -> io::Result<()> {
     const REGULAR: c_uint = 0o100_000;
-    // SAFETY: a C string that lives through the call, and numbers.
+    // SAFETY: a C string that outlives the call, and numbers.
     check(i64::from(unsafe { mknod(path.as_ptr(), REGULAR | 0o444, 0) })).map(drop)
 }
 
 pub fn change_directory(path: &CStr) -> io::Result<()> {
-    // SAFETY: a C string that lives through the call.
+    // SAFETY: a C string that outlives the call.
     check(i64::from(unsafe { chdir(path.as_ptr()) })).map(drop)
 }
 
@@ -216,7 +217,7 @@ pub fn set_host_name(name: &str) -> io::Result<()> {
     check(i64::from(unsafe { sethostname(name.as_ptr().cast(), name.len()) })).map(drop)
 }
 
-/// `u64::MAX` for none.
+/// Returns a hard resource limit. `u64::MAX` means unlimited.
 pub fn hard_limit(resource: u32) -> io::Result<u64> {
     let mut limit = RLimit { soft: 0, hard: 0 };
     // SAFETY: room for a `struct rlimit`.
@@ -224,23 +225,23 @@ pub fn hard_limit(resource: u32) -> io::Result<u64> {
 }
 
 pub fn limit(resource: u32, value: u64) -> io::Result<()> {
-    limit_between(resource, value, value)
+    set_limits(resource, value, value)
 }
 
-/// Children inherit both, and may set theirs up to `hard`.
-pub fn limit_between(resource: u32, soft: u64, hard: u64) -> io::Result<()> {
+/// Sets a soft and a hard limit. Children inherit both, and may raise the soft limit up to `hard`.
+pub fn set_limits(resource: u32, soft: u64, hard: u64) -> io::Result<()> {
     let limit = RLimit { soft, hard };
     // SAFETY: a valid `struct rlimit`.
     check(i64::from(unsafe { setrlimit(resource, &raw const limit) })).map(drop)
 }
 
-/// Of process `pid`; 0 is the caller.
+/// Sets the nice value of process `pid`, or of the caller if `pid` is 0.
 pub fn set_nice(pid: i32, value: i32) -> io::Result<()> {
-    // SAFETY: numbers only.
+    // SAFETY: integer arguments only.
     check(i64::from(unsafe { setpriority(0, pid as c_uint, value) })).map(drop)
 }
 
-/// Of process `pid`; 0 is the caller.
+/// Sets the scheduling policy of process `pid`, or of the caller if `pid` is 0.
 pub fn set_scheduler(pid: i32, policy: i32) -> io::Result<()> {
     let priority: c_int = 0;
     // SAFETY: `struct sched_param` is one int.
@@ -248,63 +249,63 @@ pub fn set_scheduler(pid: i32, policy: i32) -> io::Result<()> {
 }
 
 pub fn send_signal(pid: i32, signal: i32) -> io::Result<()> {
-    // SAFETY: numbers only. Callers pass the process id of an unreaped child.
+    // SAFETY: integer arguments only. Callers pass the process id of an unreaped child.
     check(i64::from(unsafe { kill(pid, signal) })).map(drop)
 }
 
 pub fn new_session() -> io::Result<()> {
-    // SAFETY: takes nothing.
+    // SAFETY: takes no arguments.
     check(i64::from(unsafe { setsid() })).map(drop)
 }
 
-/// Extended attribute of a file, if it has it and it is no longer than a few bytes.
+/// Reads an extended attribute of a file. `None` if it is missing or longer than 16 bytes.
 pub fn attribute(path: &CStr, name: &CStr) -> Option<Vec<u8>> {
     let mut value = [0u8; 16];
-    // SAFETY: two C strings, and room of the size said.
+    // SAFETY: two C strings, and a buffer of the given size.
     let length = unsafe { getxattr(path.as_ptr(), name.as_ptr(), value.as_mut_ptr().cast(), value.len()) };
     usize::try_from(length).ok().map(|length| value[..length].to_vec())
 }
 
 pub fn ignore_signal(number: i32) {
     const SIG_IGN: usize = 1;
-    // SAFETY: no handler of ours.
+    // SAFETY: installs no handler function.
     unsafe { signal(number, SIG_IGN) };
 }
 
 /// The C library's `sigset_t`.
 type SignalSet = [u64; 16];
 
-/// Blocked signals arrive while [`wait_open`] waits, and at no other moment. Children inherit that.
+/// Blocks signals, so that they are delivered only during [`poll_with_signals`]. Children inherit the mask.
 pub fn block_signals(numbers: &[i32]) -> io::Result<()> {
     const SIG_BLOCK: c_int = 0;
     let mut set: SignalSet = [0; 16];
     set[0] = numbers.iter().fold(0, |bits, number| bits | 1 << (number - 1));
-    // SAFETY: a whole set, and no room wanted for the old one.
+    // SAFETY: a complete signal set, and a null pointer for the old one.
     check(i64::from(unsafe { sigprocmask(SIG_BLOCK, &raw const set, std::ptr::null_mut()) })).map(drop)
 }
 
 pub fn handle_signal(number: i32, handler: extern "C" fn(i32)) {
-    // SAFETY: the type is that of a handler; what it does is for the caller to keep harmless.
+    // SAFETY: the function has a handler's signature. The caller must keep it async-signal-safe.
     unsafe { signal(number, handler as usize) };
 }
 
-/// Ends of children can be waited for. Who started us may ignore SIGCHLD, and that is inherited: then the kernel reaps them
-/// itself, and nobody hears how they ended.
-pub fn keep_ended_children() {
+/// Restores the default action of SIGCHLD. If the parent ignored that signal, the kernel would reap children
+/// automatically and their exit status would be lost.
+pub fn reset_sigchld() {
     const SIGCHLD: i32 = 17;
     const SIG_DFL: usize = 0;
-    // SAFETY: no handler of ours.
+    // SAFETY: installs no handler function.
     unsafe { signal(SIGCHLD, SIG_DFL) };
 }
 
-/// What `ps` shows; at most 15 bytes.
+/// Sets the process name that `ps` shows, of at most 15 bytes.
 pub fn name_process(name: &CStr) -> io::Result<()> {
     const PR_SET_NAME: c_int = 15;
-    // SAFETY: a C string that lives through the call.
+    // SAFETY: a C string that outlives the call.
     check(i64::from(unsafe { prctl(PR_SET_NAME, name.as_ptr()) })).map(drop)
 }
 
-/// `Some((status, usage))` when the child has something to tell.
+/// Calls wait4(2). Returns the status and resource usage if the child has changed state.
 pub fn wait(pid: i32, options: i32) -> io::Result<Option<(i32, RUsage)>> {
     let mut status = 0;
     let mut usage = RUsage::default();
@@ -313,13 +314,13 @@ pub fn wait(pid: i32, options: i32) -> io::Result<Option<(i32, RUsage)>> {
     Ok((found != 0).then_some((status, usage)))
 }
 
-/// Waits until a descriptor is ready. Interrupted counts as nothing ready.
+/// Waits until a descriptor is ready. An interrupted wait returns with none ready.
 pub fn poll(fds: &mut [PollFd], timeout_nanoseconds: Option<u64>) -> io::Result<()> {
     poll_with(fds, timeout_nanoseconds, None)
 }
 
-/// The same, also until a signal comes that is blocked otherwise.
-pub fn wait_open(fds: &mut [PollFd], timeout_nanoseconds: Option<u64>) -> io::Result<()> {
+/// Like [`poll`], but unblocks all signals while waiting and returns when one arrives.
+pub fn poll_with_signals(fds: &mut [PollFd], timeout_nanoseconds: Option<u64>) -> io::Result<()> {
     poll_with(fds, timeout_nanoseconds, Some(&[0; 16]))
 }
 
@@ -328,7 +329,7 @@ fn poll_with(fds: &mut [PollFd], timeout_nanoseconds: Option<u64>, mask: Option<
         .map(|n| TimeSpec { seconds: (n / 1_000_000_000) as i64, nanoseconds: (n % 1_000_000_000) as i64 });
     let pointer = timeout.as_ref().map_or(std::ptr::null(), std::ptr::from_ref);
     let mask = mask.map_or(std::ptr::null(), std::ptr::from_ref);
-    // SAFETY: the slice, the optional time and the optional set live through the call.
+    // SAFETY: the slice, the optional time and the optional set outlive the call.
     let result = unsafe { ppoll(fds.as_mut_ptr(), fds.len() as c_ulong, pointer, mask) };
     match check(i64::from(result)) {
         Err(error) if error.kind() == io::ErrorKind::Interrupted => {
@@ -341,7 +342,7 @@ fn poll_with(fds: &mut [PollFd], timeout_nanoseconds: Option<u64>, mask: Option<
     }
 }
 
-/// Whether the process behind a pidfd has ended, after at most so many nanoseconds (`None`: however long it takes).
+/// Whether the process of a pidfd exits within the timeout. `None` waits indefinitely.
 pub fn has_ended(pidfd: RawFd, wait_nanoseconds: Option<u64>) -> io::Result<bool> {
     let mut fds = [PollFd { fd: pidfd, events: POLLIN, revents: 0 }];
     poll(&mut fds, wait_nanoseconds)?;
@@ -357,22 +358,22 @@ pub fn clock(id: i32) -> Option<u64> {
     (result == 0).then_some(time.seconds as u64 * 1_000_000_000 + time.nanoseconds as u64)
 }
 
-/// The clock that counts the processor time of all threads of another process (CPUCLOCK_SCHED).
-pub fn processor_clock_of(pid: i32) -> i32 {
+/// The id of the clock that counts the CPU time of all threads of process `pid` (CPUCLOCK_SCHED).
+pub fn cpu_clock_of(pid: i32) -> i32 {
     (!pid << 3) | 2
 }
 
 const PAGE: usize = 4096;
 const MFD_CLOEXEC: u32 = 1;
 const MFD_ALLOW_SEALING: u32 = 2;
-/// Never smaller, never larger, no new writer, no change of seals.
+/// `F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_FUTURE_WRITE | F_SEAL_SEAL`.
 const SEALS: c_int = 0x2 | 0x4 | 0x10 | 0x1;
 
-/// A page of memory that only we can write, and whoever gets the descriptor can map for reading.
+/// Creates a shared page that only this process can write. Holders of the descriptor can map it read-only.
 pub fn shared_page() -> io::Result<(OwnedFd, *mut u32)> {
     // SAFETY: a constant C string.
     let fd = check(i64::from(unsafe { memfd_create(c"control".as_ptr(), MFD_CLOEXEC | MFD_ALLOW_SEALING) }))?;
-    // SAFETY: the kernel has just given it to us alone.
+    // SAFETY: the descriptor is new and has no other owner.
     let fd = unsafe { OwnedFd::from_raw_fd(fd as RawFd) };
     let raw = std::os::fd::AsRawFd::as_raw_fd(&fd);
     // SAFETY: our own descriptor.
@@ -382,7 +383,7 @@ pub fn shared_page() -> io::Result<(OwnedFd, *mut u32)> {
     if page as isize == -1 {
         return Err(io::Error::last_os_error());
     }
-    // SAFETY: numbers only.
+    // SAFETY: integer arguments only.
     check(i64::from(unsafe { fcntl(raw, F_ADD_SEALS, SEALS) }))?;
     Ok((fd, page.cast()))
 }

@@ -1,9 +1,9 @@
-//! What the kernel says of another process: what it used, whether it stands, and what holds it.
+//! Queries the kernel about another process: its resource usage, run state and sandbox.
 
 use std::ffi::{CStr, c_char, c_int, c_uint, c_void};
 use std::ptr::null;
 
-/// `struct rusage_info_v4`: an identifier, then words.
+/// `struct rusage_info_v4`: a UUID followed by 64-bit counters.
 #[repr(C)]
 pub struct RUsageInfo {
     identifier: [u8; 16],
@@ -11,12 +11,12 @@ pub struct RUsageInfo {
 }
 
 impl RUsageInfo {
-    /// User and system time, in ticks of [`nanoseconds`].
-    pub fn processor_ticks(&self) -> u64 {
+    /// User plus system time, in Mach ticks. See [`nanoseconds`].
+    pub fn cpu_ticks(&self) -> u64 {
         self.words[0] + self.words[1]
     }
 
-    /// What the system itself counts against a process: dirty, compressed and swapped memory.
+    /// The physical footprint that macOS charges to a process: dirty, compressed and swapped memory.
     pub fn footprint_bytes(&self) -> u64 {
         self.words[7]
     }
@@ -26,7 +26,7 @@ impl RUsageInfo {
     }
 }
 
-// What Apple's headers make of it.
+// The size must match Apple's headers.
 const _: () = assert!(size_of::<RUsageInfo>() == 296);
 
 unsafe extern "C" {
@@ -45,7 +45,7 @@ pub fn usage_of(pid: c_int) -> Option<RUsageInfo> {
     (result == 0).then_some(info)
 }
 
-/// Ticks of the kernel's clock are 1 ns on Intel, 125/3 ns on Apple silicon.
+/// Converts Mach ticks to nanoseconds. A tick is 1 ns on Intel and 125/3 ns on Apple silicon.
 pub fn nanoseconds(ticks: u64) -> u64 {
     let mut base = [1u32, 1];
     // SAFETY: two numbers, numerator and denominator.
@@ -53,12 +53,12 @@ pub fn nanoseconds(ticks: u64) -> u64 {
     (u128::from(ticks) * u128::from(base[0]) / u128::from(base[1].max(1))) as u64
 }
 
-/// Stopped, a zombie, or gone.
-pub fn stands_still(pid: c_int) -> bool {
+/// Whether the process is stopped, a zombie, or gone.
+pub fn is_stopped(pid: c_int) -> bool {
     const PROC_PIDTBSDINFO: c_int = 3;
     const STATUS: usize = 1;
     const SSTOP: u32 = 4;
-    // `struct proc_bsdinfo` has 136 bytes: flags, status, and what we do not want.
+    // `struct proc_bsdinfo` has 136 bytes and begins with the flags and the status.
     let mut info = [0u32; 34];
     let size = size_of_val(&info) as c_int;
     // SAFETY: a buffer of that size.
@@ -66,7 +66,7 @@ pub fn stands_still(pid: c_int) -> bool {
     read < size || info[STATUS] >= SSTOP
 }
 
-/// The descriptors a process has; `None` when they cannot be seen.
+/// Lists a process's open descriptors. `None` if they cannot be read.
 pub fn descriptors_of(pid: c_int) -> Option<Vec<i32>> {
     const PROC_PIDLISTFDS: c_int = 1;
     // `struct proc_fdinfo`: number, and type.
@@ -78,10 +78,11 @@ pub fn descriptors_of(pid: c_int) -> Option<Vec<i32>> {
     (count > 0).then(|| list[..count].iter().map(|[fd, _]| *fd).collect())
 }
 
-/// Whether the process is in a sandbox that denies the operation, whatever it is done to; without one, whether it is in any.
+/// Whether the process's sandbox denies `operation` for every target. With `None`, whether the process is
+/// sandboxed at all.
 pub fn is_denied(pid: c_int, operation: Option<&CStr>) -> bool {
     const FILTER_NONE: c_int = 0;
-    // SAFETY: a text or nothing, and no filter, so that no argument follows.
+    // SAFETY: a C string or null. With no filter, no variadic argument is read.
     unsafe { sandbox_check(pid, operation.map_or(null(), CStr::as_ptr), FILTER_NONE) == 1 }
 }
 
@@ -90,7 +91,7 @@ pub fn is_hardened(pid: c_int) -> bool {
     const CS_OPS_STATUS: c_uint = 0;
     const CS_RUNTIME: u32 = 0x1_0000;
     let mut flags = 0u32;
-    // SAFETY: a place for the flags.
+    // SAFETY: `flags` is a valid output pointer of the given size.
     let result = unsafe { csops(pid, CS_OPS_STATUS, (&raw mut flags).cast(), size_of::<u32>()) };
     result == 0 && flags & CS_RUNTIME != 0
 }

@@ -1,30 +1,30 @@
-//! Containment on macOS: a process that put itself into a sandbox which denies everything.
+//! Containment on macOS: the runner enters a sandbox that denies everything by default.
 
 mod inspect;
-mod machine;
 mod process;
+mod supervisor;
 mod sys;
 
-use super::thread_loop::{Agent, hold};
+use super::thread_loop::{Agent, serve};
 use crate::policy::Policy;
 use crate::report::{Layer, Report};
 use crate::session::Containment;
-use machine::Machine;
 use std::io::{stdin, stdout};
+use supervisor::Supervisor;
 
-/// Holds one task. Returns the exit code of the warden.
+/// Serves one session and returns the warden's exit code.
 pub fn run() -> i32 {
     let parent = sys::parent_id();
     let death = Box::new(move || sys::wait_for_exit(parent));
     let agent = Agent { input: Box::new(stdin()), output: Box::new(stdout()), death: Some(death) };
-    let held = Machine::new().and_then(|mut machine| hold(&mut machine, agent));
-    i32::from(held.is_err())
+    let result = Supervisor::new().and_then(|mut supervisor| serve(&mut supervisor, agent));
+    i32::from(result.is_err())
 }
 
-/// Starts a process under everything there is, looks at it, and ends it.
+/// Starts a runner under every available layer, inspects it and kills it.
 pub fn probe() -> Report {
-    let started = Machine::new()
+    let started = Supervisor::new()
         .map_err(|error| error.to_string())
-        .and_then(|mut machine| machine.start(&Policy { cpu_percent: 50, ..Policy::default() }));
-    started.unwrap_or_else(|why| Report { layers: vec![Layer::missing("start", why)] })
+        .and_then(|mut supervisor| supervisor.start(&Policy { cpu_percent: 50, ..Policy::default() }));
+    started.unwrap_or_else(|reason| Report { layers: vec![Layer::missing("start", reason)] })
 }

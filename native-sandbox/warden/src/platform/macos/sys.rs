@@ -1,4 +1,4 @@
-//! Calls of libSystem, declared by hand as Apple's headers write them.
+//! Hand-written bindings to libSystem, following Apple's headers.
 
 use std::ffi::{c_char, c_int, c_short, c_uint, c_void};
 use std::io;
@@ -36,13 +36,13 @@ pub struct RUsage {
 }
 
 impl RUsage {
-    pub fn processor_ns(&self) -> u64 {
+    pub fn cpu_ns(&self) -> u64 {
         let of = |time: TimeVal| time.seconds * 1_000_000_000 + i64::from(time.microseconds) * 1000;
         (of(self.user) + of(self.system)).unsigned_abs()
     }
 }
 
-// What Apple's headers make of them.
+// The sizes must match Apple's headers.
 const _: () = assert!(size_of::<RUsage>() == 144 && size_of::<KEvent>() == 32);
 
 unsafe extern "C" {
@@ -64,8 +64,8 @@ unsafe extern "C" {
     fn kill(pid: c_int, signal: c_int) -> c_int;
     fn wait4(pid: c_int, status: *mut c_int, options: c_int, usage: *mut RUsage) -> c_int;
     fn getppid() -> c_int;
-    fn setpriority(which: c_int, who: c_uint, value: c_int) -> c_int;
-    fn getpriority(which: c_int, who: c_uint) -> c_int;
+    fn setpriority(which: c_int, role: c_uint, value: c_int) -> c_int;
+    fn getpriority(which: c_int, role: c_uint) -> c_int;
 
     pub fn posix_spawn(
         pid: *mut c_int,
@@ -105,28 +105,28 @@ pub fn check(result: c_int) -> io::Result<()> {
 
 fn own(fd: RawFd) -> io::Result<OwnedFd> {
     check(fd)?;
-    // SAFETY: just opened for us, and nobody else closes it.
+    // SAFETY: the descriptor was just opened and has no other owner.
     Ok(unsafe { OwnedFd::from_raw_fd(fd) })
 }
 
-/// Reading and writing end, above the places that a child's descriptors take.
+/// Creates a pipe and returns its read and write ends, numbered above the child's fixed descriptors.
 pub fn make_pipe() -> io::Result<(OwnedFd, OwnedFd)> {
     let mut fds = [0; 2];
-    // SAFETY: a place for two descriptors.
+    // SAFETY: `fds` has room for two descriptors.
     check(unsafe { pipe(fds.as_mut_ptr()) })?;
-    Ok((above_places(own(fds[0])?)?, above_places(own(fds[1])?)?))
+    Ok((above_fixed_fds(own(fds[0])?)?, above_fixed_fds(own(fds[1])?)?))
 }
 
-/// So that giving one descriptor its place in a child never covers another.
-fn above_places(fd: OwnedFd) -> io::Result<OwnedFd> {
+/// Renumbers a descriptor, so that assigning the child's fixed descriptors cannot overwrite it.
+fn above_fixed_fds(fd: OwnedFd) -> io::Result<OwnedFd> {
     const FIRST: c_int = 16;
     // SAFETY: an open descriptor.
     own(unsafe { fcntl(fd.as_raw_fd(), F_DUPFD_CLOEXEC, FIRST) })
 }
 
-/// The page a runner reads: how many tenths of a second it ran, and whether it shall stop between two steps.
+/// The page shared with the runner: its running time in tenths of a second, and the suspend flag.
 pub struct ControlPage {
-    /// May only be read.
+    /// A read-only descriptor of the page.
     pub for_runner: OwnedFd,
     pub ticks: &'static AtomicU32,
     pub suspend: &'static AtomicU32,
@@ -137,14 +137,14 @@ impl ControlPage {
         const O_RDONLY: c_int = 0;
         const NEW_TO_WRITE: c_int = 0x2 | 0x200 | 0x800;
         let name = std::ffi::CString::new(format!("/askee.{}", std::process::id()))?;
-        // SAFETY: a text; the name goes at once, so that nobody else can open it.
+        // SAFETY: a valid C string. The name is unlinked immediately, so no other process can open it.
         let (writable, readable) = unsafe {
-            // A warden with our process id that was killed in between may have left it.
+            // A killed warden with the same pid may have left this name behind.
             shm_unlink(name.as_ptr());
             let writable = own(shm_open(name.as_ptr(), NEW_TO_WRITE, 0o600 as c_int));
             let readable = own(shm_open(name.as_ptr(), O_RDONLY));
             shm_unlink(name.as_ptr());
-            (writable?, above_places(readable?)?)
+            (writable?, above_fixed_fds(readable?)?)
         };
         // SAFETY: an open descriptor.
         check(unsafe { ftruncate(writable.as_raw_fd(), PAGE_BYTES as i64) })?;
@@ -160,7 +160,7 @@ impl ControlPage {
     }
 }
 
-/// Returns when the process ended, collected or not. Any process of this user, not only a child.
+/// Blocks until a process exits, whether or not it was reaped. Works for any process of this user.
 pub fn wait_for_exit(pid: c_int) {
     const EVFILT_PROC: i16 = -5;
     const EV_ADD_ONESHOT: u16 = 0x11;
@@ -173,13 +173,13 @@ pub fn wait_for_exit(pid: c_int) {
         data: 0,
         user: null_mut(),
     };
-    // SAFETY: takes nothing.
+    // SAFETY: takes no arguments.
     let Ok(queue) = own(unsafe { kqueue() }) else { return };
-    let (change, mut told) = (event(), event());
-    // One that is gone already comes back as an event with an error: that too is its end.
+    let (change, mut received) = (event(), event());
+    // A process that is already gone yields an error event, which also counts as its exit.
     loop {
         // SAFETY: one change, and room for one event.
-        let count = unsafe { kevent(queue.as_raw_fd(), &raw const change, 1, &raw mut told, 1, null()) };
+        let count = unsafe { kevent(queue.as_raw_fd(), &raw const change, 1, &raw mut received, 1, null()) };
         if count != -1 || io::Error::last_os_error().kind() != io::ErrorKind::Interrupted {
             return;
         }
@@ -187,38 +187,38 @@ pub fn wait_for_exit(pid: c_int) {
 }
 
 pub fn parent_id() -> c_int {
-    // SAFETY: takes nothing.
+    // SAFETY: takes no arguments.
     unsafe { getppid() }
 }
 
 pub fn send_signal(pid: c_int, signal: c_int) -> io::Result<()> {
-    // SAFETY: takes numbers. The process is a child that was not collected, so the number is still its.
+    // SAFETY: integer arguments only. The process is an unreaped child, so its pid has not been reused.
     check(unsafe { kill(pid, signal) })
 }
 
-/// Collects a child that has ended; with `waits`, waits for that.
-pub fn collect(pid: c_int, waits: Waits) -> Option<(c_int, RUsage)> {
+/// Reaps a child that has exited. With [`Blocking::Yes`], waits for its exit.
+pub fn collect(pid: c_int, blocking: Blocking) -> Option<(c_int, RUsage)> {
     const WNOHANG: c_int = 1;
     let (mut status, mut usage) = (0, RUsage::default());
-    let options = if waits == Waits::No { WNOHANG } else { 0 };
-    // SAFETY: two places for the answer.
+    let options = if blocking == Blocking::No { WNOHANG } else { 0 };
+    // SAFETY: both are valid output pointers.
     let collected = unsafe { wait4(pid, &raw mut status, options, &raw mut usage) };
     (collected == pid).then_some((status, usage))
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Waits {
+pub enum Blocking {
     Yes,
     No,
 }
 
-/// The lowest class there is, for processor, disk and network; and whether it is seen in force.
+/// Gives a process background priority for CPU, disk and network, and verifies that it took effect.
 pub fn make_background(pid: c_int) -> io::Result<()> {
     const PRIO_DARWIN_PROCESS: c_int = 4;
     const PRIO_DARWIN_BG: c_int = 0x1000;
-    // SAFETY: takes numbers.
+    // SAFETY: integer arguments only.
     check(unsafe { setpriority(PRIO_DARWIN_PROCESS, pid as c_uint, PRIO_DARWIN_BG) })?;
-    // SAFETY: takes numbers.
+    // SAFETY: integer arguments only.
     let is_background = unsafe { getpriority(PRIO_DARWIN_PROCESS, pid as c_uint) } == 1;
     if is_background { Ok(()) } else { Err(io::Error::other("set, but not seen in force")) }
 }

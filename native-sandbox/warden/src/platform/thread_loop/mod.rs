@@ -1,10 +1,10 @@
-//! Waits for bytes, ends and moments, and hands them to the session: for systems where pipes are best waited for by a thread each.
+//! The event loop for macOS and Windows, which uses one blocking thread per pipe.
 //!
-//! Threads only read, write and wait. A reader has one permit at a time and a writer one chunk, so that what is in memory
-//! stays bounded, whoever is slow. The session and the processes belong to the thread that calls [`hold`].
+//! The threads only read, write and wait. A reader has one permit and a writer one chunk at a time, so memory
+//! stays bounded even if a peer is slow. The thread that calls [`serve`] owns the session and the processes.
 
 mod pipes;
-// Over sockets, which are files on these systems.
+// The tests use Unix sockets in place of pipes.
 #[cfg(all(test, unix))]
 mod tests;
 
@@ -15,50 +15,51 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
-/// Above this much unsent, nobody is read: bounded memory, whoever is slow.
-const MOST_UNSENT: usize = 256 * 1024;
+/// Backpressure threshold: the agent and the runner are not read while this many bytes wait to be sent to the
+/// agent.
+const MAX_UNSENT: usize = 256 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Who {
+pub enum Role {
     Runner,
     Compiler,
 }
 
 /// How a process ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum ExitStatus {
     Exited(u32),
     #[cfg_attr(target_os = "windows", expect(dead_code, reason = "Windows has no signals"))]
     Signalled(u32),
 }
 
-/// Returns when something ended.
+/// A function that blocks until a process exits.
 pub type Wait = Box<dyn FnOnce() + Send>;
 
-/// A process just started: the ends of its pipes, and how to wait for its end without collecting it.
-pub struct Started {
-    pub who: Who,
+/// A newly started process: its pipes, and a function that waits for its exit without reaping it.
+pub struct StartedProcess {
+    pub role: Role,
     pub input: Input,
     pub output: Output,
     pub wait: Wait,
 }
 
-/// What the loop needs beside what the session needs.
-pub trait Processes: Containment {
-    /// What was started since the last call.
-    fn take_started(&mut self) -> Vec<Started>;
-    /// How the process ended; `None` when it runs, was stopped by the session, or never started.
-    fn end_of(&mut self, who: Who) -> Option<End>;
-    /// Until [`Self::on_time`] wants to be called.
+/// The platform operations that the event loop needs in addition to [`Containment`].
+pub trait ProcessHost: Containment {
+    /// Returns the processes started since the last call.
+    fn take_started(&mut self) -> Vec<StartedProcess>;
+    /// The process's exit status. `None` if it is running, was stopped by the session, or never started.
+    fn exit_status_of(&mut self, role: Role) -> Option<ExitStatus>;
+    /// Time until the next call of [`Self::on_timer`] is due.
     fn timeout(&self) -> Option<Duration>;
-    fn on_time(&mut self);
-    /// Why the runner ended that way, beside what the session knows.
-    fn cause_of(&self, end: End) -> Cause;
-    /// Whether a compiling child is there: what a stopped one said last is nobody's.
+    fn on_timer(&mut self);
+    /// Classifies the runner's exit. A cause that the session recorded takes precedence.
+    fn cause_of(&self, end: ExitStatus) -> Cause;
+    /// Whether a compiler is active. Late output of a stopped compiler is discarded.
     fn is_compiling(&self) -> bool;
 }
 
-/// The agent's side: its bytes, and a way to hear of its death beside the end of its bytes.
+/// The pipes to the agent, and optionally a function that waits for the agent's exit.
 pub struct Agent {
     pub input: Output,
     pub output: Input,
@@ -66,21 +67,21 @@ pub struct Agent {
 }
 
 enum Event {
-    AgentSaid(Vec<u8>),
+    AgentData(Vec<u8>),
     AgentGone,
-    AgentTook(usize),
-    Said(Who, Vec<u8>),
-    Silent(Who),
-    Took(Who, usize),
-    /// It reads no more.
-    Deaf(Who),
-    Ended(Who),
+    AgentWritten(usize),
+    Data(Role, Vec<u8>),
+    OutputClosed(Role),
+    Written(Role, usize),
+    /// The process closed its stdin.
+    InputClosed(Role),
+    Ended(Role),
 }
 
 struct Pipes {
     reader: Reader,
     writer: Option<Writer>,
-    is_silent: bool,
+    is_output_closed: bool,
     has_ended: bool,
 }
 
@@ -94,14 +95,14 @@ struct Loop {
     compiler: Option<Pipes>,
 }
 
-/// Holds one task until its end was told or the agent is gone.
+/// Serves one session, until EXIT is sent or the agent is gone.
 ///
 /// # Errors
-/// The agent broke PROTOCOL.md: nothing can be said to it any more.
-pub fn hold(processes: &mut impl Processes, agent: Agent) -> io::Result<()> {
+/// The agent violated PROTOCOL.md. No further frame may be sent to it.
+pub fn serve(processes: &mut impl ProcessHost, agent: Agent) -> io::Result<()> {
     let (sender, events) = channel();
-    let said = |bytes: Option<Vec<u8>>| bytes.map_or(Event::AgentGone, Event::AgentSaid);
-    let took = |count: Option<usize>| count.map_or(Event::AgentGone, Event::AgentTook);
+    let on_read = |bytes: Option<Vec<u8>>| bytes.map_or(Event::AgentGone, Event::AgentData);
+    let on_written = |count: Option<usize>| count.map_or(Event::AgentGone, Event::AgentWritten);
     if let Some(death) = agent.death {
         let sender = sender.clone();
         thread::spawn(move || {
@@ -109,44 +110,44 @@ pub fn hold(processes: &mut impl Processes, agent: Agent) -> io::Result<()> {
             let _ = sender.send(Event::AgentGone);
         });
     }
-    let mut held = Loop {
+    let mut event_loop = Loop {
         session: Session::new(),
-        agent_reader: Reader::start(agent.input, sender.clone(), said),
-        agent_writer: Writer::start(agent.output, sender.clone(), took),
+        agent_reader: Reader::start(agent.input, sender.clone(), on_read),
+        agent_writer: Writer::start(agent.output, sender.clone(), on_written),
         sender,
         events,
         runner: None,
         compiler: None,
     };
-    while !(held.session.is_over && held.session.to_agent.is_empty()) {
-        held.offer();
+    while !(event_loop.session.is_over && event_loop.session.to_agent.is_empty()) {
+        event_loop.offer();
         let event = match processes.timeout() {
-            Some(timeout) => held.events.recv_timeout(timeout),
-            None => held.events.recv().map_err(|_| RecvTimeoutError::Disconnected),
+            Some(timeout) => event_loop.events.recv_timeout(timeout),
+            None => event_loop.events.recv().map_err(|_| RecvTimeoutError::Disconnected),
         };
-        processes.on_time();
+        processes.on_timer();
         match event {
             Ok(Event::AgentGone) => return Ok(()),
-            Ok(event) => held.on(event, processes).map_err(io::Error::other)?,
-            // The loop itself holds a sender: what is left is that nothing came in time.
+            Ok(event) => event_loop.on(event, processes).map_err(io::Error::other)?,
+            // The loop owns a sender, so the only possible error is a timeout.
             Err(_) => {}
         }
-        held.adopt(processes);
-        held.end_runner(processes);
+        event_loop.adopt(processes);
+        event_loop.end_runner(processes);
     }
     Ok(())
 }
 
 impl Loop {
-    /// Lets everybody read and write that may.
+    /// Issues read permits and pending writes, subject to backpressure.
     fn offer(&mut self) {
-        let has_room = self.session.to_agent.len() < MOST_UNSENT;
+        let has_capacity = self.session.to_agent.len() < MAX_UNSENT;
         self.agent_writer.offer(Some(self.session.to_agent.front()));
-        if has_room && !self.session.is_over {
+        if has_capacity && !self.session.is_over {
             self.agent_reader.permit();
         }
         if let Some(runner) = &mut self.runner {
-            if has_room {
+            if has_capacity {
                 runner.reader.permit();
             }
             if let Some(writer) = &mut runner.writer {
@@ -161,111 +162,114 @@ impl Loop {
         }
     }
 
-    fn on(&mut self, event: Event, processes: &mut impl Processes) -> Result<(), String> {
+    fn on(&mut self, event: Event, processes: &mut impl ProcessHost) -> Result<(), String> {
         match event {
-            Event::AgentSaid(bytes) => {
-                self.agent_reader.is_due = true;
+            Event::AgentData(bytes) => {
+                self.agent_reader.needs_permit = true;
                 self.session.on_agent(&bytes, processes)?;
             }
-            Event::AgentTook(count) => took(&mut self.session.to_agent, &mut self.agent_writer, count),
-            Event::Said(Who::Runner, bytes) => {
-                self.due(Who::Runner);
+            Event::AgentWritten(count) => on_written(&mut self.session.to_agent, &mut self.agent_writer, count),
+            Event::Data(Role::Runner, bytes) => {
+                self.mark_read(Role::Runner);
                 self.session.on_runner(&bytes, processes);
             }
-            Event::Said(Who::Compiler, bytes) => {
-                self.due(Who::Compiler);
+            Event::Data(Role::Compiler, bytes) => {
+                self.mark_read(Role::Compiler);
                 if processes.is_compiling() {
                     self.session.on_compiler(&bytes, processes);
                 }
             }
-            Event::Silent(who) => {
-                self.pipes(who).iter_mut().for_each(|pipes| pipes.is_silent = true);
-                self.end_compiler(who, processes);
+            Event::OutputClosed(role) => {
+                self.pipes(role).iter_mut().for_each(|pipes| pipes.is_output_closed = true);
+                self.end_compiler(role, processes);
             }
-            Event::Took(Who::Runner, count) => {
+            Event::Written(Role::Runner, count) => {
                 self.session.sent_to_runner(count);
-                self.free(Who::Runner);
+                self.mark_written(Role::Runner);
             }
-            Event::Took(Who::Compiler, count) => {
+            Event::Written(Role::Compiler, count) => {
                 self.session.to_compiler.advance(count);
-                self.free(Who::Compiler);
+                self.mark_written(Role::Compiler);
             }
-            // It ended, or is about to: its end is what will be told.
-            Event::Deaf(who) => self.pipes(who).iter_mut().for_each(|pipes| pipes.writer = None),
-            Event::Ended(who) => {
-                self.pipes(who).iter_mut().for_each(|pipes| pipes.has_ended = true);
-                self.end_compiler(who, processes);
+            // The process has exited or is about to, and its exit will be reported.
+            Event::InputClosed(role) => self.pipes(role).iter_mut().for_each(|pipes| pipes.writer = None),
+            Event::Ended(role) => {
+                self.pipes(role).iter_mut().for_each(|pipes| pipes.has_ended = true);
+                self.end_compiler(role, processes);
             }
             Event::AgentGone => {}
         }
         Ok(())
     }
 
-    fn pipes(&mut self, who: Who) -> &mut Option<Pipes> {
-        match who {
-            Who::Runner => &mut self.runner,
-            Who::Compiler => &mut self.compiler,
+    fn pipes(&mut self, role: Role) -> &mut Option<Pipes> {
+        match role {
+            Role::Runner => &mut self.runner,
+            Role::Compiler => &mut self.compiler,
         }
     }
 
-    fn due(&mut self, who: Who) {
-        self.pipes(who).iter_mut().for_each(|pipes| pipes.reader.is_due = true);
+    fn mark_read(&mut self, role: Role) {
+        self.pipes(role).iter_mut().for_each(|pipes| pipes.reader.needs_permit = true);
     }
 
-    fn free(&mut self, who: Who) {
-        self.pipes(who)
+    fn mark_written(&mut self, role: Role) {
+        self.pipes(role)
             .iter_mut()
             .filter_map(|pipes| pipes.writer.as_mut())
             .for_each(|writer| writer.is_free = true);
     }
 
-    /// Gives every new process its three threads.
-    fn adopt(&mut self, processes: &mut impl Processes) {
-        for Started { who, input, output, wait } in processes.take_started() {
-            let said =
-                move |bytes: Option<Vec<u8>>| bytes.map_or(Event::Silent(who), |bytes| Event::Said(who, bytes));
-            let took = move |count: Option<usize>| count.map_or(Event::Deaf(who), |count| Event::Took(who, count));
+    /// Starts the reader, writer and waiter threads of each new process.
+    fn adopt(&mut self, processes: &mut impl ProcessHost) {
+        for StartedProcess { role, input, output, wait } in processes.take_started() {
+            let on_read = move |bytes: Option<Vec<u8>>| {
+                bytes.map_or(Event::OutputClosed(role), |bytes| Event::Data(role, bytes))
+            };
+            let on_written = move |count: Option<usize>| {
+                count.map_or(Event::InputClosed(role), |count| Event::Written(role, count))
+            };
             let pipes = Pipes {
-                reader: Reader::start(output, self.sender.clone(), said),
-                writer: Some(Writer::start(input, self.sender.clone(), took)),
-                is_silent: false,
+                reader: Reader::start(output, self.sender.clone(), on_read),
+                writer: Some(Writer::start(input, self.sender.clone(), on_written)),
+                is_output_closed: false,
                 has_ended: false,
             };
             let sender = self.sender.clone();
             thread::spawn(move || {
                 wait();
-                let _ = sender.send(Event::Ended(who));
+                let _ = sender.send(Event::Ended(role));
             });
-            *self.pipes(who) = Some(pipes);
+            *self.pipes(role) = Some(pipes);
         }
     }
 
-    /// A compiling child that is gone without a last word.
-    fn end_compiler(&mut self, who: Who, processes: &mut impl Processes) {
-        let is_over = self.compiler.as_ref().is_some_and(|pipes| pipes.is_silent && pipes.has_ended);
-        if who != Who::Compiler || !is_over || !processes.is_compiling() {
+    /// Reports a compiler that exited without a result.
+    fn end_compiler(&mut self, role: Role, processes: &mut impl ProcessHost) {
+        let is_over = self.compiler.as_ref().is_some_and(|pipes| pipes.is_output_closed && pipes.has_ended);
+        if role != Role::Compiler || !is_over || !processes.is_compiling() {
             return;
         }
-        let how = match processes.end_of(Who::Compiler) {
-            Some(End::Exited(code)) => format!("exit code {code}"),
-            Some(End::Signalled(signal)) => format!("signal {signal}"),
+        let how = match processes.exit_status_of(Role::Compiler) {
+            Some(ExitStatus::Exited(code)) => format!("exit code {code}"),
+            Some(ExitStatus::Signalled(signal)) => format!("signal {signal}"),
             None => "unknown".to_owned(),
         };
         self.session.on_compiler_end(&how, processes);
     }
 
-    /// Says EXIT when the runner's process is gone and its output read to the end.
-    fn end_runner(&mut self, processes: &mut impl Processes) {
+    /// Sends EXIT once the runner has exited and its output is drained.
+    fn end_runner(&mut self, processes: &mut impl ProcessHost) {
         let Some(runner) = &self.runner else { return };
-        // What is killed may leave something behind in the pipe that nobody wants any more.
-        let is_read = runner.is_silent || self.session.cause != Cause::None;
-        if self.session.is_over || !runner.has_ended || !is_read {
+        // Output that a killed runner left in the pipe is discarded.
+        let is_drained = runner.is_output_closed || self.session.cause != Cause::None;
+        if self.session.is_over || !runner.has_ended || !is_drained {
             return;
         }
-        let Some(end) = processes.end_of(Who::Runner) else { return };
+        let Some(end) = processes.exit_status_of(Role::Runner) else { return };
         let (code, signal) = match end {
-            End::Exited(code) => (code, 0),
-            End::Signalled(signal) => (0, signal),
+            ExitStatus::Exited(code) => (code, 0),
+            ExitStatus::Signalled(signal) => (0, signal),
         };
         let cause = processes.cause_of(end);
         processes.stop_compiler();
@@ -273,7 +277,7 @@ impl Loop {
     }
 }
 
-fn took(outbox: &mut Outbox, writer: &mut Writer, count: usize) {
+fn on_written(outbox: &mut Outbox, writer: &mut Writer, count: usize) {
     outbox.advance(count);
     writer.is_free = true;
 }

@@ -1,4 +1,4 @@
-//! A thread for each end of a pipe: it reads when permitted, or writes one chunk, and says what came of it.
+//! Reader and writer threads for pipes. Each transfers one chunk on request and sends an event with the result.
 
 use crate::frames::CHUNK_BYTES;
 use std::io::{ErrorKind, Read, Write};
@@ -8,18 +8,18 @@ use std::thread;
 pub type Input = Box<dyn Write + Send>;
 pub type Output = Box<dyn Read + Send>;
 
-/// A thread that reads when it is told to.
+/// A thread that reads one chunk per permit.
 pub struct Reader {
     permits: Sender<()>,
-    /// Nothing was asked of it since it last read.
-    pub is_due: bool,
+    /// Whether the reader is waiting for a permit.
+    pub needs_permit: bool,
 }
 
 impl Reader {
     pub fn start<Event: Send + 'static>(
         mut from: Output,
         events: Sender<Event>,
-        said: impl Fn(Option<Vec<u8>>) -> Event + Send + 'static,
+        on_read: impl Fn(Option<Vec<u8>>) -> Event + Send + 'static,
     ) -> Self {
         let (permits, permitted) = channel::<()>();
         thread::spawn(move || {
@@ -27,17 +27,17 @@ impl Reader {
             while permitted.recv().is_ok() {
                 let bytes = read(&mut from, &mut buffer).map(|count| buffer[..count].to_vec());
                 let is_end = bytes.is_none();
-                if events.send(said(bytes)).is_err() || is_end {
+                if events.send(on_read(bytes)).is_err() || is_end {
                     return;
                 }
             }
         });
-        Self { permits, is_due: true }
+        Self { permits, needs_permit: true }
     }
 
     pub fn permit(&mut self) {
-        if std::mem::take(&mut self.is_due) {
-            // A reader that is gone has said so.
+        if std::mem::take(&mut self.needs_permit) {
+            // If the reader has exited, it has already sent an event for that.
             let _ = self.permits.send(());
         }
     }
@@ -46,7 +46,7 @@ impl Reader {
 /// A thread that writes one chunk at a time.
 pub struct Writer {
     chunks: Sender<Vec<u8>>,
-    /// What it was given last is out.
+    /// Whether the previous chunk has been written.
     pub is_free: bool,
 }
 
@@ -54,14 +54,14 @@ impl Writer {
     pub fn start<Event: Send + 'static>(
         mut to: Input,
         events: Sender<Event>,
-        took: impl Fn(Option<usize>) -> Event + Send + 'static,
+        on_written: impl Fn(Option<usize>) -> Event + Send + 'static,
     ) -> Self {
         let (chunks, waiting) = channel::<Vec<u8>>();
         thread::spawn(move || {
             for chunk in waiting {
                 let written = to.write_all(&chunk).and_then(|()| to.flush());
                 let count = written.is_ok().then_some(chunk.len());
-                if events.send(took(count)).is_err() || count.is_none() {
+                if events.send(on_written(count)).is_err() || count.is_none() {
                     return;
                 }
             }
@@ -76,7 +76,7 @@ impl Writer {
     }
 }
 
-/// Bytes read; `None` at the end, and on an error, which is the same to us.
+/// Returns the number of bytes read, or `None` at end of file or on an error.
 fn read(from: &mut Output, buffer: &mut [u8]) -> Option<usize> {
     loop {
         match from.read(buffer) {

@@ -1,6 +1,6 @@
-//! The loop against scripted processes over real sockets: both ends are files, as pipes are.
+//! Tests of the event loop against scripted processes, connected by Unix sockets.
 
-use super::{Agent, End, Processes, Started, Who, hold};
+use super::{Agent, ExitStatus, ProcessHost, Role, StartedProcess, serve};
 use crate::frames::{Piece, Splitter, encode, inner, outer};
 use crate::policy::Policy;
 use crate::report::{Layer, Report};
@@ -13,25 +13,25 @@ use std::time::Duration;
 
 #[derive(Default)]
 struct Scripted {
-    started: Vec<Started>,
+    started: Vec<StartedProcess>,
     is_compiling: bool,
-    /// How the compiling child ends without a word, when it shall.
-    compiler_ends: Option<End>,
-    /// Bytes of output after which the runner ends.
+    /// If set, the compiler exits with this status and no output.
+    compiler_ends: Option<ExitStatus>,
+    /// Size of the runner's output, in bytes.
     output: usize,
 }
 
 impl Scripted {
-    fn start(&mut self, who: Who, script: impl FnOnce(UnixStream) + Send + 'static) {
-        let (ours, its) = UnixStream::pair().unwrap();
+    fn start(&mut self, role: Role, script: impl FnOnce(UnixStream) + Send + 'static) {
+        let (ours, theirs) = UnixStream::pair().unwrap();
         let (ended, ends) = channel::<()>();
         thread::spawn(move || {
-            script(its);
+            script(theirs);
             drop(ended);
         });
         let wait = Box::new(move || assert!(ends.recv().is_err()));
-        self.started.push(Started {
-            who,
+        self.started.push(StartedProcess {
+            role,
             input: Box::new(ours.try_clone().unwrap()),
             output: Box::new(ours),
             wait,
@@ -39,7 +39,7 @@ impl Scripted {
     }
 }
 
-/// Payload of the next frame, which must be of this type.
+/// Reads the next frame, asserts its type and returns its payload.
 fn expect(stream: &mut impl Read, kind: u8) -> Vec<u8> {
     let mut header = [0; 8];
     stream.read_exact(&mut header).unwrap();
@@ -52,9 +52,9 @@ fn expect(stream: &mut impl Read, kind: u8) -> Vec<u8> {
 impl Containment for Scripted {
     fn start(&mut self, _: &Policy) -> Result<Report, String> {
         let output = self.output;
-        self.start(Who::Runner, move |mut stream| {
+        self.start(Role::Runner, move |mut stream| {
             stream.write_all(&encode(inner::HELLO, b"engine")).unwrap();
-            // After an end before GO there is nobody to run for.
+            // The session may end before the task starts.
             let mut header = [0; 8];
             if stream.read_exact(&mut header).is_err() {
                 return;
@@ -75,10 +75,10 @@ impl Containment for Scripted {
     }
 
     fn start_compiler(&mut self, _: &Policy) -> Result<(), String> {
-        let is_mute = self.compiler_ends.is_some();
-        self.start(Who::Compiler, move |mut stream| {
+        let has_no_output = self.compiler_ends.is_some();
+        self.start(Role::Compiler, move |mut stream| {
             assert_eq!(expect(&mut stream, inner::MODULE), b"module");
-            if !is_mute {
+            if !has_no_output {
                 stream.write_all(&encode(inner::COMPILED, b"code")).unwrap();
             }
         });
@@ -96,8 +96,8 @@ impl Containment for Scripted {
 
     fn request_suspend(&mut self) {}
 
-    fn work_begins(&mut self) {}
-    fn task_began(&mut self) {}
+    fn on_load(&mut self) {}
+    fn on_task_start(&mut self) {}
 
     fn freeze(&mut self) -> Result<u32, String> {
         Ok(7)
@@ -110,26 +110,26 @@ impl Containment for Scripted {
     fn kill(&mut self) {}
 
     fn usage(&mut self) -> Usage {
-        Usage { processor_us: 5, ..Usage::default() }
+        Usage { cpu_us: 5, ..Usage::default() }
     }
 }
 
-impl Processes for Scripted {
-    fn take_started(&mut self) -> Vec<Started> {
+impl ProcessHost for Scripted {
+    fn take_started(&mut self) -> Vec<StartedProcess> {
         std::mem::take(&mut self.started)
     }
 
-    fn end_of(&mut self, who: Who) -> Option<End> {
-        if who == Who::Compiler { self.compiler_ends } else { Some(End::Exited(0)) }
+    fn exit_status_of(&mut self, role: Role) -> Option<ExitStatus> {
+        if role == Role::Compiler { self.compiler_ends } else { Some(ExitStatus::Exited(0)) }
     }
 
     fn timeout(&self) -> Option<Duration> {
         Some(Duration::from_millis(20))
     }
 
-    fn on_time(&mut self) {}
+    fn on_timer(&mut self) {}
 
-    fn cause_of(&self, _: End) -> Cause {
+    fn cause_of(&self, _: ExitStatus) -> Cause {
         Cause::None
     }
 
@@ -138,26 +138,26 @@ impl Processes for Scripted {
     }
 }
 
-/// Runs a session; gives what the agent sends to it and returns every frame it heard.
-fn converse(mut processes: Scripted, said: Vec<u8>, reads_after: Duration) -> Vec<(u8, Vec<u8>)> {
-    let (ours, its) = UnixStream::pair().unwrap();
+/// Runs a session in which the agent sends `sent`. Returns all frames that the agent received.
+fn run_session(mut processes: Scripted, sent: Vec<u8>, reads_after: Duration) -> Vec<(u8, Vec<u8>)> {
+    let (ours, theirs) = UnixStream::pair().unwrap();
     let mut writing = ours.try_clone().unwrap();
-    thread::spawn(move || writing.write_all(&said));
-    let heard = thread::spawn(move || {
+    thread::spawn(move || writing.write_all(&sent));
+    let received = thread::spawn(move || {
         thread::sleep(reads_after);
         let mut bytes = Vec::new();
         let mut reading = ours;
         reading.read_to_end(&mut bytes).unwrap();
         bytes
     });
-    let input = its.try_clone().unwrap();
-    hold(
+    let input = theirs.try_clone().unwrap();
+    serve(
         &mut processes,
-        Agent { input: Box::new(input), output: Box::new(its.try_clone().unwrap()), death: None },
+        Agent { input: Box::new(input), output: Box::new(theirs.try_clone().unwrap()), death: None },
     )
     .unwrap();
-    its.shutdown(std::net::Shutdown::Both).unwrap();
-    frames_of(&heard.join().unwrap())
+    theirs.shutdown(std::net::Shutdown::Both).unwrap();
+    frames_of(&received.join().unwrap())
 }
 
 fn frames_of(mut bytes: &[u8]) -> Vec<(u8, Vec<u8>)> {
@@ -185,69 +185,69 @@ fn runner_bytes(frames: &[(u8, Vec<u8>)]) -> Vec<u8> {
 }
 
 #[test]
-fn sbx_5_a_task_is_compiled_run_and_its_end_told_last() {
+fn sbx_5_compiles_and_runs_a_task_and_sends_exit_last() {
     let input = vec![3; 100_000];
-    let frames = converse(Scripted::default(), task(&input), Duration::ZERO);
+    let frames = run_session(Scripted::default(), task(&input), Duration::ZERO);
     assert_eq!(frames.first().unwrap().0, outer::REPORT);
     assert_eq!(frames.last().unwrap(), &(outer::EXIT, vec![0; 6]));
-    let said = frames_of(&runner_bytes(&frames));
-    let (kind, result) = said.last().unwrap();
+    let sent = frames_of(&runner_bytes(&frames));
+    let (kind, result) = sent.last().unwrap();
     assert_eq!((*kind, &result[1..5]), (inner::RESULT, 300_000u32.to_le_bytes().as_slice()));
 }
 
 #[test]
-fn sbx_5_a_slow_agent_gets_everything() {
+fn sbx_5_a_slow_agent_receives_the_whole_output() {
     let scripted = Scripted { output: 3 * 1024 * 1024, ..Scripted::default() };
-    let frames = converse(scripted, task(b"x"), Duration::from_millis(100));
-    let said = frames_of(&runner_bytes(&frames));
-    assert_eq!(said.last().unwrap().1.len(), 25 + 3 * 1024 * 1024);
+    let frames = run_session(scripted, task(b"x"), Duration::from_millis(100));
+    let sent = frames_of(&runner_bytes(&frames));
+    assert_eq!(sent.last().unwrap().1.len(), 25 + 3 * 1024 * 1024);
     assert_eq!(frames.last().unwrap().0, outer::EXIT);
 }
 
 #[test]
-fn sbx_5_freeze_is_answered_while_the_runner_reads_nothing() {
-    let said =
+fn sbx_5_answers_freeze_while_the_runner_is_not_reading() {
+    let sent =
         [encode(outer::POLICY, b"tier process"), encode(outer::FREEZE, b""), encode(outer::KILL, b"")].concat();
-    let (ours, its) = UnixStream::pair().unwrap();
+    let (ours, theirs) = UnixStream::pair().unwrap();
     let mut agent = ours;
-    agent.write_all(&said).unwrap();
-    let output = its.try_clone().unwrap();
-    let held = thread::spawn(move || {
-        hold(&mut Scripted::default(), Agent { input: Box::new(its), output: Box::new(output), death: None })
+    agent.write_all(&sent).unwrap();
+    let output = theirs.try_clone().unwrap();
+    let server = thread::spawn(move || {
+        serve(&mut Scripted::default(), Agent { input: Box::new(theirs), output: Box::new(output), death: None })
     });
     expect(&mut agent, outer::REPORT);
     assert_eq!(expect(&mut agent, outer::FROZEN), 7u32.to_le_bytes());
     drop(agent);
-    held.join().unwrap().unwrap();
+    server.join().unwrap().unwrap();
 }
 
 #[test]
-fn sbx_3_a_compiler_that_dies_without_a_word_is_a_fault() {
-    let scripted = Scripted { compiler_ends: Some(End::Signalled(9)), ..Scripted::default() };
-    let (ours, its) = UnixStream::pair().unwrap();
+fn sbx_3_reports_a_fault_if_the_compiler_dies_without_output() {
+    let scripted = Scripted { compiler_ends: Some(ExitStatus::Signalled(9)), ..Scripted::default() };
+    let (ours, theirs) = UnixStream::pair().unwrap();
     let mut agent = ours;
     agent.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
-    let output = its.try_clone().unwrap();
-    let held = thread::spawn(move || {
+    let output = theirs.try_clone().unwrap();
+    let server = thread::spawn(move || {
         let mut scripted = scripted;
-        hold(&mut scripted, Agent { input: Box::new(its), output: Box::new(output), death: None })
+        serve(&mut scripted, Agent { input: Box::new(theirs), output: Box::new(output), death: None })
     });
     agent.write_all(&task(b"x")).unwrap();
-    let mut said = Vec::new();
-    while !String::from_utf8_lossy(&said).contains("signal 9") {
+    let mut sent = Vec::new();
+    while !String::from_utf8_lossy(&sent).contains("signal 9") {
         let mut byte = [0];
         agent.read_exact(&mut byte).unwrap();
-        said.push(byte[0]);
+        sent.push(byte[0]);
     }
     drop(agent);
-    held.join().unwrap().unwrap();
+    server.join().unwrap().unwrap();
 }
 
 #[test]
-fn sbx_5_the_agents_death_ends_the_loop() {
-    let (ours, its) = UnixStream::pair().unwrap();
-    let output = its.try_clone().unwrap();
-    let agent = Agent { input: Box::new(its), output: Box::new(output), death: Some(Box::new(|| ())) };
-    hold(&mut Scripted::default(), agent).unwrap();
+fn sbx_5_the_loop_ends_when_the_agent_dies() {
+    let (ours, theirs) = UnixStream::pair().unwrap();
+    let output = theirs.try_clone().unwrap();
+    let agent = Agent { input: Box::new(theirs), output: Box::new(output), death: Some(Box::new(|| ())) };
+    serve(&mut Scripted::default(), agent).unwrap();
     drop(ours);
 }

@@ -1,4 +1,4 @@
-//! An AppContainer without capabilities: a token that may open next to nothing, and no network.
+//! An AppContainer without capabilities: its token can open almost nothing and has no network access.
 
 use super::command_line::wide;
 use super::ffi;
@@ -8,18 +8,20 @@ use std::ptr::{null, null_mut};
 /// `HRESULT_FROM_WIN32(ERROR_ALREADY_EXISTS)`
 const ALREADY_EXISTS: i32 = 0x8007_00b7_u32 as i32;
 
-/// Registered for this user as long as it lives. One that a killed warden left is taken over by the next with its name.
+/// An AppContainer profile, registered for this user until it is dropped. A profile left by a killed warden is
+/// reused by the next one with the same name.
 pub struct AppContainer {
     name: Vec<u16>,
     pub sid: ffi::Sid,
 }
 
 impl AppContainer {
-    /// A container of one's own for every task and every compiler keeps them from each other: the name carries our process id.
+    /// Creates a profile whose name includes the warden's pid, so that runners and compilers are isolated from
+    /// each other.
     pub fn create(purpose: &str) -> io::Result<Self> {
         let name = wide(&format!("Askee.{purpose}.{}", std::process::id())).ok_or(io::ErrorKind::InvalidInput)?;
         let mut sid = null_mut();
-        // SAFETY: texts that end with NUL, no capability, and a place for the SID.
+        // SAFETY: NUL-terminated strings, no capabilities, and a valid output pointer for the SID.
         let mut result = unsafe {
             let text = name.as_ptr();
             ffi::CreateAppContainerProfile(text, text, text, null(), 0, &raw mut sid)

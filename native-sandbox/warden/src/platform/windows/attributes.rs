@@ -1,4 +1,4 @@
-//! What `CreateProcessW` is told beyond its parameters.
+//! The extended attributes passed to `CreateProcessW`.
 
 use super::{ffi, sys};
 use std::ffi::c_void;
@@ -7,7 +7,7 @@ use std::mem::size_of;
 use std::os::windows::io::RawHandle;
 use std::ptr::null_mut;
 
-/// `PROC_THREAD_ATTRIBUTE_…`: number, and the bit of an input.
+/// `PROC_THREAD_ATTRIBUTE_…`: each is an attribute number combined with the input flag.
 const INPUT: usize = 0x0002_0000;
 const HANDLE_LIST: usize = INPUT | 2;
 const MITIGATION_POLICY: usize = INPUT | 7;
@@ -19,8 +19,8 @@ const COUNT: u32 = 5;
 const CHILD_PROCESS_RESTRICTED: u32 = 1;
 const ALL_APPLICATION_PACKAGES_OPT_OUT: u32 = 1;
 
-/// `PROCESS_CREATION_MITIGATION_POLICY_…_ALWAYS_ON` of Windows 10 and later. Prohibiting dynamic code comes later: the
-/// runner does it when the task's code is mapped.
+/// `PROCESS_CREATION_MITIGATION_POLICY_…_ALWAYS_ON` of Windows 10 and later. The runner prohibits dynamic code
+/// itself, after it has mapped the task's code.
 mod mitigation {
     pub const DEP: u64 = 1;
     pub const SEHOP: u64 = 1 << 2;
@@ -63,7 +63,7 @@ pub struct Values {
 }
 
 impl Values {
-    /// A less privileged AppContainer that inherits these handles alone, and may have no children.
+    /// Describes a less privileged AppContainer process that inherits only `handles` and cannot create children.
     pub fn new(handles: Vec<RawHandle>, container: ffi::Sid) -> Self {
         let capabilities =
             ffi::SecurityCapabilities { container, capabilities: null_mut(), count: 0, reserved: 0 };
@@ -79,7 +79,7 @@ impl Values {
 
 /// `LPPROC_THREAD_ATTRIBUTE_LIST`
 pub struct AttributeList<'a> {
-    /// Words, for the alignment.
+    /// Stored as `u64` for alignment.
     memory: Vec<u64>,
     values: std::marker::PhantomData<&'a Values>,
 }
@@ -87,10 +87,10 @@ pub struct AttributeList<'a> {
 impl<'a> AttributeList<'a> {
     pub fn new(values: &'a Values) -> io::Result<Self> {
         let mut bytes = 0;
-        // SAFETY: asks for the size; this call always "fails".
+        // SAFETY: this call only queries the size, and always reports failure.
         unsafe { ffi::InitializeProcThreadAttributeList(null_mut(), COUNT, 0, &raw mut bytes) };
         let mut memory = vec![0u64; bytes.div_ceil(size_of::<u64>())];
-        // SAFETY: memory of the size it asked for.
+        // SAFETY: the buffer has the requested size.
         sys::check(unsafe {
             ffi::InitializeProcThreadAttributeList(memory.as_mut_ptr().cast(), COUNT, 0, &raw mut bytes)
         })?;
@@ -105,7 +105,7 @@ impl<'a> AttributeList<'a> {
 
     fn set<T: ?Sized>(&mut self, attribute: usize, value: &'a T) -> io::Result<()> {
         let at = std::ptr::from_ref(value).cast::<c_void>();
-        // SAFETY: the list is initialised; the value lives as long as the list and has the size that is said.
+        // SAFETY: the list is initialized, and the value outlives it and has the given size.
         sys::check(unsafe {
             ffi::UpdateProcThreadAttribute(
                 self.as_ptr(),

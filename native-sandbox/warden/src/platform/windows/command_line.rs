@@ -1,11 +1,11 @@
-//! Arguments as one line, quoted so that the C library's rules (and Rust's) take them apart again as they were.
+//! Quotes arguments into a Windows command line that the C runtime and Rust parse back unchanged.
 
 /// The line for `CreateProcessW`, without the final NUL.
 pub fn join(arguments: &[&str]) -> String {
     arguments.iter().map(|argument| quote(argument)).collect::<Vec<_>>().join(" ")
 }
 
-/// Backslashes are themselves, except before a quotation mark; there each is written twice.
+/// Quotes one argument. Backslashes are literal unless they precede a quotation mark, where they are doubled.
 fn quote(argument: &str) -> String {
     let is_plain = !argument.is_empty() && !argument.contains([' ', '\t', '\n', '\u{b}', '"']);
     if is_plain {
@@ -25,7 +25,7 @@ fn quote(argument: &str) -> String {
     line
 }
 
-/// UTF-16 with a final NUL, as the wide calls want text; `None` when there is a NUL inside.
+/// Encodes text as NUL-terminated UTF-16. `None` if the text contains a NUL.
 pub fn wide(text: &str) -> Option<Vec<u16>> {
     let is_whole = !text.contains('\0');
     is_whole.then(|| text.encode_utf16().chain([0]).collect())
@@ -35,7 +35,8 @@ pub fn wide(text: &str) -> Option<Vec<u16>> {
 mod tests {
     use super::*;
 
-    /// Takes a line apart by the documented rules (2n backslashes and a quote: n backslashes, and the quote is syntax).
+    /// Parses a command line by the documented rules: 2n backslashes before a quote yield n backslashes and a
+    /// delimiter.
     fn split(line: &str) -> Vec<String> {
         let mut arguments = Vec::new();
         let (mut current, mut is_quoted, mut has_one, mut backslashes) = (String::new(), false, false, 0);
@@ -63,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_2_arguments_come_out_as_they_went_in() {
+    fn sbx_2_quoted_arguments_round_trip() {
         let hard = [
             "",
             "plain",

@@ -1,4 +1,4 @@
-//! Calls and structures of Windows, declared by hand as winnt.h, processthreadsapi.h and userenv.h write them.
+//! Hand-written Windows bindings, following winnt.h, processthreadsapi.h and userenv.h.
 
 use std::ffi::c_void;
 use std::os::windows::io::RawHandle;
@@ -129,7 +129,7 @@ pub struct PowerThrottling {
     pub state: u32,
 }
 
-// What winnt.h makes of them for 64 bits.
+// The sizes must match winnt.h on 64-bit targets.
 #[cfg(target_pointer_width = "64")]
 const _: () = {
     assert!(size_of::<StartupInfoEx>() == 112 && size_of::<ProcessInformation>() == 24);

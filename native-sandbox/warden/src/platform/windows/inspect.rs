@@ -1,4 +1,4 @@
-//! Looks at a process that runs nothing yet: which layers are really in force. What was asked for counts for nothing here.
+//! Inspects a suspended process to verify which containment layers are actually active.
 
 use super::{ffi, sys};
 use crate::report::Layer;
@@ -17,7 +17,7 @@ const IS_LESS_PRIVILEGED: u32 = 46;
 /// `SECURITY_MANDATORY_LOW_RID`
 const LOW_INTEGRITY: u32 = 0x1000;
 
-/// `PROCESS_MITIGATION_POLICY`, and the bit that must be seen.
+/// Pairs of a `PROCESS_MITIGATION_POLICY` and the flag that must be set in it.
 const NO_WIN32K: (u32, u32) = (4, 1);
 const NO_CHILDREN: (u32, u32) = (13, 1);
 const DYNAMIC_CODE: (u32, u32) = (2, 1);
@@ -29,14 +29,14 @@ const OTHERS: [(&str, u32, u32); 5] = [
     ("no remote images", 10, 1),
 ];
 
-/// What the token and the process say of themselves.
+/// Reports the layers found in the process's token and mitigation policies.
 pub fn layers(process: &OwnedHandle, container: ffi::Sid) -> Vec<Layer> {
     let process = process.as_raw_handle();
     let token = match token_of(process) {
         Ok(token) => token,
         Err(error) => return vec![Layer::missing("app-container", format!("cannot look at the token: {error}"))],
     };
-    let yes = |name, holds: io::Result<bool>, how: &str| match holds {
+    let to_layer = |name, is_confirmed: io::Result<bool>, how: &str| match is_confirmed {
         Ok(true) => Layer::enforced(name, how),
         Ok(false) => Layer::missing(name, "asked for, but not seen in force"),
         Err(error) => Layer::missing(name, format!("cannot look: {error}")),
@@ -45,12 +45,12 @@ pub fn layers(process: &OwnedHandle, container: ffi::Sid) -> Vec<Layer> {
     let others = OTHERS.iter().filter(|(_, policy, bit)| !has_policy(process, (*policy, *bit)).unwrap_or(false));
     let absent: Vec<&str> = others.map(|(name, ..)| *name).collect();
     vec![
-        yes("app-container", is_ours(), "of this task alone"),
-        yes("less-privileged", flag(&token, IS_LESS_PRIVILEGED), "not in ALL APPLICATION PACKAGES"),
-        yes("no-capabilities", first_number(&token, CAPABILITIES).map(|count| count == 0), ""),
-        yes("low-integrity", integrity(&token).map(|level| level <= LOW_INTEGRITY), ""),
-        yes("no-children", has_policy(process, NO_CHILDREN), "child process policy; one process in the job"),
-        yes("no-win32k", has_policy(process, NO_WIN32K), "no window, desktop or graphics call"),
+        to_layer("app-container", is_ours(), "of this task alone"),
+        to_layer("less-privileged", flag(&token, IS_LESS_PRIVILEGED), "not in ALL APPLICATION PACKAGES"),
+        to_layer("no-capabilities", first_number(&token, CAPABILITIES).map(|count| count == 0), ""),
+        to_layer("low-integrity", integrity(&token).map(|level| level <= LOW_INTEGRITY), ""),
+        to_layer("no-children", has_policy(process, NO_CHILDREN), "child process policy; one process in the job"),
+        to_layer("no-win32k", has_policy(process, NO_WIN32K), "no window, desktop or graphics call"),
         if absent.is_empty() {
             Layer::enforced("mitigations", OTHERS.map(|(name, ..)| name).join(", "))
         } else {
@@ -59,39 +59,39 @@ pub fn layers(process: &OwnedHandle, container: ffi::Sid) -> Vec<Layer> {
     ]
 }
 
-/// Whether no code can be made or changed any more.
+/// Whether the process has prohibited dynamic code.
 pub fn is_sealed(process: &OwnedHandle) -> bool {
     has_policy(process.as_raw_handle(), DYNAMIC_CODE).unwrap_or(false)
 }
 
 fn has_policy(process: RawHandle, (policy, bit): (u32, u32)) -> io::Result<bool> {
     let mut flags = 0u32;
-    // SAFETY: an open handle, and a place for the four bytes that each of these policies has.
+    // SAFETY: an open handle, and an output buffer of four bytes, the size of each of these policies.
     sys::check(unsafe { ffi::GetProcessMitigationPolicy(process, policy, &raw mut flags, size_of::<u32>()) })?;
     Ok(flags & bit != 0)
 }
 
 fn token_of(process: RawHandle) -> io::Result<OwnedHandle> {
     let mut token = null_mut();
-    // SAFETY: an open handle, and a place for another.
+    // SAFETY: an open handle and a valid output pointer.
     sys::check(unsafe { ffi::OpenProcessToken(process, TOKEN_QUERY, &raw mut token) })?;
     sys::own(token)
 }
 
-/// Words of a token's information, aligned for the structures in it.
+/// Reads a class of token information into a buffer that is aligned for its structures.
 fn information(token: &OwnedHandle, class: u32) -> io::Result<Vec<u64>> {
-    const MOST_WORDS: usize = 512;
-    let mut words = vec![0u64; MOST_WORDS];
+    const MAX_WORDS: usize = 512;
+    let mut words = vec![0u64; MAX_WORDS];
     let mut length = 0;
     // SAFETY: a buffer of that many bytes.
     sys::check(unsafe {
         let at = words.as_mut_ptr().cast();
-        ffi::GetTokenInformation(token.as_raw_handle(), class, at, (MOST_WORDS * 8) as u32, &raw mut length)
+        ffi::GetTokenInformation(token.as_raw_handle(), class, at, (MAX_WORDS * 8) as u32, &raw mut length)
     })?;
     Ok(words)
 }
 
-/// A DWORD, or the count in front of `TOKEN_GROUPS`.
+/// Reads the first DWORD of a class: its value, or the count of a `TOKEN_GROUPS`.
 fn first_number(token: &OwnedHandle, class: u32) -> io::Result<u32> {
     Ok(information(token, class)?[0] as u32)
 }
@@ -100,7 +100,7 @@ fn flag(token: &OwnedHandle, class: u32) -> io::Result<bool> {
     Ok(first_number(token, class)? != 0)
 }
 
-/// The structures asked for begin with a pointer to a SID that lies behind them.
+/// Returns the SID pointer with which these structures begin. It points into `words`.
 fn first_sid(words: &[u64]) -> io::Result<ffi::Sid> {
     let sid = words[0] as usize as ffi::Sid;
     if sid.is_null() { Err(io::ErrorKind::NotFound.into()) } else { Ok(sid) }
@@ -113,7 +113,7 @@ fn has_sid(token: &OwnedHandle, expected: ffi::Sid) -> io::Result<bool> {
     Ok(unsafe { ffi::EqualSid(sid, expected) } != 0)
 }
 
-/// The last number of the label's SID.
+/// Returns the integrity level, which is the last subauthority of the label's SID.
 fn integrity(token: &OwnedHandle) -> io::Result<u32> {
     let words = information(token, INTEGRITY_LEVEL)?;
     let sid = first_sid(&words)?;

@@ -16,28 +16,28 @@ const EXTENDED_LIMITS: u32 = 9;
 const CPU_RATE_CONTROL: u32 = 15;
 const CPU_RATE_ENABLE: u32 = 1;
 const CPU_RATE_HARD_CAP: u32 = 4;
-/// Handles of others, clipboard, settings, atoms, desktops, ending Windows.
+/// Restricts access to other processes' handles, the clipboard, system settings, atoms, desktops and shutdown.
 const EVERY_UI_RESTRICTION: u32 = 0xff;
 pub const IDLE_PRIORITY_CLASS: u32 = 0x40;
 const MESSAGE_PROCESS_MEMORY_LIMIT: u32 = 9;
 const MESSAGE_JOB_MEMORY_LIMIT: u32 = 10;
-/// What a process says that we ended.
+/// The exit code of a process that the warden killed.
 pub const KILLED: u32 = 0x4b49_4c4c;
 
-/// Its handle is not inherited and has no name: when the warden is gone, so is the process inside.
+/// A Job Object. Its handle is unnamed and not inherited, so the process in it dies with the warden.
 pub struct Job {
     handle: OwnedHandle,
-    /// Where the kernel says which limit was met.
+    /// The completion port on which the kernel reports exceeded limits.
     port: OwnedHandle,
 }
 
 impl Job {
     /// # Errors
-    /// The kernel takes none, or not the hard limits.
+    /// The kernel refuses to create the job or to set its hard limits.
     pub fn create(limits: &JobLimits) -> io::Result<Self> {
         // SAFETY: neither attributes nor a name.
         let handle = sys::own(unsafe { ffi::CreateJobObjectW(null(), null()) })?;
-        // SAFETY: a port of its own, not of a file.
+        // SAFETY: creates a new port that is not associated with a file.
         let port = sys::own(unsafe { ffi::CreateIoCompletionPort(-1isize as RawHandle, null_mut(), 0, 1) })?;
         let job = Self { handle, port };
         let mut extended = ffi::ExtendedLimits::default();
@@ -51,38 +51,38 @@ impl Job {
         Ok(job)
     }
 
-    /// Refused where an outer job already has a rate.
+    /// Sets a hard CPU rate limit. Fails if an outer job already has one.
     pub fn cap_cpu(&self, rate: u32) -> io::Result<()> {
         self.set(CPU_RATE_CONTROL, &ffi::CpuRate { flags: CPU_RATE_ENABLE | CPU_RATE_HARD_CAP, rate })?;
         let mut seen = ffi::CpuRate::default();
         self.get(CPU_RATE_CONTROL, &mut seen)?;
-        let is_so = seen.rate == rate && seen.flags & CPU_RATE_HARD_CAP != 0;
-        if is_so { Ok(()) } else { Err(io::Error::other("set, but not seen in force")) }
+        let is_confirmed = seen.rate == rate && seen.flags & CPU_RATE_HARD_CAP != 0;
+        if is_confirmed { Ok(()) } else { Err(io::Error::other("set, but not seen in force")) }
     }
 
-    /// Refused inside a chain of jobs.
+    /// Applies all UI restrictions. Fails inside nested jobs.
     pub fn restrict_ui(&self) -> io::Result<()> {
         self.set(UI_RESTRICTIONS, &EVERY_UI_RESTRICTION)
     }
 
-    /// Puts a process in, and looks whether it is there under the limits asked for.
+    /// Assigns a process to the job, and verifies its membership and the limits.
     pub fn take(&self, process: RawHandle, limits: &JobLimits) -> io::Result<()> {
         // SAFETY: two open handles.
         sys::check(unsafe { ffi::AssignProcessToJobObject(self.handle.as_raw_handle(), process) })?;
         let mut is_inside = 0;
-        // SAFETY: two open handles and a place for the answer.
+        // SAFETY: two open handles and a valid output pointer.
         sys::check(unsafe { ffi::IsProcessInJob(process, self.handle.as_raw_handle(), &raw mut is_inside) })?;
         let mut seen = ffi::ExtendedLimits::default();
         self.get(EXTENDED_LIMITS, &mut seen)?;
-        let holds = is_inside != 0
+        let is_confirmed = is_inside != 0
             && seen.basic.flags & limits.flags == limits.flags
             && seen.basic.active_processes == 1
             && seen.job_memory <= limits.memory_bytes;
-        if holds { Ok(()) } else { Err(io::Error::other("set, but not seen in force")) }
+        if is_confirmed { Ok(()) } else { Err(io::Error::other("set, but not seen in force")) }
     }
 
-    /// Processor time so far in units of 100 ns, also of processes that ended.
-    pub fn processor_time(&self) -> u64 {
+    /// Total CPU time in units of 100 ns, including processes that have exited.
+    pub fn cpu_time(&self) -> u64 {
         let mut accounting = ffi::Accounting::default();
         match self.get(BASIC_ACCOUNTING, &mut accounting) {
             Ok(()) => (accounting.user_time + accounting.kernel_time).unsigned_abs(),
@@ -90,11 +90,11 @@ impl Job {
         }
     }
 
-    /// Whether the kernel refused it memory since the last call.
-    pub fn met_memory_limit(&self) -> bool {
+    /// Whether the job has hit its memory limit since the last call.
+    pub fn hit_memory_limit(&self) -> bool {
         let (mut message, mut key, mut process) = (0u32, 0usize, null_mut());
         let mut has_met = false;
-        // SAFETY: an open port and three places for the answer; it does not wait.
+        // SAFETY: an open port and three valid output pointers. The call does not block.
         while unsafe {
             let port = self.port.as_raw_handle();
             ffi::GetQueuedCompletionStatus(port, &raw mut message, &raw mut key, &raw mut process, 0) != 0

@@ -1,4 +1,4 @@
-//! What a policy means for a Job Object, in the kernel's units. Computes only, so that it is tested everywhere.
+//! Converts a policy into Job Object limits. It makes no system calls, so it is tested on every platform.
 
 use crate::policy::Policy;
 
@@ -13,30 +13,28 @@ pub mod flag {
     pub const KILL_ON_JOB_CLOSE: u32 = 0x2000;
 }
 
-/// `CpuRate` counts hundredths of a percent of all processors together.
+/// `CpuRate` is in hundredths of a percent of all CPUs together.
 const WHOLE_MACHINE: u32 = 10_000;
 const HUNDREDTHS_PER_PERCENT: u32 = 100;
 /// `LARGE_INTEGER` times are in units of 100 ns.
 const TIME_UNITS_PER_SECOND: u64 = 10_000_000;
 
-/// For one process in one job.
+/// The limits of a job that contains one process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct JobLimits {
     pub flags: u32,
-    /// Committed memory: what is only reserved does not count.
+    /// Limit on committed memory. Reserved address space does not count.
     pub memory_bytes: usize,
     /// User time after which the kernel ends the process, in units of 100 ns.
     pub user_time: Option<i64>,
-    /// Of [`WHOLE_MACHINE`].
+    /// The CPU limit as a fraction of [`WHOLE_MACHINE`].
     pub cpu_rate: u32,
 }
 
-/// For the process that runs the task.
 pub fn for_runner(policy: &Policy, processors: u32) -> JobLimits {
     limits(policy.memory_bytes, None, cpu_rate(policy.cpu_percent, processors))
 }
 
-/// For the process that compiles a module.
 pub fn for_compiler(policy: &Policy, processors: u32) -> JobLimits {
     limits(policy.compile_memory_bytes, Some(policy.compile_cpu_seconds), cpu_rate(policy.cpu_percent, processors))
 }
@@ -57,7 +55,8 @@ fn limits(memory_bytes: u64, seconds: Option<u64>, cpu_rate: u32) -> JobLimits {
     }
 }
 
-/// A share of one processor as a share of all, rounded down so that the limit is never passed; at least the kernel's smallest.
+/// Converts a percentage of one CPU into a rate for the whole machine. Rounds down to stay within the limit, but
+/// not below the kernel's minimum.
 pub fn cpu_rate(percent_of_one: u32, processors: u32) -> u32 {
     (percent_of_one * HUNDREDTHS_PER_PERCENT / processors.max(1)).clamp(1, WHOLE_MACHINE)
 }
@@ -67,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn gov_7_a_share_of_one_processor_becomes_a_share_of_all() {
+    fn gov_7_converts_a_share_of_one_cpu_into_a_share_of_all_cpus() {
         for (percent, processors, rate) in [
             (100, 1, 10_000),
             (50, 8, 625),
@@ -89,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn gov_7_memory_and_time_of_the_policy_reach_the_job() {
+    fn gov_7_job_limits_include_the_memory_and_time_limits_of_the_policy() {
         let policy = Policy::parse(b"memory-bytes 67108864\ncompile-cpu-seconds 7\ncpu-percent 25").unwrap();
         let runner = for_runner(&policy, 2);
         assert_eq!((runner.memory_bytes, runner.user_time, runner.cpu_rate), (67_108_864, None, 1250));
@@ -100,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_2_every_job_holds_one_process_and_dies_with_its_handle() {
+    fn sbx_2_every_job_allows_one_process_and_kills_it_on_close() {
         for limits in [for_runner(&Policy::default(), 4), for_compiler(&Policy::default(), 4)] {
             for needed in [flag::ACTIVE_PROCESS, flag::KILL_ON_JOB_CLOSE, flag::JOB_MEMORY, flag::PROCESS_MEMORY] {
                 assert_ne!(limits.flags & needed, 0);

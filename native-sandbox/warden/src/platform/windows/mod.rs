@@ -17,41 +17,41 @@ mod inspect;
 #[cfg(target_os = "windows")]
 mod job;
 #[cfg(target_os = "windows")]
-mod machine;
-#[cfg(target_os = "windows")]
 mod priority;
 #[cfg(target_os = "windows")]
 mod process;
+#[cfg(target_os = "windows")]
+mod supervisor;
 #[cfg(target_os = "windows")]
 mod suspend;
 #[cfg(target_os = "windows")]
 mod sys;
 
 #[cfg(target_os = "windows")]
-pub use doors::{probe, run};
+pub use entry::{probe, run};
 
 #[cfg(target_os = "windows")]
-mod doors {
-    use super::machine::Machine;
-    use crate::platform::thread_loop::{Agent, hold};
+mod entry {
+    use super::supervisor::Supervisor;
+    use crate::platform::thread_loop::{Agent, serve};
     use crate::policy::Policy;
     use crate::report::{Layer, Report};
     use crate::session::Containment;
     use std::io::{stdin, stdout};
 
-    /// Holds one task. Returns the exit code of the warden.
+    /// Serves one session and returns the warden's exit code.
     pub fn run() -> i32 {
         // The agent's death closes its end of the pipe.
         let agent = Agent { input: Box::new(stdin()), output: Box::new(stdout()), death: None };
-        let held = Machine::new().and_then(|mut machine| hold(&mut machine, agent));
-        i32::from(held.is_err())
+        let result = Supervisor::new().and_then(|mut supervisor| serve(&mut supervisor, agent));
+        i32::from(result.is_err())
     }
 
-    /// Starts a process under everything there is, looks at it, and ends it.
+    /// Starts a runner under every available layer, inspects it and kills it.
     pub fn probe() -> Report {
-        let started = Machine::new()
+        let started = Supervisor::new()
             .map_err(|error| error.to_string())
-            .and_then(|mut machine| machine.start(&Policy { cpu_percent: 50, ..Policy::default() }));
-        started.unwrap_or_else(|why| Report { layers: vec![Layer::missing("start", why)] })
+            .and_then(|mut supervisor| supervisor.start(&Policy { cpu_percent: 50, ..Policy::default() }));
+        started.unwrap_or_else(|reason| Report { layers: vec![Layer::missing("start", reason)] })
     }
 }

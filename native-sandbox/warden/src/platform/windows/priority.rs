@@ -1,4 +1,4 @@
-//! Gives way to the person. Not by background mode: that also holds the working set at 32 MiB.
+//! Lowers a task's priority. Background mode is not used, because it also limits the working set to 32 MiB.
 
 use super::job::IDLE_PRIORITY_CLASS;
 use super::{ffi, sys};
@@ -16,7 +16,7 @@ const VERY_LOW: u32 = 1;
 const EXECUTION_SPEED: u32 = 1;
 
 pub fn lower(process: &OwnedHandle) -> [Layer; 3] {
-    let said = |name, result: io::Result<()>, how: &str| match result {
+    let to_layer = |name, result: io::Result<()>, how: &str| match result {
         Ok(()) => Layer::enforced(name, how),
         Err(error) => Layer::missing(name, error.to_string()),
     };
@@ -29,9 +29,9 @@ pub fn lower(process: &OwnedHandle) -> [Layer; 3] {
     };
     let throttling = ffi::PowerThrottling { version: 1, control: EXECUTION_SPEED, state: EXECUTION_SPEED };
     [
-        said("idle-priority", is_idle, "held by the job"),
-        said("memory-priority", set(process, MEMORY_PRIORITY, &VERY_LOW), "very low: its pages go first"),
-        said("power-throttling", set(process, POWER_THROTTLING, &throttling), "efficient cores and clocks"),
+        to_layer("idle-priority", is_idle, "held by the job"),
+        to_layer("memory-priority", set(process, MEMORY_PRIORITY, &VERY_LOW), "very low: its pages go first"),
+        to_layer("power-throttling", set(process, POWER_THROTTLING, &throttling), "efficient cores and clocks"),
     ]
 }
 

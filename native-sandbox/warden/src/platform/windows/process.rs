@@ -1,4 +1,5 @@
-//! Starts one confined process: suspended, put into its job, looked at, and only then let go.
+//! Starts a confined process: creates it suspended, assigns it to its job, verifies its layers, and then resumes
+//! it.
 
 use super::app_container::AppContainer;
 use super::attributes::{AttributeList, Values};
@@ -6,7 +7,7 @@ use super::command_line::{join, wide};
 use super::job::{IDLE_PRIORITY_CLASS, Job};
 use super::limits::JobLimits;
 use super::{ffi, inspect, suspend, sys};
-use crate::platform::thread_loop::{End, Started, Who};
+use crate::platform::thread_loop::{ExitStatus, Role, StartedProcess};
 use crate::report::Layer;
 use std::io;
 use std::mem::size_of;
@@ -23,15 +24,15 @@ const CREATE_DEFAULT_ERROR_MODE: u32 = 0x400_0000;
 const ACCESS_DENIED: i32 = 5;
 
 pub struct Spec<'a> {
-    pub who: Who,
+    pub role: Role,
     pub program: &'a Path,
     pub limits: JobLimits,
-    /// Given to the process, which is told its number.
+    /// The control page. The process inherits the handle and receives its value as an argument.
     pub page: Option<&'a OwnedHandle>,
 }
 
-/// A confined process; ended when dropped. The fields go in this order: job before container.
-pub struct Work {
+/// A confined process, which is killed on drop. Field order matters: the job must be dropped before the container.
+pub struct Process {
     pub job: Job,
     process: OwnedHandle,
     thread: OwnedHandle,
@@ -39,44 +40,44 @@ pub struct Work {
     _container: AppContainer,
 }
 
-/// Starts the program. Every layer of the result was seen in force, or is named as missing.
-pub fn start(spec: &Spec) -> io::Result<(Work, Started)> {
-    let purpose = if spec.who == Who::Runner { "Runner" } else { "Compiler" };
+/// Starts the program. Each layer of the result is either verified or reported as missing.
+pub fn start(spec: &Spec) -> io::Result<(Process, StartedProcess)> {
+    let purpose = if spec.role == Role::Runner { "Runner" } else { "Compiler" };
     let container = AppContainer::create(purpose)?;
     let job = Job::create(&spec.limits)?;
-    let (its_input, input) = sys::pipe()?;
-    let (output, its_output) = sys::pipe()?;
+    let (child_input, input) = sys::pipe()?;
+    let (output, child_output) = sys::pipe()?;
     let page = spec.page.map(|page| sys::duplicate(page.as_raw_handle(), None)).transpose()?;
-    let its: Vec<&OwnedHandle> =
-        [Some(&its_input), Some(&its_output), page.as_ref()].into_iter().flatten().collect();
-    its.iter().try_for_each(|handle| sys::let_inherit(handle))?;
+    let inherited: Vec<&OwnedHandle> =
+        [Some(&child_input), Some(&child_output), page.as_ref()].into_iter().flatten().collect();
+    inherited.iter().try_for_each(|handle| sys::make_inheritable(handle))?;
     let page_number = page.as_ref().map(|page| (page.as_raw_handle() as usize).to_string());
-    let mode = if spec.who == Who::Runner { "confined" } else { "compile" };
+    let mode = if spec.role == Role::Runner { "confined" } else { "compile" };
     let arguments: Vec<&str> = ["askee-runner", mode].into_iter().chain(page_number.as_deref()).collect();
-    let values = Values::new(its.iter().map(|handle| handle.as_raw_handle()).collect(), container.sid);
-    let standard = (its_input.as_raw_handle(), its_output.as_raw_handle());
+    let values = Values::new(inherited.iter().map(|handle| handle.as_raw_handle()).collect(), container.sid);
+    let standard = (child_input.as_raw_handle(), child_output.as_raw_handle());
     let created = create(spec.program, &arguments, &values, standard)?;
-    // It has not run yet. From here on every way out ends it.
-    let mut work = Work {
+    // The process has not run yet. From here on, any early return kills it.
+    let mut child = Process {
         job,
         process: sys::own(created.process)?,
         thread: sys::own(created.thread)?,
         layers: Vec::new(),
         _container: container,
     };
-    work.confine(&spec.limits, values.handles.len(), values.capabilities.container)?;
+    child.confine(&spec.limits, values.handles.len(), values.capabilities.container)?;
     // SAFETY: the thread that was created suspended.
-    if unsafe { ffi::ResumeThread(work.thread.as_raw_handle()) } == u32::MAX {
+    if unsafe { ffi::ResumeThread(child.thread.as_raw_handle()) } == u32::MAX {
         return Err(io::Error::last_os_error());
     }
-    let process = sys::duplicate(work.process.as_raw_handle(), None)?;
-    let started = Started {
-        who: spec.who,
+    let process = sys::duplicate(child.process.as_raw_handle(), None)?;
+    let started = StartedProcess {
+        role: spec.role,
         input: Box::new(sys::file(input)),
         output: Box::new(sys::file(output)),
         wait: Box::new(move || sys::wait_for(&process)),
     };
-    Ok((work, started))
+    Ok((child, started))
 }
 
 fn create(
@@ -89,7 +90,7 @@ fn create(
     let application = text(program.to_str().ok_or(io::ErrorKind::InvalidInput)?)?;
     let mut command_line = text(&join(arguments))?;
     let root = std::env::var("SystemRoot").unwrap_or_else(|_| r"C:\Windows".to_owned());
-    // Nothing of the agent's environment; each variable ends with NUL, and so does the block.
+    // Pass none of the agent's environment. Each variable ends with NUL, and so does the block.
     let environment = [text(&format!("SystemRoot={root}"))?, vec![0]].concat();
     let directory = sys::system_directory()?;
     let mut attributes = AttributeList::new(values)?;
@@ -106,7 +107,7 @@ fn create(
             reserved_pointer: null_mut(),
             input,
             output,
-            // What it says besides frames goes nowhere.
+            // Discard stderr.
             error: null_mut(),
         },
         attributes: attributes.as_ptr(),
@@ -119,7 +120,7 @@ fn create(
         | IDLE_PRIORITY_CLASS;
     let mut created =
         ffi::ProcessInformation { process: null_mut(), thread: null_mut(), process_id: 0, thread_id: 0 };
-    // SAFETY: texts end with NUL, the command line is ours to change, and all it points to lives through the call.
+    // SAFETY: the strings are NUL-terminated, the command line is mutable, and all pointers outlive the call.
     let result = sys::check(unsafe {
         ffi::CreateProcessW(
             application.as_ptr(),
@@ -144,16 +145,16 @@ fn create(
     }
 }
 
-impl Work {
-    /// Everything that can be done to a process that has not run yet.
+impl Process {
+    /// Applies and verifies the layers while the process is still suspended.
     fn confine(&mut self, limits: &JobLimits, handles: usize, container: ffi::Sid) -> io::Result<()> {
-        let said = |name, result: io::Result<()>, how: &str| match result {
+        let to_layer = |name, result: io::Result<()>, how: &str| match result {
             Ok(()) => Layer::enforced(name, how),
             Err(error) => Layer::missing(name, error.to_string()),
         };
         let process = self.process.as_raw_handle();
         if let Err(error) = self.job.take(process, limits) {
-            // Outside the job its end would not be ours to bring about.
+            // The process is not in the job, so killing the job would not end it.
             // SAFETY: the process that was just created.
             unsafe { ffi::TerminateProcess(process, super::job::KILLED) };
             return Err(error);
@@ -164,8 +165,12 @@ impl Work {
             Layer::enforced("job", format!("one process, {mebibytes} MiB committed")),
             Layer::enforced("parent-death", "the job's only handle is the warden's; end of standard input"),
             Layer::enforced("handle-list", format!("{handles} handles: pipes and the control page")),
-            said("cpu-rate", self.job.cap_cpu(limits.cpu_rate), &format!("hard cap, {share} % of all processors")),
-            said("ui-limits", self.job.restrict_ui(), ""),
+            to_layer(
+                "cpu-rate",
+                self.job.cap_cpu(limits.cpu_rate),
+                &format!("hard cap, {share} % of all processors"),
+            ),
+            to_layer("ui-limits", self.job.restrict_ui(), ""),
         ];
         self.layers.extend(inspect::layers(&self.process, container));
         self.layers.extend(super::priority::lower(&self.process));
@@ -176,19 +181,19 @@ impl Work {
         inspect::is_sealed(&self.process)
     }
 
-    pub fn end(&self) -> Option<End> {
-        sys::exit_code(&self.process).map(End::Exited)
+    pub fn end(&self) -> Option<ExitStatus> {
+        sys::exit_code(&self.process).map(ExitStatus::Exited)
     }
 
     pub fn stop(&self) -> io::Result<()> {
         suspend::stop(&self.process, &self.thread)
     }
 
-    pub fn go_on(&self) -> io::Result<()> {
-        suspend::go_on(&self.process)
+    pub fn resume(&self) -> io::Result<()> {
+        suspend::resume(&self.process)
     }
 
-    /// Its working set and the most that was.
+    /// Returns the current and the peak working set size.
     pub fn resident_bytes(&self) -> (u64, u64) {
         let mut counters = ffi::MemoryCounters::default();
         let size = size_of::<ffi::MemoryCounters>() as u32;
@@ -199,10 +204,10 @@ impl Work {
     }
 }
 
-impl Drop for Work {
+impl Drop for Process {
     fn drop(&mut self) {
         self.job.kill();
-        // Its container can be taken away only when nobody is in it.
+        // The container can be deleted only after its process has exited.
         sys::wait_for(&self.process);
     }
 }

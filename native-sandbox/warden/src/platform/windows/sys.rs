@@ -17,35 +17,35 @@ const ALL_PROCESSOR_GROUPS: u16 = 0xffff;
 pub const INFINITE: u32 = u32::MAX;
 const DUPLICATE_SAME_ACCESS: u32 = 2;
 
-/// What a call says of itself by a `BOOL`.
+/// Converts a `BOOL` result into the last OS error.
 pub fn check(result: ffi::Bool) -> io::Result<()> {
     if result == 0 { Err(io::Error::last_os_error()) } else { Ok(()) }
 }
 
-/// A handle that a call returned, 0 for failure.
+/// Takes ownership of a returned handle. Null means that the call failed.
 pub fn own(handle: RawHandle) -> io::Result<OwnedHandle> {
     if handle.is_null() {
         return Err(io::Error::last_os_error());
     }
-    // SAFETY: just created for us, and nobody else closes it.
+    // SAFETY: the handle was just created and has no other owner.
     Ok(unsafe { OwnedHandle::from_raw_handle(handle) })
 }
 
-/// Reading and writing end; neither is inherited.
+/// Creates a pipe and returns its read and write ends. Neither is inheritable.
 pub fn pipe() -> io::Result<(OwnedHandle, OwnedHandle)> {
     const BUFFER_BYTES: u32 = 64 * 1024;
     let (mut read, mut write) = (null_mut(), null_mut());
-    // SAFETY: two places for handles.
+    // SAFETY: both are valid output pointers.
     check(unsafe { ffi::CreatePipe(&raw mut read, &raw mut write, null(), BUFFER_BYTES) })?;
     Ok((own(read)?, own(write)?))
 }
 
-pub fn let_inherit(handle: &OwnedHandle) -> io::Result<()> {
+pub fn make_inheritable(handle: &OwnedHandle) -> io::Result<()> {
     // SAFETY: an open handle.
     check(unsafe { ffi::SetHandleInformation(handle.as_raw_handle(), HANDLE_FLAG_INHERIT, HANDLE_FLAG_INHERIT) })
 }
 
-/// Another handle to the same object. Without `access` it may do the same.
+/// Duplicates a handle, with the same rights if `access` is `None`.
 pub fn duplicate(handle: RawHandle, access: Option<u32>) -> io::Result<OwnedHandle> {
     let options = if access.is_none() { DUPLICATE_SAME_ACCESS } else { 0 };
     let mut copy = null_mut();
@@ -57,9 +57,9 @@ pub fn duplicate(handle: RawHandle, access: Option<u32>) -> io::Result<OwnedHand
     own(copy)
 }
 
-/// The page a runner reads: how many tenths of a second it ran, and whether it shall stop between two steps.
+/// The page shared with the runner: its running time in tenths of a second, and the suspend flag.
 pub struct ControlPage {
-    /// May only read.
+    /// A read-only handle of the page.
     pub for_runner: OwnedHandle,
     pub ticks: &'static AtomicU32,
     pub suspend: &'static AtomicU32,
@@ -85,23 +85,23 @@ impl ControlPage {
     }
 }
 
-/// Of all groups.
+/// The number of logical CPUs in all processor groups.
 pub fn processors() -> u32 {
-    // SAFETY: takes a number.
+    // SAFETY: integer arguments only.
     unsafe { ffi::GetActiveProcessorCount(ALL_PROCESSOR_GROUPS) }.max(1)
 }
 
-/// Returns when the process ended.
+/// Blocks until the process exits.
 pub fn wait_for(process: &OwnedHandle) {
     // SAFETY: an open handle.
     unsafe { ffi::WaitForSingleObject(process.as_raw_handle(), INFINITE) };
 }
 
-/// Its exit code, once it has ended.
+/// The process's exit code, or `None` while it is running.
 pub fn exit_code(process: &OwnedHandle) -> Option<u32> {
     const HAS_ENDED: u32 = 0;
     let mut code = 0;
-    // SAFETY: an open handle, and a place for a number.
+    // SAFETY: an open handle and a valid output pointer.
     let read = unsafe {
         ffi::WaitForSingleObject(process.as_raw_handle(), 0) == HAS_ENDED
             && ffi::GetExitCodeProcess(process.as_raw_handle(), &raw mut code) != 0
@@ -109,7 +109,7 @@ pub fn exit_code(process: &OwnedHandle) -> Option<u32> {
     read.then_some(code)
 }
 
-/// Where every process may stand: the system's own directory.
+/// The system directory, which any process may use as its working directory.
 pub fn system_directory() -> io::Result<Vec<u16>> {
     let mut buffer = vec![0u16; 300];
     // SAFETY: a buffer of that length.

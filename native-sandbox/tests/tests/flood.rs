@@ -1,4 +1,4 @@
-//! How much the warden itself holds, whatever runner and compiler say to it.
+//! The warden's own memory stays bounded, whatever the runner and the compiler send.
 
 use askee_native_tests::*;
 use std::fs;
@@ -8,13 +8,13 @@ use std::time::{Duration, Instant};
 
 const MIB: u64 = 1024 * 1024;
 const COMPILE_BYTES: u32 = 64 * 1024 * 1024;
-/// As docs/containment.md has it.
+/// The bound stated in docs/containment.md.
 const BOUND: u64 = (64 + 130) * MIB + COMPILE_BYTES as u64;
-/// The work is of the lowest priority: on a busy machine it waits.
-const PATIENCE: Duration = Duration::from_secs(120);
+/// Generous, because tasks have the lowest priority and wait on a busy machine.
+const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// With `hungry.rs` of the escape suite for its runner, and a compiler that makes so many bytes of code.
-fn hungry(code_bytes: u32) -> Option<Warden> {
+/// Starts a warden whose runner is the escape crate's `flood.rs`, with a compiler that emits `code_bytes` of code.
+fn flooded(code_bytes: u32) -> Option<Warden> {
     let program = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../target/escape/release/askee-escape");
     if !program.exists() {
         not_run("not built: node scripts/build-native.ts --escape");
@@ -27,41 +27,42 @@ fn hungry(code_bytes: u32) -> Option<Warden> {
     Some(warden)
 }
 
-/// A row of /proc/PID/status, in bytes.
-fn held(warden: &Warden, row: &str) -> u64 {
+/// Reads a row of the warden's /proc/PID/status, in bytes.
+fn status_bytes(warden: &Warden, row: &str) -> u64 {
     let status = fs::read_to_string(format!("/proc/{}/status", warden.child.id())).unwrap();
     let line = status.lines().find_map(|line| line.strip_prefix(row)?.strip_prefix(':')).unwrap();
     line.trim().trim_end_matches(" kB").parse::<u64>().unwrap() * 1024
 }
 
 #[test]
-fn sbx_1_the_warden_holds_what_a_compiler_made_and_a_runner_says_within_its_bound() {
-    let Some(mut warden) = hungry(COMPILE_BYTES) else { return };
+fn sbx_1_warden_memory_stays_bounded_when_compiler_and_runner_flood_it() {
+    let Some(mut warden) = flooded(COMPILE_BYTES) else { return };
     let limits = fs::read_to_string(format!("/proc/{}/limits", warden.child.id())).unwrap();
     let row = limits.lines().find(|line| line.starts_with("Max data size")).unwrap();
     assert_eq!(row.split_ascii_whitespace().nth(3), Some(BOUND.to_string().as_str()), "{row}");
 
-    // Nobody reads what the runner says, and it does not read the code: the warden has to keep both.
+    // The test does not read the runner's output and the runner does not read the code, so the warden must buffer
+    // both.
     let begun = Instant::now();
-    while held(&warden, "VmRSS") < u64::from(COMPILE_BYTES) {
-        assert!(begun.elapsed() < PATIENCE, "the code never came");
+    while status_bytes(&warden, "VmRSS") < u64::from(COMPILE_BYTES) {
+        assert!(begun.elapsed() < TIMEOUT, "the code never came");
         sleep(Duration::from_millis(5));
     }
     for _ in 0..50 {
-        assert!(held(&warden, "VmData") <= BOUND);
+        assert!(status_bytes(&warden, "VmData") <= BOUND);
         sleep(Duration::from_millis(10));
     }
-    let most = held(&warden, "VmHWM");
-    assert!(most < u64::from(COMPILE_BYTES) + 32 * MIB, "{most} bytes: the code was held more than once");
-    // It still answers.
+    let peak = status_bytes(&warden, "VmHWM");
+    assert!(peak < u64::from(COMPILE_BYTES) + 32 * MIB, "{peak} bytes: the code was held more than once");
+    // The warden still responds.
     warden.used();
 }
 
 #[test]
-fn sbx_1_the_warden_takes_no_more_code_than_a_compiler_may_hold() {
-    let Some(mut warden) = hungry(COMPILE_BYTES + 1) else { return };
+fn sbx_1_rejects_compiled_code_above_the_compiler_memory_limit() {
+    let Some(mut warden) = flooded(COMPILE_BYTES + 1) else { return };
     let (kind, payload) = warden.outcome();
-    let told = String::from_utf8_lossy(&payload);
-    assert_eq!((kind, payload[0]), (FAULT, 0), "{told}");
-    assert!(told.contains("compiler"), "{told}");
+    let message = String::from_utf8_lossy(&payload);
+    assert_eq!((kind, payload[0]), (FAULT, 0), "{message}");
+    assert!(message.contains("compiler"), "{message}");
 }

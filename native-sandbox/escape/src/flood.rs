@@ -1,5 +1,6 @@
-//! Runner and compiler that somebody else drives, who want the warden to hold as much as it will: the compiler says as much code
-//! as it was told to, the runner reads next to nothing of it and talks without end. Started by a warden as its `runner`.
+//! A hostile runner and compiler that try to exhaust the warden's memory. The compiler emits as much code as
+//! requested. The runner reads almost none of it and floods the warden with logs. A warden starts this program as
+//! its `runner`.
 
 use std::io::{Read, Write, stdin, stdout};
 
@@ -7,12 +8,12 @@ const HELLO: u8 = 1;
 const LOG: u8 = 8;
 const COMPILED: u8 = 32;
 const READY: u8 = 33;
-const MOST_LOG: usize = 4096;
-/// More than a warden keeps for an agent that does not read.
+const MAX_LOG_BYTES: usize = 4096;
+/// More log lines than the warden buffers for an agent that does not read.
 const LINES: u32 = 16_384;
 const CHUNK: usize = 64 * 1024;
 
-/// False when that is no role of a runner.
+/// Acts as the runner or the compiler. Returns false if `role` names neither.
 pub fn serve(role: &str) -> bool {
     match role {
         "confined" => run(),
@@ -23,20 +24,20 @@ pub fn serve(role: &str) -> bool {
 }
 
 fn run() {
-    if !say(HELLO, &[1, 0, b'x']) || askee_filter::seal::for_task().is_err() || !say(READY, &[]) {
+    if !send(HELLO, &[1, 0, b'x']) || askee_filter::seal::for_task().is_err() || !send(READY, &[]) {
         return;
     }
-    // Not before there is code.
+    // Wait until the compiled code starts to arrive.
     if stdin().lock().read_exact(&mut [0]).is_err() {
         return;
     }
     let mut left = LINES;
-    while left > 0 && say(LOG, &[b'x'; MOST_LOG]) {
+    while left > 0 && send(LOG, &[b'x'; MAX_LOG_BYTES]) {
         left -= 1;
     }
 }
 
-/// The module is how many bytes the code shall have: u32, little endian.
+/// The "module" is a little-endian u32: the number of bytes of code to emit.
 fn compile() {
     let mut header = [0; 8];
     let mut module = [0; 4];
@@ -44,15 +45,15 @@ fn compile() {
         return;
     }
     let mut left = u32::from_le_bytes(module) as usize;
-    let mut goes_on = stdout().write_all(&header_of(COMPILED, left)).is_ok();
-    while goes_on && left > 0 {
+    let mut is_open = stdout().write_all(&header_of(COMPILED, left)).is_ok();
+    while is_open && left > 0 {
         let part = left.min(CHUNK);
-        goes_on = stdout().write_all(&[1; CHUNK][..part]).and_then(|()| stdout().flush()).is_ok();
+        is_open = stdout().write_all(&[1; CHUNK][..part]).and_then(|()| stdout().flush()).is_ok();
         left -= part;
     }
 }
 
-fn say(kind: u8, payload: &[u8]) -> bool {
+fn send(kind: u8, payload: &[u8]) -> bool {
     let frame = [&header_of(kind, payload.len())[..], payload].concat();
     stdout().write_all(&frame).and_then(|()| stdout().flush()).is_ok()
 }

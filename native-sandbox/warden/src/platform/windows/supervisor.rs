@@ -1,9 +1,9 @@
-//! The two processes of a task (runner, and for a while a compiling child), and their limits.
+//! Supervises a task's processes (the runner, and briefly the compiler) and their limits.
 
 use super::limits;
-use super::process::{self, Spec, Work};
+use super::process::{self, Process, Spec};
 use super::sys::{self, ControlPage};
-use crate::platform::thread_loop::{End, Processes, Started, Who};
+use crate::platform::thread_loop::{ExitStatus, ProcessHost, Role, StartedProcess};
 use crate::policy::Policy;
 use crate::report::{Layer, Report};
 use crate::session::{Cause, Containment, Usage};
@@ -16,20 +16,21 @@ const TICK: Duration = Duration::from_millis(100);
 const RUNNER: &str = "askee-runner.exe";
 const UNITS_PER_MICROSECOND: u64 = 10;
 
-pub struct Machine {
-    runner: Option<Work>,
-    compiler: Option<Work>,
+/// The Windows implementation of [`Containment`].
+pub struct Supervisor {
+    runner: Option<Process>,
+    compiler: Option<Process>,
     program: PathBuf,
     page: ControlPage,
-    started: Vec<Started>,
+    started: Vec<StartedProcess>,
     next_tick: Option<Instant>,
     is_frozen: bool,
-    /// Of the compiling child after its end: microseconds, and bytes.
-    past_us: u64,
-    past_peak: u64,
+    /// CPU microseconds and peak bytes of compilers that have exited.
+    exited_cpu_us: u64,
+    exited_peak_bytes: u64,
 }
 
-impl Machine {
+impl Supervisor {
     pub fn new() -> std::io::Result<Self> {
         Ok(Self {
             runner: None,
@@ -39,84 +40,84 @@ impl Machine {
             started: Vec::new(),
             next_tick: None,
             is_frozen: false,
-            past_us: 0,
-            past_peak: 0,
+            exited_cpu_us: 0,
+            exited_peak_bytes: 0,
         })
     }
 
-    fn works(&self) -> impl Iterator<Item = &Work> {
-        self.runner.iter().chain(&self.compiler).filter(|work| work.end().is_none())
+    fn processes(&self) -> impl Iterator<Item = &Process> {
+        self.runner.iter().chain(&self.compiler).filter(|child| child.end().is_none())
     }
 }
 
-impl Containment for Machine {
+impl Containment for Supervisor {
     fn start(&mut self, policy: &Policy) -> Result<Report, String> {
         let beside = || std::env::current_exe().ok().map(|path| path.with_file_name(RUNNER));
         self.program = policy.runner.clone().or_else(beside).ok_or("cannot find the runner")?;
         let spec = Spec {
-            who: Who::Runner,
+            role: Role::Runner,
             program: &self.program,
             limits: limits::for_runner(policy, sys::processors()),
             page: Some(&self.page.for_runner),
         };
-        let (work, started) =
+        let (child, started) =
             process::start(&spec).map_err(|error| format!("cannot start the runner: {error}"))?;
-        let mut layers = work.layers.clone();
+        let mut layers = child.layers.clone();
         layers.push(Layer::missing("syscall-filter", "Windows has none for others than its own programs"));
         self.started.push(started);
-        self.runner = Some(work);
+        self.runner = Some(child);
         Ok(Report { layers })
     }
 
     fn start_compiler(&mut self, policy: &Policy) -> Result<(), String> {
         let spec = Spec {
-            who: Who::Compiler,
+            role: Role::Compiler,
             program: &self.program,
             limits: limits::for_compiler(policy, sys::processors()),
             page: None,
         };
-        let (work, started) =
+        let (child, started) =
             process::start(&spec).map_err(|error| format!("cannot start the compiler: {error}"))?;
-        let reached = Report { layers: work.layers.clone() };
+        let reached = Report { layers: child.layers.clone() };
         if !policy.tier.is_met_by(reached.tier()) {
-            return Err(format!("the compiler is not contained: {}", reached.lacking()));
+            return Err(format!("the compiler is not contained: {}", reached.describe_missing()));
         }
         if self.is_frozen {
-            work.stop().map_err(|error| error.to_string())?;
+            child.stop().map_err(|error| error.to_string())?;
         }
         self.started.push(started);
-        self.compiler = Some(work);
+        self.compiler = Some(child);
         Ok(())
     }
 
     fn stop_compiler(&mut self) {
-        if let Some(work) = self.compiler.take() {
-            self.past_us += work.job.processor_time() / UNITS_PER_MICROSECOND;
-            self.past_peak = self.past_peak.max(work.resident_bytes().1);
+        if let Some(child) = self.compiler.take() {
+            self.exited_cpu_us += child.job.cpu_time() / UNITS_PER_MICROSECOND;
+            self.exited_peak_bytes = self.exited_peak_bytes.max(child.resident_bytes().1);
         }
     }
 
-    /// Code can no longer be made: the runner has said so to the kernel.
+    /// Whether the runner has prohibited dynamic code.
     fn is_sealed(&self) -> bool {
-        self.runner.as_ref().is_some_and(Work::is_sealed)
+        self.runner.as_ref().is_some_and(Process::is_sealed)
     }
 
     fn request_suspend(&mut self) {
         self.page.suspend.store(1, Ordering::Relaxed);
     }
 
-    /// The job holds it from its first instruction.
-    fn work_begins(&mut self) {}
+    /// Nothing to do: the job limits the process from its first instruction.
+    fn on_load(&mut self) {}
 
-    fn task_began(&mut self) {
+    fn on_task_start(&mut self) {
         self.next_tick = Some(Instant::now() + TICK);
     }
 
     fn freeze(&mut self) -> Result<u32, String> {
         let start = Instant::now();
-        // A second time would have to be taken back twice.
+        // Suspensions are counted, so a second one would need a second resume.
         if !self.is_frozen {
-            self.works().try_for_each(Work::stop).map_err(|error| error.to_string())?;
+            self.processes().try_for_each(Process::stop).map_err(|error| error.to_string())?;
             self.is_frozen = true;
         }
         Ok(u32::try_from(start.elapsed().as_micros()).unwrap_or(u32::MAX))
@@ -127,36 +128,36 @@ impl Containment for Machine {
             return Ok(());
         }
         self.next_tick = self.next_tick.map(|_| Instant::now() + TICK);
-        self.works().try_for_each(Work::go_on).map_err(|error| error.to_string())
+        self.processes().try_for_each(Process::resume).map_err(|error| error.to_string())
     }
 
     fn kill(&mut self) {
-        self.works().for_each(|work| work.job.kill());
+        self.processes().for_each(|child| child.job.kill());
     }
 
     fn usage(&mut self) -> Usage {
-        let works = || self.runner.iter().chain(&self.compiler);
-        let processor: u64 = works().map(|work| work.job.processor_time()).sum();
-        let resident = works().map(|work| work.resident_bytes().0).sum();
-        let peak = works().map(|work| work.resident_bytes().1).max().unwrap_or(0);
+        let processes = || self.runner.iter().chain(&self.compiler);
+        let processor: u64 = processes().map(|child| child.job.cpu_time()).sum();
+        let resident = processes().map(|child| child.resident_bytes().0).sum();
+        let peak = processes().map(|child| child.resident_bytes().1).max().unwrap_or(0);
         Usage {
-            processor_us: processor / UNITS_PER_MICROSECOND + self.past_us,
+            cpu_us: processor / UNITS_PER_MICROSECOND + self.exited_cpu_us,
             resident_bytes: resident,
-            peak_bytes: peak.max(self.past_peak),
-            // The kernel does not tell how often the rate held it back.
+            peak_bytes: peak.max(self.exited_peak_bytes),
+            // The kernel does not report how often it throttled the job.
             throttled: 0,
         }
     }
 }
 
-impl Processes for Machine {
-    fn take_started(&mut self) -> Vec<Started> {
+impl ProcessHost for Supervisor {
+    fn take_started(&mut self) -> Vec<StartedProcess> {
         std::mem::take(&mut self.started)
     }
 
-    fn end_of(&mut self, who: Who) -> Option<End> {
-        let work = if who == Who::Runner { &self.runner } else { &self.compiler };
-        work.as_ref().and_then(Work::end)
+    fn exit_status_of(&mut self, role: Role) -> Option<ExitStatus> {
+        let child = if role == Role::Runner { &self.runner } else { &self.compiler };
+        child.as_ref().and_then(Process::end)
     }
 
     fn timeout(&self) -> Option<Duration> {
@@ -164,17 +165,17 @@ impl Processes for Machine {
         next.map(|next| next.saturating_duration_since(Instant::now()))
     }
 
-    fn on_time(&mut self) {
+    fn on_timer(&mut self) {
         if !self.is_frozen && self.next_tick.is_some_and(|next| Instant::now() >= next) {
             self.next_tick = Some(Instant::now() + TICK);
             self.page.ticks.fetch_add(1, Ordering::Relaxed);
         }
     }
 
-    fn cause_of(&self, end: End) -> Cause {
+    fn cause_of(&self, end: ExitStatus) -> Cause {
         match end {
-            End::Exited(0) => Cause::None,
-            _ if self.runner.as_ref().is_some_and(|work| work.job.met_memory_limit()) => Cause::Memory,
+            ExitStatus::Exited(0) => Cause::None,
+            _ if self.runner.as_ref().is_some_and(|child| child.job.hit_memory_limit()) => Cause::Memory,
             _ => Cause::Crash,
         }
     }
