@@ -1,10 +1,9 @@
 /**
- * Type-checks warden and runner for macOS and links them for Windows, on any system; nothing of it is run.
+ * Type-checks the warden and the runner for macOS and links them for Windows, on any host. Nothing is executed.
  *
- * Where rustup brought a target, that is used. Otherwise the standard library is built from its source: Debian's
- * rustc-web and rust-web-src bring it with its crates, and gcc-mingw-w64-x86-64 the linker (installed when we are root
- * on such a system).
- * - `--optional`: what is missing is a message and not a failure; code that does not compile always is one.
+ * It uses rustup's targets if they are installed. Otherwise it builds the standard library from source, with Debian's
+ * rustc-web and rust-web-src, and links with gcc-mingw-w64-x86-64. As root on Debian it installs these packages.
+ * - `--optional`: a missing tool is only a warning. A compile error always fails.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
@@ -21,11 +20,11 @@ const isOptional = process.argv.includes('--optional')
 interface Target {
   readonly triple: string
   readonly directory: string
-  /** `build` links as well. */
+  /** `build` also links. */
   readonly command: 'check' | 'build'
 }
 
-/** How to compile for a target: a compiler, and its library's source when the library must be built. */
+/** A compiler for a target, and the path of the standard library's source if that must be built. */
 interface Compiler {
   readonly rustc: string
   readonly library: string | null
@@ -34,7 +33,7 @@ interface Compiler {
 const missing: string[] = []
 let failed = false
 
-const cargo = [join(homedir(), '.cargo/bin/cargo'), 'cargo'].find(answers)
+const cargo = [join(homedir(), '.cargo/bin/cargo'), 'cargo'].find(isRunnable)
 if (cargo === undefined) missing.push('cargo is not installed (https://rustup.rs)')
 else {
   checkTarget(cargo, { triple: 'aarch64-apple-darwin', directory: 'macos', command: 'check' })
@@ -42,8 +41,8 @@ else {
   checkTarget(cargo, { triple: 'x86_64-pc-windows-gnu', directory: 'windows', command })
   if (command === 'check') missing.push(`linking for Windows: no ${MINGW}`)
 }
-for (const reason of missing) tell(`not done   ${reason}`)
-tell('Compiled is not run: docs/containment.md says what to run on macOS and Windows.')
+for (const reason of missing) log(`not done   ${reason}`)
+log('Compiled is not run: docs/containment.md says what to run on macOS and Windows.')
 process.exit(failed || (missing.length > 0 && !isOptional) ? 1 : 0)
 
 function checkTarget(cargo: string, target: Target): void {
@@ -54,7 +53,7 @@ function checkTarget(cargo: string, target: Target): void {
     )
     return
   }
-  if (!fetches(cargo, target, compiler)) {
+  if (!tryFetch(cargo, target, compiler)) {
     missing.push(`${target.triple}: the crates could not be fetched`)
     return
   }
@@ -62,28 +61,28 @@ function checkTarget(cargo: string, target: Target): void {
   compile(cargo, target, compiler, 'askee-runner')
 }
 
-/** The first compiler that has the target, or the source to build it from. */
+/** Finds the first compiler that has the target's standard library or its source. */
 function compilerFor(triple: string): Compiler | null {
   const find = (): Compiler | null => {
-    for (const rustc of ['rustc', '/usr/bin/rustc'].filter(answers)) {
-      const libraries = said(rustc, '--print', 'target-libdir', '--target', triple)
+    for (const rustc of ['rustc', '/usr/bin/rustc'].filter(isRunnable)) {
+      const libraries = outputOf(rustc, '--print', 'target-libdir', '--target', triple)
       if (libraries !== '' && existsSync(libraries)) return { rustc, library: null }
-      const library = join(said(rustc, '--print', 'sysroot'), 'lib/rustlib/src/rust/library')
+      const library = join(outputOf(rustc, '--print', 'sysroot'), 'lib/rustlib/src/rust/library')
       if (existsSync(join(library, 'Cargo.lock'))) return { rustc, library }
     }
     return null
   }
-  return find() ?? (installs(PACKAGES) ? find() : null)
+  return find() ?? (tryInstall(PACKAGES) ? find() : null)
 }
 
 function canLinkForWindows(): boolean {
-  return answers(MINGW) || (installs([PACKAGES[2] ?? '']) && answers(MINGW))
+  return isRunnable(MINGW) || (tryInstall([PACKAGES[2] ?? '']) && isRunnable(MINGW))
 }
 
-/** Debian's packages, when they can be had without a question. */
-function installs(packages: readonly string[]): boolean {
-  if (process.getuid?.() !== 0 || !answers('apt-get')) return false
-  tell(`installing ${packages.join(' ')}`)
+/** Installs Debian packages if that is possible without a prompt. Returns whether it succeeded. */
+function tryInstall(packages: readonly string[]): boolean {
+  if (process.getuid?.() !== 0 || !isRunnable('apt-get')) return false
+  log(`installing ${packages.join(' ')}`)
   const options = ['install', '-y', '-qq', '--no-install-recommends', ...packages]
   return spawnSync('apt-get', options, { stdio: 'ignore' }).status === 0
 }
@@ -95,19 +94,20 @@ function options(target: Target, { library }: Compiler): string[] {
 
 function environment(target: Target, { rustc, library }: Compiler): NodeJS.ProcessEnv {
   const own: NodeJS.ProcessEnv = { RUSTC: rustc }
-  // A linked program with what debuggers want would be ten times as large.
+  // Debug information would make the executable ten times larger.
   if (target.command === 'build') own.CARGO_PROFILE_DEV_DEBUG = '0'
-  // wasmtime has one small C file, and Apple's compiler is on Apple's systems only. Checking links nothing.
-  else if (process.platform !== 'darwin') own[`CC_${target.triple.replaceAll('-', '_')}`] = emptyObjects()
-  // Building the library is an option of nightly compilers only.
+  // wasmtime has one small C file, and Apple's compiler exists only on macOS. A stub suffices, because nothing is
+  // linked.
+  else if (process.platform !== 'darwin') own[`CC_${target.triple.replaceAll('-', '_')}`] = stubCCompiler()
+  // `-Zbuild-std` is a nightly option.
   if (library !== null) own.RUSTC_BOOTSTRAP = '1'
   return { ...process.env, ...own }
 }
 
-/** A compiler of C that makes empty objects. */
-function emptyObjects(): string {
+/** Writes a stub C compiler that emits empty object files, and returns its path. */
+function stubCCompiler(): string {
   const path = join(TARGETS, 'empty-objects')
-  // The `cc` crate, which cannot tell what compiler this is, may write the option in Microsoft's way.
+  // The `cc` crate cannot identify this compiler, and may pass the output option in MSVC syntax.
   const text = `#!/bin/sh
 while [ $# -gt 0 ]; do
   case "$1" in
@@ -122,8 +122,8 @@ done
   return path
 }
 
-/** Whether everything that runner and library need is here or can be had. */
-function fetches(cargo: string, target: Target, compiler: Compiler): boolean {
+/** Fetches the crates of the workspace and the standard library. Returns whether it succeeded. */
+function tryFetch(cargo: string, target: Target, compiler: Compiler): boolean {
   const library = compiler.library === null ? [] : ['-Zbuild-std=std,panic_abort']
   const { status } = spawnSync(
     cargo,
@@ -138,24 +138,24 @@ function fetches(cargo: string, target: Target, compiler: Compiler): boolean {
 }
 
 function compile(cargo: string, target: Target, compiler: Compiler, name: string): void {
-  const begun = performance.now()
+  const start = performance.now()
   const { status, stderr } = spawnSync(
     cargo,
     [target.command, ...options(target, compiler), '--locked', '--package', name, '--bin', name],
     { cwd: WORKSPACE, env: environment(target, compiler), encoding: 'utf8', maxBuffer: 1 << 28 },
   )
-  const seconds = ((performance.now() - begun) / 1000).toFixed(1)
+  const seconds = ((performance.now() - start) / 1000).toFixed(1)
   if (status !== 0) {
     failed = true
     process.stderr.write(stderr)
-    tell(`FAILED     ${name} for ${target.triple}`)
+    log(`FAILED     ${name} for ${target.triple}`)
     return
   }
   const how = target.command === 'build' ? `linked     ${program(target, name)}` : `checked    ${name}`
-  tell(`${how} for ${target.triple}, ${seconds} s`)
+  log(`${how} for ${target.triple}, ${seconds} s`)
 }
 
-/** The linked program, which must be one of Windows. */
+/** Describes the linked executable, and fails the check unless it is a Windows executable. */
 function program(target: Target, name: string): string {
   const path = join(TARGETS, target.directory, target.triple, 'debug', `${name}.exe`)
   if (readFileSync(path).subarray(0, 2).toString('latin1') !== 'MZ') {
@@ -165,15 +165,15 @@ function program(target: Target, name: string): string {
   return `${relative(WORKSPACE, path)} (${(statSync(path).size / 1e6).toFixed(1)} MB)`
 }
 
-function answers(command: string): boolean {
+function isRunnable(command: string): boolean {
   return spawnSync(command, ['--version'], { cwd: WORKSPACE, stdio: 'ignore' }).status === 0
 }
 
-function said(command: string, ...args: string[]): string {
+function outputOf(command: string, ...args: string[]): string {
   const { status, stdout } = spawnSync(command, args, { cwd: WORKSPACE, encoding: 'utf8' })
   return status === 0 ? stdout.trim() : ''
 }
 
-function tell(text: string): void {
+function log(text: string): void {
   process.stderr.write(`${text}\n`)
 }

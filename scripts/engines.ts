@@ -1,6 +1,7 @@
 /**
- * Takes out of package-lock.json which Node each package asks for. npm compares that with the system's Node and warns, or leaves
- * an optional package out; but all of them run on the Node that is installed with them. What npm itself needs is in package.json.
+ * Removes the dependencies' `engines` fields from package-lock.json. npm compares them with the system's Node and
+ * then warns or skips optional packages, although they all run on the Node that is installed with them. package.json
+ * states the version that npm itself needs.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -8,6 +9,6 @@ import { fileURLToPath } from 'node:url'
 const LOCK = fileURLToPath(new URL('../package-lock.json', import.meta.url))
 
 const lock: { packages: Record<string, { engines?: unknown }> } = JSON.parse(readFileSync(LOCK, 'utf8'))
-for (const [path, one] of Object.entries(lock.packages))
-  if (path.includes('node_modules/')) delete one.engines
+for (const [path, entry] of Object.entries(lock.packages))
+  if (path.includes('node_modules/')) delete entry.engines
 writeFileSync(LOCK, `${JSON.stringify(lock, null, 2)}\n`)

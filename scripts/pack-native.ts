@@ -1,9 +1,10 @@
 /**
- * Packs warden and runner (on Linux also what seals V8's) for one system into a tarball for npm, after the manifest in installers/npm/<platform>-<arch>.
- * - `--platform linux-x64`: for which system; default: this one;
- * - `--from DIRECTORY`: where the two programs are; default: where `node scripts/build-native.ts` puts them;
- * - `--out DIRECTORY`: where the tarball goes; default: dist/native.
- * Prints the tarball's path. Programs that could not run there (another processor, linked dynamically on Linux) are refused.
+ * Packs the warden, the runner and, on Linux, the seal library into an npm tarball for one platform, and prints its
+ * path. The manifest comes from installers/npm/<platform>-<arch>. Executables for another CPU, and dynamically linked
+ * Linux executables, are rejected.
+ * - `--platform linux-x64`: the target platform. Default: this one.
+ * - `--from DIRECTORY`: where the executables are. Default: the output of `node scripts/build-native.ts`.
+ * - `--out DIRECTORY`: where to write the tarball. Default: dist/native.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -12,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { flawOfProgram } from './program-format.ts'
+import { findIncompatibility } from './program-format.ts'
 
 const ROOT = fileURLToPath(new URL('../', import.meta.url))
 const { values } = parseArgs({
@@ -24,7 +25,7 @@ const { values } = parseArgs({
 })
 const suffix = values.platform.startsWith('win32-') ? '.exe' : ''
 const programs = [`askee-warden${suffix}`, `askee-runner${suffix}`]
-// A library, for Node to load: V8 is held on Linux only.
+// Node loads this library to seal itself. Only Linux confines V8.
 if (values.platform.startsWith('linux-')) programs.push('libaskee_seal.so')
 
 const stage = mkdtempSync(join(tmpdir(), 'askee-pack-'))
@@ -40,8 +41,8 @@ function pack(): string {
   mkdirSync(join(stage, 'bin'))
   for (const name of programs) {
     const bytes = read(join(values.from, name))
-    const flaw = flawOfProgram(bytes, values.platform)
-    if (flaw !== null) fail(`${name} is not for ${values.platform}: ${flaw}`)
+    const problem = findIncompatibility(bytes, values.platform)
+    if (problem !== null) fail(`${name} is not for ${values.platform}: ${problem}`)
     sha256[name] = createHash('sha256').update(bytes).digest('hex')
     writeFileSync(join(stage, 'bin', name), bytes)
     chmodSync(join(stage, 'bin', name), 0o755)
@@ -61,7 +62,7 @@ function manifestOf(platform: string): { readonly version: string } {
   return JSON.parse(text.toString())
 }
 
-/** @returns the tarball's name */
+/** Runs `npm pack` and returns the tarball's file name. */
 function npmPack(out: string): string {
   const args = ['pack', '--json', '--offline', '--ignore-scripts', '--pack-destination', out]
   const isWindows = process.platform === 'win32'
@@ -72,7 +73,7 @@ function npmPack(out: string): string {
   })
   if (status !== 0) fail(`npm pack: ${stderr}`)
   const packed: unknown = JSON.parse(stdout)
-  // An array of packages before npm 12, an object by name from then on.
+  // npm prints an array before version 12, and an object keyed by package name since.
   const [first] = Object.values(packed as Record<string, { readonly filename: string }>)
   return first?.filename ?? fail(`npm pack said ${stdout}`)
 }

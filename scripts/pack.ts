@@ -1,12 +1,13 @@
 /**
- * Makes the package `askee` as one tarball and prints its path, which `npm install -g PATH` installs: in dist, unless another path is
- * given. `ASKEE_RELEASE_ROOT` names the root that it is to take updates from (docs/updates.md); without one, `askee update` asks for it.
+ * Builds the `askee` package as a tarball for `npm install -g`, and prints its path: the first argument, or a file in
+ * dist. `ASKEE_RELEASE_ROOT` names the root of trust for updates (docs/updates.md). Without it, `askee update` asks
+ * for one.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from './bundling.ts'
-import { CHOSEN_BY_NPM, pinned } from './third-party.ts'
+import { CHOSEN_BY_NPM, createShrinkwrap } from './third-party.ts'
 
 const { STAGE } = await import('./package.ts')
 
@@ -23,7 +24,10 @@ const published = {
   optionalDependencies: CHOSEN_BY_NPM,
 }
 writeFileSync(join(FOLDER, 'package.json'), `${JSON.stringify(published, null, 2)}\n`)
-writeFileSync(join(FOLDER, 'npm-shrinkwrap.json'), `${JSON.stringify(pinned(published), null, 2)}\n`)
+writeFileSync(
+  join(FOLDER, 'npm-shrinkwrap.json'),
+  `${JSON.stringify(createShrinkwrap(published), null, 2)}\n`,
+)
 const root = process.env.ASKEE_RELEASE_ROOT
 if (root !== undefined) cpSync(root, join(FOLDER, 'lib/apps/cli/release-root.json'))
 for (const file of ['README.md', 'LICENSE-APACHE', 'LICENSE-MIT'])

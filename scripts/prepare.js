@@ -1,7 +1,9 @@
 /**
- * npm calls this in a clone that it made for `npm install -g git+…`: makes the package `askee` and installs that. The clone's own package
- * has no command: in a checkout, `npx askee` would install the whole checkout to find it. npm runs this by the system's Node, with nothing
- * installed, so it is plain JavaScript. After `npm ci` there is nothing to do.
+ * The `prepare` hook for `npm install -g git+…`: packs `askee` in npm's clone and installs that tarball. After `npm
+ * ci` it does nothing.
+ *
+ * The workspace package has no command of its own, because `npx askee` in a checkout would then install the whole
+ * checkout. This file is plain JavaScript because npm runs it with the system's Node, before anything is installed.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -9,7 +11,7 @@ import { existsSync } from 'node:fs'
 const TARBALL = 'dist/askee.tgz'
 const { npm_package_resolved: packed, npm_config_global: isGlobal, npm_execpath: npm = '' } = process.env
 
-// npm prepares its clone twice.
+// npm runs this hook twice in its clone.
 if (packed !== undefined && isGlobal === 'true' && !existsSync(TARBALL)) {
   run([
     'ci',
@@ -26,7 +28,7 @@ if (packed !== undefined && isGlobal === 'true' && !existsSync(TARBALL)) {
 
 /** @param {string[]} args */
 function run(args) {
-  // What npm says of this package is not meant for the npm that is called here, which refuses --allow-scripts in a project.
+  // Do not pass this package's npm variables to the nested npm, which rejects --allow-scripts inside a project.
   const own = Object.entries(process.env).filter(
     ([name]) => !/^npm_(package_|config_allow_scripts$)/.test(name),
   )

@@ -1,4 +1,4 @@
-/** Machine numbers of ELF, Mach-O and PE for the processors that packages exist for. */
+/** The machine type in ELF, Mach-O and PE headers for each supported architecture. */
 const MACHINES: Readonly<
   Record<string, { readonly elf: number; readonly macho: number; readonly pe: number }>
 > = {
@@ -10,19 +10,20 @@ const ELF_HEADERS = 64
 const MACHO = 0xfeedfacf
 
 /**
- * Why a program cannot run on `platform` (`linux-x64`, `darwin-arm64`, …), or null. One that is linked dynamically on Linux
- * cannot: it starts in an empty root, where there is no loader; linked statically, one program serves glibc and musl systems.
+ * Returns why an executable cannot run on `platform` (`linux-x64`, `darwin-arm64`, …), or null if it can. Linux
+ * executables must be linked statically, because they start in an empty root without a loader. That also makes them
+ * work on both glibc and musl systems.
  */
-export function flawOfProgram(bytes: Buffer, platform: string): string | null {
+export function findIncompatibility(bytes: Buffer, platform: string): string | null {
   const [system = '', arch = ''] = platform.split('-')
   const machine = MACHINES[arch]
   if (machine === undefined) return `unknown processor ${arch}`
-  if (system === 'linux') return flawOfElf(bytes, machine.elf)
-  if (system === 'darwin') return flawOfMacho(bytes, machine.macho)
-  return flawOfPe(bytes, machine.pe)
+  if (system === 'linux') return checkElf(bytes, machine.elf)
+  if (system === 'darwin') return checkMacho(bytes, machine.macho)
+  return checkPe(bytes, machine.pe)
 }
 
-function flawOfElf(bytes: Buffer, machine: number): string | null {
+function checkElf(bytes: Buffer, machine: number): string | null {
   if (bytes.byteLength < ELF_HEADERS || bytes.toString('latin1', 0, 4) !== '\x7fELF' || bytes[4] !== 2) {
     return 'not a 64-bit program of Linux'
   }
@@ -37,13 +38,13 @@ function flawOfElf(bytes: Buffer, machine: number): string | null {
   return null
 }
 
-function flawOfMacho(bytes: Buffer, machine: number): string | null {
+function checkMacho(bytes: Buffer, machine: number): string | null {
   if (bytes.byteLength < 8 || bytes.readUInt32LE(0) !== MACHO) return 'not a 64-bit program of macOS'
   const received = bytes.readUInt32LE(4)
   return received === machine ? null : `machine ${received}, expected ${machine}`
 }
 
-function flawOfPe(bytes: Buffer, machine: number): string | null {
+function checkPe(bytes: Buffer, machine: number): string | null {
   if (bytes.byteLength < 64 || bytes.toString('latin1', 0, 2) !== 'MZ') return 'not a program of Windows'
   const header = bytes.readUInt32LE(60)
   if (header + 6 > bytes.byteLength || bytes.toString('latin1', header, header + 2) !== 'PE') {

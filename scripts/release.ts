@@ -1,5 +1,5 @@
 /**
- * For maintainers: keys, the folder that `askee update` reads, and what is published there (docs/updates.md).
+ * The maintainers' release tool: manages signing keys and the repository that `askee update` reads (docs/updates.md).
  * `npm run release -- keys|passphrase|root|publish|sign …`
  */
 import { parseArgs } from 'node:util'

@@ -1,6 +1,6 @@
 /**
- * Writes docs/requirements.md, which is not kept in the tree: every requirement with the tests that prove it, read from the
- * tests' names. Ends with an error when a test names a number that does not exist.
+ * Generates the untracked docs/requirements.md, which lists each requirement with the tests that name it. Fails if a
+ * test names an unknown requirement.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { namedTests } from './test-names.ts'

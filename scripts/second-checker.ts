@@ -1,4 +1,4 @@
-/** A second model checker of TLA+, which shares no code with TLC: a Rust program, built here from its source. */
+/** Runs tla-checker, a second TLA+ model checker that shares no code with TLC. It is built from its Rust source. */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,15 +12,15 @@ const VERSION = '0.24.11'
 const FOLDER = fileURLToPath(new URL(`../node_modules/.cache/askee/tla-checker-${VERSION}/`, import.meta.url))
 const PROGRAM = join(FOLDER, 'bin/tla')
 
-/** Builds it where it is not there yet. @returns why it does not run here, or null */
+/** Builds the checker if necessary. Returns why it is unavailable, or null. */
 export async function prepareSecondChecker(): Promise<string | null> {
   if (process.env.ASKEE_SECOND_CHECKER === 'skip') return 'ASKEE_SECOND_CHECKER=skip leaves it out'
   if (existsSync(PROGRAM)) return null
-  const order = ['install', 'tla-checker', '--version', VERSION, '--locked', '--bin', 'tla', '--root', FOLDER]
-  // Speed of the program matters less here than the time to build it.
+  const args = ['install', 'tla-checker', '--version', VERSION, '--locked', '--bin', 'tla', '--root', FOLDER]
+  // Build time matters more here than run time.
   const settings = { CARGO_PROFILE_RELEASE_LTO: 'off', CARGO_PROFILE_RELEASE_CODEGEN_UNITS: '16' }
   try {
-    await run('cargo', order, { env: { ...process.env, ...settings }, maxBuffer: 64 << 20 })
+    await run('cargo', args, { env: { ...process.env, ...settings }, maxBuffer: 64 << 20 })
     return null
   } catch (error) {
     const isMissing = (error as { code?: unknown }).code === 'ENOENT'
@@ -28,8 +28,12 @@ export async function prepareSecondChecker(): Promise<string | null> {
   }
 }
 
-/** @param folder with `<module>.tla` and `<config>.cfg` */
-export async function checkAgain(folder: string, module: string, config: string): Promise<Verdict> {
+/** Checks a model. `folder` contains `<module>.tla` and `<config>.cfg`. */
+export async function checkWithSecondChecker(
+  folder: string,
+  module: string,
+  config: string,
+): Promise<Verdict> {
   const { stdout } = await run(
     PROGRAM,
     [`${module}.tla`, '--config', `${config}.cfg`, '--allow-deadlock', '--json'],

@@ -1,14 +1,12 @@
 /**
- * Checks the specifications in `specs/tla`: for both checkers every model has as many states as expected and keeps its properties,
- * and every seeded mistake is refuted by the property that forbids it.
- *
- *     npm run specs
+ * Checks the specifications in `specs/tla` (`npm run specs`). Under both checkers, every model must satisfy its
+ * properties and have the expected number of states. Every seeded mistake must violate the property that forbids it.
  */
 import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { checkAgain, prepareSecondChecker } from './second-checker.ts'
+import { checkWithSecondChecker, prepareSecondChecker } from './second-checker.ts'
 import { checkModel, prepareTlc, type Verdict } from './tlc.ts'
 
 const SPECS = fileURLToPath(new URL('../specs/tla/', import.meta.url))
@@ -16,14 +14,17 @@ const SPECS = fileURLToPath(new URL('../specs/tla/', import.meta.url))
 interface Model {
   readonly config: string
   readonly module: string
-  /** Distinct ones: a specification that allows nothing keeps every property. */
+  /**
+   * The expected number of distinct states. It guards against a specification that allows nothing, which would
+   * satisfy every property.
+   */
   readonly states: number
 }
 
 interface Mistake {
   readonly mistake: string
   readonly config: string
-  /** Whose definition is changed; null: the configuration. */
+  /** The action whose definition is changed, or null to change the configuration. */
   readonly action: string | null
   readonly replace: string
   readonly with: string
@@ -35,25 +36,25 @@ const mistakes: readonly Mistake[] = JSON.parse(readFileSync(join(SPECS, 'mistak
 
 const missing = await prepareTlc()
 if (missing === null) {
-  // Side by side: each uses one processor.
-  const results = await Promise.all([checkWithTlc(), checkWithSecond()])
-  process.exitCode = results.every((isRight) => isRight) ? 0 : 1
+  // Each checker uses one CPU, so they run concurrently.
+  const results = await Promise.all([runTlc(), runSecondChecker()])
+  process.exitCode = results.every((passed) => passed) ? 0 : 1
 } else console.log(`skipped: ${missing}`)
 
-async function checkWithTlc(): Promise<boolean> {
-  let isRight = await checkModels('TLC', checkModel)
+async function runTlc(): Promise<boolean> {
+  let passed = await checkModels('TLC', checkModel)
   for (const mistake of mistakes) {
-    const begun = performance.now()
+    const start = performance.now()
     const isRefuted = !(await checkMistake(mistake)).holds
-    isRight &&= isRefuted
-    report(isRefuted, mistake.mistake, isRefuted ? mistake.refutedBy : 'not refuted', begun)
+    passed &&= isRefuted
+    report(isRefuted, mistake.mistake, isRefuted ? mistake.refutedBy : 'not refuted', start)
   }
-  return isRight
+  return passed
 }
 
-async function checkWithSecond(): Promise<boolean> {
+async function runSecondChecker(): Promise<boolean> {
   const missing = await prepareSecondChecker()
-  if (missing === null) return checkModels('tla-checker', checkAgain)
+  if (missing === null) return checkModels('tla-checker', checkWithSecondChecker)
   console.log(`no second checker: ${missing}`)
   return true
 }
@@ -62,25 +63,25 @@ async function checkModels(
   checker: string,
   check: (folder: string, module: string, config: string) => Promise<Verdict>,
 ): Promise<boolean> {
-  let isRight = true
+  let passed = true
   for (const { config, module, states } of models) {
-    const begun = performance.now()
+    const start = performance.now()
     const verdict = await check(SPECS, module, config)
     const isExpected = verdict.holds && verdict.states === states
-    isRight &&= isExpected
-    report(isExpected, `${config}, ${checker}`, `${verdict.states} states`, begun)
+    passed &&= isExpected
+    report(isExpected, `${config}, ${checker}`, `${verdict.states} states`, start)
     if (!verdict.holds) console.log(verdict.output)
     else if (verdict.states !== states) console.log(`  expected ${states} states`)
   }
-  return isRight
+  return passed
 }
 
-function report(isExpected: boolean, name: string, result: string, begun: number): void {
-  const time = `${((performance.now() - begun) / 1000).toFixed(1)} s`
+function report(isExpected: boolean, name: string, result: string, start: number): void {
+  const time = `${((performance.now() - start) / 1000).toFixed(1)} s`
   console.log(`${isExpected ? '✓' : '✗'} ${name.padEnd(75)} ${result.padStart(20)} ${time.padStart(7)}`)
 }
 
-/** The model with the mistake in it, and with no other property than the one that is to refute it. */
+/** Checks the model with the mistake applied, against only the property that should refute it. */
 async function checkMistake(mistake: Mistake): ReturnType<typeof checkModel> {
   const { config, action, refutedBy } = mistake
   const module = models.find((model) => model.config === config)?.module ?? config

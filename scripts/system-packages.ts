@@ -1,6 +1,7 @@
 /**
- * Installs the Debian packages that tests use beside npm's (`system-packages.json`, by purpose), and Rust's library for WASI where
- * rustup is. CI calls it, as root. On other machines, run it by hand; a test whose package is missing is skipped and says so.
+ * Installs the Debian packages that tests need (`system-packages.json`, grouped by purpose) and, if rustup is
+ * present, Rust's WASI target. CI runs this as root; elsewhere, run it by hand. A test is reported as skipped if its
+ * package is missing.
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -21,7 +22,7 @@ if (
     'not installed (this needs Debian or Ubuntu, and root): the tests that use them are skipped\n',
   )
 }
-// Without rustup, or without its server, tests take Debian's compiler.
+// If rustup or its server is unavailable, tests use Debian's compiler.
 spawnSync('rustup', ['target', 'add', 'wasm32-wasip1'], {
   stdio: ['ignore', 'ignore', 'ignore'],
   timeout: 120_000,

@@ -1,6 +1,6 @@
 /**
- * Tests each package whose sources, or those of a package that it needs, have changed since its tests last passed here. turbo
- * remembers that (`turbo.json`). It is fetched at the first call: 29 MB that nobody needs who only wants to see Askee run.
+ * Tests each package whose sources or dependencies have changed since its tests last passed, as recorded by turbo
+ * (`turbo.json`). turbo is downloaded on first use, because it is 29 MB and only contributors need it.
  */
 import { spawnSync } from 'node:child_process'
 

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 
-/** A test that says which requirement it proves. */
+/** A test whose name begins with a requirement number. */
 export interface NamedTest {
   readonly requirement: string
   readonly name: string
@@ -11,14 +11,14 @@ export interface NamedTest {
 const TITLE = /\b(?:it|test)(?:\.\w+(?:\([^)]*\))?)*\(\s*(['"`])((?:\\.|(?!\1)[^\\])*)\1/g
 const NUMBER = /^([A-Z]{3}-\d+)\b/
 
-/** Files of the project that git tracks or would track. */
+/** Lists tracked files, and untracked files that are not ignored. */
 export function projectFiles(): string[] {
   return execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], { encoding: 'utf8' })
     .split('\n')
     .filter((file) => file !== '')
 }
 
-/** All tests whose name begins with a requirement's number, acceptance suites included. */
+/** Finds all tests whose name begins with a requirement number, including those in acceptance suites. */
 export function namedTests(files: readonly string[] = projectFiles()): NamedTest[] {
   const found: NamedTest[] = []
   for (const file of files) {

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 
-/** Dependencies with a package for each system, and their versions: Node itself, the keychain, and WebRTC. */
+/** Versions of the platform-specific dependencies, which npm selects at install time: Node, the keychain and WebRTC. */
 export const CHOSEN_BY_NPM: Readonly<Record<string, string>> = {
   ...manifestOf('apps/cli').optionalDependencies,
   ...manifestOf('node_modules/node-datachannel').optionalDependencies,
@@ -10,10 +10,10 @@ export const CHOSEN_BY_NPM: Readonly<Record<string, string>> = {
 }
 
 /**
- * What npm is to install beside the package, each with its digest (`npm-shrinkwrap.json`): whoever trusts the package's file then trusts
- * exactly that.
+ * Builds `npm-shrinkwrap.json`, which pins the platform-specific dependencies by digest. Verifying the package then
+ * also covers them.
  */
-export function pinned(manifest: Readonly<Record<string, unknown>>): object {
+export function createShrinkwrap(manifest: Readonly<Record<string, unknown>>): object {
   const lock = JSON.parse(readFileSync(new URL('../package-lock.json', import.meta.url), 'utf8'))
   const packages: Record<string, object> = { '': manifest }
   const visit = (name: string): void => {
@@ -27,7 +27,7 @@ export function pinned(manifest: Readonly<Record<string, unknown>>): object {
   return { name: manifest.name, version: manifest.version, lockfileVersion: 3, requires: true, packages }
 }
 
-/** Folders of the packages in node_modules that files belong to. */
+/** Returns the directories of the packages in node_modules that contain the given files. */
 export function packagesOf(files: readonly string[]): string[] {
   const folders = files.flatMap(
     (path) => /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+(?=[\\/])/.exec(path)?.[0] ?? [],
@@ -35,7 +35,10 @@ export function packagesOf(files: readonly string[]): string[] {
   return [...new Set(folders)]
 }
 
-/** Folders of installed packages and of all that they depend on. One that is not there was optional. */
+/**
+ * Returns the directories of the named packages and their transitive dependencies. Missing ones are optional and
+ * skipped.
+ */
 export function withDependencies(names: readonly string[]): string[] {
   const folders = new Set<string>()
   const visit = (name: string, from: string): void => {
@@ -53,7 +56,7 @@ export function withDependencies(names: readonly string[]): string[] {
   return [...folders]
 }
 
-/** Names and licences of packages, one after the other. */
+/** Concatenates the names and license texts of packages. */
 export function noticesOf(folders: readonly string[]): string {
   return [...new Set(folders)].sort().map(noticeOf).join('\n')
 }

@@ -1,31 +1,34 @@
-/** Makes folders from sources, and makes them again when a source has changed. */
+/** Rebuilds a build directory only when one of its sources has changed. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { cache, stampOf } from '../apps/cli/bin/bundle.js'
 
 const ROOT = fileURLToPath(new URL('../', import.meta.url))
-/** Compilers and bundlers are sources too. */
+/** A change of dependencies, such as compilers and bundlers, also triggers a rebuild. */
 const DEPENDENCIES = join(ROOT, 'node_modules/.package-lock.json')
 
 /**
- * @param folder `build/` of a package
- * @param make fills it; returns the paths of all that it read, and folders in which a new file would count
+ * Calls `make` unless `folder` is up to date.
+ * @param folder a package's `build/` directory
+ * @param make fills it, and returns every file that it read and every directory in which a new file should trigger a
+ * rebuild
  */
 export async function makeWhenChanged(folder: string, make: () => Promise<readonly string[]>): Promise<void> {
   const record = join(cache, `${basename(dirname(folder))}.json`)
   if (existsSync(folder) && isCurrent(record)) return
-  const begun = Date.now()
+  const start = Date.now()
   const sources = [...(await make()), DEPENDENCIES].filter((path) => existsSync(path))
-  // What was written meanwhile may have been read before.
-  if (sources.some((path) => statSync(path).mtimeMs >= begun)) return
+  // A source that changed during the build may have been read before the change, so do not record the build as
+  // current.
+  if (sources.some((path) => statSync(path).mtimeMs >= start)) return
   const paths = sources.map((path) => relative(ROOT, path))
-  // Other users of the checkout start the bundle that comes to lie here.
+  // Other users of the checkout must be able to read the bundle in this directory.
   mkdirSync(cache, { recursive: true, mode: 0o755 })
   writeFileSync(record, JSON.stringify(Object.fromEntries(paths.map((path) => [path, stampOf(path)]))))
 }
 
-/** A folder, and every folder and file below it. */
+/** Lists a directory and everything in it, recursively. */
 export function allBelow(folder: string): string[] {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
   return [folder, ...names.map((name) => join(folder, name))]

@@ -1,9 +1,9 @@
-; Before Askee goes, its consents end and the mesh is told. Data is deleted only where the person says so.
+; Before uninstalling, end all consents and notify the peers. Data is deleted only if the user agrees.
 !macro customUnInstall
-  ; An update removes the old version by this, too, and must end nothing.
+  ; An update also runs the uninstaller, and must not end any consent.
   ${ifNot} ${isUpdated}
     StrCpy $0 ""
-    ; A one-click uninstaller is always silent by now: that nobody is there to be asked is said by /S alone.
+    ; A one-click uninstaller is always silent at this point, so only /S indicates an unattended run.
     ClearErrors
     ${GetParameters} $R0
     ${GetOptions} $R0 "/S" $R1

@@ -1,5 +1,5 @@
-# The machines of an organisation (docs/operators.md). Before the first start make the folder of the fleet and the two secrets. These are
-# files of the user 1000, as whom Askee runs in the containers.
+# An organization's fleet (docs/operators.md). Before the first start, create the fleet's directory and the two
+# secrets. They must belong to user 1000, as which Askee runs in the containers.
 name: askee
 
 x-askee: &askee
@@ -13,7 +13,7 @@ x-askee: &askee
   security_opt: ['no-new-privileges:true']
 
 services:
-  # Gives out certificates and policies.
+  # Issues certificates and policies.
   service:
     <<: *askee
     command: [fleet, serve, /data, --device-key, passphrase, --device-passphrase-file, /run/secrets/passphrase]
@@ -21,8 +21,8 @@ services:
     volumes: ['service:/data']
     secrets: [passphrase]
 
-  # The first peer of all machines, a relay for those behind routers, and a witness of their logs. Others reach it at port 4001 of this
-  # host, over TCP and UDP: in a network of its own it would tell them an address that they cannot reach.
+  # The bootstrap peer of all machines, a relay for those behind NAT, and a witness of their audit logs. It listens
+  # on TCP and UDP port 4001 of the host: in a container network it would advertise an unreachable address.
   relay:
     <<: *askee
     network_mode: host
@@ -37,7 +37,8 @@ services:
     volumes: ['relay:/data']
     secrets: [passphrase]
 
-  # Keeps the backups of those whom you name: askee recovery keep-for. At port 4002 of this host.
+  # Stores backups for the nodes that you allow with `askee recovery keep-for`. It listens on port 4002 of the
+  # host.
   backups:
     <<: *askee
     network_mode: host
@@ -51,7 +52,7 @@ services:
     volumes: ['backups:/data']
     secrets: [passphrase]
 
-  # Computes, as the policy says.
+  # Runs tasks according to the fleet's policy.
   machine:
     <<: *askee
     command:
@@ -64,7 +65,7 @@ services:
     volumes: ['machine:/data']
     secrets: [passphrase, code]
 
-# What is in them is encrypted, by keys that the passphrase opens.
+# The data in these volumes is encrypted with keys that the passphrase unlocks.
 volumes:
   service:
   relay:

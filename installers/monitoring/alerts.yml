@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. How the numbers get there: docs/behavior.md.
+# Alert rules for Prometheus. docs/behavior.md explains how to export the metrics.
 groups:
   - name: askee
     rules:

@@ -1,6 +1,7 @@
 /**
- * Makes the Debian packages in `dist`: `askee`, the command with its service for one person, and `askee-desktop`, the app, from the
- * Electron that `ASKEE_ELECTRON` names; without one the second is left out. Prints their paths. `--uncompressed` is quick, for tests.
+ * Builds the Debian packages in `dist` and prints their paths: `askee`, the command with its systemd user service,
+ * and `askee-desktop`, the app. The app is skipped unless `ASKEE_ELECTRON` names an Electron directory.
+ * `--uncompressed` is faster, for tests.
  */
 import { execFileSync } from 'node:child_process'
 import {
@@ -23,7 +24,7 @@ const DEB = join(ROOT, 'installers/linux/deb')
 const { version } = JSON.parse(readFileSync(join(ROOT, 'apps/cli/package.json'), 'utf8')) as {
   version: string
 }
-/** Two minutes for the app: tests do without. */
+/** Compressing the app takes two minutes, so tests skip it. */
 const COMPRESSION = process.argv.includes('--uncompressed') ? ['-Znone'] : ['-Zxz']
 const ARCHITECTURE = process.arch === 'arm64' ? 'arm64' : 'amd64'
 
@@ -36,19 +37,29 @@ if (electron === undefined) {
 function packCommand(): void {
   const stage = emptyStage('askee')
   const tarball = run('npm', 'run', '--silent', 'pack').trim().split('\n').at(-1) as string
-  const place = join(stage, 'usr/lib/askee')
-  mkdirSync(place, { recursive: true })
-  writeFileSync(join(place, 'package.json'), '{ "private": true }\n')
-  run('npm', 'install', '--prefix', place, '--ignore-scripts', '--no-audit', '--no-fund', '--silent', tarball)
-  const { bin } = JSON.parse(readFileSync(join(place, 'node_modules/askee/package.json'), 'utf8')) as {
+  const installDir = join(stage, 'usr/lib/askee')
+  mkdirSync(installDir, { recursive: true })
+  writeFileSync(join(installDir, 'package.json'), '{ "private": true }\n')
+  run(
+    'npm',
+    'install',
+    '--prefix',
+    installDir,
+    '--ignore-scripts',
+    '--no-audit',
+    '--no-fund',
+    '--silent',
+    tarball,
+  )
+  const { bin } = JSON.parse(readFileSync(join(installDir, 'node_modules/askee/package.json'), 'utf8')) as {
     bin: { askee: string }
   }
   mkdirSync(join(stage, 'usr/bin'))
   symlinkSync(join('../lib/askee/node_modules/askee', bin.askee), join(stage, 'usr/bin/askee'))
-  put('askee.service', join(stage, 'usr/lib/systemd/user/askee.service'))
-  put('askee.templates', join(stage, 'DEBIAN/templates'))
-  put('askee.postinst', join(stage, 'DEBIAN/postinst'), 0o755)
-  put('askee.prerm', join(stage, 'DEBIAN/prerm'), 0o755)
+  install('askee.service', join(stage, 'usr/lib/systemd/user/askee.service'))
+  install('askee.templates', join(stage, 'DEBIAN/templates'))
+  install('askee.postinst', join(stage, 'DEBIAN/postinst'), 0o755)
+  install('askee.prerm', join(stage, 'DEBIAN/prerm'), 0o755)
   build(stage, 'askee', {
     Section: 'science',
     Depends: 'libc6 (>= 2.28), libstdc++6, debconf (>= 0.5) | debconf-2.0',
@@ -59,18 +70,18 @@ function packCommand(): void {
 
 function packDesktop(electronFolder: string): void {
   const stage = emptyStage('askee-desktop')
-  const place = join(stage, 'usr/lib/askee-desktop')
-  cpSync(electronFolder, place, { recursive: true })
-  renameSync(join(place, 'electron'), join(place, 'askee-desktop'))
-  rmSync(join(place, 'resources/default_app.asar'), { force: true })
-  cpSync(join(ROOT, 'apps/desktop/build'), join(place, 'resources/app'), { recursive: true })
-  // Chromium's sandbox where the kernel gives it no user namespaces.
-  chmodSync(join(place, 'chrome-sandbox'), 0o4755)
+  const installDir = join(stage, 'usr/lib/askee-desktop')
+  cpSync(electronFolder, installDir, { recursive: true })
+  renameSync(join(installDir, 'electron'), join(installDir, 'askee-desktop'))
+  rmSync(join(installDir, 'resources/default_app.asar'), { force: true })
+  cpSync(join(ROOT, 'apps/desktop/build'), join(installDir, 'resources/app'), { recursive: true })
+  // Chromium's sandbox helper must be setuid on kernels without unprivileged user namespaces.
+  chmodSync(join(installDir, 'chrome-sandbox'), 0o4755)
   mkdirSync(join(stage, 'usr/bin'))
   symlinkSync('../lib/askee-desktop/askee-desktop', join(stage, 'usr/bin/askee-desktop'))
-  put('askee-desktop.desktop', join(stage, 'usr/share/applications/askee-desktop.desktop'))
-  put('askee-desktop.apparmor', join(stage, 'etc/apparmor.d/askee-desktop'))
-  put('askee-desktop.postinst', join(stage, 'DEBIAN/postinst'), 0o755)
+  install('askee-desktop.desktop', join(stage, 'usr/share/applications/askee-desktop.desktop'))
+  install('askee-desktop.apparmor', join(stage, 'etc/apparmor.d/askee-desktop'))
+  install('askee-desktop.postinst', join(stage, 'DEBIAN/postinst'), 0o755)
   const icon = join(stage, 'usr/share/icons/hicolor/scalable/apps/askee.svg')
   mkdirSync(dirname(icon), { recursive: true })
   cpSync(join(ROOT, 'apps/dashboard/page/icon.svg'), icon)
@@ -90,7 +101,7 @@ function emptyStage(name: string): string {
   return stage
 }
 
-function put(name: string, path: string, mode = 0o644): void {
+function install(name: string, path: string, mode = 0o644): void {
   mkdirSync(dirname(path), { recursive: true })
   cpSync(join(DEB, name), path)
   chmodSync(path, mode)
@@ -113,7 +124,7 @@ function build(stage: string, name: string, fields: Readonly<Record<string, stri
     join(documents, 'copyright'),
     licences.map((file) => readFileSync(join(ROOT, file), 'utf8')).join('\n'),
   )
-  // Whatever the mask of who packs: root runs these files, and nobody else may change them.
+  // Set permissions regardless of the umask: root runs these files, so only root may change them.
   run('chmod', '-R', 'u+rwX,go+rX,go-w', stage)
   const file = join(ROOT, 'dist', `${name}_${version}_${ARCHITECTURE}.deb`)
   run('dpkg-deb', '--root-owner-group', ...COMPRESSION, '--build', stage, file)
