@@ -70,11 +70,16 @@ fn is_computing(supervisor: &Supervisor) -> bool {
     supervisor.cpu_ns() > before + TURN_NS
 }
 
+/// Waits for the task to use CPU time, which can take long on a busy machine.
+fn wait_until_computing(supervisor: &Supervisor) {
+    assert!((0..400).any(|_| is_computing(supervisor)), "the task did not run within two minutes");
+}
+
 #[test]
 fn gov_5_stays_frozen_while_the_agent_or_the_input_monitor_requests_it() {
     let mut supervisor = Supervisor::new().unwrap();
     supervisor.runner = Some(spawn("while :; do :; done"));
-    assert!(is_computing(&supervisor));
+    wait_until_computing(&supervisor);
     supervisor.set_input_freeze(true).unwrap();
     assert!(!is_computing(&supervisor));
     supervisor.freeze().unwrap();
@@ -84,18 +89,18 @@ fn gov_5_stays_frozen_while_the_agent_or_the_input_monitor_requests_it() {
     supervisor.thaw().unwrap();
     assert!(!is_computing(&supervisor), "the input monitor's request remains");
     supervisor.set_input_freeze(false).unwrap();
-    assert!(is_computing(&supervisor));
+    wait_until_computing(&supervisor);
 }
 
 #[test]
 fn gov_5_resumes_an_externally_stopped_task_unless_it_is_frozen() {
     let mut supervisor = Supervisor::new().unwrap();
     supervisor.runner = Some(spawn("while :; do :; done"));
-    assert!(is_computing(&supervisor));
+    wait_until_computing(&supervisor);
     freeze::stop(None, &supervisor.processes()).unwrap();
     assert!(!is_computing(&supervisor));
     supervisor.resume_after_external_stop();
-    assert!(is_computing(&supervisor));
+    wait_until_computing(&supervisor);
     supervisor.freeze().unwrap();
     supervisor.resume_after_external_stop();
     assert!(!is_computing(&supervisor), "the agent's request remains");
