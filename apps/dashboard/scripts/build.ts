@@ -1,10 +1,10 @@
-/** Puts the page into `build/`: one script, one style sheet, one icon, as the agent serves them. */
+/** Builds the page into `build/`: one script, one style sheet and one icon. */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
-/** Of rules that weigh the same the later one wins. */
+/** Order matters: among rules of equal specificity, the later one wins. */
 const STYLES = ['tokens', 'text', 'frame', 'controls', 'lists', 'plots', 'join', 'consent', 'asking']
 
 await makeWhenChanged(`${root}build`, async () => {
@@ -12,7 +12,7 @@ await makeWhenChanged(`${root}build`, async () => {
   const build = await rolldown({
     input: `${root}src/main.tsx`,
     platform: 'browser',
-    // The oldest browser that must show it: the Chromium of Electron 9.
+    // The oldest supported browser, the Chromium of Electron 9.
     transform: { target: 'chrome83' },
     logLevel: 'warn',
   })

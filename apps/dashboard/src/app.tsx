@@ -9,7 +9,7 @@ import { CampaignsScreen } from './screens/campaigns.tsx'
 import { ConsentScreen } from './screens/consent.tsx'
 import { ConsentsScreen } from './screens/consents.tsx'
 import { DiagnosticsScreen } from './screens/diagnostics.tsx'
-import { Gone, LoggedOut, Stopped } from './screens/gone.tsx'
+import { Disconnected, LoggedOut, Stopped } from './screens/disconnected.tsx'
 import { ImpactScreen } from './screens/impact.tsx'
 import { InviteScreen } from './screens/invite.tsx'
 import { JoinScreen } from './screens/join.tsx'
@@ -46,7 +46,7 @@ const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> 
   diagnostics: DiagnosticsScreen,
   settings: SettingsScreen,
 }
-/** Screens of one thing belong to the list that leads to them. */
+/** The navigation entry that each detail screen belongs to. */
 const LISTED: Readonly<Record<string, string>> = {
   consent: 'consents',
   campaign: 'campaigns',
@@ -68,7 +68,7 @@ export function App(): JSX.Element {
 
 function Screen({ route }: { route: Route }): JSX.Element {
   const connection = useConnection()
-  if (connection.kind === 'gone') return <Gone since={connection.since} error={connection.error} />
+  if (connection.kind === 'gone') return <Disconnected since={connection.since} error={connection.error} />
   if (connection.kind === 'stopped') return <Stopped />
   if (connection.kind === 'logged-out') return <LoggedOut />
   if (connection.kind === 'connecting') return <p role="status">{words.loading}</p>
@@ -86,7 +86,7 @@ function Side({ route, shape }: { route: Route; shape: Shape }): JSX.Element {
   useEffect(() => {
     setOpen(false)
     scrollTo(0, 0)
-    // The new sentence takes the focus.
+    // Let the new screen's heading take the focus.
     if (document.activeElement instanceof HTMLElement) document.activeElement.blur()
   }, [route.screen, route.id])
   return (
@@ -123,7 +123,7 @@ function Side({ route, shape }: { route: Route; shape: Shape }): JSX.Element {
   )
 }
 
-/** The mark tells the state of this computer, as the tray does. */
+/** The logo's shape shows this computer's state, like the tray icon. */
 function useShape(): Shape {
   const connection = useConnection()
   const { value } = useLoaded((agent) => agent.state())

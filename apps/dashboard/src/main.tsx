@@ -1,4 +1,4 @@
-import './old-browsers.ts'
+import './polyfills.ts'
 import './platform.ts'
 import { render } from 'preact'
 import { connect } from './agent/connection.ts'

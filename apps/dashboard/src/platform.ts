@@ -1,10 +1,10 @@
 import { config } from 'zod'
 
-/** Imported before all else: what the modules after it look for while they are loaded. */
+/** Import this first: other modules read these settings while they load. */
 
-// zod would look whether it may make code, and the policy of the page allows none.
+// zod would probe for `eval`, which the content security policy forbids.
 config({ jitless: true })
 
-// Of 2021, and @noble/curves needs it; the oldest browser that shows this page is of 2020.
-// biome-ignore lint/suspicious/noPrototypeBuiltins: it is what stands in for the better way
+// @noble/curves needs Object.hasOwn, which Chromium 83 lacks.
+// biome-ignore lint/suspicious/noPrototypeBuiltins: this is the polyfill
 Object.hasOwn ??= (object, key) => Object.prototype.hasOwnProperty.call(object, key)

@@ -20,7 +20,7 @@ export function useRoute(): Route {
   useEffect(() => {
     const follow = (): void => setHash(location.hash)
     addEventListener('hashchange', follow)
-    // It may have changed since the first drawing: a login code leaves the address at once.
+    // The hash may have changed since the first render, because a login code is removed at once.
     follow()
     return () => removeEventListener('hashchange', follow)
   }, [])

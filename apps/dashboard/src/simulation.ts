@@ -1,17 +1,17 @@
 import type { SimulationEventView } from '@askee/client'
 
-/** What one computer did with one task: it has it, its answer is in, or the others proved that the answer was wrong. */
+/** A node's state for one task: assigned, answered, or proven wrong. */
 export type Vote = 'assigned' | 'committed' | 'accused'
 
 export interface SimulatedTask {
   readonly id: string
   readonly workload: string
   readonly state: 'open' | 'accepted' | 'undecidable'
-  /** By the id of the computer. */
+  /** Votes by node id. */
   readonly votes: Readonly<Record<string, Vote>>
 }
 
-/** A simulation as far as it is known. */
+/** The state of a simulation, built from its events. */
 export interface Simulation {
   readonly nodes: readonly string[]
   readonly workloads: Readonly<Record<string, string>>
@@ -21,9 +21,9 @@ export interface Simulation {
   readonly failure?: string
 }
 
-export const NOTHING: Simulation = { nodes: [], workloads: {}, planned: 0, tasks: new Map() }
+export const EMPTY_SIMULATION: Simulation = { nodes: [], workloads: {}, planned: 0, tasks: new Map() }
 
-export function next(simulation: Simulation, event: SimulationEventView): Simulation {
+export function applyEvent(simulation: Simulation, event: SimulationEventView): Simulation {
   switch (event.type) {
     case 'workers':
       return { ...simulation, nodes: event.nodes }

@@ -5,19 +5,19 @@ import { concat, errorCode, fromHex, systemRandom, toHex, utf8 } from '@askee/co
 import { createIdentity, verifySignature } from '@askee/keys'
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { describe, expect, it } from 'vitest'
-import { askedLimits, isValidSignature, openManifest } from '../src/invitation/manifest.ts'
+import { isValidSignature, openManifest, requestedLimits } from '../src/invitation/manifest.ts'
 
 const NOW = 1_800_000_000_000
 const MESSAGE = utf8('a message')
 const { Point } = ed25519
 const { Fn } = Point
-/** Of order eight: eight of them are nothing. */
+/** A point of order eight. */
 const SMALL = Point.fromHex('c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a')
 
 const little = (value: bigint): Uint8Array => fromHex(value.toString(16).padStart(64, '0')).reverse()
 const number = (bytes: Uint8Array): bigint => BigInt(`0x${toHex(Uint8Array.from(bytes).reverse())}`)
 
-/** A signature whose key, or whose R, has a part of small order. */
+/** A signature whose key or R has a small-order component. */
 function mixed(where: 'key' | 'signature'): readonly [key: Uint8Array, signature: Uint8Array] {
   const [secret, nonce] = [123_456_789n, 987_654_321n]
   const key = Point.BASE.multiply(secret)
@@ -34,7 +34,7 @@ const signer = createIdentity(systemRandom)
 const good = signer.sign(MESSAGE)
 const nothing = Point.ZERO.toBytes()
 
-describe('signatures, in agent and window', () => {
+describe('signature verification in the agent and the window', () => {
   it.each([
     ['its own', signer.publicKey, good, true],
     ['that of another key', createIdentity(systemRandom).publicKey, good, false],
@@ -48,14 +48,14 @@ describe('signatures, in agent and window', () => {
     ['one that is cut short', signer.publicKey, good.subarray(0, 63), false],
     ['one by a key with a part of small order', ...mixed('key'), false],
     ['one with an R that has a part of small order', ...mixed('signature'), false],
-  ])('CON-4 take %s alike', (_, key, signature, isValid) => {
+  ])('CON-4 agrees on %s', (_, key, signature, isValid) => {
     expect([verifySignature(key, MESSAGE, signature), isValidSignature(key, MESSAGE, signature)]).toEqual([
       isValid,
       isValid,
     ])
   })
 
-  it('CON-4 are not taken by the window from a key that everybody can sign for', () => {
+  it('CON-4 refuses in the window a key for which anyone can sign', () => {
     expect(isValidSignature(nothing, MESSAGE, concat(nothing, new Uint8Array(32)))).toBe(false)
   })
 })
@@ -88,11 +88,11 @@ const codeOf = (open: () => unknown): string | undefined => {
   }
 }
 
-describe('the words of an invitation', () => {
-  it('CON-3 are those that the agent reads', () => {
+describe('manifests in the window', () => {
+  it('CON-3 are parsed as the agent parses them', () => {
     const own = openManifest(manifest)
     expect(own).toMatchObject({ name: 'Reef Atlas', purpose: ['Count corals'], iss: signer.id })
-    expect(askedLimits(own)).toEqual(limits)
+    expect(requestedLimits(own)).toEqual(limits)
     expect(verifyConsentManifest(manifest).manifest.terms.purposes).toEqual(own.purpose)
   })
 

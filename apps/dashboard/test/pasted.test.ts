@@ -1,12 +1,12 @@
 import { MAX_LINK_LENGTH } from '@askee/client'
 import { expect, it } from 'vitest'
-import { aroundLink, pasted } from '../src/invitation/pasted.ts'
+import { aroundLink, domainOrText } from '../src/invitation/pasted.ts'
 
 const QUOTED = 'Ada wrote:\n> <askee://join/1/a.b\n> .c?peer=/ip4/192.0.2.1/tcp/1/p2p/x>\n> Thanks'
 
 it('DIS-4 passes pasted text on whole, with its line breaks and quote marks', () => {
   for (const text of [QUOTED, 'example.edu', 'https://example.edu/join', ''])
-    expect(aroundLink(pasted(text))).toBe(text)
+    expect(aroundLink(domainOrText(text))).toBe(text)
 })
 
 it('DIS-4 cuts a long message to the part around its link', () => {
@@ -16,5 +16,5 @@ it('DIS-4 cuts a long message to the part around its link', () => {
 })
 
 it('DIS-4 takes the domain of a pasted web address', () => {
-  expect(pasted('https://example.edu/')).toBe('example.edu')
+  expect(domainOrText('https://example.edu/')).toBe('example.edu')
 })

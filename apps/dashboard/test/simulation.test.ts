@@ -1,9 +1,9 @@
 import type { SimulationEventView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { NOTHING, next } from '../src/simulation.ts'
+import { applyEvent, EMPTY_SIMULATION } from '../src/simulation.ts'
 
 describe('a simulation in the window', () => {
-  it('SIM-1 knows who answered, who was accused, and what was decided', () => {
+  it('SIM-1 tracks answers, accusations and decisions', () => {
     const about = { campaign: 'c', task: 'c/0' }
     const events: SimulationEventView[] = [
       { type: 'workers', nodes: ['a', 'b', 'l'] },
@@ -13,12 +13,12 @@ describe('a simulation in the window', () => {
       { type: 'committed', ...about, node: 'a' },
       { type: 'committed', ...about, node: 'l' },
       { type: 'lease-lost', ...about, node: 'b' },
-      // News may overtake the answer that names the campaign.
+      // Task events may arrive before the event that names their campaign.
       { type: 'campaign', campaign: 'c', workload: 'primes', tasks: 4 },
       { type: 'accepted', ...about },
       { type: 'accused', ...about, node: 'l' },
     ]
-    const state = events.reduce(next, NOTHING)
+    const state = events.reduce(applyEvent, EMPTY_SIMULATION)
     expect(state).toMatchObject({ planned: 4, workloads: { c: 'primes' }, nodes: ['a', 'b', 'l'] })
     expect(state.tasks.get('c/0')).toMatchObject({
       state: 'accepted',

@@ -1,6 +1,6 @@
 /**
- * `npm run app`: the app from this checkout, in Electron where there is one, else the same window in the browser. Arguments go on to the
- * app, for instance an invitation's link.
+ * `npm run app`: runs the app from this checkout in Electron or, without Electron, opens the window in the browser. Arguments such as
+ * an invitation link are passed on.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { createControlClient } from '@askee/client'
 import { systemTimers } from '@askee/core'
 import envPaths from 'env-paths'
 import { startAgentProcess } from '../src/agent/process.ts'
-import { linkAmong } from '../src/deep-link.ts'
+import { findLinkArgument } from '../src/deep-link.ts'
 import { findElectron } from './electron.ts'
 
 const askee = [process.execPath, fileURLToPath(new URL('../../cli/bin/askee.js', import.meta.url))] as const
@@ -26,7 +26,7 @@ process.stderr.write(`Askee opens in ${electron}\n`)
 const app = spawn(
   electron,
   [
-    // As root, Chromium starts without its sandbox only.
+    // Chromium refuses to run as root with its sandbox.
     ...(process.getuid?.() === 0 ? ['--no-sandbox'] : []),
     fileURLToPath(new URL('../build', import.meta.url)),
     ...args,
@@ -35,7 +35,7 @@ const app = spawn(
 )
 app.once('exit', (code) => process.exit(code ?? 1))
 
-/** Starts the agent where none answers; it goes on when this command has ended. */
+/** Starts a detached agent if none is running, and opens its window in the browser. */
 async function openInBrowser(): Promise<number> {
   const dataDirectory = optionValue('--data') ?? envPaths('askee', { suffix: '' }).data
   const client = createControlClient(join(dataDirectory, 'control.sock'))
@@ -60,7 +60,7 @@ async function openInBrowser(): Promise<number> {
       'Askee is running, and keeps running when this window is closed. To stop it: Settings, Stop the agent.\n',
     )
   }
-  const link = linkAmong(args)
+  const link = findLinkArgument(args)
   const what = link === null ? [] : [link]
   return (
     spawnSync(askee[0], [askee[1], 'ui', ...what, '--data', dataDirectory], { stdio: 'inherit' }).status ?? 1

@@ -1,7 +1,4 @@
-/**
- * Puts the shell into `build/`: one script that every Electron from version 9 on runs, and the tray's pictures. What must not
- * come in is Electron itself, which is there when the script runs.
- */
+/** Bundles the app into `build/`: one script for Electron 9 and later, and the tray icons. Electron itself stays external. */
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Plugin } from 'rolldown'
@@ -34,7 +31,7 @@ await makeWhenChanged(`${root}build`, async () => {
   return [...sources, ...allBelow(`${root}scripts`), ...allBelow(`${root}assets/pictures`)]
 })
 
-/** Modules that Node 12 lacks, and what stands in for them; it knows the others without `node:` alone. */
+/** Shims the modules that Node 12 lacks, and strips the `node:` prefix, which it does not support. */
 function forOldNode(): Plugin {
   const replaced: Readonly<Record<string, string>> = {
     '@askee/core': 'core.ts',

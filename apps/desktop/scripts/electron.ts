@@ -3,7 +3,7 @@ import { delimiter, join } from 'node:path'
 
 const FILE = process.platform === 'win32' ? 'electron.exe' : 'electron'
 
-/** The Electron of this machine: the folder that `ASKEE_ELECTRON` names, or one on the path; undefined where there is none. */
+/** Finds Electron in the folder that `ASKEE_ELECTRON` names, or on the PATH. */
 export function findElectron(): string | undefined {
   const folders = [process.env.ASKEE_ELECTRON ?? '', ...(process.env.PATH ?? '').split(delimiter)]
   return folders

@@ -1,8 +1,8 @@
-/** Longest invitation that a browser or another program may hand over. */
+/** Maximum length of a link passed by another program. */
 const MAX_LINK = 16_384
 
-/** The first `askee://` link among the arguments of a start; null when there is none that could be one. */
-export function linkAmong(args: readonly string[]): string | null {
+/** The first invitation link among the command line arguments; null if there is none. */
+export function findLinkArgument(args: readonly string[]): string | null {
   return args.find(isLink) ?? null
 }
 

@@ -1,6 +1,6 @@
 /**
- * What the shell uses of Electron, written down here so that a checkout needs no Electron and the same shell runs on old and new
- * ones: on version 9, which tests can have, as on the current one, which releases ship.
+ * The subset of Electron's API that the app uses. Declaring it here lets a checkout build without Electron, and keeps the app
+ * compatible with both version 9, which the tests use, and the current one, which releases ship.
  */
 export interface Electron {
   readonly app: App
@@ -44,14 +44,14 @@ export interface NativeImage {
 }
 
 export interface Menu {
-  /** Opens the menu where the pointer is. */
+  /** Opens the menu at the pointer. */
   popup(): void
 }
 
 export interface MenuItem {
   readonly label?: string
   readonly type?: 'normal' | 'separator' | 'submenu' | 'checkbox'
-  /** What Electron does by itself in the window that has the focus. */
+  /** A built-in action on the focused window. */
   readonly role?: 'cut' | 'copy' | 'paste'
   readonly enabled?: boolean
   readonly checked?: boolean
@@ -96,8 +96,8 @@ export interface Window {
   on(event: 'closed', listener: () => void): unknown
 }
 
-/** Where the person clicked with the right button. */
-export interface ClickedPlace {
+/** The target of a right click. */
+export interface ContextMenuTarget {
   readonly isEditable: boolean
   readonly selectionText: string
 }
@@ -118,7 +118,7 @@ export interface WebContents {
     event: 'will-navigate' | 'will-redirect' | 'new-window' | 'will-attach-webview',
     listener: (event: Cancellable, url: string) => void,
   ): unknown
-  on(event: 'context-menu', listener: (event: unknown, place: ClickedPlace) => void): unknown
-  /** Since version 12; before it the event `new-window`. */
+  on(event: 'context-menu', listener: (event: unknown, place: ContextMenuTarget) => void): unknown
+  /** Since version 12. Older versions emit `new-window` instead. */
   setWindowOpenHandler?(handler: () => { action: 'deny' }): void
 }

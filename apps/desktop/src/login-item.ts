@@ -3,13 +3,13 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import type { App } from './electron.ts'
 
-/** Whether this app starts when the person logs in: only when it was asked to. */
+/** The opt-in setting that starts this app at login. */
 export interface LoginItem {
   isSet(): boolean
   set(isWanted: boolean): void
 }
 
-/** @param command what starts this app */
+/** @param command the command line that starts this app */
 export function loginItem(app: App, command: readonly string[]): LoginItem {
   if (process.platform !== 'linux') {
     return {
@@ -27,16 +27,16 @@ export function loginItem(app: App, command: readonly string[]): LoginItem {
         return
       }
       mkdirSync(folder, { recursive: true })
-      // A window opens when the person asks for one, not at each login.
+      // Start hidden: the window opens only when the user asks for it.
       writeFileSync(file, desktopEntry([...command, '--hidden']))
     },
   }
 }
 
 /**
- * The file that starts this app at any time. An AppImage runs from a folder that is gone when it ends, and names its own file; programs
- * that it starts inherit that name.
- * @param path of the running program
+ * A stable path that starts this app. An AppImage runs from a temporary mount, so its own file is used instead, unless `APPIMAGE` was
+ * merely inherited from another program.
+ * @param path the running executable
  */
 export function programOf(path: string, { APPIMAGE, APPDIR }: Readonly<NodeJS.ProcessEnv>): string {
   return APPIMAGE && APPDIR && path.startsWith(`${APPDIR}/`) ? APPIMAGE : path

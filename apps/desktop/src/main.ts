@@ -5,7 +5,7 @@ import type { Electron } from './electron.ts'
 import { programOf } from './login-item.ts'
 import { runShell } from './shell.ts'
 
-/** Found by Electron alone; nothing else of this app names it. */
+/** Only Electron can resolve this module, and no other file imports it. */
 declare const require: (name: 'electron') => Electron
 declare const __dirname: string
 

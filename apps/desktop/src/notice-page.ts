@@ -1,6 +1,6 @@
 import type { Sentence } from '@askee/dashboard/words'
 
-/** As the agent's page looks (`apps/dashboard/style/tokens.css`), for what the window says without an agent. */
+/** Mirrors `apps/dashboard/style/tokens.css`, for notices shown while there is no agent. */
 const STYLE = `
 :root { color-scheme: light dark }
 body { margin: 48px 56px; background: #fff; color: #121614;
@@ -9,7 +9,7 @@ h1, p { display: inline; font: inherit }
 p { color: #58605c }
 @media (prefers-color-scheme: dark) { body { background: #131615; color: #eceeed } p { color: #a3aca7 } }`
 
-/** Address of a page that holds this sentence and nothing that runs. */
+/** A data URL for a static page with this message. */
 export function noticePage({ say, because }: Sentence): string {
   const page = `<!doctype html><meta charset="utf-8">
 <meta http-equiv="content-security-policy" content="default-src 'none'; style-src 'unsafe-inline'">

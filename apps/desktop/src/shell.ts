@@ -1,33 +1,33 @@
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { errorText } from '@askee/core'
-import { followAgent } from './agent/follow.ts'
+import { monitorAgent } from './agent/monitor.ts'
 import type { AgentProgram } from './agent/process.ts'
-import type { Sight } from './agent/sight.ts'
-import { isLink, linkAmong } from './deep-link.ts'
+import type { AgentStatus } from './agent/status.ts'
+import { findLinkArgument, isLink } from './deep-link.ts'
 import type { Electron, MenuItem, Tray } from './electron.ts'
 import { loginItem } from './login-item.ts'
-import { type TrayAct, type TrayItem, trayModel } from './tray/model.ts'
-import { sentenceFor } from './tray/sentence.ts'
-import { chosenWords } from './tray/words.ts'
+import { type TrayAction, type TrayItem, trayModel } from './tray/model.ts'
+import { describeStatus } from './tray/sentence.ts'
+import { loadMessages } from './tray/words.ts'
 import { agentWindow, PARTITION } from './window.ts'
 
-/** As the menu says. */
+/** Duration of "run anyway". It must match the menu's label. */
 const ANYWAY_MS = 30 * 60_000
 
 export interface ShellInit {
   readonly program: AgentProgram
   /** Control socket of the agent. */
   readonly socket: string
-  /** Folder of the tray's pictures. */
+  /** Folder of the tray icons. */
   readonly pictures: string
-  /** What starts this app again, for the login item and for links. */
+  /** The command line that starts this app, for the login item and the link handler. */
   readonly self: readonly string[]
-  /** Arguments of this start, an invitation perhaps among them. */
+  /** Command line arguments, which may include an invitation link. */
   readonly args: readonly string[]
 }
 
-/** The app: a tray icon that shows the agent's state, its menu, and the window. Another start hands its link over to the first. */
+/** Runs the app: the tray icon, its menu and the window. A second instance passes its link to the first. */
 export async function runShell(electron: Electron, init: ShellInit): Promise<void> {
   const { app, Tray, Menu, Notification, nativeImage } = electron
   if (!app.requestSingleInstanceLock()) {
@@ -35,43 +35,43 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
     return
   }
   const client = createControlClient(init.socket)
-  // The agent needs longer to start than Electron: both do it at once.
-  const agent = followAgent(client, init.program)
+  // The agent starts more slowly than Electron, so start both in parallel.
+  const agent = monitorAgent(client, init.program)
   const window = agentWindow(electron, client, () => words)
-  let link = linkAmong(init.args)
-  /** Whether the person waits for the window: a start by hand shows it, and so does a link. */
-  let isAwaited = link !== null || !init.args.includes('--hidden')
+  let link = findLinkArgument(init.args)
+  /** Whether to show the window once the agent is ready, as after a manual start or a link. */
+  let shouldShow = link !== null || !init.args.includes('--hidden')
 
   const show = (): void => {
     const screen = link === null ? 'now' : `join/${encodeURIComponent(link)}`
     link = null
-    isAwaited = false
+    shouldShow = false
     void perform({ type: 'open', screen })
   }
   const openApp = (given: string | null): void => {
     link = given ?? link
-    isAwaited = true
-    const seen = agent.sight().agent
+    shouldShow = true
+    const seen = agent.status().agent
     if (seen === 'gone' || seen === 'stopped') agent.start()
     if (seen === 'answers' && app.isReady()) show()
   }
-  // macOS hands links over by this event, also before the app is ready.
+  // macOS delivers links through this event, even before the app is ready.
   app.on('open-url', (event, url) => {
     event.preventDefault()
     if (isLink(url)) openApp(url)
   })
-  app.on('second-instance', (_event, argv) => openApp(linkAmong(argv)))
+  app.on('second-instance', (_event, argv) => openApp(findLinkArgument(argv)))
   app.on('activate', () => openApp(null))
   // The icon stays when the window is closed.
   app.on('window-all-closed', () => undefined)
   await app.whenReady()
   const [file = '', ...first] = init.self
-  // On Linux the package's desktop entry says it, and Electron would wait here for a chain of shell scripts.
+  // On Linux the package's desktop entry registers the scheme, and this call would block on shell scripts.
   if (process.platform !== 'linux') app.setAsDefaultProtocolClient('askee', file, first)
 
   const { cookies } = electron.session.fromPartition(PARTITION)
-  let words = await chosenWords(cookies, app.getLocale())
-  // What starts an app from a checkout is npm, which a login item does not know.
+  let words = await loadMessages(cookies, app.getLocale())
+  // A checkout is started through npm, which a login item cannot do.
   const atLogin = app.isPackaged ? loginItem(app, init.self) : null
   const tell = (title: string, body: string): void => {
     process.stderr.write(`${title} ${body}\n`)
@@ -85,11 +85,11 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   const icon: Tray = new Tray(picture('stopped'))
   icon.on('click', () => openApp(null))
   let drawn = ''
-  const draw = (sight: Sight): void => {
+  const draw = (status: AgentStatus): void => {
     // Any change to TZ, even a deletion, makes Node detect the system's time zone again.
     if (process.env.TZ === undefined) delete process.env.TZ
-    const model = trayModel(sight, { words, startsAtLogin: atLogin?.isSet() ?? null })
-    // A new menu closes one that is open.
+    const model = trayModel(status, { words, startsAtLogin: atLogin?.isSet() ?? null })
+    // Replacing the menu would close it if it is open.
     if (JSON.stringify(model) === drawn) return
     drawn = JSON.stringify(model)
     icon.setImage(picture(model.icon))
@@ -97,22 +97,22 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
     icon.setContextMenu(Menu.buildFromTemplate(model.items.map((item) => menuItem(item, perform))))
   }
   cookies.on('changed', async () => {
-    words = await chosenWords(cookies, app.getLocale())
-    draw(agent.sight())
+    words = await loadMessages(cookies, app.getLocale())
+    draw(agent.status())
   })
-  let before: Sight['agent'] = 'starting'
-  agent.onChange((sight) => {
-    draw(sight)
-    const { say, because } = sentenceFor(sight, words)
-    if (sight.agent === 'gone') tell(say, because)
-    if (sight.agent !== 'answers') {
-      if (isAwaited) window.say({ say, because })
-    } else if (isAwaited) show()
+  let before: AgentStatus['agent'] = 'starting'
+  agent.onChange((status) => {
+    draw(status)
+    const { say, because } = describeStatus(status, words)
+    if (status.agent === 'gone') tell(say, because)
+    if (status.agent !== 'answers') {
+      if (shouldShow) window.say({ say, because })
+    } else if (shouldShow) show()
     else if (before !== 'answers') window.follow().catch(() => undefined)
-    before = sight.agent
+    before = status.agent
   })
 
-  async function perform(act: TrayAct): Promise<void> {
+  async function perform(act: TrayAction): Promise<void> {
     try {
       switch (act.type) {
         case 'pause':
@@ -138,21 +138,21 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
           return await window.open(act.screen)
         case 'at-login':
           atLogin?.set(act.isWanted)
-          return draw(agent.sight())
+          return draw(agent.status())
         case 'quit':
-          agent.leave()
+          agent.close()
           return app.quit()
       }
-      await agent.look()
+      await agent.poll()
     } catch (error) {
       tell(words.failed, errorText(error))
     }
   }
 }
 
-function menuItem(item: TrayItem, perform: (act: TrayAct) => unknown): MenuItem {
+function menuItem(item: TrayItem, perform: (act: TrayAction) => unknown): MenuItem {
   if (item.type === 'line') return { type: 'separator' }
-  // One of these marks a letter as a short cut; two are one.
+  // Electron treats a single & as a mnemonic marker.
   const label = item.label.replace(/&/g, '&&')
   if (item.type === 'text') return { label, enabled: false }
   if (item.type === 'more') return { label, submenu: item.items.map((inner) => menuItem(inner, perform)) }

@@ -1,20 +1,20 @@
-/** What the window may do: show the agent's own page, use the camera there, and copy an invitation. Everything else is refused. */
+/** The window may show the agent's page, use the camera there, and write to the clipboard. Everything else is denied. */
 
-/** The camera reads an invitation's code; the second one is Electron's name for writing to the clipboard at a click. */
+/** Electron's names for camera access, used to scan invitations, and for writing to the clipboard. */
 const ALLOWED = ['media', 'clipboard-sanitized-write']
 
-/** Whether the window may go to `url`: the agent's page alone, at the address that it was opened with. */
+/** Whether the window may navigate to `url`. Only the origin of the agent's page is allowed. */
 export function mayNavigate(url: string, page: string): boolean {
   const origin = originOf(url)
   return origin !== null && origin === originOf(page)
 }
 
-/** Whether the page at `url` is given a permission. */
+/** Whether the page at `url` is granted a permission. */
 export function mayUse(permission: string, url: string, page: string): boolean {
   return ALLOWED.includes(permission) && mayNavigate(url, page)
 }
 
-/** Null for what is no page of a web server on this machine. */
+/** Null unless the URL belongs to a local web server. */
 function originOf(url: string): string | null {
   try {
     const { protocol, hostname, origin } = new URL(url)

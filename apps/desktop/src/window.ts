@@ -5,27 +5,27 @@ import type { Electron, Window } from './electron.ts'
 import { noticePage } from './notice-page.ts'
 import { mayNavigate, mayUse } from './window-policy.ts'
 
-/** The window's own storage. On disk: it holds the language and the look that the person chose. */
+/** The window's storage partition. It is persistent because it holds the language and theme. */
 export const PARTITION = 'persist:askee'
 
-/** The one window. It exists only while it is open: a closed one costs nothing. */
+/** The app's only window. It is destroyed when closed, to free its memory. */
 export interface AgentWindow {
-  /** Says in the window why there is nothing else to see yet; only where the agent's page was not opened. */
+  /** Shows a notice, unless the agent's page is already open. */
   say(sentence: Sentence): void
-  /** Opens it, or brings it to the front, at a screen. */
+  /** Opens or focuses the window at a screen. */
   open(screen: string): Promise<void>
-  /** The agent was started again: an open window finds it by itself at the same port, and is led to another one. */
+  /** Call this after the agent restarts. Reloads an open window if the agent's port has changed. */
   follow(): Promise<void>
 }
 
-/** @param words in the language of the moment */
+/** @param words returns the messages in the current language */
 export function agentWindow(
   { BrowserWindow, Menu }: Electron,
   client: ControlClient,
   words: () => Words,
 ): AgentWindow {
   let window: Window | undefined
-  /** Address of the agent's page in the window; empty before. */
+  /** URL of the agent's page; empty until it is opened. */
   let page = ''
   const shown = (): Window => {
     if (window !== undefined) return window
@@ -43,14 +43,14 @@ export function agentWindow(
   }
   return {
     say(sentence) {
-      // Another page may take its place before it is there.
+      // Another page may replace the notice before it has loaded.
       if (page === '')
         void shown()
           .loadURL(noticePage(sentence))
           .catch(() => undefined)
     },
     async open(screen) {
-      // A login code is good once: a window that is open already logs in again and goes to the screen.
+      // A login code works only once, so an open window logs in again.
       const { url } = await client.openWindow()
       const opened = shown()
       page = `${url}&to=${screen}`
@@ -70,21 +70,21 @@ export function agentWindow(
   }
 }
 
-/** Not failures: the page went to another screen by itself, or gave way to the next one. */
-const GOES_ON: readonly unknown[] = ['ERR_FAILED', 'ERR_ABORTED']
+/** Load errors that only mean that the page navigated elsewhere or was replaced. */
+const IGNORED_LOAD_ERRORS: readonly unknown[] = ['ERR_FAILED', 'ERR_ABORTED']
 
-/** @throws Error without the address, which holds a login code */
+/** @throws Error without the URL, which contains a login code */
 async function load(window: Window, url: string): Promise<void> {
   try {
     await window.loadURL(url)
   } catch (error) {
     const { code } = error as { code?: unknown }
-    if (GOES_ON.includes(code)) return
+    if (IGNORED_LOAD_ERRORS.includes(code)) return
     throw new Error(`The window cannot open the page of the agent: ${code}`)
   }
 }
 
-/** @param page address of the agent's page, which changes when the agent gets another port */
+/** @param page returns the URL of the agent's page, which changes with the agent's port */
 function guarded(BrowserWindow: Electron['BrowserWindow'], page: () => string): Window {
   const window = new BrowserWindow({
     width: 1080,

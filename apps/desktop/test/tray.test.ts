@@ -2,9 +2,9 @@ import type { ConsentView, StateView } from '@askee/client'
 import { wordsIn } from '@askee/dashboard/words'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { Sight } from '../src/agent/sight.ts'
+import type { AgentStatus } from '../src/agent/status.ts'
 import { type TrayItem, trayModel } from '../src/tray/model.ts'
-import { chosenWords } from '../src/tray/words.ts'
+import { loadMessages } from '../src/tray/words.ts'
 
 const context = { words: wordsIn('en'), startsAtLogin: false }
 const tonight = new Date().setHours(21, 9)
@@ -31,7 +31,7 @@ const inUse = {
   action: 'freeze',
 } as const
 
-function answers(state: Partial<StateView>, consents: readonly ConsentView[] = []): Sight {
+function answers(state: Partial<StateView>, consents: readonly ConsentView[] = []): AgentStatus {
   return { agent: 'answers', state: { ...idle, ...state }, consents }
 }
 
@@ -42,11 +42,11 @@ function labels(items: readonly TrayItem[]): string[] {
 }
 
 describe('the tray', () => {
-  it('DSK-1 speaks the language that the person chose in the window, else the one of the system', async () => {
+  it("DSK-1 uses the language chosen in the window, or else the system's", async () => {
     const speaks = async (value: string | undefined, locale: string): Promise<string> => {
       const get = async ({ name }: { name: string }) =>
         value !== undefined && name === 'askee.language' ? [{ value }] : []
-      return (await chosenWords({ get, on: () => undefined }, locale)).now.open
+      return (await loadMessages({ get, on: () => undefined }, locale)).now.open
     }
     expect(await speaks('de', 'en-GB')).toBe(wordsIn('de').now.open)
     expect(await speaks('en', 'de-AT')).toBe(wordsIn('en').now.open)
@@ -92,12 +92,12 @@ describe('the tray', () => {
       'Askee ended at 21:09.\nNothing runs. disk full',
     ],
     [{ agent: 'stopped' }, 'stopped', 'You stopped Askee.\nNothing runs until you start it again.'],
-  ] as const)('DSK-1 shows a state by its shape and in a sentence: %#', (sight, icon, tip) => {
-    expect(trayModel(sight, context)).toMatchObject({ icon, tip })
+  ] as const)('DSK-1 shows a state by its shape and in a sentence: %#', (status, icon, tip) => {
+    expect(trayModel(status, context)).toMatchObject({ icon, tip })
   })
 
-  it('DSK-1 offers what can be done, and nothing else', () => {
-    const acts = (sight: Sight) => labels(trayModel(sight, context).items)
+  it('DSK-1 offers only the actions that are possible', () => {
+    const acts = (status: AgentStatus) => labels(trayModel(status, context).items)
     const working = acts(answers({ state: 'working', running: [running] }, [consent]))
     expect(working).toEqual(expect.arrayContaining(['15 minutes', 'Finish, then stop', 'End this consent']))
     expect(working).not.toContain('Resume')
@@ -111,8 +111,8 @@ describe('the tray', () => {
     expect(acts(answers({ state: 'working', reasons: [anyway] }))).toContain('Keep to the rules')
   })
 
-  it('DSK-1 keeps what a requester calls itself on one line, and short', () => {
-    // Mostly low code points: few of the others are characters, and the rest is cut out. (The unit `binary` takes the library a second to make.)
+  it("DSK-1 keeps a requester's name short and on one line", () => {
+    // Mostly low code points, because most others are unassigned and get removed. The unit `binary` takes a second to build.
     const unit = fc
       .oneof(
         { arbitrary: fc.nat(0x2fff), weight: 8 },
@@ -122,8 +122,8 @@ describe('the tray', () => {
       .map((point) => String.fromCodePoint(point))
     fc.assert(
       fc.property(fc.string({ unit, maxLength: 100, size: 'max' }), (name) => {
-        const sight = answers({ state: 'working', running: [{ ...running, name }] }, [{ ...consent, name }])
-        for (const label of labels(trayModel(sight, context).items)) {
+        const status = answers({ state: 'working', running: [{ ...running, name }] }, [{ ...consent, name }])
+        for (const label of labels(trayModel(status, context).items)) {
           expect(label).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u)
           expect([...label].length).toBeLessThan(80)
         }

@@ -7,12 +7,12 @@ import { agentWindow } from '../src/window.ts'
 
 const failure = (code: string, url: string) => Object.assign(new Error(`${code} loading '${url}'`), { code })
 
-it('DSK-1 brings an open window to the front at a link, and names no login code when there is no page', async () => {
+it('DSK-1 focuses an open window for a link, and keeps the login code out of errors', async () => {
   let shown = ''
   const focus = vi.fn()
   class BrowserWindow {
     constructor({ webPreferences }: WindowOptions) {
-      // Other names are of storages in memory, where language and look would be forgotten at each start.
+      // Other partitions live in memory, and would lose the language and theme at each start.
       expect(webPreferences.partition).toMatch(/^persist:/)
     }
     readonly webContents = {
@@ -24,7 +24,7 @@ it('DSK-1 brings an open window to the front at a link, and names no login code 
     readonly show = vi.fn()
     readonly focus = focus
     readonly isMinimized = () => false
-    /** As Electron does it: a page that is there already is not loaded, which counts as a failure. */
+    /** Like Electron, this fails for the page that is already loaded. */
     async loadURL(url: string) {
       const wasThere = shown !== ''
       if (url.includes('broken')) throw failure('ERR_CONNECTION_REFUSED', url)
@@ -47,7 +47,7 @@ it('DSK-1 brings an open window to the front at a link, and names no login code 
   expect(refused).not.toContain('secret')
 })
 
-it('DSK-1 leads an open window to its agent at another port, and stays at its screen', async () => {
+it('DSK-1 follows the agent to another port and keeps the current screen', async () => {
   const loaded: string[] = []
   class BrowserWindow {
     readonly webContents = {

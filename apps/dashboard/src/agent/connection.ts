@@ -14,15 +14,15 @@ import {
 export type Connection =
   | { readonly kind: 'connecting' }
   | { readonly kind: 'up' }
-  /** The agent does not answer; `since` when that was seen first. */
+  /** The agent has been unreachable since `since`. */
   | { readonly kind: 'gone'; readonly since: number; readonly error: unknown }
-  /** The person stopped the agent in this window. */
+  /** The user stopped the agent from this window. */
   | { readonly kind: 'stopped' }
   | { readonly kind: 'logged-out' }
 
 const RETRY_MS = 3000
-/** Events come in bursts; the screen is drawn once for each. */
-const GATHER_MS = 200
+/** Events arrive in bursts, so rendering is batched over this time. */
+const BATCH_MS = 200
 
 let connection: Connection = { kind: 'connecting' }
 let agent: ControlClient | undefined
@@ -31,18 +31,18 @@ let isStopped = false
 let news = 0
 const listeners = new Set<() => void>()
 
-function tell(next: Connection = connection): void {
+function notify(next: Connection = connection): void {
   connection = next
   for (const listener of listeners) listener()
 }
 
-/** What the agent is asked with; only while the connection is up. */
+/** The control API client. Available only while connected. */
 export function client(): ControlClient {
   if (agent === undefined) throw new Error('not connected')
   return agent
 }
 
-/** Keeps the window and its agent together: one event stream while somebody can see the window, and none else. */
+/** Maintains the connection to the agent. The event stream is open only while the window is visible. */
 export async function connect(): Promise<void> {
   const code = codeFromAddress()
   if (code !== undefined) await logIn(code).catch(() => undefined)
@@ -55,7 +55,7 @@ export async function connect(): Promise<void> {
     }
     document.addEventListener('visibilitychange', hide)
     await follow(hidden.signal).catch((error: unknown) => {
-      if (!hidden.signal.aborted) tell(lost(error))
+      if (!hidden.signal.aborted) notify(lost(error))
     })
     document.removeEventListener('visibilitychange', hide)
     if (connection.kind === 'logged-out') return
@@ -63,7 +63,7 @@ export async function connect(): Promise<void> {
   }
 }
 
-/** The tray, or `askee ui`, opened this window once more: it goes to the screen, and logs in where it is not. */
+/** Handles the tray or `askee ui` reopening this window: navigates, and logs in if necessary. */
 function openAgain(): void {
   const code = codeFromAddress()
   if (code === undefined || connection.kind === 'up') return
@@ -73,49 +73,49 @@ function openAgain(): void {
   )
 }
 
-/** Ends the agent: nothing runs until the person starts it again. */
+/** Stops the agent. */
 export async function stopAgent(): Promise<void> {
   isStopped = true
   await client()
     .stop()
     .catch((error: unknown) => {
-      // It may end before its answer is here.
+      // The agent may exit before its response arrives.
       if (!(error instanceof AskeeError) || error.code === 'client/unreachable') return
       isStopped = false
       throw error
     })
 }
 
-/** Where this window is logged in; null when it is not. */
+/** The location at which this window is logged in; null if it is not. */
 async function findLogin(token: string | null): Promise<URL | Location | null> {
   if (resumeSecret !== null) return findAgent(resumeSecret)
   resumeSecret = token === null ? null : await resumeSecretFor(token)
   return resumeSecret === null ? null : location
 }
 
-/** Until the agent goes or the window is hidden. */
+/** Follows events until the agent disconnects or the window is hidden. */
 async function follow(signal: AbortSignal): Promise<void> {
   const token = savedToken()
   const found = await findLogin(token)
   if (token === null || found === null) {
     forgetToken()
-    tell({ kind: 'logged-out' })
+    notify({ kind: 'logged-out' })
     return
   }
   if (found.origin !== location.origin) {
-    // It was started again, and logs this window in where it is now. In the app the shell does that.
+    // The agent restarted, so log in at its new address. The desktop app does this itself.
     location.replace(`${found.href}&to=${encodeURIComponent(location.hash.slice(1))}`)
     return
   }
   agent ??= createBrowserClient(token)
   const events = agent.events(signal)
   const first = events.next()
-  // Whether it is thrown or not: what is awaited below decides.
+  // Avoid an unhandled rejection; the code below handles the outcome.
   first.catch(() => undefined)
   await agent.status(signal)
   news++
   isStopped = false
-  tell({ kind: 'up' })
+  notify({ kind: 'up' })
   let isTold = true
   for (let next = await first; next.done !== true; next = await events.next()) {
     if (!isTold) continue
@@ -123,8 +123,8 @@ async function follow(signal: AbortSignal): Promise<void> {
     setTimeout(() => {
       isTold = true
       news++
-      tell()
-    }, GATHER_MS)
+      notify()
+    }, BATCH_MS)
   }
   throw new AskeeError('client/unreachable', 'the agent ended')
 }
@@ -148,9 +148,9 @@ function whenVisible(): Promise<void> {
   })
 }
 
-function useNews(): void {
+function useAgentEvents(): void {
   const [, draw] = useState(0)
-  // Before anything else can happen: a page without a token knows at once that it is not logged in.
+  // Subscribe before the first paint, because a page without a token changes its state at once.
   useLayoutEffect(() => {
     const listener = (): void => draw((count) => count + 1)
     listeners.add(listener)
@@ -161,21 +161,21 @@ function useNews(): void {
 }
 
 export function useConnection(): Connection {
-  useNews()
+  useAgentEvents()
   return connection
 }
 
 export interface Loaded<T> {
-  /** The newest answer; stays while the next one is awaited. */
+  /** The latest response. It is kept while the next one loads. */
   readonly value: T | undefined
   readonly error: unknown
-  /** Asks again, as after an act of this window. */
+  /** Fetches again, for example after a user action. */
   reload(): void
 }
 
-/** What the agent answers, asked again when something happened there, and for every new `key`. */
+/** Fetches data from the agent, and again after each agent event or change of `key`. */
 export function useLoaded<T>(load: (agent: ControlClient) => Promise<T>, key = ''): Loaded<T> {
-  useNews()
+  useAgentEvents()
   const [loaded, setLoaded] = useState<{ key: string; value?: T; error?: unknown }>({ key })
   const [asked, setAsked] = useState(0)
   const newest = useRef(0)

@@ -1,13 +1,13 @@
 import { AskeeError, toHex, utf8 } from '@askee/core'
 
 /**
- * Of this tab, over its reloads; good until the agent ends. A program that takes the agent's port can read it here, so nothing else that
- * opens the agent is ever stored.
+ * Storage key of this tab's session token, which survives reloads and is valid until the agent exits. A program that takes over the
+ * agent's port could read it, so no other credential is stored.
  */
 const KEY = 'askee.session'
 const UNAUTHORIZED = 401
 
-/** Logs this page in again after a restart of the agent. In its memory alone: a reloaded page asks for it anew. */
+/** Logs this page in again after an agent restart. It is kept only in memory; a reloaded page requests a new one. */
 export interface ResumeSecret {
   readonly id: string
   readonly secret: string
@@ -22,7 +22,7 @@ export function forgetToken(): void {
 }
 
 /**
- * Takes a login code out of the address (`#login=CODE`, then perhaps `&to=SCREEN`) at once: it must not stay in the history.
+ * Removes a login code (`#login=CODE`, optionally with `&to=SCREEN`) from the URL, so that it does not stay in the browser history.
  * @returns the code, if there was one
  */
 export function codeFromAddress(): string | undefined {
@@ -33,22 +33,23 @@ export function codeFromAddress(): string | undefined {
   return code
 }
 
-/** A login code becomes a token. */
+/** Exchanges a login code for a session token. */
 export async function logIn(code: string): Promise<void> {
   const token = await post('/login', code)
   if (token !== null) sessionStorage.setItem(KEY, token)
 }
 
-/** Null when the token is not good any more. */
+/** Null if the token is no longer valid. */
 export async function resumeSecretFor(token: string): Promise<ResumeSecret | null> {
   const [id, secret] = (await post('/resume-secret', token))?.split('.') ?? []
   return id === undefined || secret === undefined ? null : { id, secret }
 }
 
 /**
- * Finds the agent of this page again. Another program may answer in its place: neither secret is sent, and only the agent's answer fits.
- * @returns where a window is logged in now; null when the agent does not know this page any more
- * @throws AskeeError `client/unreachable`, or `client/other` when somebody else answers
+ * Reconnects to this page's agent by challenge and response, so that another program on the port learns no secret and cannot pose as
+ * the agent.
+ * @returns a login URL; null if the agent no longer knows this page
+ * @throws AskeeError `client/unreachable`, or `client/other` if another program answers
  */
 export async function findAgent({ id, secret }: ResumeSecret): Promise<URL | null> {
   const nonce = toHex(crypto.getRandomValues(new Uint8Array(16)))
@@ -65,7 +66,7 @@ async function hmac(secret: string, text: string): Promise<string> {
   return toHex(new Uint8Array(await crypto.subtle.sign('HMAC', key, new Uint8Array(utf8(text)))))
 }
 
-/** The agent's answer; null when it refuses the login. */
+/** The response body; null if the login is refused. */
 async function post(path: string, body: string): Promise<string | null> {
   const response = await fetch(path, { method: 'POST', body }).catch((cause: unknown) => {
     throw new AskeeError('client/unreachable', 'the agent does not answer', {}, { cause })

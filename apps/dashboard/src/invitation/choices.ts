@@ -2,20 +2,20 @@ import type { Choices } from '@askee/client'
 import { LIMIT_NAMES, type LimitName, type Limits } from '@askee/consent/terms'
 import { count, megabytes, moment, span } from '../words/format.ts'
 import { words } from '../words/index.ts'
-import { askedLimits, type Manifest } from './manifest.ts'
+import { type Manifest, requestedLimits } from './manifest.ts'
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR
 
-/** One limit: what was asked for is its first choice, and allows most. */
-export interface Choosable {
+/** One adjustable limit. Its first option is the requested value, which allows the most. */
+export interface LimitChoice {
   readonly field: keyof Choices
   readonly name: string
   readonly note: string
   readonly options: readonly (readonly [value: number, text: string])[]
 }
 
-/** What may be allowed instead, and how a value is written. */
+/** For each limit, the lower values on offer and their formatter. */
 const CHOICES: Readonly<Record<LimitName, { steps: readonly number[]; show: (value: number) => string }>> = {
   cpuPercentMax: { steps: [50, 25, 10], show: (value) => `${count(value)} %` },
   ramMbMax: { steps: [4096, 2048, 1024, 512, 256, 128], show: megabytes },
@@ -29,7 +29,7 @@ const CHOICES: Readonly<Record<LimitName, { steps: readonly number[]; show: (val
   maxDurationHours: { steps: [8, 4, 2, 1, 0.25], show: (value) => span(value * HOUR) },
 }
 
-/** A limit as this window writes it. */
+/** Formats a limit's value. */
 export function showLimit(name: LimitName, value: number): string {
   return CHOICES[name].show(value)
 }
@@ -39,16 +39,16 @@ export function shownLimits(limits: Limits): LimitName[] {
   return LIMIT_NAMES.filter((name) => name !== 'minReputation' || limits[name] > 0)
 }
 
-/** Every limit of an invitation, with what may be allowed instead. */
-export function choosable(manifest: Manifest, now: number): Choosable[] {
-  const asked = askedLimits(manifest)
+/** Lists an invitation's limits with the options for each. */
+export function limitChoices(manifest: Manifest, now: number): LimitChoice[] {
+  const asked = requestedLimits(manifest)
   const { until, untilNote, renewals, renewalsNote, none, times } = words.review
   const less = (most: number, steps: readonly number[]): number[] => [
     most,
     ...steps.filter((step) => step < most),
   ]
   return [
-    ...shownLimits(asked).map((field): Choosable => {
+    ...shownLimits(asked).map((field): LimitChoice => {
       const { steps, show } = CHOICES[field]
       const values = less(asked[field], steps)
       return { field, ...words.limits[field], options: values.map((one) => [one, show(one)] as const) }

@@ -16,7 +16,7 @@ import { z } from 'zod'
 /** Longest accepted manifest, as in the agent. */
 const MAX_CHARACTERS = 6144
 const TYPE = 'consent-manifest+jwt'
-/** Of a peer id, before the 32 bytes of its Ed25519 key (libp2p specification "peer-ids"). */
+/** The bytes of a peer id that precede its Ed25519 key (libp2p specification "peer-ids"). */
 const KEY_PREFIX = [0x00, 0x24, 0x08, 0x01, 0x12, 0x20]
 
 const claims = (part: 'resources' | 'tasks'): Record<string, z.ZodNumber> =>
@@ -27,9 +27,9 @@ const headerSchema = z.strictObject({ alg: z.literal('EdDSA'), typ: z.literal(TY
 const manifestSchema = z.object({
   ver: z.literal(1),
   jti: z.string(),
-  /** Who signed. */
+  /** The signer. */
   iss: z.string().max(64),
-  /** Whose work it is. */
+  /** The requester. */
   aud: z.string().max(64),
   exp: z.number(),
   name: z.string().min(1).max(100).optional(),
@@ -41,17 +41,17 @@ const manifestSchema = z.object({
   lifetime_s: z.number(),
   max_renewals: z.number(),
 })
-/** What is asked, in the words of who signed it. */
+/** The signed payload of an invitation. */
 export type Manifest = z.output<typeof manifestSchema>
 
-/** Its numbers by their names in the API. */
-export function askedLimits({ resources, tasks }: Manifest): Limits {
+/** A manifest's limits under their API names. */
+export function requestedLimits({ resources, tasks }: Manifest): Limits {
   const all = { ...resources, ...tasks } as Record<string, unknown>
   return eachLimit((name) => Number(all[LIMITS[name].claim]))
 }
 
 /**
- * The words of an invitation, after its signature was checked here: the window shows none that it did not check itself.
+ * Verifies and parses a manifest. The window shows only text whose signature it has checked itself.
  * @throws AskeeError `invitation/damaged`, `invitation/version`, `invitation/forged`
  */
 export function openManifest(text: string): Manifest {
@@ -67,14 +67,14 @@ export function openManifest(text: string): Manifest {
   const { iss, aud } = manifest.data
   const isSigned =
     header.data.kid === iss && isValidSignature(keyOf(iss), utf8(`${head}.${body}`), bytesOf(signature))
-  // Terms that somebody else wrote in the requester's name are no invitation.
+  // An invitation must be signed by the requester itself.
   if (!isSigned || iss !== aud) throw new AskeeError('invitation/forged', 'the requester did not sign it')
   return manifest.data
 }
 
 /**
- * Strictly, so that nothing passes here which the agent refuses. The library's default takes more forms of keys and signatures, and its
- * strict mode still takes points with a part of small order.
+ * Verifies as strictly as the agent. The library's default accepts non-canonical keys and signatures, and its strict mode still accepts
+ * points with a small-order component.
  */
 export function isValidSignature(key: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   if (key.length !== 32 || signature.length !== 64) return false
@@ -91,19 +91,19 @@ function keyOf(node: string): Uint8Array {
     const bytes = base58btc.baseDecode(node)
     if (KEY_PREFIX.every((byte, at) => bytes[at] === byte)) return bytes.subarray(KEY_PREFIX.length)
   } catch {
-    // Told below.
+    // Falls through to the error below.
   }
   throw damaged()
 }
 
-/** In its one form: what another reader would read in another way is refused. */
+/** Parses canonical JSON only, because parsers differ on other forms. */
 function jsonOf(segment: string): unknown {
   try {
     const text = fromUtf8(bytesOf(segment))
     const value: unknown = JSON.parse(text)
     if (JSON.stringify(value) === text) return value
   } catch {
-    // Told below.
+    // Falls through to the error below.
   }
   throw damaged()
 }
@@ -114,7 +114,7 @@ function bytesOf(segment: string): Uint8Array {
     const bytes = fromBase64(text)
     if (toBase64(bytes).replace(/=+$/, '') === text && !/[+/=]/.test(segment)) return bytes
   } catch {
-    // Told below.
+    // Falls through to the error below.
   }
   throw damaged()
 }

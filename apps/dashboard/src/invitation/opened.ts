@@ -3,8 +3,8 @@ import { type Manifest, openManifest } from './manifest.ts'
 import { aroundLink } from './pasted.ts'
 
 /**
- * Opens an invitation at the agent and checks its signature here too. Grants nothing.
- * @returns the id under which it can be read
+ * Opens an invitation through the agent and verifies its signature again here. It grants nothing.
+ * @returns the consent id
  * @throws AskeeError `invitation/*`, `domain/*`
  */
 export async function openInvitation(text: string): Promise<string> {
@@ -13,7 +13,7 @@ export async function openInvitation(text: string): Promise<string> {
   return id
 }
 
-/** What waits for an answer, undefined when it cannot be shown: terms that were written on this machine are no invitation. */
+/** The manifest of an open invitation; undefined if it is missing or not signed by the requester. */
 export function openedManifest(text: string | null): Manifest | undefined {
   if (text === null) return undefined
   try {

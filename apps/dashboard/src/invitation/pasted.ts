@@ -4,7 +4,7 @@ const MAX_LENGTH = 16_384
 const CONTEXT = 100
 
 /** The domain of a bare web address; any other text unchanged. Only for typed text: a scanned code must not cause a lookup this way. */
-export function pasted(text: string): string {
+export function domainOrText(text: string): string {
   return /^\s*https?:\/\/([^/?#\s]+)\/?\s*$/i.exec(text)?.[1] ?? text
 }
 

@@ -1,16 +1,16 @@
 import { AskeeError } from '@askee/core'
 import { decodeQR } from 'qr/decode.js'
 
-/** As the command line takes them. */
+/** The same limit as on the command line. */
 const MAX_PICTURE_BYTES = 32 * 1024 * 1024
-/** As there. A small file can stand for a huge picture, which takes four bytes a pixel. */
+/** A small file can decode to a huge image, at four bytes per pixel. */
 const MAX_PIXELS = 64_000_000
-/** Larger pictures are made smaller first: their codes are found all the same, and a phone's photograph has fifty million pixels. */
+/** Sizes to scale an image to, in order of trial. Codes stay readable, and a phone's photo has 50 megapixels. */
 const MAX_SIDES = [1600, 800, 2800]
-/** Tries of one picture may take this long together. */
+/** Decoder effort, and its time limit in milliseconds. */
 const EFFORT = { effort: 8, timeLimit: 1500 }
 
-/** Pictures for print and files of text hold the link itself, and are small. */
+/** Maximum size of an SVG or text file, which contains the link as text. */
 const MAX_TEXT_BYTES = 1024 * 1024
 
 /** A link is ASCII, so dropping the zero bytes decodes it from UTF-16 too. */
@@ -45,7 +45,7 @@ export async function readPicture(file: Blob): Promise<string> {
   }
 }
 
-/** By the head of the file: a browser unpacks no picture before it is drawn. Zero for what is none. */
+/** The pixel count, read from the header without decoding the image. Zero if the file is not an image. */
 async function pixelsOf(file: Blob): Promise<number> {
   const image = new Image()
   image.src = URL.createObjectURL(file)
@@ -64,7 +64,7 @@ async function pixelsOf(file: Blob): Promise<number> {
 
 const canvas = document.createElement('canvas')
 
-/** The text of the code in one picture of the camera, or undefined. */
+/** Decodes the QR code in one frame; undefined if there is none. */
 export function readFrame(
   frame: CanvasImageSource,
   width: number,
@@ -75,7 +75,7 @@ export function readFrame(
   canvas.height = Math.max(1, Math.round(height))
   const context = canvas.getContext('2d', { willReadFrequently: true })
   if (context === null) return undefined
-  // Where a picture is transparent it means paper.
+  // Treat transparent areas as white paper.
   context.fillStyle = '#fff'
   context.fillRect(0, 0, canvas.width, canvas.height)
   context.drawImage(frame, 0, 0, canvas.width, canvas.height)

@@ -3,7 +3,7 @@ import { count } from '../words/format.ts'
 
 const HEIGHT = 64
 
-/** Values as heights; each is also told in words, for who cannot see them. */
+/** A bar chart with a text alternative for each value. */
 export function Bars({
   bars,
 }: {

@@ -1,11 +1,11 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { words } from '../words/index.ts'
-import { faultOf } from './faults.ts'
+import { explainError } from './errors.ts'
 
 export type Shape = 'working' | 'paused' | 'waiting' | 'unasked' | 'problem' | 'stopped' | 'same' | 'other'
 
-/** A shape of `index.html`, told by words beside it. */
+/** A decorative icon defined in `index.html`. */
 export function Icon({ name, size = 16 }: { name: Shape; size?: 16 | 22 }): JSX.Element {
   const id = name === 'same' || name === 'other' ? name : `${name}-${size}`
   return (
@@ -15,8 +15,8 @@ export function Icon({ name, size = 16 }: { name: Shape; size?: 16 | 22 }): JSX.
   )
 }
 
-/** The sentence of a screen, its heading; then why, and what follows. It takes the focus when the screen changes. */
-export function Voice({ say, because }: { say: string; because?: ComponentChildren }): JSX.Element {
+/** A screen's heading and explanation. It takes the focus when the screen changes. */
+export function Headline({ say, because }: { say: string; because?: ComponentChildren }): JSX.Element {
   const heading = useRef<HTMLHeadingElement>(null)
   useEffect(() => {
     if (document.activeElement === document.body || document.activeElement === null) heading.current?.focus()
@@ -34,7 +34,7 @@ export function Voice({ say, because }: { say: string; because?: ComponentChildr
   )
 }
 
-export function Part(props: {
+export function Section(props: {
   title: string
   note?: ComponentChildren
   children: ComponentChildren
@@ -50,7 +50,7 @@ export function Part(props: {
   )
 }
 
-/** Name, quiet note, and the value at the right edge. */
+/** A list row with a name, an optional note and a right-aligned value. */
 export function Row(props: {
   name: ComponentChildren
   note?: ComponentChildren
@@ -71,10 +71,10 @@ export function Row(props: {
   )
 }
 
-/** What went wrong; where nobody foresaw it, in the machine's own words. */
-export function Failure({ error }: { error: unknown }): JSX.Element | null {
+/** An error alert. Unexpected errors show their raw message. */
+export function ErrorAlert({ error }: { error: unknown }): JSX.Element | null {
   if (error === undefined) return null
-  const [what, next] = faultOf(error) ?? []
+  const [what, next] = explainError(error) ?? []
   return (
     <div class="clash" role="alert">
       <Icon name="problem" size={22} />
@@ -85,12 +85,12 @@ export function Failure({ error }: { error: unknown }): JSX.Element | null {
   )
 }
 
-/** Instead of a screen whose answer is awaited, or does not come. */
-export function Awaiting({ error }: { error: unknown }): JSX.Element {
+/** Placeholder for a screen that is loading or failed to load. */
+export function Loading({ error }: { error: unknown }): JSX.Element {
   if (error === undefined) return <p role="status">{words.loading}</p>
   return (
     <>
-      <Voice say={words.failed} />
+      <Headline say={words.failed} />
       <p class="error">
         <code>{error instanceof Error ? error.message : String(error)}</code>
       </p>
@@ -98,7 +98,7 @@ export function Awaiting({ error }: { error: unknown }): JSX.Element {
   )
 }
 
-/** A command to type, which is for those who know a terminal. */
+/** A shell command for the user to type. */
 export function Command({ children }: { children: string }): JSX.Element {
   return (
     <p class="command">
@@ -107,7 +107,7 @@ export function Command({ children }: { children: string }): JSX.Element {
   )
 }
 
-/** Gives `content` to the person as a file. */
+/** Offers `content` as a download. */
 export function saveFile(name: string, content: BlobPart, type: string): void {
   const link = document.createElement('a')
   link.href = URL.createObjectURL(new Blob([content], { type }))

@@ -3,11 +3,11 @@ import { useEffect, useRef } from 'preact/hooks'
 import { readFrame } from '../invitation/read-code.ts'
 import { words } from '../words/index.ts'
 
-/** Between two looks: a code is read in a few milliseconds, and the rest of the window stays quick. */
-const LOOK_MS = 120
+/** Interval between scans. Each takes a few milliseconds, so the window stays responsive. */
+const SCAN_PERIOD_MS = 120
 const WANTED = { video: { facingMode: 'environment', width: { ideal: 1280 } }, audio: false }
 
-/** The camera's picture, until it shows a code. The camera is off when this is gone. */
+/** Shows the camera until it sees a QR code. Unmounting turns the camera off. */
 export function Camera(props: {
   onText: (text: string) => void
   onFault: (code: 'camera-denied' | 'camera-absent') => void
@@ -35,7 +35,7 @@ export function Camera(props: {
       if (isOver || video.current === null) return stop()
       video.current.srcObject = stream
       await video.current.play()
-      looking = setInterval(look, LOOK_MS)
+      looking = setInterval(look, SCAN_PERIOD_MS)
       if (isOver) stop()
     }
     start().catch((error: unknown) => {

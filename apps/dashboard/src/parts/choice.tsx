@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 
-/** A value to choose, where a fixed one would stand. */
+/** A drop-down list styled like a plain value. */
 export function Choice<T extends string | number | null>(props: {
   id: string
   value: T

@@ -4,15 +4,15 @@ import type { JSX } from 'preact'
 import { showLimit } from '../invitation/choices.ts'
 import { count, span } from '../words/format.ts'
 import { words } from '../words/index.ts'
-import { Part } from './basics.tsx'
+import { Section } from './basics.tsx'
 
 type Difference = NonNullable<ReviewView['differences']>[number]
 
-/** Changed terms against the consent that stands, term by term. */
+/** A table of the terms that differ from the live consent. */
 export function Differences({ of }: { of: readonly Difference[] }): JSX.Element {
   const text = words.review
   return (
-    <Part title={text.changes}>
+    <Section title={text.changes}>
       <table class="changes">
         <thead>
           <tr>
@@ -38,11 +38,11 @@ export function Differences({ of }: { of: readonly Difference[] }): JSX.Element 
         </tbody>
       </table>
       <p class="quiet">{text.beside}</p>
-    </Part>
+    </Section>
   )
 }
 
-/** The agent names a term as signed documents do. */
+/** The agent identifies terms by their claim names. */
 function nameOf(field: string): string {
   const limit = LIMIT_NAMES.find((name) => LIMITS[name].claim === field)
   return limit === undefined ? (words.terms.names[field] ?? field) : words.limits[limit].name
@@ -53,7 +53,7 @@ function shown(field: string, value: string): string {
   if (limit !== undefined) return showLimit(limit, Number(value))
   if (field === 'lifetime_ms') return span(Number(value))
   if (field === 'max_renewals') return count(Number(value))
-  // What the requester wrote; a dash stands where there is none.
+  // Purposes are the requester's text. A dash means that there is none.
   if (field === 'purpose' && value !== '—') return words.quoted(value)
   return words.terms.values[value] ?? value
 }

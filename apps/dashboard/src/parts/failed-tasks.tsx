@@ -2,7 +2,7 @@ import type { CampaignView, TaskFailureView } from '@askee/client'
 import type { JSX } from 'preact'
 import { duration } from '../words/format.ts'
 import { words } from '../words/index.ts'
-import { Part } from './basics.tsx'
+import { Section } from './basics.tsx'
 
 type Task = CampaignView['tasks'][number]
 type Cause = TaskFailureView['cause'] | 'output' | 'trap'
@@ -40,7 +40,7 @@ export function FailedTasks({ tasks }: { tasks: readonly Task[] }): JSX.Element 
   if (groups.size === 0) return null
   const text = words.campaigns.failures
   return (
-    <Part title={text.title}>
+    <Section title={text.title}>
       <ul class="rows failures">
         {[...groups].map(([key, { failure, isFinal, numbers }]) => {
           const [cause, advice] = text.causes[failure.cause]
@@ -63,7 +63,7 @@ export function FailedTasks({ tasks }: { tasks: readonly Task[] }): JSX.Element 
           )
         })}
       </ul>
-    </Part>
+    </Section>
   )
 }
 

@@ -11,8 +11,8 @@ export function spanOf({ day, hour }: Cell): Span {
   return { from, to: from + HOUR }
 }
 
-/** How much of an hour is allowed: files of rules may cut it. */
-export function shareOf(hours: readonly Span[], cell: Cell): 'all' | 'some' | 'none' {
+/** How much of an hour is allowed. A rules file can allow part of one. */
+export function hourCoverage(hours: readonly Span[], cell: Cell): 'all' | 'some' | 'none' {
   const { from, to } = spanOf(cell)
   const minutes = hours.reduce(
     (sum, span) => sum + Math.max(0, Math.min(to, span.to) - Math.max(from, span.from)),
@@ -21,8 +21,8 @@ export function shareOf(hours: readonly Span[], cell: Cell): 'all' | 'some' | 'n
   return minutes === HOUR ? 'all' : minutes > 0 ? 'some' : 'none'
 }
 
-/** All hours between two corners of the week, allowed or not. */
-export function painted(
+/** Allows or forbids all hours in the rectangle between two cells. */
+export function paintHours(
   hours: readonly Span[],
   [a, b]: readonly [Cell, Cell],
   isAllowed: boolean,

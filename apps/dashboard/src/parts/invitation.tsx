@@ -5,12 +5,12 @@ import encodeQR from 'qr'
 import { words } from '../words/index.ts'
 import { saveFile } from './basics.tsx'
 
-/** White around a code, in modules (ISO/IEC 18004). */
+/** The quiet zone around a QR code, in modules (ISO/IEC 18004). */
 const QUIET = 4
-/** Of the saved picture: sharp on paper, and read from a screen two metres away. */
+/** Pixels per module in the saved image: sharp in print, and scannable from two meters. */
 const MODULE_PIXELS = 12
 
-/** An invitation to hand out: its code, its link, its picture. */
+/** An invitation's QR code, with buttons to copy its link and save its image. */
 export function Invitation({ invitation }: { invitation: OwnInvitationView }): JSX.Element {
   const [isCopied, setCopied] = useState(false)
   const text = words.invite

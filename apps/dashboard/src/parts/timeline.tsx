@@ -2,16 +2,16 @@ import type { QuarterView } from '@askee/client'
 import type { JSX } from 'preact'
 import { duration } from '../words/format.ts'
 import { words } from '../words/index.ts'
-import { DAY, type Shape, type Stretch, Tape } from './tape.tsx'
+import { DAY, DayChart, type Shape, type Stretch } from './day-chart.tsx'
 
-/** What this computer did in the last 24 hours and what it waited for, told by height; the sums stand below. */
+/** A chart of this computer's work and waits in the last 24 hours, with totals below it. */
 export function Timeline({ quarters, now }: { quarters: readonly QuarterView[]; now: number }): JSX.Element {
   const stretches = stretchesOf(quarters)
   const sums = sumsOf(stretches)
   const known = sums.reduce((sum, { length }) => sum + length, 0)
   return (
     <>
-      <Tape from={now - DAY} now="last" stretches={stretches} />
+      <DayChart from={now - DAY} now="last" stretches={stretches} />
       <dl class="key">
         {[
           ...sums,
@@ -32,7 +32,7 @@ export function Timeline({ quarters, now }: { quarters: readonly QuarterView[]; 
 
 type Part = Pick<Stretch, 'shape' | 'name' | 'length'>
 
-/** Work first, also when there was none; then by length. */
+/** Totals by activity: work first, even if zero, then the others by length. */
 export function sumsOf(stretches: readonly Stretch[]): readonly Part[] {
   const sums = new Map<string, Part>()
   for (const { name, shape, length } of stretches) {
@@ -44,7 +44,7 @@ export function sumsOf(stretches: readonly Stretch[]): readonly Part[] {
   return [worked, ...[...sums.values()].sort((a, b) => b.length - a.length)]
 }
 
-/** In which order things happened within a quarter of an hour is not known: work comes first. */
+/** The order within a quarter of an hour is unknown, so work is drawn first. */
 export function stretchesOf(quarters: readonly QuarterView[]): readonly Stretch[] {
   const stretches: Stretch[] = []
   for (const quarter of quarters) {

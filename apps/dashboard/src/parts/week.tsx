@@ -2,12 +2,12 @@ import type { Span } from '@askee/governor/rules'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { words } from '../words/index.ts'
-import { type Cell, painted, shareOf } from './hours.ts'
+import { type Cell, hourCoverage, paintHours } from './hours.ts'
 
 const HOURS = Array.from({ length: 24 }, (_, hour) => hour)
-/** Hours that are named. */
+/** Hours that have a label. */
 const NAMED = HOURS.filter((hour) => hour % 6 === 0)
-/** As in the style sheet: from there down a day is a column. */
+/** The style sheet's breakpoint, below which each day is a column. */
 const UPRIGHT = '(max-width: 720px)'
 const STEPS: Readonly<Record<string, readonly [right: number, down: number]>> = {
   ArrowRight: [1, 0],
@@ -16,14 +16,14 @@ const STEPS: Readonly<Record<string, readonly [right: number, down: number]>> = 
   ArrowUp: [0, -1],
 }
 
-/** A line that is being drawn with the mouse. */
+/** A mouse drag in progress. */
 interface Stroke {
   readonly from: Cell
   readonly isAllowed: boolean
   readonly before: readonly Span[]
 }
 
-/** The hours of a week, to be pressed or drawn over. Arrow keys move, space changes, and with Shift the arrows draw. */
+/** A grid of the week's hours to click or drag across. Arrow keys move, Space toggles, and Shift with an arrow paints. */
 export function Week(props: {
   labelledBy: string
   hours: readonly Span[]
@@ -31,7 +31,7 @@ export function Week(props: {
 }): JSX.Element {
   const { hours, onChange } = props
   const stroke = useRef<Stroke | null>(null)
-  /** What the pointer has pressed last was drawn: the click that follows would undo it. */
+  /** Whether the last pointer press already painted its cell, which the following click would undo. */
   const isDrawn = useRef(false)
   const [active, setActive] = useState<Cell>({ day: 0, hour: 0 })
   useEffect(() => {
@@ -45,13 +45,13 @@ export function Week(props: {
   const draw = (to: Cell): void => {
     if (stroke.current === null) return
     const { from, isAllowed, before } = stroke.current
-    onChange(painted(before, [from, to], isAllowed))
+    onChange(paintHours(before, [from, to], isAllowed))
   }
   const begin = (from: Cell, { pointerType, button }: PointerEvent): void => {
-    // A finger that moves over the week scrolls the page.
+    // A touch drag scrolls the page instead of painting.
     isDrawn.current = pointerType !== 'touch' && button === 0
     if (!isDrawn.current) return
-    stroke.current = { from, isAllowed: shareOf(hours, from) !== 'all', before: hours }
+    stroke.current = { from, isAllowed: hourCoverage(hours, from) !== 'all', before: hours }
     draw(from)
   }
   const move = (from: Cell, event: KeyboardEvent): void => {
@@ -65,13 +65,13 @@ export function Week(props: {
     }
     const next = document.getElementById(idOf(to))
     if (next === null) return
-    if (event.shiftKey) onChange(painted(hours, [from, to], shareOf(hours, from) === 'all'))
+    if (event.shiftKey) onChange(paintHours(hours, [from, to], hourCoverage(hours, from) === 'all'))
     next.focus()
   }
 
   return (
     <fieldset aria-labelledby={props.labelledBy}>
-      {/* Chromium 83 lays no fieldset out as a grid. */}
+      {/* Chromium 83 cannot lay out a fieldset as a grid. */}
       <div class="week">
         {NAMED.map((hour) => (
           <span key={hour} class="hour" aria-hidden="true" style={{ '--hour': String(hour) }}>
@@ -85,7 +85,7 @@ export function Week(props: {
             </span>
             {HOURS.map((hour) => {
               const cell = { day, hour }
-              const share = shareOf(hours, cell)
+              const share = hourCoverage(hours, cell)
               return (
                 <input
                   key={hour}
@@ -99,10 +99,10 @@ export function Week(props: {
                   onPointerDown={(event) => begin(cell, event)}
                   onPointerEnter={() => draw(cell)}
                   onClick={(event) => {
-                    // Of the keyboard's clicks none was drawn.
+                    // Clicks from the keyboard have `detail` 0 and were not painted.
                     if (isDrawn.current && event.detail > 0) event.preventDefault()
                   }}
-                  onChange={(event) => onChange(painted(hours, [cell, cell], event.currentTarget.checked))}
+                  onChange={(event) => onChange(paintHours(hours, [cell, cell], event.currentTarget.checked))}
                   onKeyDown={(event) => move(cell, event)}
                   onFocus={() => setActive(cell)}
                 />

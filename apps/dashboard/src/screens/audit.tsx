@@ -2,14 +2,14 @@ import type { AuditVerificationView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { client, useLoaded } from '../agent/connection.ts'
-import { ActButton, useAct } from '../parts/act.tsx'
-import { Awaiting, Failure, Part, saveFile, Voice } from '../parts/basics.tsx'
+import { ActionButton, useActions } from '../parts/actions.tsx'
+import { ErrorAlert, Headline, Loading, Section, saveFile } from '../parts/basics.tsx'
 import { moment } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
 const PAGE = 50
 
-/** Rare acts are called as the log calls them. */
+/** Rare actions have no translation and keep their name from the log. */
 function nameOf(action: string): string | undefined {
   return action.startsWith('consent.')
     ? words.consents.acts[action.slice('consent.'.length)]
@@ -24,9 +24,9 @@ export function AuditScreen(): JSX.Element {
     (agent) => agent.auditLog({ limit: PAGE, ...(before === undefined ? {} : { before }) }),
     String(before),
   )
-  const act = useAct()
+  const act = useActions()
   const text = words.audit
-  if (status.value === undefined) return <Awaiting error={status.error} />
+  if (status.value === undefined) return <Loading error={status.error} />
   const { audit } = status.value
   const save = async (index: number): Promise<void> => {
     saveFile(
@@ -37,11 +37,11 @@ export function AuditScreen(): JSX.Element {
   }
   return (
     <>
-      <Voice say={text.say[audit.state]} because={text.because(audit.entries)} />
+      <Headline say={text.say[audit.state]} because={text.because(audit.entries)} />
       <div class="acts">
-        <ActButton class="button" acts={act} act={() => client().verifyAudit().then(setChecked)}>
+        <ActionButton class="button" actions={act} act={() => client().verifyAudit().then(setChecked)}>
           {text.verify}
-        </ActButton>
+        </ActionButton>
       </div>
       <p role="status">{checked === undefined ? '' : text.verdict[checked.verdict]}</p>
       {[...audit.alarms, ...(checked?.findings ?? [])].map((finding) => (
@@ -49,8 +49,8 @@ export function AuditScreen(): JSX.Element {
           <code>{finding.text}</code>
         </p>
       ))}
-      <Failure error={act.error ?? page.error} />
-      <Part title={text.newest}>
+      <ErrorAlert error={act.error ?? page.error} />
+      <Section title={text.newest}>
         <table>
           <thead>
             <tr>
@@ -69,14 +69,14 @@ export function AuditScreen(): JSX.Element {
                 <th scope="row">{nameOf(action) ?? <code>{action}</code>}</th>
                 <td>{text.outcomes[outcome]}</td>
                 <td class="number">
-                  <ActButton
+                  <ActionButton
                     class="link small"
                     label={`${words.consents.proof}: ${words.consents.entry(index)}`}
-                    acts={act}
+                    actions={act}
                     act={() => save(index)}
                   >
                     {words.consents.proof}
-                  </ActButton>
+                  </ActionButton>
                 </td>
               </tr>
             ))}
@@ -89,7 +89,7 @@ export function AuditScreen(): JSX.Element {
             </button>
           </div>
         )}
-      </Part>
+      </Section>
     </>
   )
 }

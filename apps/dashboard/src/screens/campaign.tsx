@@ -2,8 +2,8 @@ import type { CampaignView } from '@askee/client'
 import { fromBase64, fromUtf8 } from '@askee/core'
 import type { JSX } from 'preact'
 import { client, useLoaded } from '../agent/connection.ts'
-import { ActButton, useAct } from '../parts/act.tsx'
-import { Awaiting, Failure, Part, Row, saveFile, Voice } from '../parts/basics.tsx'
+import { ActionButton, useActions } from '../parts/actions.tsx'
+import { ErrorAlert, Headline, Loading, Row, Section, saveFile } from '../parts/basics.tsx'
 import { FailedTasks, failureOf } from '../parts/failed-tasks.tsx'
 import { Invitation } from '../parts/invitation.tsx'
 import { count, span } from '../words/format.ts'
@@ -14,16 +14,16 @@ const REASON = 'ended in the window'
 export function CampaignScreen({ id }: { id: string }): JSX.Element {
   const { value, error, reload } = useLoaded((agent) => agent.campaign(id), id)
   const invitations = useLoaded((agent) => agent.invitations())
-  const act = useAct()
-  if (value === undefined) return <Awaiting error={error} />
+  const act = useActions()
+  if (value === undefined) return <Loading error={error} />
   const text = words.campaigns
   const accepted = countOf(value, 'accepted')
   const percent = Math.floor((100 * accepted) / value.tasks.length)
-  // Only work for the purpose of an invitation passes its consents.
+  // Only an invitation with the same purpose leads to consents that cover this campaign.
   const invitation = invitations.value?.find(({ purpose }) => purpose === value.purpose)
   return (
     <>
-      <Voice
+      <Headline
         say={text.done(words.quoted(value.purpose), percent)}
         because={because(value, accepted, Date.now())}
       />
@@ -40,16 +40,16 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
           </button>
         )}
         {value.state === 'running' && (
-          <ActButton
+          <ActionButton
             class="plain"
-            acts={act}
+            actions={act}
             act={() => client().cancelCampaign(value.id, REASON).then(reload)}
           >
             {text.end}
-          </ActButton>
+          </ActionButton>
         )}
       </div>
-      <Failure error={act.error} />
+      <ErrorAlert error={act.error} />
       <div class={invitation === undefined ? '' : 'pair'}>
         <div>
           <progress
@@ -83,7 +83,7 @@ function because(campaign: CampaignView, accepted: number, now: number): string 
   return left === undefined ? text.noPace : text.left(span(left))
 }
 
-/** At the pace since it was submitted; unknown before the first result. */
+/** Estimated from the rate since submission; undefined before the first result. */
 export function timeLeft(
   campaign: Pick<CampaignView, 'submitted' | 'tasks'>,
   accepted: number,
@@ -141,7 +141,7 @@ function Volunteers({ campaign }: { campaign: CampaignView }): JSX.Element {
     'unattested',
   ] as const
   return (
-    <Part title={text.volunteers}>
+    <Section title={text.volunteers}>
       <ul class="rows">
         <Row name={text.ready}>{count(volunteers.ready)}</Row>
         {reasons
@@ -152,7 +152,7 @@ function Volunteers({ campaign }: { campaign: CampaignView }): JSX.Element {
             </Row>
           ))}
       </ul>
-    </Part>
+    </Section>
   )
 }
 

@@ -1,24 +1,27 @@
 import type { JSX } from 'preact'
 import { useLoaded } from '../agent/connection.ts'
-import { Awaiting, Command, Part, Voice } from '../parts/basics.tsx'
+import { Command, Headline, Loading, Section } from '../parts/basics.tsx'
 import { count } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
-/** What this node asks of others. */
+/** The list of this node's campaigns. */
 export function CampaignsScreen(): JSX.Element {
   const { value, error } = useLoaded((agent) => agent.campaigns())
-  if (value === undefined) return <Awaiting error={error} />
+  if (value === undefined) return <Loading error={error} />
   const text = words.campaigns
   return (
     <>
-      <Voice say={text.say(value.filter(({ state }) => state === 'running').length)} because={text.because} />
+      <Headline
+        say={text.say(value.filter(({ state }) => state === 'running').length)}
+        because={text.because}
+      />
       <div class="acts">
         <a class="button" href="#invite">
           {words.invite.say.replace(/\.$/, '')}
         </a>
       </div>
       {value.length > 0 && (
-        <Part title={words.nav.campaigns}>
+        <Section title={words.nav.campaigns}>
           <ul class="tasks">
             {value.map(({ id, purpose, state, accepted, tasks }) => (
               <li key={id}>
@@ -33,7 +36,7 @@ export function CampaignsScreen(): JSX.Element {
               </li>
             ))}
           </ul>
-        </Part>
+        </Section>
       )}
       <p class="part">{text.start}</p>
       <Command>askee submit --help</Command>

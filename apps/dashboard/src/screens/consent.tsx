@@ -3,22 +3,22 @@ import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { useLoaded } from '../agent/connection.ts'
 import { openedManifest } from '../invitation/opened.ts'
-import { Awaiting, Voice } from '../parts/basics.tsx'
+import { Headline, Loading } from '../parts/basics.tsx'
 import { words } from '../words/index.ts'
-import { GivenConsent } from './given.tsx'
+import { ConsentDetails } from './consent-details.tsx'
 import { Review } from './review.tsx'
 
-/** One consent: to be read and answered, or what became of it. */
+/** One consent: its review while it is open, otherwise its details. */
 export function ConsentScreen({ id }: { id: string }): JSX.Element {
   const consent = useLoaded((agent) => agent.consent(id), id)
   const signed = consent.value?.manifest ?? null
   const manifest = useMemo(() => openedManifest(signed), [signed])
-  if (consent.value === undefined) return <Awaiting error={consent.error} />
-  if (!isOpen(consent.value)) return <GivenConsent consent={consent.value} reload={consent.reload} />
+  if (consent.value === undefined) return <Loading error={consent.error} />
+  if (!isOpen(consent.value)) return <ConsentDetails consent={consent.value} reload={consent.reload} />
   if (manifest === undefined) {
     return (
       <>
-        <Voice say={words.review.again} because={words.review.againWhy} />
+        <Headline say={words.review.again} because={words.review.againWhy} />
         <div class="acts">
           <a class="button" href="#join">
             {words.now.open}

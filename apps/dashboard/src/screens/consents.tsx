@@ -1,27 +1,27 @@
 import type { ConsentView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useLoaded } from '../agent/connection.ts'
-import { endConsent } from '../agent/endings.ts'
-import { ActButton, type Acts, useAct } from '../parts/act.tsx'
-import { Awaiting, Failure, Part, Voice } from '../parts/basics.tsx'
+import { revokeConsent } from '../agent/revocations.ts'
+import { ActionButton, type Actions, useActions } from '../parts/actions.tsx'
+import { ErrorAlert, Headline, Loading, Section } from '../parts/basics.tsx'
 import { go } from '../routes.ts'
 import { words } from '../words/index.ts'
 import { isOpen } from './consent.tsx'
 
 export function ConsentsScreen(): JSX.Element {
   const { value, error } = useLoaded((agent) => agent.consents('all'))
-  const act = useAct()
-  if (value === undefined) return <Awaiting error={error} />
+  const act = useActions()
+  if (value === undefined) return <Loading error={error} />
   const live = value.filter((consent) => consent.live || consent.phase === 'suspended')
   const open = value.filter(isOpen)
   const over = value.filter((consent) => !live.includes(consent) && !open.includes(consent))
   const end = async (id: string): Promise<void> => {
-    await endConsent(id)
+    await revokeConsent(id)
     go('consent', id)
   }
   return (
     <>
-      <Voice
+      <Headline
         say={words.consents.say(value.filter((consent) => consent.live).length)}
         because={live.length === 0 ? words.consents.none : words.consents.because}
       />
@@ -30,8 +30,8 @@ export function ConsentsScreen(): JSX.Element {
           {words.now.open}
         </a>
       </div>
-      <Failure error={act.error} />
-      <List title={words.consents.live} consents={live} acts={act} end={end} />
+      <ErrorAlert error={act.error} />
+      <List title={words.consents.live} consents={live} actions={act} end={end} />
       <List title={words.consents.open} consents={open} />
       <List title={words.consents.over} consents={over} />
     </>
@@ -41,13 +41,13 @@ export function ConsentsScreen(): JSX.Element {
 function List(props: {
   title: string
   consents: readonly ConsentView[]
-  acts?: Acts
+  actions?: Actions
   end?: (id: string) => Promise<void>
 }): JSX.Element | null {
-  const { title, consents, acts, end } = props
+  const { title, consents, actions, end } = props
   if (consents.length === 0) return null
   return (
-    <Part title={title}>
+    <Section title={title}>
       <ul class="tasks">
         {consents.map(({ id, name, purpose, phase, expires, live }) => {
           const who = name === null ? words.now.somebody : words.quoted(name)
@@ -60,20 +60,20 @@ function List(props: {
               <span class="number quiet">
                 {live ? words.consents.until(expires) : words.consents.phases[phase]}
               </span>
-              {acts !== undefined && end !== undefined && (
-                <ActButton
+              {actions !== undefined && end !== undefined && (
+                <ActionButton
                   class="plain"
                   label={`${words.consents.end}: ${who}`}
-                  acts={acts}
+                  actions={actions}
                   act={() => end(id)}
                 >
                   {words.consents.end}
-                </ActButton>
+                </ActionButton>
               )}
             </li>
           )
         })}
       </ul>
-    </Part>
+    </Section>
   )
 }

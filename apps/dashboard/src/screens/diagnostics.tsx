@@ -1,31 +1,31 @@
 import type { StatusView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useLoaded } from '../agent/connection.ts'
-import { Awaiting, Command, Part, Row, Voice } from '../parts/basics.tsx'
+import { Command, Headline, Loading, Row, Section } from '../parts/basics.tsx'
 import { words } from '../words/index.ts'
 
-/** What holds the work of others on this machine. */
+/** Shows how tasks are sandboxed on this machine. */
 export function DiagnosticsScreen(): JSX.Element {
   const { value, error } = useLoaded((agent) => agent.status())
-  if (value === undefined) return <Awaiting error={error} />
+  if (value === undefined) return <Loading error={error} />
   const { executor, deviceKey, version } = value
   const text = words.diagnostics
   const missing = executor.report.filter(({ state }) => state === 'missing')
   const enforced = executor.report.filter(({ state }) => state === 'enforced')
   return (
     <>
-      <Voice say={text.say} because={executor.tier === 'contained' ? text.contained : text.process} />
+      <Headline say={text.say} because={executor.tier === 'contained' ? text.contained : text.process} />
       {executor.reason !== undefined && (
         <p class="error">
           <code>{executor.reason}</code>
         </p>
       )}
       {missing.length > 0 && (
-        <Part title={text.missing}>
+        <Section title={text.missing}>
           <Layers of={missing} />
           <p class="quiet">{text.missingNote}</p>
           <Command>askee doctor</Command>
-        </Part>
+        </Section>
       )}
       <div class="part">
         <details>
@@ -33,7 +33,7 @@ export function DiagnosticsScreen(): JSX.Element {
           <Layers of={enforced} />
         </details>
       </div>
-      <Part title={words.nav.machine}>
+      <Section title={words.nav.machine}>
         <ul class="rows">
           <Row name={text.engine}>
             {executor.engine} {executor.engineVersion}
@@ -43,12 +43,12 @@ export function DiagnosticsScreen(): JSX.Element {
           </Row>
           <Row name={text.version}>{version}</Row>
         </ul>
-      </Part>
+      </Section>
     </>
   )
 }
 
-/** By the names that `askee doctor` and the documentation give them. */
+/** The sandbox layers, named as in `askee doctor` and the documentation. */
 function Layers({ of }: { of: StatusView['executor']['report'] }): JSX.Element {
   return (
     <ul class="rows wide">

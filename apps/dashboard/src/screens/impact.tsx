@@ -2,15 +2,12 @@ import type { HistoryEntryView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useLoaded } from '../agent/connection.ts'
 import { Bars } from '../parts/bars.tsx'
-import { Awaiting, Part, Voice } from '../parts/basics.tsx'
+import { Headline, Loading, Section } from '../parts/basics.tsx'
 import { day, duration, energy, work } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
 const DAYS = 14
-/**
- * What a busy processor takes more than an idle one: an assumption. A core of a frugal laptop takes about 5 W, one of a fast desktop
- * computer 15 W; no computer tells every program how much it takes.
- */
+/** Assumed extra power of a busy core: about 5 W in an efficient laptop, 15 W in a fast desktop. Programs generally cannot measure it. */
 const WATTS = [5, 15] as const
 
 /** What this computer did for others. */
@@ -18,7 +15,7 @@ export function ImpactScreen(): JSX.Element {
   const status = useLoaded((agent) => agent.status())
   const consents = useLoaded((agent) => agent.consents())
   const history = useLoaded((agent) => agent.consentHistory())
-  if (status.value === undefined) return <Awaiting error={status.error} />
+  if (status.value === undefined) return <Loading error={status.error} />
   const { completed, credit, worked = {} } = status.value.worker
   const nameOf = (requester: string): string => {
     const own = consents.value?.filter((consent) => consent.requester === requester) ?? []
@@ -29,17 +26,17 @@ export function ImpactScreen(): JSX.Element {
     (a, b) => (worked[b] ?? 0) - (worked[a] ?? 0),
   )
   const all = Object.values(worked).reduce((sum, time) => sum + time, 0)
-  // Without the warden time is counted in steps of 10 ms, so short tasks may have none.
+  // Without the warden, CPU time has a resolution of 10 ms, so short tasks may show none.
   const hasWorked = all > 0 || completed > 0 || requesters.length > 0
   const range = energy(all, WATTS)
   const text = words.impact
   return (
     <>
-      <Voice
+      <Headline
         say={hasWorked ? text.say(duration(all)) : text.nothing}
         because={hasWorked ? text.because(completed) : text.nothingWhy}
       />
-      <Part title={text.forWhom} note={text.unit}>
+      <Section title={text.forWhom} note={text.unit}>
         {requesters.length === 0 && <p class="quiet">{text.none}</p>}
         <ul class="tasks">
           {requesters.map((requester) => (
@@ -52,19 +49,19 @@ export function ImpactScreen(): JSX.Element {
             </li>
           ))}
         </ul>
-      </Part>
+      </Section>
       {hasWorked && (
-        <Part title={text.energy}>
+        <Section title={text.energy}>
           <p>
             {range === undefined ? text.little : text.range(...range)}{' '}
             <span class="quiet">{text.assumed(...WATTS)}</span>
           </p>
-        </Part>
+        </Section>
       )}
       {history.value?.some(({ act }) => act === 'used') && (
-        <Part title={text.activity} note={text.activityNote}>
+        <Section title={text.activity} note={text.activityNote}>
           <Bars bars={daysOf(history.value, Date.now())} />
-        </Part>
+        </Section>
       )}
     </>
   )

@@ -2,21 +2,21 @@ import type { ConsentView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { client, useLoaded } from '../agent/connection.ts'
-import { useAct } from '../parts/act.tsx'
-import { Failure, Part, Voice } from '../parts/basics.tsx'
+import { useActions } from '../parts/actions.tsx'
+import { ErrorAlert, Headline, Section } from '../parts/basics.tsx'
 import { Invitation } from '../parts/invitation.tsx'
 import { words } from '../words/index.ts'
 
 type Kind = ConsentView['kinds'][number]
 const KINDS: readonly Kind[] = ['scientific-compute', 'data-processing', 'ml-training']
 
-/** A researcher writes what volunteers will read, and gets the code to hand out. */
+/** Lets a researcher create invitations, and shows their QR codes. */
 export function InviteScreen(): JSX.Element {
   const invitations = useLoaded((agent) => agent.invitations())
   const [purpose, setPurpose] = useState('')
   const [name, setName] = useState('')
   const [kinds, setKinds] = useState<readonly Kind[]>([])
-  const act = useAct()
+  const act = useActions()
   const text = words.invite
   const create = async (): Promise<void> => {
     if (purpose.trim() === '' || kinds.length === 0) throw new Error(text.missing)
@@ -27,12 +27,12 @@ export function InviteScreen(): JSX.Element {
   }
   return (
     <>
-      <Voice say={text.say} because={text.because} />
+      <Headline say={text.say} because={text.because} />
       <form
         class="part fields"
         onSubmit={(event) => {
           event.preventDefault()
-          // Pressed twice, it makes one invitation.
+          // A double click creates only one invitation.
           if (!act.busy) void act.run(create)
         }}
       >
@@ -81,22 +81,22 @@ export function InviteScreen(): JSX.Element {
             ))}
           </ul>
         </fieldset>
-        <Failure error={act.error} />
+        <ErrorAlert error={act.error} />
         <div class="acts">
           <button type="submit" class="button" aria-busy={act.busy}>
             {text.create}
           </button>
         </div>
       </form>
-      <Failure error={invitations.error} />
+      <ErrorAlert error={invitations.error} />
       {invitations.value !== undefined && invitations.value.length > 0 && (
-        <Part title={text.standing}>
+        <Section title={text.standing}>
           <div class="invitations">
             {invitations.value.map((invitation) => (
               <Invitation key={invitation.id} invitation={invitation} />
             ))}
           </div>
-        </Part>
+        </Section>
       )}
     </>
   )

@@ -1,17 +1,17 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { openInvitation } from '../invitation/opened.ts'
-import { pasted } from '../invitation/pasted.ts'
+import { domainOrText } from '../invitation/pasted.ts'
 import { readPicture } from '../invitation/read-code.ts'
-import { Icon, Voice } from '../parts/basics.tsx'
+import { Headline, Icon } from '../parts/basics.tsx'
 import { Camera } from '../parts/camera.tsx'
-import { faultOf } from '../parts/faults.ts'
+import { explainError } from '../parts/errors.ts'
 import { go } from '../routes.ts'
 import { words } from '../words/index.ts'
 
 type Doing = 'nothing' | 'over' | 'camera' | 'reading'
 
-/** @param id a link that was opened elsewhere, in a browser or from the tray */
+/** @param id a link passed in by the browser or the desktop app */
 export function JoinScreen({ id }: { id: string }): JSX.Element {
   const [doing, setDoing] = useState<Doing>('nothing')
   const [fault, setFault] = useState<readonly [what: string, next: string]>()
@@ -25,7 +25,9 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
       .then(
         (consent) => go('consent', consent),
         (error: unknown) => {
-          setFault(faultOf(error) ?? [words.failed, error instanceof Error ? error.message : String(error)])
+          setFault(
+            explainError(error) ?? [words.failed, error instanceof Error ? error.message : String(error)],
+          )
           setDoing('nothing')
         },
       )
@@ -45,7 +47,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
 
   return (
     <>
-      <Voice say={words.join.say} because={words.join.because} />
+      <Headline say={words.join.say} because={words.join.because} />
       <section
         aria-label={words.join.drop}
         class={`drop${doing === 'over' ? ' over' : ''}${fault === undefined ? '' : ' bad'}`}
@@ -89,7 +91,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
         class="part"
         onSubmit={(event) => {
           event.preventDefault()
-          if (link.trim() !== '') read(async () => pasted(link))
+          if (link.trim() !== '') read(async () => domainOrText(link))
         }}
       >
         <label for="link">

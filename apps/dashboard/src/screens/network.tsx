@@ -1,19 +1,19 @@
 import type { TrustedNodeView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useLoaded } from '../agent/connection.ts'
-import { Awaiting, Part, Row, Voice } from '../parts/basics.tsx'
+import { Headline, Loading, Row, Section } from '../parts/basics.tsx'
 import { count } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
 export function NetworkScreen(): JSX.Element {
   const { value, error } = useLoaded((agent) => agent.status())
   const known = useLoaded((agent) => agent.trust())
-  if (value === undefined) return <Awaiting error={error} />
+  if (value === undefined) return <Loading error={error} />
   const { peers, node, addresses } = value
   const text = words.network
   return (
     <>
-      <Voice say={text.say(peers.length)} because={peers.length === 0 ? text.alone : text.because} />
+      <Headline say={text.say(peers.length)} because={peers.length === 0 ? text.alone : text.because} />
       {known.value !== undefined && known.value.length > 0 && <Volunteers known={known.value} />}
       <Texts title={text.id} texts={[node]} />
       <Texts title={text.addresses} texts={addresses} />
@@ -22,16 +22,16 @@ export function NetworkScreen(): JSX.Element {
   )
 }
 
-/** Rows before the rest is only counted. */
+/** Maximum rows shown. The rest are only counted. */
 const SHOWN = 50
 
-/** Who gets no work comes first, then who computed last. */
+/** Volunteers who get no work come first, then the most recently active. */
 function Volunteers({ known }: { known: readonly TrustedNodeView[] }): JSX.Element {
   const text = words.trust
   const barred = known.filter(({ until }) => until !== null)
   const ordered = [...barred, ...known.filter(({ until }) => until === null)]
   return (
-    <Part title={text.title} note={text.note}>
+    <Section title={text.title} note={text.note}>
       <ul class="rows">
         {ordered.slice(0, SHOWN).map(({ node, zone, seen }) => (
           <Row
@@ -48,13 +48,13 @@ function Volunteers({ known }: { known: readonly TrustedNodeView[] }): JSX.Eleme
         ))}
         {ordered.length > SHOWN && <Row name="…">{count(ordered.length - SHOWN)}</Row>}
       </ul>
-    </Part>
+    </Section>
   )
 }
 
 function Texts({ title, texts }: { title: string; texts: readonly string[] }): JSX.Element {
   return (
-    <Part title={title}>
+    <Section title={title}>
       <ul class="rows">
         {texts.map((text) => (
           <li key={text}>
@@ -62,6 +62,6 @@ function Texts({ title, texts }: { title: string; texts: readonly string[] }): J
           </li>
         ))}
       </ul>
-    </Part>
+    </Section>
   )
 }

@@ -1,36 +1,36 @@
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { client, useLoaded } from '../agent/connection.ts'
-import { ActButton, useAct } from '../parts/act.tsx'
-import { Command, Failure, Part } from '../parts/basics.tsx'
+import { ActionButton, useActions } from '../parts/actions.tsx'
+import { Command, ErrorAlert, Section } from '../parts/basics.tsx'
 import { words } from '../words/index.ts'
 
-/** How often it is looked what became of an installation. */
-const LOOK_PERIOD = 2000
+/** Polling interval during an installation. */
+const POLL_PERIOD_MS = 2000
 
-/** A newer version of Askee, and what it brings. Nothing is installed before the person says so. */
+/** Announces a new version with its notes. It is installed only when the user asks. */
 export function NewVersion(): JSX.Element | null {
   const { value, reload } = useLoaded((agent) => agent.updates())
-  const act = useAct()
+  const act = useActions()
   const isInstalling = value?.isInstalling === true
   useEffect(() => {
     if (!isInstalling) return
-    const looking = setInterval(reload, LOOK_PERIOD)
+    const looking = setInterval(reload, POLL_PERIOD_MS)
     return () => clearInterval(looking)
   }, [isInstalling, reload])
   const newest = value?.newest
   const problem = value?.problem ?? null
   if (newest === undefined || newest === null) return null
   return (
-    <Part title={words.now.newVersion(newest.version)}>
+    <Section title={words.now.newVersion(newest.version)}>
       {newest.notes !== '' && <p class="notes">{newest.notes}</p>}
       {problem !== null && <p class="error">{words.now.notInstalled(problem)}</p>}
       {isInstalling && <p role="status">{words.now.installing}</p>}
       {!isInstalling && newest.installs && (
         <div class="acts">
-          <ActButton class="plain" acts={act} act={() => client().installUpdate().then(reload)}>
+          <ActionButton class="plain" actions={act} act={() => client().installUpdate().then(reload)}>
             {words.now.install}
-          </ActButton>
+          </ActionButton>
         </div>
       )}
       {!newest.installs && (
@@ -39,7 +39,7 @@ export function NewVersion(): JSX.Element | null {
           <Command>askee update</Command>
         </>
       )}
-      <Failure error={act.error} />
-    </Part>
+      <ErrorAlert error={act.error} />
+    </Section>
   )
 }

@@ -2,8 +2,8 @@ import type { RunningTaskView, StateView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { client, useLoaded } from '../agent/connection.ts'
-import { ActButton, type Acts, useAct } from '../parts/act.tsx'
-import { Awaiting, Command, Failure, Part, Row, Voice } from '../parts/basics.tsx'
+import { ActionButton, type Actions, useActions } from '../parts/actions.tsx'
+import { Command, ErrorAlert, Headline, Loading, Row, Section } from '../parts/basics.tsx'
 import { Choice } from '../parts/choice.tsx'
 import { Timeline } from '../parts/timeline.tsx'
 import { count, duration } from '../words/format.ts'
@@ -18,7 +18,7 @@ const PAUSES = {
   three: { forMs: 180 * MINUTE },
   tomorrow: { until: 'tomorrow' },
 } as const
-/** How often the progress of tasks is drawn. */
+/** Refresh interval of the progress bars. */
 const PROGRESS_PERIOD = 5000
 type Pause = keyof typeof PAUSES
 
@@ -26,13 +26,13 @@ export function NowScreen(): JSX.Element {
   const state = useLoaded((agent) => agent.state())
   const status = useLoaded((agent) => agent.status())
   const activity = useLoaded((agent) => agent.activity())
-  const act = useAct()
-  if (state.value === undefined) return <Awaiting error={state.error} />
+  const act = useActions()
+  if (state.value === undefined) return <Loading error={state.error} />
   const { say, because } = sentenceOf(state.value, words)
   const then = (what: () => Promise<StateView>) => (): Promise<void> => what().then(state.reload)
   return (
     <>
-      <Voice say={say} because={because} />
+      <Headline say={say} because={because} />
       {status.value?.upgradedTo !== undefined && (
         <p role="status">
           {words.now.upgraded(status.value.upgradedTo)} <a href="#settings">{words.nav.settings}</a>
@@ -53,17 +53,17 @@ export function NowScreen(): JSX.Element {
           <Command>askee recovery status</Command>
         </div>
       )}
-      <StateActs state={state.value} acts={act} then={then} />
-      <Failure error={act.error} />
+      <StateActions state={state.value} actions={act} then={then} />
+      <ErrorAlert error={act.error} />
       <NewVersion />
       {state.value.running.length > 0 && <Running tasks={state.value.running} />}
       {activity.value !== undefined && (
-        <Part title={words.timeline.title}>
+        <Section title={words.timeline.title}>
           <Timeline quarters={activity.value.quarters} now={Date.now()} />
-        </Part>
+        </Section>
       )}
       {status.value !== undefined && (
-        <Part title={words.now.done}>
+        <Section title={words.now.done}>
           <ul class="rows">
             <Row name={words.now.completed}>{count(status.value.worker.completed)}</Row>
             <Row name={words.now.failed}>{count(status.value.worker.failed)}</Row>
@@ -71,24 +71,24 @@ export function NowScreen(): JSX.Element {
               {count(status.value.worker.refused)}
             </Row>
           </ul>
-        </Part>
+        </Section>
       )}
     </>
   )
 }
 
-/** A requester's own word for itself, which nobody has verified. */
+/** The requester's self-declared, unverified name. */
 function nameOf({ name }: RunningTaskView): string {
   return name === null ? words.now.somebody : words.quoted(name)
 }
 
-function StateActs({
+function StateActions({
   state,
-  acts,
+  actions,
   then,
 }: {
   state: StateView
-  acts: Acts
+  actions: Actions
   then: (what: () => Promise<StateView>) => () => Promise<void>
 }): JSX.Element {
   const [pause, setPause] = useState<Pause>('hour')
@@ -103,20 +103,20 @@ function StateActs({
     )
   }
   const stop = (
-    <ActButton
+    <ActionButton
       class={state.state === 'working' ? 'button' : 'plain'}
-      acts={acts}
+      actions={actions}
       act={then(() => agent.pause({ until: 'resumed' }))}
     >
       {words.now.stop}
-    </ActButton>
+    </ActionButton>
   )
   if (state.state === 'paused' || state.state === 'finishing') {
     return (
       <div class="acts">
-        <ActButton class="button" acts={acts} act={then(() => agent.resumeWork())}>
+        <ActionButton class="button" actions={actions} act={then(() => agent.resumeWork())}>
           {words.now.resume}
-        </ActButton>
+        </ActionButton>
         {(state.state === 'finishing' || state.until !== null) && stop}
       </div>
     )
@@ -126,14 +126,14 @@ function StateActs({
     <div class="acts">
       {stop}
       {state.state === 'working' && (
-        <ActButton class="plain" acts={acts} act={then(() => agent.finish())}>
+        <ActionButton class="plain" actions={actions} act={then(() => agent.finish())}>
           {words.now.finish}
-        </ActButton>
+        </ActionButton>
       )}
       <span class="pair-act">
-        <ActButton class="plain" acts={acts} act={then(() => agent.pause(PAUSES[pause]))}>
+        <ActionButton class="plain" actions={actions} act={then(() => agent.pause(PAUSES[pause]))}>
           {words.now.pause}
-        </ActButton>
+        </ActionButton>
         <span class="pick">
           <label class="unseen" for="pause">
             {words.now.pauseFor}
@@ -145,7 +145,7 @@ function StateActs({
   )
 }
 
-/** The time, drawn again while somebody can see it. */
+/** The current time, updated while the window is visible. */
 function useTime(period: number): number {
   const [now, setNow] = useState(Date.now())
   useEffect(() => {
@@ -160,7 +160,7 @@ function useTime(period: number): number {
 function Running({ tasks }: { tasks: readonly RunningTaskView[] }): JSX.Element {
   const now = useTime(PROGRESS_PERIOD)
   return (
-    <Part title={words.now.running}>
+    <Section title={words.now.running}>
       <ul class="tasks">
         {tasks.map((task) => (
           <li key={task.lease}>
@@ -168,16 +168,22 @@ function Running({ tasks }: { tasks: readonly RunningTaskView[] }): JSX.Element 
               <a href={`#consent/${task.consent}`}>{nameOf(task)}</a>
               <span class="quiet">{words.quoted(task.purpose)}</span>
             </span>
-            <Used task={task} now={now} />
+            <TimeUsed task={task} now={now} />
           </li>
         ))}
       </ul>
-    </Part>
+    </Section>
   )
 }
 
-/** How much of its longest time a task has used: how much work is left only its program knows. */
-function Used({ task: { since, limitMs, ends }, now }: { task: RunningTaskView; now: number }): JSX.Element {
+/** The share of its time limit that a task has used. Its actual progress is unknown. */
+function TimeUsed({
+  task: { since, limitMs, ends },
+  now,
+}: {
+  task: RunningTaskView
+  now: number
+}): JSX.Element {
   if (limitMs === undefined || ends === undefined || ends === null) {
     return <span class="number quiet">{words.now.since(since)}</span>
   }

@@ -3,26 +3,26 @@ import { AskeeError, errorText } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { client, useLoaded } from '../agent/connection.ts'
-import { choosable } from '../invitation/choices.ts'
+import { limitChoices } from '../invitation/choices.ts'
 import type { Manifest } from '../invitation/manifest.ts'
-import { ActButton, useAct } from '../parts/act.tsx'
-import { Failure, Part, Voice } from '../parts/basics.tsx'
+import { ActionButton, useActions } from '../parts/actions.tsx'
+import { ErrorAlert, Headline, Section } from '../parts/basics.tsx'
 import { Choice } from '../parts/choice.tsx'
 import { Differences } from '../parts/differences.tsx'
 import { go } from '../routes.ts'
 import { words } from '../words/index.ts'
 
 const TRY_MS = 10 * 60_000
-/** A link can bring another invitation under a hand that is about to press: so long nobody can have meant it. */
-const UNSEEN_MS = 1000
+/** Delay before Agree is enabled. A link can replace the invitation just as the user clicks. */
+const CLICK_GUARD_MS = 1000
 const DECLINED = 'declined in the window'
 
-/** What is asked, each limit to be narrowed by itself. What is granted is the text that the agent made for what stands here. */
+/** Shows an invitation, and lets the user lower each limit. Agreeing grants the agent's consent text for the choices on screen. */
 export function Review({ id, manifest }: { id: string; manifest: Manifest }): JSX.Element {
   const text = words.review
   const [choices, setChoices] = useState<Choices>({})
   const { review, error, latest } = useReview(id, choices)
-  const act = useAct()
+  const act = useActions()
   const isSeen = useSeen()
   const choose = (next: Choices): void => setChoices({ ...choices, ...next })
   const agree = async (more: Choices = {}): Promise<void> => {
@@ -31,7 +31,7 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
     await client().agree(id, shown.textDigest)
     go('now')
   }
-  /** It may have ended while it was read. */
+  /** The invitation may have expired while the user read it. */
   const explained = (error: unknown): never => {
     throw Date.now() < manifest.exp * 1000 ? error : new AskeeError('invitation/expired', errorText(error))
   }
@@ -44,7 +44,7 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
   return (
     <>
       <div class="three">
-        <Voice say={name === undefined ? text.asksUnnamed : text.asks(name)} />
+        <Headline say={name === undefined ? text.asksUnnamed : text.asks(name)} />
         <p class="say">
           {text.purpose} {manifest.purpose.map(words.quoted).join(' ')}
         </p>
@@ -61,20 +61,20 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
       {review?.differences != null && review.differences.length > 0 && (
         <Differences of={review.differences} />
       )}
-      <Part title={text.atMost} note={text.less}>
+      <Section title={text.atMost} note={text.less}>
         <Limits manifest={manifest} choices={choices} choose={choose} />
-      </Part>
-      <Part title={text.work}>
-        <Ticks
+      </Section>
+      <Section title={text.work}>
+        <Checkboxes
           all={manifest.tasks.kinds}
           names={words.kinds}
           chosen={choices.kinds}
           onChange={(kinds) => choose({ kinds })}
         />
-      </Part>
-      <Part title={text.learn}>
-        <Learn manifest={manifest} choices={choices} choose={choose} />
-      </Part>
+      </Section>
+      <Section title={text.learn}>
+        <Disclosures manifest={manifest} choices={choices} choose={choose} />
+      </Section>
       <div class="part">
         <Who manifest={manifest} isConfirmed={review?.domainConfirmed === true} />
         <details>
@@ -90,30 +90,30 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
         </details>
       </div>
       <div class="answer">
-        <Failure error={act.error ?? error} />
-        <ActButton class="button" disabled={act.busy} acts={act} act={decline}>
+        <ErrorAlert error={act.error ?? error} />
+        <ActionButton class="button" disabled={act.busy} actions={act} act={decline}>
           {text.decline}
-        </ActButton>
+        </ActionButton>
         {isEmpty ? (
           <p role="status">{text.nothingLeft}</p>
         ) : (
           <>
-            <ActButton
+            <ActionButton
               class="button"
               disabled={!isSeen || act.busy}
-              acts={act}
+              actions={act}
               act={() => agree().catch(explained)}
             >
               {text.agree}
-            </ActButton>
-            <ActButton
+            </ActionButton>
+            <ActionButton
               class="plain"
               disabled={!isSeen || act.busy}
-              acts={act}
+              actions={act}
               act={() => agree({ lifetimeMs: TRY_MS, maxRenewals: 0 }).catch(explained)}
             >
               {text.try}
-            </ActButton>
+            </ActionButton>
           </>
         )}
       </div>
@@ -121,27 +121,27 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
   )
 }
 
-/** Whether this invitation was on the screen for long enough to be meant. */
+/** Whether the invitation has been on screen long enough for a click to be deliberate. */
 function useSeen(): boolean {
   const [isSeen, setSeen] = useState(false)
   useEffect(() => {
-    const timer = setTimeout(() => setSeen(true), UNSEEN_MS)
+    const timer = setTimeout(() => setSeen(true), CLICK_GUARD_MS)
     return () => clearTimeout(timer)
   }, [])
   return isSeen
 }
 
-/** The agent's text for these choices; `latest` waits for the one that belongs to what stands on the screen. */
+/** The agent's consent text for these choices. `latest` waits for the text that matches the current ones. */
 function useReview(
   id: string,
   choices: Choices,
 ): { review?: ReviewView; error?: unknown; latest(): Promise<ReviewView> } {
   const [answer, setAnswer] = useState<{ review?: ReviewView; error?: unknown }>({})
   const newest = useRef<Promise<ReviewView> | undefined>(undefined)
-  // Before anything can be pressed: an effect after the next frame would leave the text of the last choices to be agreed to.
+  // A layout effect runs before the next click. A normal effect could let the user agree to the previous choices.
   useLayoutEffect(() => {
     if (choices.kinds?.length === 0) return
-    // One after the other: only the text that was asked for last can be agreed to.
+    // Send reviews in order, because only the last one can be granted.
     const before = newest.current?.catch(() => undefined) ?? Promise.resolve()
     const asked = before.then(() => client().review(id, choices))
     newest.current = asked
@@ -161,7 +161,7 @@ interface Chosen {
 }
 
 function Limits({ manifest, choices, choose }: Chosen): JSX.Element {
-  const [limits] = useState(() => choosable(manifest, Date.now()))
+  const [limits] = useState(() => limitChoices(manifest, Date.now()))
   return (
     <ul class="rows limits">
       {limits.map(({ field, name, note, options }) => {
@@ -193,8 +193,8 @@ function Limits({ manifest, choices, choose }: Chosen): JSX.Element {
   )
 }
 
-/** Each can be declined by itself. */
-function Ticks<T extends string>(props: {
+/** A list of checkboxes, all checked at first. */
+function Checkboxes<T extends string>(props: {
   all: readonly T[]
   names: Readonly<Record<T, string>>
   chosen: readonly T[] | undefined
@@ -225,7 +225,7 @@ function Ticks<T extends string>(props: {
   )
 }
 
-function Learn({ manifest, choices, choose }: Chosen): JSX.Element {
+function Disclosures({ manifest, choices, choose }: Chosen): JSX.Element {
   const status = useLoaded((agent) => agent.status())
   const tier = status.value?.executor.tier
   return (
@@ -241,7 +241,7 @@ function Learn({ manifest, choices, choose }: Chosen): JSX.Element {
         <li>{words.review.data.machine}</li>
       </ul>
       {manifest.data.includes('personal') && (
-        <Ticks
+        <Checkboxes
           all={['personal'] as const}
           names={words.review.data}
           chosen={choices.data?.filter((category) => category === 'personal')}
@@ -254,18 +254,18 @@ function Learn({ manifest, choices, choose }: Chosen): JSX.Element {
   )
 }
 
-/** Asks the domain only when the person wants it: the domain learns who asks. */
+/** Offers to verify the domain. It needs a click, because the request reveals the user to that domain. */
 function Domain(props: {
   domain: string
-  /** Whose key the domain is to name. */
+  /** The node that the domain must confirm. */
   node: string
   isConfirmed: boolean
-  /** Has the text made anew, which says what the domain said. */
+  /** Reloads the consent text, which includes the domain's confirmation. */
   again: () => void
 }): JSX.Element {
   const { domain, node, isConfirmed, again } = props
   const text = words.review
-  const act = useAct()
+  const act = useActions()
   const [answer, setAnswer] = useState<'yes' | 'no'>()
   const ask = async (): Promise<void> => {
     const { participants } = await client().discover(domain)
@@ -276,10 +276,10 @@ function Domain(props: {
   return (
     <div>
       <p role="status">{answer === 'no' ? text.denied(domain) : text.domain(domain)}</p>
-      <ActButton class="link" acts={act} act={ask}>
+      <ActionButton class="link" actions={act} act={ask}>
         {text.askDomain(domain)}
-      </ActButton>
-      <Failure error={act.error} />
+      </ActionButton>
+      <ErrorAlert error={act.error} />
     </div>
   )
 }

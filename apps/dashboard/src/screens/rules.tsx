@@ -3,20 +3,20 @@ import { PROFILES, type Profile, profileOf, type Rules, totalMinutes } from '@as
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { client, useLoaded } from '../agent/connection.ts'
-import { ActButton, useAct } from '../parts/act.tsx'
-import { Awaiting, Failure, Icon, Part, Voice } from '../parts/basics.tsx'
+import { ActionButton, useActions } from '../parts/actions.tsx'
+import { ErrorAlert, Headline, Icon, Loading, Section } from '../parts/basics.tsx'
 import { Choice } from '../parts/choice.tsx'
 import { Week } from '../parts/week.tsx'
 import { count, megabytes } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
-/** Rules that stood so long unchanged are tried. */
-const SETTLED_MS = 150
+/** Debounce time before changed rules are previewed. */
+const DEBOUNCE_MS = 150
 
 type Limit = keyof typeof words.rules.limits
 type Change = (next: Partial<Rules>) => void
 
-/** What can be chosen of each limit, beside what the rules say already; null is no limit. */
+/** The values offered for each limit, in addition to its current one. Null means no limit. */
 const CHOICES: Readonly<Record<Limit, readonly (number | null)[]>> = {
   awayAfter: [1, 5, 10, 15, 30, 60],
   here: [0, 10, 25, 50, 100],
@@ -29,24 +29,24 @@ const CHOICES: Readonly<Record<Limit, readonly (number | null)[]>> = {
   temperature: [60, 70, 80, 90, null],
 }
 
-/** When, how hard and beside what this computer may work. @param id a rule to go to */
+/** The rule editor. @param id the rule to focus */
 export function RulesScreen({ id }: { id: string }): JSX.Element {
   const { value, error, reload } = useLoaded((agent) => agent.rules())
-  if (value === undefined) return <Awaiting error={error} />
+  if (value === undefined) return <Loading error={error} />
   return <RulesForm saved={value} reload={reload} first={id} />
 }
 
-/** Waits here while the person looks at another screen. */
+/** Keeps the draft while the user visits another screen. */
 let unsaved: Rules | undefined
 
 function RulesForm(props: { saved: RulesView; reload: () => void; first: string }): JSX.Element {
   const { saved, reload, first } = props
   const [draft, setDraft] = useState(unsaved)
   const [isSaved, setSaved] = useState(false)
-  const act = useAct()
+  const act = useActions()
   const rules = draft ?? saved.rules
   const isChanged = JSON.stringify(rules) !== JSON.stringify(saved.rules)
-  const tried = useTried(isChanged ? rules : undefined)
+  const tried = usePreview(isChanged ? rules : undefined)
   const { lastWeek, contradictions, origin } = tried.view ?? saved
   const text = words.rules
   useEffect(() => {
@@ -56,7 +56,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
     unsaved = draft
   }, [draft])
   useEffect(() => document.getElementById(`rule-${first}`)?.focus(), [first])
-  // What is being changed must not stand behind the buttons.
+  // Keep the focused control from being hidden behind the buttons.
   useEffect(
     () => document.activeElement?.scrollIntoView({ block: 'nearest' }),
     [isChanged, contradictions.length],
@@ -67,7 +67,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
     setDraft({ ...rules, ...next })
   }
   const save = async (): Promise<void> => {
-    // They can hold although they could not be written down.
+    // Reload even after an error: the rules may apply although they could not be stored.
     await client().setRules({ rules }).finally(reload)
     setSaved(true)
   }
@@ -77,7 +77,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   ].join(' ')
   return (
     <>
-      <Voice say={text.say(totalMinutes(rules.hours))} because={because} />
+      <Headline say={text.say(totalMinutes(rules.hours))} because={because} />
       <section class="part">
         <div class="head">
           <h2 id="hours-name">{text.hours}</h2>
@@ -89,8 +89,8 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
           onChange={(hours) => change({ hours: [...hours] })}
         />
       </section>
-      <HowHard away={rules.away} change={change} />
-      <Part title={text.waits}>
+      <ProfilePicker away={rules.away} change={change} />
+      <Section title={text.waits}>
         <ul class="rows">
           {(Object.keys(CHOICES) as Limit[]).map((limit) => (
             <LimitRow key={limit} limit={limit} rules={rules} change={change} />
@@ -106,7 +106,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
           </li>
         </ul>
         <Programs programs={rules.programs} change={change} />
-      </Part>
+      </Section>
       <PerConsent />
       {(isChanged || isSaved || contradictions.length > 0 || act.error !== undefined) && (
         <div class="answer">
@@ -116,12 +116,12 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
               <p>{text.contradictions[code] ?? code}</p>
             </div>
           ))}
-          <Failure error={act.error ?? tried.error} />
+          <ErrorAlert error={act.error ?? tried.error} />
           {isChanged && (
             <>
-              <ActButton class="button" acts={act} act={save}>
+              <ActionButton class="button" actions={act} act={save}>
                 {text.save}
-              </ActButton>
+              </ActionButton>
               <button
                 type="button"
                 class="plain"
@@ -138,8 +138,8 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   )
 }
 
-/** What the agent says of rules that are not saved; its last answer stays while the next one is awaited. */
-function useTried(rules: Rules | undefined): { view?: RulesView; error?: unknown } {
+/** The agent's preview of unsaved rules. The last one is kept while the next loads. */
+function usePreview(rules: Rules | undefined): { view?: RulesView; error?: unknown } {
   const [answer, setAnswer] = useState<{ view?: RulesView; error?: unknown }>({})
   const key = JSON.stringify(rules)
   useEffect(() => {
@@ -152,7 +152,7 @@ function useTried(rules: Rules | undefined): { view?: RulesView; error?: unknown
           (view) => isNewest && setAnswer({ view }),
           (error: unknown) => isNewest && setAnswer({ error }),
         )
-    }, SETTLED_MS)
+    }, DEBOUNCE_MS)
     return () => {
       isNewest = false
       clearTimeout(timer)
@@ -161,7 +161,7 @@ function useTried(rules: Rules | undefined): { view?: RulesView; error?: unknown
   return answer
 }
 
-function HowHard({ away, change }: { away: number; change: Change }): JSX.Element {
+function ProfilePicker({ away, change }: { away: number; change: Change }): JSX.Element {
   const text = words.rules
   const chosen = profileOf(away)
   const profiles = [...(Object.keys(PROFILES) as Profile[]), ...(chosen === null ? (['own'] as const) : [])]
@@ -197,7 +197,7 @@ function HowHard({ away, change }: { away: number; change: Change }): JSX.Elemen
 function LimitRow(props: { limit: Limit; rules: Rules; change: Change }): JSX.Element | null {
   const { limit, rules, change } = props
   const value = rules[limit]
-  // How long others must have been quiet says nothing where they need not be.
+  // The quiet time is irrelevant when its threshold is off.
   if (limit === 'processorFor' && rules.processor === null) return null
   if (limit === 'networkFor' && rules.network === null) return null
   const choices = CHOICES[limit]
@@ -224,7 +224,7 @@ function valueText(limit: Limit, value: number | null): string {
   return `${count(value)} ${limit === 'temperature' ? '°C' : limit === 'network' ? 'Mbit/s' : '%'}`
 }
 
-/** Keeps the text as it is typed: a comma at its end is the beginning of a name. */
+/** Keeps the text as typed, so that a trailing comma is not removed while the user types. */
 function Programs({ programs, change }: { programs: readonly string[]; change: Change }): JSX.Element {
   const [typed, setTyped] = useState('')
   const isTyped = String(namesIn(typed)) === String(programs)
@@ -255,13 +255,13 @@ function namesIn(typed: string): string[] {
     .filter((name) => name !== '')
 }
 
-/** No rule gives a project more than its consent. */
+/** The limits of each live consent, which no rule can exceed. */
 function PerConsent(): JSX.Element | null {
   const consents = useLoaded((agent) => agent.consents())
   const live = consents.value?.filter((consent) => consent.live) ?? []
   if (live.length === 0) return null
   return (
-    <Part title={words.rules.perConsent}>
+    <Section title={words.rules.perConsent}>
       <ul class="tasks">
         {live.map(({ id, name, limits }) => (
           <li key={id}>
@@ -273,6 +273,6 @@ function PerConsent(): JSX.Element | null {
           </li>
         ))}
       </ul>
-    </Part>
+    </Section>
   )
 }

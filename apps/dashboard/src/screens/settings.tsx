@@ -1,13 +1,13 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { client, stopAgent, useLoaded } from '../agent/connection.ts'
-import { ActButton, useAct } from '../parts/act.tsx'
-import { Failure, Row, Voice } from '../parts/basics.tsx'
+import { ActionButton, useActions } from '../parts/actions.tsx'
+import { ErrorAlert, Headline, Row } from '../parts/basics.tsx'
 import { Choice } from '../parts/choice.tsx'
-import { prefer, preference } from '../preferences.ts'
+import { preference, setPreference } from '../preferences.ts'
 import { count } from '../words/format.ts'
 import { words } from '../words/index.ts'
-import { language, speak } from '../words/language.ts'
+import { language, setLanguage } from '../words/language.ts'
 import { LANGUAGES, type Language } from '../words/languages.ts'
 
 type Look = keyof typeof words.settings.looks
@@ -19,11 +19,11 @@ export function SettingsScreen(): JSX.Element {
   const { value } = useLoaded((agent) => agent.status())
   const personality = useLoaded((agent) => agent.personality())
   const updates = useLoaded((agent) => agent.updates())
-  const act = useAct()
+  const act = useActions()
   const text = words.settings
   const chooseLook = (next: Look): void => {
     setLook(next)
-    prefer('look', next === 'system' ? null : next)
+    setPreference('look', next === 'system' ? null : next)
     if (next === 'system') {
       delete document.documentElement.dataset.theme
     } else {
@@ -32,7 +32,7 @@ export function SettingsScreen(): JSX.Element {
   }
   return (
     <>
-      <Voice say={text.say} because={text.because} />
+      <Headline say={text.say} because={text.because} />
       <ul class="part rows">
         <li class="pick">
           <label for="language">{text.language}</label>
@@ -40,7 +40,7 @@ export function SettingsScreen(): JSX.Element {
             id="language"
             value={language}
             options={Object.entries(LANGUAGES) as [Language, string][]}
-            onChange={speak}
+            onChange={setLanguage}
           />
         </li>
         <li class="pick">
@@ -88,12 +88,12 @@ export function SettingsScreen(): JSX.Element {
         )}
       </ul>
       <div class="acts">
-        <ActButton class="plain" acts={act} act={stopAgent}>
+        <ActionButton class="plain" actions={act} act={stopAgent}>
           {text.stopAgent}
-        </ActButton>
+        </ActionButton>
       </div>
       <p class="quiet">{text.stopNote}</p>
-      <Failure error={act.error} />
+      <ErrorAlert error={act.error} />
     </>
   )
 }

@@ -1,10 +1,10 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { client } from '../agent/connection.ts'
-import { useAct } from '../parts/act.tsx'
-import { Icon, Part, saveFile, Voice } from '../parts/basics.tsx'
+import { useActions } from '../parts/actions.tsx'
+import { Headline, Icon, Section, saveFile } from '../parts/basics.tsx'
 import { Choice } from '../parts/choice.tsx'
-import { NOTHING, next, type SimulatedTask, type Simulation } from '../simulation.ts'
+import { applyEvent, EMPTY_SIMULATION, type SimulatedTask, type Simulation } from '../simulation.ts'
 import { count } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
@@ -18,10 +18,10 @@ const WORKLOADS = [
   'smith-waterman',
   'word-histogram',
 ] as const
-/** Newest tasks that are drawn; the counts are of all. */
+/** Number of recent tasks shown. The counts include all tasks. */
 const SHOWN = 40
 
-/** Real agents on this machine, some of which cheat: their answers and the accusations as they arrive. */
+/** Runs real agents on this machine, some of them faulty, and shows their answers and accusations live. */
 export function SimulationScreen(): JSX.Element {
   const text = words.simulation
   const [nodes, setNodes] = useState(5)
@@ -30,13 +30,13 @@ export function SimulationScreen(): JSX.Element {
   const [workload, setWorkload] = useState<string>('primes')
   const [simulation, setSimulation] = useState<Simulation>()
   const running = useRef<AbortController | undefined>(undefined)
-  const act = useAct()
+  const act = useActions()
   useEffect(() => () => running.current?.abort(), [])
 
   const run = async (): Promise<void> => {
     const controller = new AbortController()
     running.current = controller
-    let state = NOTHING
+    let state = EMPTY_SIMULATION
     setSimulation(state)
     const request = {
       nodes,
@@ -46,7 +46,7 @@ export function SimulationScreen(): JSX.Element {
     }
     try {
       for await (const event of client().simulate(request, controller.signal)) {
-        state = next(state, event)
+        state = applyEvent(state, event)
         setSimulation(state)
       }
     } catch (error) {
@@ -58,7 +58,7 @@ export function SimulationScreen(): JSX.Element {
   const failure = simulation?.failure ?? (act.error as Error | undefined)?.message
   return (
     <>
-      <Voice say={say} because={because} />
+      <Headline say={say} because={because} />
       <div class="acts choices">
         <Field id="nodes" name={text.nodes}>
           <Choice
@@ -154,7 +154,7 @@ function Votes({ simulation }: { simulation: Simulation }): JSX.Element {
     [...tasks.values()].flatMap(({ votes }) => nodes.filter((node) => votes[node] === 'accused')),
   )
   return (
-    <Part title={text.votes}>
+    <Section title={text.votes}>
       <table class="votes">
         <thead>
           <tr>
@@ -208,7 +208,7 @@ function Votes({ simulation }: { simulation: Simulation }): JSX.Element {
           {text.accused}
         </li>
       </ul>
-    </Part>
+    </Section>
   )
 }
 

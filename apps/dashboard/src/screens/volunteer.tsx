@@ -1,24 +1,24 @@
 import type { TrustChangeView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useLoaded } from '../agent/connection.ts'
-import { Awaiting, Part, Row, Voice } from '../parts/basics.tsx'
+import { Headline, Loading, Row, Section } from '../parts/basics.tsx'
 import { count, moment } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
-/** One computer that worked for this one: its zone, and why. */
+/** One volunteer's trust zone and the evidence for it. */
 export function VolunteerScreen({ id }: { id: string }): JSX.Element {
   const { value, error } = useLoaded((agent) => agent.trustHistory(id), id)
-  if (value === undefined) return <Awaiting error={error} />
+  if (value === undefined) return <Loading error={error} />
   const { node, zone, until, seen, changes, heard, proven } = value
   const text = words.trust
   const last = changes.at(-1)
   return (
     <>
-      <Voice
+      <Headline
         say={text.say[zone]}
         because={until === null ? last && causeOf(last) : `${last ? details(last) : ''} ${text.until(until)}`}
       />
-      <Part title={text.noted} note={text.note}>
+      <Section title={text.noted} note={text.note}>
         <ul class="rows">
           {(['right', 'wrong', 'finished', 'late', 'absent', 'declined'] as const).map((what) => (
             <Row key={what} name={text.seen[what]}>
@@ -30,8 +30,8 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
           )}
           {proven === true && <Row name={text.proof}>{text.signed}</Row>}
         </ul>
-      </Part>
-      <Part title={text.history}>
+      </Section>
+      <Section title={text.history}>
         <ul class="rows">
           {[...changes].reverse().map((change) => (
             <Row key={`${change.at}${change.cause}${change.task}`} name={causeOf(change)}>
@@ -39,10 +39,10 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
             </Row>
           ))}
         </ul>
-      </Part>
-      <Part title={text.id}>
+      </Section>
+      <Section title={text.id}>
         <code>{node}</code>
-      </Part>
+      </Section>
     </>
   )
 }
@@ -51,7 +51,7 @@ function causeOf(change: TrustChangeView): string {
   return `${words.trust.causes[change.cause] ?? change.cause} ${details(change)}`.trim()
 }
 
-/** Of a fault: where it was found, and who said otherwise. */
+/** For a fault: the task, and the nodes that disagreed. */
 function details({ task, purpose, against }: TrustChangeView): string {
   const text = words.trust
   const index = Number(task?.split('/')[1])

@@ -1,36 +1,40 @@
 import type { ForecastView, StateReasonView, StateView } from '@askee/client'
 import type { JSX } from 'preact'
 import { client, useLoaded } from '../agent/connection.ts'
-import { ActButton, type Acts, useAct } from '../parts/act.tsx'
-import { Awaiting, Failure, Part, Voice } from '../parts/basics.tsx'
-import { type Stretch, Tape } from '../parts/tape.tsx'
+import { ActionButton, type Actions, useActions } from '../parts/actions.tsx'
+import { ErrorAlert, Headline, Loading, Section } from '../parts/basics.tsx'
+import { DayChart, type Stretch } from '../parts/day-chart.tsx'
 import { count, duration } from '../words/format.ts'
 import { words } from '../words/index.ts'
 import { sentenceOf } from '../words/sentence.ts'
 
 const ANYWAY_MS = 30 * 60_000
 
-/** Why this computer works or does not, the deciding reason first, what helps, and when it is expected to work. */
+/** Lists the reasons for the current state with their remedies, and forecasts the next work. */
 export function WhyScreen(): JSX.Element {
   const { value, error, reload } = useLoaded((agent) => agent.state())
   const forecast = useLoaded((agent) => agent.forecast())
-  const act = useAct()
-  if (value === undefined) return <Awaiting error={error} />
+  const act = useActions()
+  if (value === undefined) return <Loading error={error} />
   const { say, because } = sentenceOf(value, words)
   const start = forecast.value === undefined ? null : probableStart(value, forecast.value)
   const then = (what: () => Promise<StateView>) => (): Promise<void> => what().then(reload)
   return (
     <>
-      <Voice say={say} because={start === null ? because : `${because} ${words.why.probably(start)}`} />
+      <Headline say={say} because={start === null ? because : `${because} ${words.why.probably(start)}`} />
       {value.reasons[0]?.source === 'rules' && value.state === 'waiting' && (
         <div class="acts">
-          <ActButton class="button" acts={act} act={then(() => client().runAnyway({ forMs: ANYWAY_MS }))}>
+          <ActionButton
+            class="button"
+            actions={act}
+            act={then(() => client().runAnyway({ forMs: ANYWAY_MS }))}
+          >
             {words.why.anyway}
-          </ActButton>
+          </ActionButton>
         </div>
       )}
-      <Failure error={act.error} />
-      <Part title={words.why.reasons}>
+      <ErrorAlert error={act.error} />
+      <Section title={words.why.reasons}>
         <ul class="tasks">
           {value.reasons.map((reason) => (
             <li key={reason.code}>
@@ -38,17 +42,17 @@ export function WhyScreen(): JSX.Element {
                 {words.reasons[reason.code] ?? reason.code}
                 <span class="quiet">{factsOf(reason)}</span>
               </span>
-              <Help reason={reason} acts={act} resume={then(() => client().resumeWork())} />
+              <Help reason={reason} actions={act} resume={then(() => client().resumeWork())} />
             </li>
           ))}
         </ul>
-      </Part>
+      </Section>
       {forecast.value !== undefined && value.state !== 'unused' && <Next forecast={forecast.value} />}
     </>
   )
 }
 
-/** What was measured and what is needed, since when, and until when where that is known. */
+/** A reason's measured value, threshold, start and, if known, end. */
 function factsOf({ code, measured, threshold, since, until }: StateReasonView): string {
   const shown = (value: number | string | null): string =>
     typeof value === 'number' ? count(value) : (value ?? '')
@@ -62,7 +66,7 @@ function factsOf({ code, measured, threshold, since, until }: StateReasonView): 
     .join(' ')
 }
 
-/** Where each rule is changed. */
+/** The control in the rule editor for each reason. */
 const RULES: Readonly<Record<string, string>> = {
   'safety/hot': 'temperature',
   'rules/hours': 'hours',
@@ -89,22 +93,22 @@ const SCREENS = {
   'work/requester-away': 'join',
 } as const
 
-/** The one thing that helps against a reason; none against what only time ends. */
+/** The remedy for a reason, if it has one. */
 function Help({
   reason,
-  acts,
+  actions,
   resume,
 }: {
   reason: StateReasonView
-  acts: Acts
+  actions: Actions
   resume: () => Promise<void>
 }): JSX.Element | null {
   const { code, source } = reason
   if (source === 'person') {
     return (
-      <ActButton class="plain" acts={acts} act={resume}>
+      <ActionButton class="plain" actions={actions} act={resume}>
         {code === 'person/run-anyway' ? words.why.helps.obey : words.why.helps.resume}
-      </ActButton>
+      </ActionButton>
     )
   }
   const screen = SCREENS[code as keyof typeof SCREENS]
@@ -117,7 +121,7 @@ function Help({
   )
 }
 
-/** When it will go on if the person leaves as a week ago; null where that says nothing. */
+/** When work will probably resume, based on the same day last week; null if unknown. */
 function probableStart({ state, reasons }: StateView, { basis, stretches }: ForecastView): number | null {
   const isRuled = state === 'waiting' && reasons[0]?.source === 'rules' && reasons[0].code !== 'rules/hours'
   if (!isRuled || basis !== 'last-week' || stretches[0]?.reasons.length === 0) return null
@@ -133,9 +137,9 @@ function Next({ forecast: { basis, stretches } }: { forecast: ForecastView }): J
   })
   const work = drawn.reduce((sum, { shape, length }) => (shape === 'soon' ? sum + length : sum), 0)
   return (
-    <Part title={words.why.expected} note={words.why.ofWork(duration(work))}>
-      <Tape from={stretches[0]?.from ?? Date.now()} now="first" stretches={drawn} />
+    <Section title={words.why.expected} note={words.why.ofWork(duration(work))}>
+      <DayChart from={stretches[0]?.from ?? Date.now()} now="first" stretches={drawn} />
       <p class="quiet small">{words.why.bases[basis]}</p>
-    </Part>
+    </Section>
   )
 }

@@ -1,4 +1,4 @@
-/** What Askee says to people, in each of its languages: for the tray, which speaks as the window does. */
+/** The message catalogs of all languages, for the desktop app's tray. */
 import { de } from './de.ts'
 import { en, type Words } from './en.ts'
 import type { Language } from './languages.ts'

@@ -7,7 +7,7 @@ import { rules } from './en/rules.ts'
 import { tray } from './en/tray.ts'
 import { trust } from './en/trust.ts'
 
-/** Everything that window and tray say. What a requester wrote stands in quotation marks. */
+/** All messages of the window and the tray. Text from a requester is always quoted. */
 export const en = { ...common, ...helping, ...joining, ...asking, ...machine, ...rules, ...tray, trust }
 
 export type Words = typeof en

@@ -10,7 +10,7 @@ const UNITS = [
   ['second', 1000],
 ] as const
 
-/** Numbers, times and sizes as a language writes them. */
+/** Locale-aware formatters for numbers, times and sizes. */
 export function formatsIn(language: Language) {
   const number = new Intl.NumberFormat(language, { maximumFractionDigits: 2 })
   const clock = dateFormat(language, { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' })
@@ -26,7 +26,7 @@ export function formatsIn(language: Language) {
     return `${count(value)} ${value === 1 ? one : many}`
   }
 
-  /** "21:14", or with its day when that is another one than today. */
+  /** "21:14", with the date if it is not today. */
   function moment(at: number, now = Date.now()): string {
     return isSameDay(at, now) ? clock.format(at) : `${day(at, now)}, ${clock.format(at)}`
   }
@@ -36,12 +36,12 @@ export function formatsIn(language: Language) {
     return clock.format(at)
   }
 
-  /** "31 March", with the year when it is another one. */
+  /** "31 March", with the year if it is not the current one. */
   function day(at: number, now = Date.now()): string {
     return (new Date(at).getFullYear() === new Date(now).getFullYear() ? date : dateOfYear).format(at)
   }
 
-  /** "9 hours 52 minutes" as this language writes it: the two largest units that are not zero. */
+  /** "9 hours 52 minutes": the two largest nonzero units. */
   function span(milliseconds: number): string {
     const parts: string[] = []
     let rest = Math.max(0, Math.round(milliseconds / 1000) * 1000)
@@ -59,7 +59,7 @@ export function formatsIn(language: Language) {
     )
   }
 
-  /** "9 h 52 min", "52 min", "12 s": the signs are the same in every language. */
+  /** "9 h 52 min", "52 min", "12 s". The unit symbols are the same in every language. */
   function duration(milliseconds: number): string {
     const minutes = Math.floor(milliseconds / 60_000)
     if (milliseconds < 10_000) return `${count(milliseconds / 1000)} s`
@@ -68,7 +68,7 @@ export function formatsIn(language: Language) {
     return `${count(Math.floor(minutes / 60))} h ${String(minutes % 60).padStart(2, '0')} min`
   }
 
-  /** "41 hours", "1.5 hours": a length of which nobody wants to know the minutes. */
+  /** "41 hours", "1.5 hours". */
   function hours(milliseconds: number): string {
     const value = milliseconds / HOUR
     const digits = value < 10 ? 1 : 0
@@ -81,14 +81,14 @@ export function formatsIn(language: Language) {
     return new Intl.NumberFormat(language, format).format(value)
   }
 
-  /** "13 ms", "2.4 s": how long something took that should take no time. */
+  /** "13 ms", "2.4 s": for short latencies. */
   function delay(milliseconds: number): string {
     return milliseconds < 1000 ? `${count(Math.round(milliseconds))} ms` : duration(milliseconds)
   }
 
   const rough = new Intl.NumberFormat(language, { maximumSignificantDigits: 2 })
 
-  /** The least and the most that a processor took in that time, such as `['49', '150 Wh']`: two figures, because it is a guess. Undefined below 1 Wh. */
+  /** Estimated energy range for this CPU time, such as `['49', '150 Wh']`, to two significant digits. Undefined below 1 Wh. */
   function energy(
     milliseconds: number,
     [least, most]: readonly [least: number, most: number],

@@ -1,10 +1,10 @@
-import { prefer, preference } from '../preferences.ts'
+import { preference, setPreference } from '../preferences.ts'
 import { type Language, languageOf } from './languages.ts'
 
-/** Of this window; another one is chosen by `speak`. */
+/** The window's language. `setLanguage` changes it. */
 export const language: Language = languageOf([preference('language'), ...navigator.languages])
 
-export function speak(next: Language): void {
-  prefer('language', next)
+export function setLanguage(next: Language): void {
+  setPreference('language', next)
   location.reload()
 }

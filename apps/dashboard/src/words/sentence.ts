@@ -2,15 +2,15 @@ import type { StateReasonView, StateView } from '@askee/client'
 import type { Words } from './en.ts'
 
 export interface Sentence {
-  /** What is so. */
+  /** The state. */
   readonly say: string
-  /** Why, or what follows. */
+  /** Its cause or consequence. */
   readonly because: string
 }
 
 /**
- * What this computer does now, in the same words everywhere.
- * @param shown how a requester's own word for itself is shown, which nobody has verified
+ * Describes what this computer is doing, for both the window and the tray.
+ * @param shown formats a requester's unverified name
  */
 export function sentenceOf(
   { state, until, next, running, reasons }: StateView,
@@ -46,7 +46,7 @@ export function sentenceOf(
   return { say: text.waiting, because: [why, ...endOf(reason, next, words)].join(' ') }
 }
 
-/** When it goes on, where that does not move on while the reason lasts: who reads it has a menu open. */
+/** When work resumes, but only in terms that stay constant: a changing text would close an open tray menu. */
 function endOf({ code, threshold }: StateReasonView, next: number | null, { why }: Words): readonly string[] {
   if (code === 'rules/user-active' && typeof threshold === 'number') return [why.afterLeaving(threshold)]
   return code === 'rules/hours' && next !== null ? [why.next(next)] : []

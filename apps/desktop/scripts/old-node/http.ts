@@ -3,8 +3,8 @@ import { request as begin, type ClientRequest, type RequestOptions } from 'node:
 export type { IncomingMessage } from 'node:http'
 
 /**
- * Electron 9 forgets a connection that begins between two turns of its event loop, until something else happens there: seven seconds were
- * seen. Its `setTimeout` asks for a turn.
+ * Electron 9 stalls a connection opened between two turns of its event loop until another event arrives; delays of seven seconds were
+ * measured. A `setTimeout` wakes the loop.
  */
 export function request(options: RequestOptions, answer: Parameters<typeof begin>[1]): ClientRequest {
   const request = begin(options, answer)

@@ -2,9 +2,8 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 
 /**
- * The `askee` command: the one that `ASKEE_COMMAND` names as JSON, the one that the app carries (AppImage, NSIS, dmg), or the one that is
- * installed beside it (Debian).
- * @param resources folder of what the app carries
+ * Locates the `askee` command: `ASKEE_COMMAND` (as JSON), the bundled one (AppImage, NSIS, dmg), or the installed one (Debian).
+ * @param resources the app's resources folder
  */
 export function askeeCommand(resources: string, named = process.env.ASKEE_COMMAND): readonly string[] {
   if (named !== undefined) return JSON.parse(named)

@@ -6,16 +6,16 @@ export interface AgentProgram {
   /** The `askee` command and its first arguments. */
   readonly command: readonly string[]
   readonly dataDirectory: string
-  /** More options of `askee agent`. */
+  /** Extra options for `askee agent`. */
   readonly options: readonly string[]
 }
 
-/** So much of the end of its log is looked through for its last words. */
+/** Bytes at the end of the log that are searched for its last line. */
 const TAIL_BYTES = 4096
 
 /**
- * Starts an agent that goes on when this process ends. What it complains of goes to `agent.log` in its data directory, which begins anew.
- * @param onEnd called with its last line, or null when it left none or was ended in order
+ * Starts a detached agent. Its error output replaces `agent.log` in its data directory.
+ * @param onEnd called with the log's last line, or with null after a clean exit or an empty log
  */
 export function startAgentProcess(program: AgentProgram, onEnd: (why: string | null) => void): void {
   const { command, dataDirectory, options } = program
@@ -23,7 +23,7 @@ export function startAgentProcess(program: AgentProgram, onEnd: (why: string | n
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
   const path = join(dataDirectory, 'agent.log')
   const log = openSync(path, 'w', 0o600)
-  // With these the command would end as soon as `npm run app` has.
+  // With these variables set, the agent would exit together with `npm run app`.
   const { npm_lifecycle_event: _npm, ASKEE_ENDS_WITH_STARTER: _older, ...env } = process.env
   let hasEnded = false
   const end = (why: string | null): void => {
@@ -48,7 +48,7 @@ export function startAgentProcess(program: AgentProgram, onEnd: (why: string | n
   }
 }
 
-/** The last line of a file that is not empty; null when there is none. */
+/** The last non-empty line of a file; null if there is none. */
 export function lastLine(path: string): string | null {
   let file: number
   try {

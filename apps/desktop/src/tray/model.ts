@@ -1,13 +1,13 @@
 import type { ConsentView, PauseRequest } from '@askee/client'
 import type { Words } from '@askee/dashboard/words'
-import type { Sight } from '../agent/sight.ts'
-import { quoted, sentenceFor } from './sentence.ts'
+import type { AgentStatus } from '../agent/status.ts'
+import { describeStatus, quoted } from './sentence.ts'
 
-/** One shape for each state: colours alone tell nothing. */
+/** Each state has its own shape, so that it does not depend on color. */
 export type TrayIcon = 'working' | 'paused' | 'waiting' | 'unasked' | 'problem' | 'stopped'
 
-/** What a person can choose in the menu. */
-export type TrayAct =
+/** An action that a menu item triggers. */
+export type TrayAction =
   | { readonly type: 'pause'; readonly request: PauseRequest }
   | { readonly type: 'resume' | 'run-anyway' | 'finish' | 'start' | 'stop' | 'quit' }
   | { readonly type: 'open'; readonly screen: string }
@@ -17,35 +17,35 @@ export type TrayAct =
 export type TrayItem =
   | { readonly type: 'line' }
   | { readonly type: 'text'; readonly label: string }
-  | { readonly type: 'act'; readonly label: string; readonly act: TrayAct; readonly isChecked?: boolean }
+  | { readonly type: 'act'; readonly label: string; readonly act: TrayAction; readonly isChecked?: boolean }
   | { readonly type: 'more'; readonly label: string; readonly items: readonly TrayItem[] }
 
 export interface TrayModel {
   readonly icon: TrayIcon
-  /** The sentence, shown when the pointer rests on the icon. */
+  /** The tooltip. */
   readonly tip: string
   readonly items: readonly TrayItem[]
 }
 
 export interface TrayContext {
   readonly words: Words
-  /** Null where this system cannot be asked to start programs at login. */
+  /** Null if starting at login is not supported. */
   readonly startsAtLogin: boolean | null
 }
 
 const MINUTE_MS = 60_000
 
-/** Icon and menu for what is known of the agent. */
-export function trayModel(sight: Sight, { words, startsAtLogin }: TrayContext): TrayModel {
-  const { say, because } = sentenceFor(sight, words)
+/** Computes the icon and menu for the agent's status. */
+export function trayModel(status: AgentStatus, { words, startsAtLogin }: TrayContext): TrayModel {
+  const { say, because } = describeStatus(status, words)
   const items: TrayItem[] = [
     { type: 'text', label: say },
     { type: 'text', label: because },
     { type: 'line' },
-    ...actsOf(sight, words),
+    ...actionItems(status, words),
     { type: 'line' },
   ]
-  if (sight.agent === 'answers') {
+  if (status.agent === 'answers') {
     items.push(
       { type: 'act', label: words.now.open, act: { type: 'open', screen: 'join' } },
       { type: 'act', label: words.tray.open, act: { type: 'open', screen: 'now' } },
@@ -56,28 +56,28 @@ export function trayModel(sight: Sight, { words, startsAtLogin }: TrayContext): 
     const act = { type: 'at-login', isWanted: !startsAtLogin } as const
     items.push({ type: 'act', label: words.tray.atLogin, act, isChecked: startsAtLogin })
   }
-  const runs = sight.agent === 'answers' || sight.agent === 'starting'
+  const runs = status.agent === 'answers' || status.agent === 'starting'
   items.push({ type: 'act', label: runs ? words.tray.quit : words.tray.quitAlone, act: { type: 'quit' } })
-  if (sight.agent === 'answers') items.push({ type: 'act', label: words.tray.stop, act: { type: 'stop' } })
-  return { icon: iconOf(sight), tip: `${say}\n${because}`, items }
+  if (status.agent === 'answers') items.push({ type: 'act', label: words.tray.stop, act: { type: 'stop' } })
+  return { icon: iconOf(status), tip: `${say}\n${because}`, items }
 }
 
-function iconOf(sight: Sight): TrayIcon {
-  if (sight.agent === 'gone') return 'problem'
-  if (sight.agent !== 'answers') return 'stopped'
-  const { state, reasons } = sight.state
+function iconOf(status: AgentStatus): TrayIcon {
+  if (status.agent === 'gone') return 'problem'
+  if (status.agent !== 'answers') return 'stopped'
+  const { state, reasons } = status.state
   if (state === 'unused') return 'unasked'
   if (state === 'finishing') return 'working'
   return state === 'waiting' && reasons[0]?.source === 'safety' ? 'problem' : state
 }
 
-function actsOf(sight: Sight, words: Words): TrayItem[] {
-  if (sight.agent === 'starting') return []
-  if (sight.agent !== 'answers') {
-    const label = sight.agent === 'gone' ? words.tray.startAgain : words.tray.start
+function actionItems(status: AgentStatus, words: Words): TrayItem[] {
+  if (status.agent === 'starting') return []
+  if (status.agent !== 'answers') {
+    const label = status.agent === 'gone' ? words.tray.startAgain : words.tray.start
     return [{ type: 'act', label, act: { type: 'start' } }]
   }
-  const { state, consents } = sight
+  const { state, consents } = status
   const live = consents.filter((consent) => consent.live)
   if (state.state === 'unused') return []
   const acts: TrayItem[] =

@@ -1,11 +1,11 @@
 import type { common as english } from '../en/common.ts'
-import { foreign } from '../foreign.ts'
 import { formatsIn } from '../formats.ts'
+import { sanitizeQuoted } from '../sanitize.ts'
 
 const { moment } = formatsIn('de')
 
 export const common: typeof english = {
-  quoted: (text: string) => `„${foreign(text)}“`,
+  quoted: (text: string) => `„${sanitizeQuoted(text)}“`,
   menu: 'Menü',
   close: 'Schließen',
   skip: 'Zum Inhalt',

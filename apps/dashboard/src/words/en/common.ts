@@ -1,10 +1,10 @@
-import { foreign } from '../foreign.ts'
 import { formatsIn } from '../formats.ts'
+import { sanitizeQuoted } from '../sanitize.ts'
 
 const { moment } = formatsIn('en')
 
 export const common = {
-  quoted: (text: string) => `“${foreign(text)}”`,
+  quoted: (text: string) => `“${sanitizeQuoted(text)}”`,
   menu: 'Menu',
   close: 'Close',
   skip: 'Skip to the screen',

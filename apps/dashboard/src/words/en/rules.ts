@@ -4,7 +4,7 @@ const { count, hours, moment, several } = formatsIn('en')
 
 const minutes = (value: number): string => several(value, 'minute', 'minutes')
 
-/** When, how hard and beside what this computer may work. */
+/** Messages of the Rules and "Why not" screens. */
 export const rules = {
   days: ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'],
   why: {

@@ -2,7 +2,7 @@ import { formatsIn } from '../formats.ts'
 
 const { moment } = formatsIn('en')
 
-/** What only the icon and its menu say. */
+/** Messages used only by the desktop app. */
 export const tray = {
   edit: { cut: 'Cut', copy: 'Copy', paste: 'Paste' },
   tray: {

@@ -4,22 +4,22 @@ import { words } from '../words/index.ts'
 
 export const HOUR = 3_600_000
 export const DAY = 24 * HOUR
-/** Hours of the day that are named below. */
+/** Hours between axis labels. */
 const NAMED = 6
 
-/** What a time is told by: work, work that is expected, a pause, a wait, or nothing. */
+/** The kind of an interval: work, expected work, a pause, a wait, or nothing. */
 export type Shape = 'work' | 'soon' | 'held' | 'wait' | 'none'
 
 export interface Stretch {
   readonly shape: Shape
-  /** What it was, for who points at it. */
+  /** The tooltip. */
   readonly name: string
   readonly at: number
   readonly length: number
 }
 
-/** A day before or after now, told by height. It is for eyes alone: the same stands beside it in words. */
-export function Tape(props: {
+/** A chart of the past or next 24 hours. It is decorative: the same information appears as text beside it. */
+export function DayChart(props: {
   from: number
   now: 'first' | 'last'
   stretches: readonly Stretch[]
@@ -52,7 +52,7 @@ export function Tape(props: {
   )
 }
 
-/** The named hours, but for those that would touch an edge, or on a phone the word that stands there. */
+/** The labeled hours, except those that would touch an edge or overlap the "now" label on a phone. */
 function hoursOf(from: number, now: 'first' | 'last'): readonly number[] {
   const first = new Date(from)
   first.setMinutes(60, 0, 0)

@@ -1,16 +1,16 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 
-export interface Acts {
-  /** Does something at once, whatever else is still being done. Never rejects: `error` says what went wrong. */
+export interface Actions {
+  /** Runs an action, even while others are pending. Never rejects; a failure appears in `error`. */
   run(act: () => Promise<unknown>): Promise<void>
   readonly busy: boolean
-  /** What went wrong since the last press. */
+  /** The last failure since an action was started. */
   readonly error: unknown
 }
 
-/** What the person does on a screen. */
-export function useAct(): Acts {
+/** Tracks the pending state and errors of a screen's user actions. */
+export function useActions(): Actions {
   const [running, setRunning] = useState(0)
   const [error, setError] = useState<unknown>()
   const run = async (act: () => Promise<unknown>): Promise<void> => {
@@ -27,24 +27,24 @@ export function useAct(): Acts {
   return { run, busy: running > 0, error }
 }
 
-/** Does one of `acts`. It shows that it waits until that is done, and takes no second press meanwhile. */
-export function ActButton(props: {
-  acts: Acts
+/** A button that runs an action. It shows a busy state and ignores clicks until the action ends. */
+export function ActionButton(props: {
+  actions: Actions
   act: () => Promise<unknown>
   class: string
   label?: string
   disabled?: boolean
   children: ComponentChildren
 }): JSX.Element {
-  const { acts, act, label, disabled = false } = props
+  const { actions, act, label, disabled = false } = props
   const [isWaiting, setWaiting] = useState(false)
   const press = async (): Promise<void> => {
     if (isWaiting) return
     setWaiting(true)
-    await acts.run(act)
+    await actions.run(act)
     setWaiting(false)
   }
-  // It stays enabled, or it would lose the focus.
+  // A busy button stays enabled, because disabling it would move the focus.
   return (
     <button
       type="button"

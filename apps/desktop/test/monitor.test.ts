@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url'
 import { type ControlClient, createControlClient } from '@askee/client'
 import { systemTimers } from '@askee/core'
 import { afterAll, describe, expect, it } from 'vitest'
-import { followAgent } from '../src/agent/follow.ts'
-import type { Sight } from '../src/agent/sight.ts'
+import { monitorAgent } from '../src/agent/monitor.ts'
+import type { AgentStatus } from '../src/agent/status.ts'
 
 const ASKEE = fileURLToPath(new URL('../../cli/bin/askee.js', import.meta.url))
 const OPTIONS = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
@@ -25,15 +25,15 @@ it('DSK-1 shows that a consent has ended at once, also between two tasks', async
     consents: async () => consents,
     events: () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => undefined) }) }),
   } as unknown as ControlClient
-  const agent = followAgent(client, { command: ['false'], dataDirectory: tmpdir(), options: [] })
-  await agent.look()
+  const agent = monitorAgent(client, { command: ['false'], dataDirectory: tmpdir(), options: [] })
+  await agent.poll()
   state = waiting
-  await agent.look()
-  expect(agent.sight()).toMatchObject({ state: { state: 'working' } })
+  await agent.poll()
+  expect(agent.status()).toMatchObject({ state: { state: 'working' } })
   consents = [{ id: 'b', live: true }]
-  await agent.look()
-  expect(agent.sight()).toMatchObject({ state: { state: 'waiting' }, consents: [{ id: 'b' }] })
-  agent.leave()
+  await agent.poll()
+  expect(agent.status()).toMatchObject({ state: { state: 'waiting' }, consents: [{ id: 'b' }] })
+  agent.close()
 })
 
 it('DSK-1 shows the newest state, also when an older answer comes after it', async () => {
@@ -45,20 +45,20 @@ it('DSK-1 shows the newest state, also when an older answer comes after it', asy
     consents: () => consents(),
     events: () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => undefined) }) }),
   } as unknown as ControlClient
-  const agent = followAgent(client, { command: ['false'], dataDirectory: tmpdir(), options: [] })
-  await agent.look()
+  const agent = monitorAgent(client, { command: ['false'], dataDirectory: tmpdir(), options: [] })
+  await agent.poll()
   consents = () => slow.promise
-  const older = agent.look()
+  const older = agent.poll()
   consents = async () => []
   state = 'paused'
-  await agent.look()
+  await agent.poll()
   slow.resolve([])
   await older
-  expect(agent.sight()).toMatchObject({ state: { state: 'paused' } })
-  agent.leave()
+  expect(agent.status()).toMatchObject({ state: { state: 'paused' } })
+  agent.close()
 })
 
-it('DSK-1 takes no answer of an agent that has ended for one of an agent that lives', async () => {
+it('DSK-1 ignores a late response from an agent that has exited', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-ended-'))
   const late = Promise.withResolvers<object>()
   const answers = [Promise.reject(new Error('nobody is there')), late.promise]
@@ -66,17 +66,17 @@ it('DSK-1 takes no answer of an agent that has ended for one of an agent that li
     state: () => answers.shift() ?? Promise.reject(new Error('nobody is there')),
     consents: async () => [],
   } as unknown as ControlClient
-  const agent = followAgent(client, { command: ['false'], dataDirectory: folder, options: [] })
-  const look = agent.look()
-  await expect.poll(() => agent.sight().agent).toBe('gone')
+  const agent = monitorAgent(client, { command: ['false'], dataDirectory: folder, options: [] })
+  const poll = agent.poll()
+  await expect.poll(() => agent.status().agent).toBe('gone')
   late.resolve({ state: 'working', reasons: [], running: [] })
-  await expect(look).rejects.toThrow('nobody is there')
-  expect(agent.sight().agent).toBe('gone')
-  agent.leave()
+  await expect(poll).rejects.toThrow('nobody is there')
+  expect(agent.status().agent).toBe('gone')
+  agent.close()
   rmSync(folder, { recursive: true })
 })
 
-describe('the agent of the app', () => {
+describe('the agent process', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-follow-'))
   const pid = join(folder, 'pid')
   const client = createControlClient(join(folder, 'control.sock'))
@@ -85,22 +85,22 @@ describe('the agent of the app', () => {
     rmSync(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 200 })
   })
 
-  it('DSK-1 is started, says once why it ended, and is not called gone by who stopped it', async () => {
-    const seen: Sight[] = []
-    const agent = followAgent(client, {
+  it('DSK-1 starts, reports a crash once, and is not reported as gone after a stop', async () => {
+    const seen: AgentStatus[] = []
+    const agent = monitorAgent(client, {
       command: ['sh', '-c', 'echo $$ >"$0"; exec "$@"', pid, process.execPath, ASKEE],
       dataDirectory: folder,
       options: OPTIONS,
     })
-    const next = async (wanted: Sight['agent']): Promise<void> => {
+    const next = async (wanted: AgentStatus['agent']): Promise<void> => {
       await expect.poll(() => seen.at(-1)?.agent, { timeout: 60_000 }).toBe(wanted)
     }
-    agent.onChange((sight) => seen.push(sight))
+    agent.onChange((status) => seen.push(status))
     await next('answers')
-    // The app after it was quit and opened again: this agent is not its child.
-    const reopened = followAgent(client, { command: ['false'], dataDirectory: folder, options: [] })
-    const shows = (wanted: Sight['agent']) =>
-      expect.poll(() => reopened.sight().agent, { timeout: 60_000 }).toBe(wanted)
+    // A reopened app, of which this agent is not a child.
+    const reopened = monitorAgent(client, { command: ['false'], dataDirectory: folder, options: [] })
+    const shows = (wanted: AgentStatus['agent']) =>
+      expect.poll(() => reopened.status().agent, { timeout: 60_000 }).toBe(wanted)
     await shows('answers')
     process.kill(Number(readFileSync(pid, 'utf8')), 'SIGKILL')
     await next('gone')
@@ -108,16 +108,16 @@ describe('the agent of the app', () => {
     agent.start()
     await next('answers')
     await shows('answers')
-    // As the window's own button does it.
+    // The window's stop button does the same.
     await client.stop()
     await next('stopped')
     await shows('stopped')
-    reopened.leave()
-    agent.leave()
+    reopened.close()
+    agent.close()
     expect(seen.filter(({ agent }) => agent === 'gone')).toMatchObject([{ why: 'SIGKILL' }])
   })
 
-  it('DSK-1 goes on when the `npm run app` that started it has ended, until the app stops it', async () => {
+  it('DSK-1 outlives `npm run app` until the app stops it', async () => {
     const starter = `
       import { existsSync } from 'node:fs'
       import { startAgentProcess } from ${JSON.stringify(new URL('../src/agent/process.ts', import.meta.url).href)}
@@ -128,13 +128,13 @@ describe('the agent of the app', () => {
     execFileSync(process.execPath, ['--input-type=module', '--eval', starter], {
       env: { ...process.env, npm_lifecycle_event: 'app' },
     })
-    // A command that ends with its starter looks for it every second.
+    // An agent that exits with its parent checks for it every second.
     await systemTimers.sleep(2000)
     expect(await client.state()).toHaveProperty('state')
-    const agent = followAgent(client, { command: ['false'], dataDirectory: folder, options: [] })
-    await expect.poll(() => agent.sight().agent).toBe('answers')
+    const agent = monitorAgent(client, { command: ['false'], dataDirectory: folder, options: [] })
+    await expect.poll(() => agent.status().agent).toBe('answers')
     await agent.stop()
-    await expect.poll(() => agent.sight().agent).toBe('stopped')
-    agent.leave()
+    await expect.poll(() => agent.status().agent).toBe('stopped')
+    agent.close()
   })
 })

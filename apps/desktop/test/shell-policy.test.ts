@@ -3,28 +3,29 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 import { askeeCommand } from '../src/agent/command.ts'
-import { linkAmong } from '../src/deep-link.ts'
+import { findLinkArgument } from '../src/deep-link.ts'
 import type { App } from '../src/electron.ts'
 import { desktopEntry, loginItem, programOf } from '../src/login-item.ts'
 import { mayNavigate, mayUse } from '../src/window-policy.ts'
 
 const PAGE = 'http://127.0.0.1:4711/#login=x'
 
-describe('what the shell lets in', () => {
-  it('DSK-1 finds an invitation among the arguments of a start, and nothing else', () => {
-    expect(linkAmong(['--flag', 'askee://join/abc.def-_', 'x'])).toBe('askee://join/abc.def-_')
-    for (const link of ['askee://join/a)', '> <askee://join/a\n> b>']) expect(linkAmong([link])).toBe(link)
+describe('links, permissions and startup', () => {
+  it('DSK-1 finds only invitation links among the arguments', () => {
+    expect(findLinkArgument(['--flag', 'askee://join/abc.def-_', 'x'])).toBe('askee://join/abc.def-_')
+    for (const link of ['askee://join/a)', '> <askee://join/a\n> b>'])
+      expect(findLinkArgument([link])).toBe(link)
     for (const other of [
       'askee://quit',
       'https://join/abc',
       '--flag=askee://join/a',
       `askee://join/${'a'.repeat(20_000)}`,
     ]) {
-      expect(linkAmong([other])).toBeNull()
+      expect(findLinkArgument([other])).toBeNull()
     }
   })
 
-  it('DSK-1 keeps the window at the agent, and gives camera and clipboard to its page alone', () => {
+  it("DSK-1 restricts navigation, camera and clipboard to the agent's page", () => {
     expect(mayNavigate('http://127.0.0.1:4711/#join', PAGE)).toBe(true)
     for (const url of [
       'http://127.0.0.1:4712/',
@@ -44,13 +45,13 @@ describe('what the shell lets in', () => {
     }
   })
 
-  it('DSK-1 writes a login entry that starts this very program, whatever its path', () => {
+  it('DSK-1 quotes any program path in the login entry', () => {
     expect(desktopEntry(['/opt/my "apps"/100% $HOME', '--hidden'])).toContain(
       String.raw`Exec="/opt/my \\"apps\\"/100%% \\$HOME" "--hidden"`,
     )
   })
 
-  it('DSK-1 starts an AppImage again by its own file, and nothing else by it', () => {
+  it('DSK-1 restarts an AppImage through its own file, and ignores an inherited APPIMAGE', () => {
     const env = { APPIMAGE: '/home/ada/Askee.AppImage', APPDIR: '/tmp/.mount_Askee1' }
     expect(programOf('/tmp/.mount_Askee1/askee', env)).toBe('/home/ada/Askee.AppImage')
     expect(programOf('/usr/lib/askee-desktop/askee-desktop', env)).toBe(
@@ -75,7 +76,7 @@ describe('what the shell lets in', () => {
     }
   })
 
-  it('DSK-1 starts the agent that it was told to, the one that it carries, or the installed one', () => {
+  it('DSK-1 uses the configured, the bundled or the installed agent', () => {
     const resources = mkdtempSync(join(tmpdir(), 'askee-resources-'))
     try {
       expect(askeeCommand(resources, '["node","x.js"]')).toEqual(['node', 'x.js'])

@@ -1,4 +1,4 @@
-/** What Chromium 83 lacks and the page's libraries call. To be imported first. */
+/** Polyfills that the page's libraries need in Chromium 83. Import this first. */
 const missing: readonly (readonly [object, string, unknown])[] = [
   [
     Object,

@@ -1,27 +1,27 @@
 import type { ConsentInUseView, HistoryEntryView } from '@askee/client'
 import type { JSX } from 'preact'
 import { client, useLoaded } from '../agent/connection.ts'
-import { endConsent, endingOf } from '../agent/endings.ts'
+import { revocationResult, revokeConsent } from '../agent/revocations.ts'
 import { showLimit, shownLimits } from '../invitation/choices.ts'
-import { ActButton, useAct } from '../parts/act.tsx'
-import { Failure, Part, Row, saveFile, Voice } from '../parts/basics.tsx'
+import { ActionButton, useActions } from '../parts/actions.tsx'
+import { ErrorAlert, Headline, Row, Section, saveFile } from '../parts/basics.tsx'
 import { count, moment } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
-/** A consent that was given or declined: its limits, its end at one click, and what happened under it. */
-export function GivenConsent({
+/** An answered consent: its limits, a button to revoke it, and its history. */
+export function ConsentDetails({
   consent,
   reload,
 }: {
   consent: ConsentInUseView
   reload: () => void
 }): JSX.Element {
-  const act = useAct()
-  const revoked = endingOf(consent.id)
+  const act = useActions()
+  const revoked = revocationResult(consent.id)
   const history = useLoaded((agent) => agent.consentHistory(consent.id), consent.id)
   const name = consent.name === null ? words.now.somebody : words.quoted(consent.name)
   const end = async (): Promise<void> => {
-    await endConsent(consent.id)
+    await revokeConsent(consent.id)
     reload()
     history.reload()
   }
@@ -34,20 +34,20 @@ export function GivenConsent({
       : words.consents.endedWhy(revoked.stoppedTasks, revoked.killMs)
   return (
     <>
-      <Voice say={say} because={because} />
+      <Headline say={say} because={because} />
       {isGiven && (
         <div class="acts">
-          <ActButton class="button" acts={act} act={end}>
+          <ActionButton class="button" actions={act} act={end}>
             {words.consents.end}
-          </ActButton>
+          </ActionButton>
           {consent.live && consent.renewalsLeft > 0 && (
-            <ActButton class="plain" acts={act} act={() => client().renew(consent.id, {}).then(reload)}>
+            <ActionButton class="plain" actions={act} act={() => client().renew(consent.id, {}).then(reload)}>
               {words.consents.renew}
-            </ActButton>
+            </ActionButton>
           )}
         </div>
       )}
-      <Failure error={act.error} />
+      <ErrorAlert error={act.error} />
       <Limits consent={consent} />
       {history.value !== undefined && <History entries={history.value} />}
       {consent.textDigest !== null && (
@@ -64,7 +64,7 @@ function Limits({ consent }: { consent: ConsentInUseView }): JSX.Element {
   const used =
     storage === null ? undefined : `${words.settings.storage}: ${count(storage.usedBytes / 1e9)} GB`
   return (
-    <Part title={words.review.atMost}>
+    <Section title={words.review.atMost}>
       <ul class="rows">
         {shownLimits(limits).map((limit) => (
           <Row
@@ -79,35 +79,35 @@ function Limits({ consent }: { consent: ConsentInUseView }): JSX.Element {
           {moment(consent.expires)}
         </Row>
       </ul>
-    </Part>
+    </Section>
   )
 }
 
 function History({ entries }: { entries: readonly HistoryEntryView[] }): JSX.Element {
-  const act = useAct()
+  const act = useActions()
   const save = async (index: number): Promise<void> => {
     const proof = await client().proveAudit(index)
     saveFile(`askee-proof-${index}.json`, JSON.stringify(proof, null, 2), 'application/json')
   }
   return (
-    <Part title={words.consents.history}>
+    <Section title={words.consents.history}>
       <ul class="rows">
         {[...entries].reverse().map(({ sequence, at, act: what, receipt }) => (
           <Row key={sequence} name={moment(at)} note={words.consents.acts[what] ?? what}>
             {receipt !== null && (
-              <ActButton
+              <ActionButton
                 class="link small"
                 label={`${words.consents.proof}: ${words.consents.entry(receipt.index)}`}
-                acts={act}
+                actions={act}
                 act={() => save(receipt.index)}
               >
                 {words.consents.proof}
-              </ActButton>
+              </ActionButton>
             )}
           </Row>
         ))}
       </ul>
-      <Failure error={act.error} />
-    </Part>
+      <ErrorAlert error={act.error} />
+    </Section>
   )
 }

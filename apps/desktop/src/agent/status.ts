@@ -1,10 +1,10 @@
 import type { ConsentView, StateView } from '@askee/client'
 
-/** What the shell knows of the agent. */
-export type Sight =
+/** The agent's status as the desktop app sees it. */
+export type AgentStatus =
   | { readonly agent: 'starting' }
   | { readonly agent: 'answers'; readonly state: StateView; readonly consents: readonly ConsentView[] }
-  /** `why` are its own last words, where it left any. */
+  /** `why` is the last line of its log, if any. */
   | { readonly agent: 'gone'; readonly since: number; readonly why: string | null }
-  /** The person stopped it. */
+  /** The user stopped it. */
   | { readonly agent: 'stopped' }

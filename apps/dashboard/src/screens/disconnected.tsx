@@ -1,13 +1,13 @@
 import { errorCode, errorText } from '@askee/core'
 import type { JSX } from 'preact'
-import { Command, Voice } from '../parts/basics.tsx'
+import { Command, Headline } from '../parts/basics.tsx'
 import { words } from '../words/index.ts'
 
-/** The agent behind this window does not answer. */
-export function Gone({ since, error }: { since: number; error: unknown }): JSX.Element {
+/** Shown while the agent is unreachable. */
+export function Disconnected({ since, error }: { since: number; error: unknown }): JSX.Element {
   return (
     <div class="screen">
-      <Voice say={words.gone.say(since)} because={words.gone.because} />
+      <Headline say={words.gone.say(since)} because={words.gone.because} />
       {errorCode(error) !== 'client/unreachable' && (
         <p class="error">
           <code>{errorText(error)}</code>
@@ -18,11 +18,11 @@ export function Gone({ since, error }: { since: number; error: unknown }): JSX.E
   )
 }
 
-/** The person stopped it here. */
+/** Shown after the user stopped the agent from this window. */
 export function Stopped(): JSX.Element {
   return (
     <div class="screen">
-      <Voice say={words.tray.stopped} because={words.tray.stoppedWhy} />
+      <Headline say={words.tray.stopped} because={words.tray.stoppedWhy} />
       <HowToStart />
     </div>
   )
@@ -37,11 +37,11 @@ function HowToStart(): JSX.Element {
   )
 }
 
-/** Nobody is logged in here, or not any more. */
+/** Shown without a valid session. */
 export function LoggedOut(): JSX.Element {
   return (
     <div class="screen">
-      <Voice say={words.login.say} because={words.login.because} />
+      <Headline say={words.login.say} because={words.login.because} />
       <Command>askee ui</Command>
     </div>
   )

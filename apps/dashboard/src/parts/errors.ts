@@ -1,0 +1,8 @@
+import { errorCode } from '@askee/core'
+import { words } from '../words/index.ts'
+
+/** The explanation and next step for a known error; undefined for an unexpected one. */
+export function explainError(error: unknown): readonly [what: string, next: string] | undefined {
+  const code = errorCode(error) ?? ''
+  return words.join.faults[code] ?? words.join.faults[code.replace('picture/', '')]
+}
