@@ -6,7 +6,7 @@ import { createControlClient } from '@askee/client'
 import { expect, it } from 'vitest'
 import { throughRestarts } from '../src/commands/run/restarts.ts'
 
-it('CMP-9 CLI-1 a run goes on when its agent is killed and started again', async () => {
+it('CMP-9 CLI-1 a run continues after its agent restarts', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-run-restarts-'))
   const socket = join(directory, 'control.sock')
   const listen = (server: ReturnType<typeof createServer>): Promise<void> =>
@@ -21,17 +21,17 @@ it('CMP-9 CLI-1 a run goes on when its agent is killed and started again', async
   try {
     await listen(dying)
     const client = createControlClient(socket)
-    let looks = 0
+    let polls = 0
     const status = (): Promise<never> => {
-      looks += 1
-      if (looks === 2) return listen(next) as Promise<never>
+      polls += 1
+      if (polls === 2) return listen(next) as Promise<never>
       return client.status() as Promise<never>
     }
     const follow = async (): Promise<void> => {
       for await (const _ of client.results('c'));
     }
     await throughRestarts({ status }, follow)
-    expect(looks).toBe(2)
+    expect(polls).toBe(2)
     const failing = (): Promise<void> => Promise.reject(new Error('something else'))
     await expect(throughRestarts(client, failing)).rejects.toThrow('something else')
   } finally {

@@ -41,7 +41,7 @@ export async function runOnMesh(
   const run = new MeshRun(client, plan, record, tasks)
   await run.resume()
   await run.send()
-  await run.wait()
+  // Before the wait: an input that changes during it must stay newer than its result.
   if (outputDir !== undefined) {
     touchResults(
       tasks,
@@ -49,6 +49,7 @@ export async function runOnMesh(
       outputDir,
     )
   }
+  await run.wait()
   run.conclude()
 }
 

@@ -1,5 +1,5 @@
 import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { hindranceText } from '@askee/core'
 import { z } from 'zod'
 import { usageError } from '../../exit.ts'
@@ -96,7 +96,7 @@ export class RunRecord {
   #load(pair: unknown): void {
     const { data } = lineSchema.safeParse(pair)
     // A name leads to files that are replaced, so it must stay inside the folder.
-    if (data !== undefined && !data[0].split(/[/\\]/).includes('..')) this.#entries.set(...data)
+    if (data !== undefined && !data[0].replaceAll(sep, '/').split('/').includes('..')) this.#entries.set(...data)
   }
 }
 
