@@ -43,7 +43,7 @@ describe('askee new', () => {
     },
   )
 
-  it('CLI-1 says where the compiler comes from, beside the command that needs it', () => {
+  it('CLI-1 prints how to install the compiler', () => {
     expect(introduction('c', 'task')).toMatch(
       /clang --target.*\n.*\n\nIf the compiler is missing: .*wasi-libc/,
     )
@@ -51,7 +51,7 @@ describe('askee new', () => {
     expect(introduction('assemblyscript', 'task')).not.toContain('missing')
   })
 
-  it('CLI-1 leaves a folder alone that has something in it', async () => {
+  it('CLI-1 refuses a folder that is not empty', async () => {
     const create = newCommand().parseAsync(['c', fileURLToPath(new URL('.', import.meta.url))], {
       from: 'user',
     })

@@ -101,6 +101,8 @@ describe('askee run with an existing output folder', () => {
       'y/b.out': '3',
       'y/c.failed/stdout': 'old',
     })
+    await run(Object.keys(texts), '--memory-mb', '512')
+    expect(results()).toEqual({ 'x/a.out': 'old', 'y/a.out': 'old', 'y/b.out': '3', 'y/c.out': '4' })
   })
 
   it('CMP-9 resumes an interrupted campaign, and names it once the arguments have changed', async () => {

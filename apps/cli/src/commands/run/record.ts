@@ -96,7 +96,8 @@ export class RunRecord {
   #load(pair: unknown): void {
     const { data } = lineSchema.safeParse(pair)
     // A name leads to files that are replaced, so it must stay inside the folder.
-    if (data !== undefined && !data[0].replaceAll(sep, '/').split('/').includes('..')) this.#entries.set(...data)
+    if (data !== undefined && !data[0].replaceAll(sep, '/').split('/').includes('..'))
+      this.#entries.set(...data)
   }
 }
 

@@ -119,7 +119,9 @@ function keyMaker({
 export function hasOtherLimits({ limits: sent, failure }: Entry, { limits, options }: CampaignPlan): boolean {
   const { memoryBytes, timeMs } = requestedOf(options)
   // Earlier versions did not record them. Their default fuel and output were far lower than today's.
-  if (sent === undefined) return typeof failure === 'string' && !failure.startsWith('exit code')
+  // Of the limits, only memory can cause an exit code.
+  if (sent === undefined)
+    return typeof failure === 'string' && (!failure.startsWith('exit code') || memoryBytes !== undefined)
   const given = { fuel: options.fuel, outputBytes: options.outputKb, memoryBytes, wallTime: timeMs }
   return (Object.keys(given) as (keyof typeof given)[]).some((name) => {
     if (Number(limits[name]) === sent[name]) return false
