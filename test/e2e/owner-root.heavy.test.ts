@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
 import { createIdentity, createOwnerRoot, signAdoption } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { madeUp } from '../../packages/keys/test/support/made-up-share.ts'
+import { forgeShare } from '../../packages/keys/test/support/forge-share.ts'
 import { askee } from './askee.ts'
 import { TestMesh, until } from './mesh.ts'
 
@@ -118,7 +118,7 @@ describe('askee keys root', () => {
         const file = inMesh(`share-${i + 1}`)
         writeFileSync(
           file,
-          `share ${i === 1 ? madeUp(share, (body) => (body[30]! ^= 1)) : share}\nadoption ${adoption}\n`,
+          `share ${i === 1 ? forgeShare(share, (body) => (body[30]! ^= 1)) : share}\nadoption ${adoption}\n`,
         )
         return file
       })

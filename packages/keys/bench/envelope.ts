@@ -12,13 +12,13 @@ import { createIdentity, createOpener, createPeerKeys, createSealer, kidOf } fro
 import { parseEnvelope } from '../src/sealing/envelope.ts'
 import { sealingKeyPair } from '../src/sealing/suites.ts'
 
-/** Messages for each second of processor time; medians of interleaved rounds. */
+/** Messages per CPU second, as medians of interleaved rounds. */
 export interface EnvelopeFigures {
   readonly seal: number
   readonly open: number
   readonly sealDouble: number
   readonly openDouble: number
-  /** The same primitives by hand, without a header, replay protection, or parsing. */
+  /** The bare primitives, without header, replay protection or parsing. */
   readonly rawSeal: number
   readonly rawOpen: number
 }
@@ -26,7 +26,10 @@ export interface EnvelopeFigures {
 const BODY_BYTES = 1024
 const ROUNDS = 5
 
-/** @param messages in each round */
+/**
+ * Measures sealing and opening envelopes.
+ * @param messages the number of messages per round
+ */
 export async function measureEnvelopes(messages = 100): Promise<EnvelopeFigures> {
   const [alice, bob] = [createIdentity(systemRandom), createIdentity(systemRandom)]
   const keys = new Map<string, Awaited<ReturnType<typeof sealingKeyPair>>>()
@@ -55,7 +58,7 @@ export async function measureEnvelopes(messages = 100): Promise<EnvelopeFigures>
   const raw = rawParty(message.body)
 
   const taken: EnvelopeFigures[] = []
-  // The first round warms up and does not count.
+  // The first round is a warm-up.
   for (let round = 0; round <= ROUNDS; round++) {
     const single: Uint8Array[] = []
     const double: Uint8Array[] = []
@@ -84,7 +87,7 @@ export async function measureEnvelopes(messages = 100): Promise<EnvelopeFigures>
 }
 
 async function rate(count: number, one: (index: number) => void | Promise<void>): Promise<number> {
-  // Processor time of all threads, so that other programs on the machine do not count.
+  // Use the CPU time of all threads, so that other programs do not affect the result.
   const begun = process.cpuUsage()
   for (let i = 0; i < count; i++) await one(i)
   const { user, system } = process.cpuUsage(begun)
@@ -131,7 +134,7 @@ function rawParty(body: Uint8Array): { seal(): RawEnvelope; open(one: RawEnvelop
   }
 }
 
-/** How many of 1,000 altered envelopes were taken: none may be. The control of the figures above. */
+/** The control for the figures above: how many of 1,000 tampered envelopes are accepted. It must be 0. */
 export async function forgeriesTaken(): Promise<number> {
   const [alice, bob] = [createIdentity(systemRandom), createIdentity(systemRandom)]
   const { pair, publicKey } = await sealingKeyPair('sealing', systemRandom.bytes(32))

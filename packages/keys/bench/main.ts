@@ -1,4 +1,4 @@
-/** `node packages/keys/bench/main.ts`: envelopes against raw node:crypto, in one run. */
+/** Compares envelopes with bare node:crypto calls. `node packages/keys/bench/main.ts`. */
 import { forgeriesTaken, measureEnvelopes } from './envelope.ts'
 
 const figures = await measureEnvelopes()

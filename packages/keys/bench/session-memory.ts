@@ -1,6 +1,6 @@
 /**
- * What a session holds, idle and where its peer holds back all it can: `node --expose-gc packages/keys/bench/session-memory.ts`.
- * The second is what README.md states as the worst case.
+ * Measures the memory of an idle session, and of the worst case in limits.md, where the peer withholds as much as it
+ * can. `node --expose-gc packages/keys/bench/session-memory.ts`.
  */
 import { systemClock, systemRandom } from '@askee/core'
 import { rootOf, signCheckpoint } from '../src/sessions/checkpoint.ts'
@@ -12,9 +12,9 @@ import { type SessionPair, sessionPair } from '../test/support/session-pair.ts'
 
 const SESSIONS = 200
 const WINDOW = 1024
-/** Vouched for before they come. */
+/** Messages that a checkpoint covers before they arrive. */
 const PROMISED = 256
-/** Waiting for a checkpoint in each direction. */
+/** Messages that wait for a checkpoint, in each direction. */
 const UNCOVERED = 511
 const TYPE = 'bench/1'
 
@@ -22,7 +22,10 @@ function pair(): SessionPair {
   return sessionPair(systemClock, { window: WINDOW })
 }
 
-/** Bob's side of a session in which Alice says as much as he takes, signs none of it, and takes no checkpoint of his. */
+/**
+ * Bob's side of a session in which Alice sends the maximum number of unsigned messages and acknowledges none of his
+ * checkpoints.
+ */
 function filled(): Session {
   const { a, b, alice, bob, keys } = pair()
   const { sid, conv, handshake } = a.context
@@ -74,7 +77,7 @@ function inUse(): number {
   return heapUsed + external
 }
 
-/** KiB for each session. */
+/** Memory per session in KiB. */
 function measured(make: () => Session): number {
   make()
   const before = inUse()

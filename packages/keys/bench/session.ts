@@ -1,18 +1,18 @@
 import { systemClock, systemRandom } from '@askee/core'
-import { createIdentity, type MessageForm, verifySignature } from '../src/index.ts'
+import { createIdentity, type MessageEncoding, verifySignature } from '../src/index.ts'
 import { FRAME_KINDS, parseFrame } from '../src/sessions/frame.ts'
 import { sessionPair } from '../test/support/session-pair.ts'
 
-/** How fast the messages of a session are verified, opened and accounted for. */
+/** Throughput and latency of verifying, decrypting and recording session messages. */
 export interface SessionFigures {
-  /** A second of processor time; the median of interleaved rounds. */
+  /** Messages per CPU second, as the median of interleaved rounds. */
   readonly opened: number
-  /** Milliseconds from bytes to body that one message in a hundred exceeds. */
+  /** 99th percentile of the time from received bytes to body, in milliseconds. */
   readonly p99: number
-  /** A bare Ed25519 verification of the same bytes. */
+  /** The rate of bare Ed25519 verifications of the same bytes. */
   readonly rawVerified: number
   readonly rawP99: number
-  /** Milliseconds of 100 verifications at once: what a signature on everything in a batch would cost. */
+  /** Milliseconds for 100 verifications, which is what signing every message of a batch would cost. */
   readonly hundredP99: number
 }
 
@@ -23,11 +23,12 @@ const QUESTION = { typ: TYPE, kinds: [FRAME_KINDS.request] }
 const ANSWER = { typ: TYPE, kinds: [FRAME_KINDS.answer] }
 
 /**
- * @param forms of both sides; default: plain
- * @param messages in each round
+ * Measures session messages.
+ * @param forms the encodings of both sides; default: plain
+ * @param messages the number of messages per round
  */
 export function measureSessions(
-  forms?: readonly [MessageForm, MessageForm],
+  forms?: readonly [MessageEncoding, MessageEncoding],
   messages = 2000,
 ): SessionFigures {
   const { a, b, alice } = sessionPair(systemClock, {
@@ -48,11 +49,11 @@ export function measureSessions(
     return b.accept(frame, b.decrypt(frame), QUESTION).seq
   }
   const rounds: { opened: Sample; raw: Sample; hundred: Sample }[] = []
-  // The first round warms up and does not count.
+  // The first round is a warm-up.
   for (let round = 0; round <= ROUNDS; round++) {
     const frames: Uint8Array[] = []
     const opened = sample(messages, 100, {
-      // In hundreds, so that the other side can take its checkpoints in between.
+      // Seal in batches of 100, so that checkpoints can be acknowledged in between.
       prepare: () => {
         for (let i = 0; i < 100; i++) frames[i] = a.seal(FRAME_KINDS.request, TYPE, body).bytes
       },
@@ -84,7 +85,7 @@ export function measureSessions(
 }
 
 interface Sample {
-  /** Of processor time. */
+  /** Per CPU second. */
   readonly perSecond: number
   readonly p99: number
 }

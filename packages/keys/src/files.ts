@@ -2,7 +2,7 @@ import { chmod, link, mkdir, open, readFile, rename, unlink } from 'node:fs/prom
 import { dirname } from 'node:path'
 import { type Random, toHex } from '@askee/core'
 
-/** Names of files that were being written when the process died. */
+/** Suffix of temporary files, which a crash may leave behind. */
 export const TEMPORARY_SUFFIX = '.partial'
 
 function errno(error: unknown): string | undefined {
@@ -10,7 +10,7 @@ function errno(error: unknown): string | undefined {
 }
 
 /** The file's bytes, or undefined when there is none. */
-export async function readIfThere(path: string): Promise<Uint8Array | undefined> {
+export async function readIfExists(path: string): Promise<Uint8Array | undefined> {
   try {
     return new Uint8Array(await readFile(path))
   } catch (error) {
@@ -19,15 +19,15 @@ export async function readIfThere(path: string): Promise<Uint8Array | undefined>
   }
 }
 
-/** Makes a folder of mode 0700, also where it was open to others before. */
+/** Creates a folder with mode 0700, or restricts an existing one to it. */
 export async function privateFolder(path: string): Promise<void> {
   await mkdir(path, { recursive: true, mode: 0o700 })
   await chmod(path, 0o700)
 }
 
-/** Puts the entries of a folder on disk: a rename is only as durable as its folder. */
+/** Syncs a directory, which makes renames in it durable. */
 export async function syncFolder(path: string): Promise<void> {
-  // Windows cannot open folders; NTFS orders the entry itself.
+  // Windows cannot open a directory; NTFS journals renames by itself.
   if (process.platform === 'win32') return
   const folder = await open(path, 'r')
   try {
@@ -52,7 +52,7 @@ async function writeTemporary(path: string, bytes: Uint8Array, random: Random): 
   return temporary
 }
 
-/** The whole new content or the whole old one, whenever the machine stops. Mode 0600. */
+/** Replaces a file atomically and durably, with mode 0600. */
 export async function replaceFile(path: string, bytes: Uint8Array, random: Random): Promise<void> {
   const temporary = await writeTemporary(path, bytes, random)
   try {
@@ -65,8 +65,8 @@ export async function replaceFile(path: string, bytes: Uint8Array, random: Rando
 }
 
 /**
- * Creates a file of mode 0600 unless one is there.
- * @returns the bytes that stand in it now: of two that create at once both get the winner's
+ * Creates a file with mode 0600 unless it exists.
+ * @returns the file's contents, so concurrent creators all get the winner's bytes
  */
 export async function createFile(path: string, bytes: Uint8Array, random: Random): Promise<Uint8Array> {
   const temporary = await writeTemporary(path, bytes, random)
@@ -82,8 +82,8 @@ export async function createFile(path: string, bytes: Uint8Array, random: Random
 }
 
 /**
- * Overwrites and removes a file. Overwriting reaches the same sectors on few of today's disks: what must become
- * unreadable is wrapped, and its key destroyed.
+ * Overwrites and deletes a file. Most modern disks keep the old sectors anyway, so real erasure needs wrapping and
+ * key destruction.
  */
 export async function eraseFile(path: string): Promise<void> {
   let file: Awaited<ReturnType<typeof open>>

@@ -5,25 +5,25 @@ import { nodeIdFromPublicKey } from './node-id.ts'
 /** PKCS#8 header of an Ed25519 seed (RFC 8410). */
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex')
 
-/** A key that signs. The seed stays inside; it is handed out only to who opens the libp2p node with it. */
+/** An Ed25519 signing key with its node ID. The seed is exposed only through `exportSeed`. */
 export interface Identity {
   readonly id: NodeId
-  /** 32 bytes. */
+  /** The 32-byte Ed25519 public key. */
   readonly publicKey: Uint8Array
-  /** 64-byte Ed25519 signature. */
+  /** Returns a 64-byte Ed25519 signature. */
   sign(message: Uint8Array): Uint8Array
   /** The 32-byte seed (RFC 8032). Keep it out of logs and messages. */
   exportSeed(): Uint8Array
 }
 
-/** A new identity from 32 bytes of entropy. */
+/** Generates a random identity. */
 export function createIdentity(random: Random): Identity {
   return identityFromSeed(random.bytes(32))
 }
 
 /**
- * The identity of a seed.
- * @throws AskeeError `keys/seed` when it has not 32 bytes
+ * Derives an identity from a seed.
+ * @throws AskeeError `keys/seed` unless it has 32 bytes
  */
 export function identityFromSeed(seed: Uint8Array): Identity {
   if (seed.byteLength !== 32)

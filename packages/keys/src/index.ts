@@ -1,7 +1,9 @@
 /**
- * All keys of a node: where they are kept, how they live and end, how others learn of it; messages that only their recipient
- * can read; and the one verifier of signatures. Certificates are an entry of their own, `@askee/keys/authority`.
+ * A node's keys: storage, rotation, distribution and revocation; end-to-end encrypted messages; and the project's
+ * only signature verifier. Certificates are in `@askee/keys/authority`.
  */
+
+export * from './deprecated.ts'
 export * from './device-key/index.ts'
 export * from './hierarchy/index.ts'
 export { createIdentity, type Identity, identityFromSeed } from './identity.ts'

@@ -7,7 +7,7 @@ import { base58btc } from 'multiformats/bases/base58'
  */
 const PREFIX = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20)
 
-/** @param publicKey 32 bytes */
+/** The libp2p peer ID of a 32-byte Ed25519 public key. */
 export function nodeIdFromPublicKey(publicKey: Uint8Array): NodeId {
   if (publicKey.byteLength !== 32) {
     throw new AskeeError('keys/public-key', `expected 32 bytes, received ${publicKey.byteLength}`)

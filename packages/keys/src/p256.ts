@@ -1,12 +1,12 @@
 import { createECDH, createHash, type JsonWebKey } from 'node:crypto'
 
-/** The P-256 key of 32 bytes of entropy: as JSON Web Key, and its public point (uncompressed, 65 bytes). */
+/** Derives a P-256 key from a 32-byte seed, as a JSON Web Key and as a 65-byte uncompressed public point. */
 export function p256FromSeed(seed: Uint8Array): { jwk: JsonWebKey; publicKey: Uint8Array } {
   const ecdh = createECDH('prime256v1')
   try {
     ecdh.setPrivateKey(seed)
   } catch {
-    // One seed in 2^32 is no scalar of P-256: then its digest is taken.
+    // One seed in 2^32 is not a valid P-256 scalar; use its digest instead.
     return p256FromSeed(createHash('sha256').update(seed).digest())
   }
   const point = ecdh.getPublicKey()

@@ -7,7 +7,7 @@ import { verifySignature } from './verify.ts'
 export type VerifyErrorCode = 'signature/invalid' | 'signature/signer' | `codec/${string}`
 
 const SIGNATURE_BYTES = 64
-/** Room for the envelope around a body: signer, signature and CBOR headers. */
+/** Upper bound for the signer, signature and CBOR framing around a body. */
 const ENVELOPE_BYTES = 256
 
 const envelopeSchema = z.strictObject({
@@ -16,7 +16,7 @@ const envelopeSchema = z.strictObject({
   signature: z.instanceof(Uint8Array).refine((s) => s.byteLength === SIGNATURE_BYTES, 'expected 64 bytes'),
 })
 
-/** A body that its signer vouches for. */
+/** A verified document with its signer. */
 export interface SignedDocument<T> {
   readonly signer: NodeId
   readonly value: T
@@ -38,14 +38,14 @@ export function signDocument(identity: Identity, domain: string, value: unknown)
   return encode({ body, signer: identity.id, signature: identity.sign(signedBytes(domain, body)) })
 }
 
-/** Who signed a document that was verified before. */
+/** The signer of a document that has already been verified. */
 export function signerOf(bytes: Uint8Array): NodeId {
   return decode(bytes, envelopeSchema, bytes.byteLength).signer as NodeId
 }
 
 /**
- * Parses and verifies over the received bytes.
- * @param options.signer when given, any other signer is refused
+ * Parses a signed document and verifies the signature over the received bytes.
+ * @param options.signer the required signer, if any
  * @throws AskeeError with a VerifyErrorCode
  */
 export function verifyDocument<S extends z.ZodType>(

@@ -2,7 +2,7 @@ import { createPublicKey, type KeyObject, verify } from 'node:crypto'
 
 /** SubjectPublicKeyInfo header of an Ed25519 key (RFC 8410). */
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
-/** Parsed keys kept: parsing costs as much as a tenth of a verification. */
+/** Size of the cache of parsed keys. Parsing costs a tenth of a verification. */
 const MAX_CACHED_KEYS = 1024
 
 const cache = new Map<string, KeyObject>()
@@ -18,8 +18,8 @@ function keyObject(publicKey: Uint8Array): KeyObject {
 }
 
 /**
- * Whether `signature` (64 bytes) over `message` was made by the Ed25519 key `publicKey` (32 bytes). The only
- * verifier in the product: libraries differ on small-order keys and malleable signatures, so there is one answer.
+ * Verifies a 64-byte Ed25519 signature with a 32-byte public key. This is the product's only verifier, because
+ * libraries disagree on small-order keys and malleable signatures.
  */
 export function verifySignature(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   if (publicKey.byteLength !== 32 || signature.byteLength !== 64) return false

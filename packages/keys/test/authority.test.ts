@@ -9,17 +9,17 @@ import {
   listToPem,
   openPkcs11Signer,
   requestCertificate,
-  type Trust,
+  type TrustAnchors,
   toPem,
   verifyNodeCertificate,
 } from '../src/authority/index.ts'
 import { issueNode } from '../src/authority/issue.ts'
 import { cryptoOf, SIGNING_ALGORITHM, SIGNING_KEY, spkiOf, x509 } from '../src/authority/library.ts'
 import { createIdentity, type Identity } from '../src/index.ts'
-import { type House, house, keepSigners, newSigner } from './support/house.ts'
 import { initialiseToken, PIN, softHsm, TOKEN_LABEL } from './support/soft-hsm.ts'
+import { newSigner, type TestAuthority, testAuthority, useSignerStore } from './support/test-authority.ts'
 
-keepSigners()
+useSignerStore()
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR
@@ -32,8 +32,8 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 
 function suite(name: string, openRoot: () => Promise<CertificateSigner | undefined>): void {
   describe(`certificates, root ${name}`, () => {
-    it(`KEY-3 ${name}: name a node, its capabilities and an end, and verify up to the root`, async () => {
-      const at = await house(await openRoot())
+    it(`KEY-3 ${name}: issues a certificate with node, capabilities and expiry that verifies up to the root`, async () => {
+      const at = await testAuthority(await openRoot())
       const node = createIdentity(random)
       const certificate = await at.issue(node, ['compute', 'witness', 'operate'], 48)
       const found = await verifyNodeCertificate(
@@ -57,8 +57,8 @@ function suite(name: string, openRoot: () => Promise<CertificateSigner | undefin
       await at.rootSigner.close()
     })
 
-    it(`KEY-3 ${name}: an intermediate that the root revoked is refused with all that it signed`, async () => {
-      const at = await house(await openRoot())
+    it(`KEY-3 ${name}: rejects all certificates of a revoked intermediate`, async () => {
+      const at = await testAuthority(await openRoot())
       const node = await at.issue(createIdentity(random))
       const serial = new x509.X509Certificate(Uint8Array.from(at.intermediate)).serialNumber
       await at.rootAuthority.revoke(serial, 'compromised')
@@ -78,7 +78,7 @@ if ('module' in softHsm) {
   const open = (): Promise<CertificateSigner> =>
     openPkcs11Signer({ module, tokenLabel: TOKEN_LABEL, pin: async () => PIN, keyLabel: 'root', random })
   suite('in a token', open)
-  it('KEY-3 in a token: the key is the same when opened again', async () => {
+  it('KEY-3 reopens the same signing key in a token', async () => {
     const [a, b] = [await open(), await open()]
     expect(a.publicKey).toEqual(b.publicKey)
     expect((await a.sign(utf8('message'))).byteLength).toBe(64)
@@ -93,10 +93,10 @@ if ('module' in softHsm) {
 
 describe('certificates', () => {
   type Attack = (
-    at: House,
+    at: TestAuthority,
     good: Certificate,
     node: Identity,
-  ) => Promise<{ node?: Certificate; intermediate?: Certificate; trust?: Partial<Trust> }>
+  ) => Promise<{ node?: Certificate; intermediate?: Certificate; trust?: Partial<TrustAnchors> }>
   const later =
     (span: number): Attack =>
     async (at) => {
@@ -112,8 +112,12 @@ describe('certificates', () => {
         { node: node.id, capabilities: [], life: span },
       ),
     })
-  /** A certificate of our intermediate with whatever in it. */
-  const odd = async (at: House, spki: Uint8Array, extensions: x509.Extension[]): Promise<Certificate> => {
+  /** A certificate from the test intermediate with arbitrary contents. */
+  const odd = async (
+    at: TestAuthority,
+    spki: Uint8Array,
+    extensions: x509.Extension[],
+  ): Promise<Certificate> => {
     const made = await x509.X509CertificateGenerator.create(
       {
         serialNumber: '4001',
@@ -184,7 +188,7 @@ describe('certificates', () => {
       'with the list of another house',
       'certificate/list-signature',
       async (at) => {
-        const other = await (await house(undefined, at.clock.now())).trust()
+        const other = await (await testAuthority(undefined, at.clock.now())).trust()
         return {
           trust: { lists: { root: (await at.trust()).lists.root, intermediate: other.lists.intermediate } },
         }
@@ -201,7 +205,7 @@ describe('certificates', () => {
       'of another house with the same names',
       'certificate/signature',
       async (at, _, node) => {
-        const other = await house(undefined, at.clock.now())
+        const other = await testAuthority(undefined, at.clock.now())
         return { node: await other.issue(node), intermediate: other.intermediate }
       },
     ],
@@ -333,8 +337,8 @@ describe('certificates', () => {
     ],
   ]
   for (const [what, code, attack] of table) {
-    it(`KEY-3 refuses one ${what}: ${code}`, async () => {
-      const at = await house()
+    it(`KEY-3 rejects a certificate ${what}: ${code}`, async () => {
+      const at = await testAuthority()
       const node = createIdentity(random)
       const good = await at.issue(node)
       const changed = await attack(at, good, node)
@@ -344,16 +348,16 @@ describe('certificates', () => {
     })
   }
 
-  it('KEY-3 refuses one without the capability that is asked for', async () => {
-    const at = await house()
+  it('KEY-3 rejects a certificate without the required capability', async () => {
+    const at = await testAuthority()
     const chain = { node: await at.issue(createIdentity(random), ['compute']), intermediate: at.intermediate }
     expect(await codeOf(verifyNodeCertificate(chain, await at.trust(), 'operate'))).toBe(
       'certificate/capability',
     )
   })
 
-  it('KEY-3 refuses every flipped byte', async () => {
-    const at = await house()
+  it('KEY-3 rejects a certificate with any byte flipped', async () => {
+    const at = await testAuthority()
     const good = await at.issue(createIdentity(random))
     const trust = await at.trust()
     for (let byte = 0; byte < good.byteLength; byte += byte < 6 ? 1 : 17) {
@@ -366,8 +370,8 @@ describe('certificates', () => {
     }
   })
 
-  it('KEY-3 are given to the holder of the key only, and not for an old request', async () => {
-    const at = await house()
+  it('KEY-3 issues only to the key holder, and not for a stale request', async () => {
+    const at = await testAuthority()
     const request = requestCertificate(createIdentity(random), {
       capabilities: ['compute'],
       hours: 24,
@@ -382,8 +386,8 @@ describe('certificates', () => {
     expect(await codeOf(at.issue(createIdentity(random), [], 73))).toBe('codec/schema')
   })
 
-  it('KEY-3 never carry more than was asked for, however generous the one who grants', async () => {
-    const at = await house()
+  it('KEY-3 never grants more capabilities than were requested', async () => {
+    const at = await testAuthority()
     const generous = createAuthority({
       clock: at.clock,
       random,
@@ -398,8 +402,8 @@ describe('certificates', () => {
     expect(found.capabilities).toEqual(['compute'])
   })
 
-  it('KEY-3 come back from text as they were, and nothing else does', async () => {
-    const at = await house()
+  it('KEY-3 round-trips through PEM and rejects other text', async () => {
+    const at = await testAuthority()
     const list = (await at.trust()).lists.root
     expect(fromPem(toPem(at.root, at.intermediate), 'CERTIFICATE')).toEqual(at.root)
     expect(fromPem(listToPem(list), 'X509 CRL')).toEqual(list)

@@ -38,7 +38,7 @@ deviceKeyAcceptance(test, 'passphrase', async () => ({
 }))
 
 describe('device key in a file', () => {
-  it('STO-1 stands in a file of mode 0600; another length is refused with what to do', async () => {
+  it('STO-1 stores the key with mode 0600, and rejects a file of another length with advice', async () => {
     const path = join(folder, 'own', 'device.key')
     await (await openSoftwareDeviceKey({ path, random })).close()
     if (process.platform !== 'win32') expect(statSync(path).mode & 0o777).toBe(0o600)
@@ -47,7 +47,7 @@ describe('device key in a file', () => {
     expect(await codeOf(openSoftwareDeviceKey({ path, random }))).toBe('keys/device-key-file')
   })
 
-  it('KEY-2 gives two starts at once the same key', async () => {
+  it('KEY-2 gives two concurrent starts the same key', async () => {
     const path = join(folder, 'race', 'device.key')
     const keys = await Promise.all(Array.from({ length: 8 }, () => openSoftwareDeviceKey({ path, random })))
     const wrapped = await keys[0]?.wrap(utf8('secret'), 'race')
@@ -65,12 +65,12 @@ describe('device key behind a passphrase', () => {
     await key.close()
   })
 
-  it('KEY-2 is never empty', async () => {
+  it('KEY-2 rejects an empty passphrase', async () => {
     const empty = openPassphraseDeviceKey({ path, passphrase: async () => '', random })
     expect(await codeOf(empty)).toBe('keys/passphrase-size')
   })
 
-  it('STO-1 tells a damaged file from a wrong passphrase, at every byte', async () => {
+  it('STO-1 distinguishes a damaged file from a wrong passphrase, at every byte', async () => {
     const whole = readFileSync(path)
     const damaged = join(folder, 'phrase', 'damaged.key')
     for (let at = 0; at < whole.length; at++) {
@@ -82,7 +82,7 @@ describe('device key behind a passphrase', () => {
     }
   })
 
-  it('KEY-2 takes another passphrase, whatever Unicode form the old one has, and still unwraps what it wrapped', async () => {
+  it('KEY-2 changes the passphrase, given in any Unicode form, and keeps the key', async () => {
     const next = async (): Promise<string> => 'a newer passphrase'
     expect(await codeOf(changePassphrase({ path, passphrase: next, next: phrase, random }))).toBe(
       'keys/wrong-passphrase',
@@ -106,7 +106,7 @@ if (noKeychain === undefined) {
     return { open: (account) => openKeychainDeviceKey({ service: 'askee-test', account, random }) }
   })
 
-  it('KEY-2 finds the key of the keychain that an earlier version filed under another name, and leaves it there', async () => {
+  it('KEY-2 copies a keychain entry from its former account name and keeps the original', async () => {
     stop ??= await startSecretService()
     const open = (account: string, formerAccounts: readonly string[] = []) =>
       openKeychainDeviceKey({ service: 'askee-test', account, formerAccounts, random })
@@ -114,10 +114,10 @@ if (noKeychain === undefined) {
     const wrapped = await (await open('./data')).wrap(secret, 'a')
     const former = ['./data.before', './data']
     expect(await (await open('/home/me/data', former)).unwrap(wrapped, 'a')).toEqual(secret)
-    // From then on under the new name alone; the old one is another directory's as well.
+    // The new name now works alone. The old entry stays, because another directory may use it.
     expect(await (await open('/home/me/data')).unwrap(wrapped, 'a')).toEqual(secret)
     expect(await (await open('./data')).unwrap(wrapped, 'a')).toEqual(secret)
-    // One that is there goes before all others.
+    // An existing entry takes precedence over former names.
     await open('./data.before')
     expect(await (await open('/home/me/data', former)).unwrap(wrapped, 'a')).toEqual(secret)
   })
@@ -135,7 +135,7 @@ if ('module' in softHsm) {
     openPkcs11DeviceKey({ module, tokenLabel: TOKEN_LABEL, pin, keyLabel, random })
 
   describe('device key in a token', () => {
-    it('KEY-2 names a wrong PIN, a missing token and a missing library', async () => {
+    it('KEY-2 reports a wrong PIN, a missing token and a missing library', async () => {
       const init = { module, tokenLabel: TOKEN_LABEL, pin, keyLabel: 'x', random }
       expect(await codeOf(openPkcs11DeviceKey({ ...init, pin: async () => '000000' }))).toBe('keys/wrong-pin')
       expect(await codeOf(openPkcs11DeviceKey({ ...init, tokenLabel: 'other' }))).toBe('keys/no-token')

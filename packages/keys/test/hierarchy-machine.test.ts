@@ -10,13 +10,13 @@ import {
   type KeyRecord,
 } from '../src/hierarchy/chain.ts'
 import { stepChain } from '../src/hierarchy/machine.ts'
-import { isOpenable, TRANSITIONS } from '../src/hierarchy/states.ts'
+import { isOpenable, KEY_TRANSITIONS } from '../src/hierarchy/states.ts'
 
 const HOUR = 3_600_000
 const POLICY = { activeFor: 24 * HOUR, lead: HOUR, grace: 24 * HOUR }
 const START = 1_700_000_000_000
 
-/** Carries out effects at once, as the shell does, and keeps what an outsider sees. */
+/** Runs a chain's effects immediately, as the key ring does, and records what peers would see. */
 class Chain {
   state: ChainState = emptyChain('sealing', POLICY)
   now = START
@@ -37,10 +37,10 @@ class Chain {
       if (old !== undefined && old.state !== key.state) this.changes.push([key.kid, old.state, key.state])
     }
     this.state = state
-    for (const effect of effects) this.carryOut(effect)
+    for (const effect of effects) this.runEffect(effect)
   }
 
-  carryOut(effect: ChainEffect): void {
+  runEffect(effect: ChainEffect): void {
     if (effect.type === 'make') {
       const kid = `key-${++this.made}`
       this.secrets.add(kid)
@@ -60,7 +60,7 @@ class Chain {
     return this.state.keys.find((key) => key.kid === kid) as KeyRecord
   }
 
-  /** Kids whose envelopes are opened now. */
+  /** The IDs of the keys that can currently decrypt. */
   openable(): string[] {
     return this.state.keys.filter(({ state }) => isOpenable(state)).map(({ kid }) => kid)
   }
@@ -71,9 +71,9 @@ class Chain {
   }
 }
 
-/** States that numbered transitions lead to: after a long sleep a key takes several at once. */
+/** The states reachable by allowed transitions. After a long suspend a key takes several at once. */
 function reachable(from: KeyRecord['state']): KeyRecord['state'][] {
-  const next = Object.values(TRANSITIONS).filter(([a]) => a === from)
+  const next = Object.values(KEY_TRANSITIONS).filter(([a]) => a === from)
   return next.flatMap(([, to]) => [to, ...reachable(to)])
 }
 
@@ -83,15 +83,15 @@ function begun(): Chain {
   return chain
 }
 
-describe('a chain of keys', () => {
-  it('KEY-1 never leaves destroyed, and leaves compromised only for it', () => {
+describe('key chain state machine', () => {
+  it('KEY-1 allows no transition from destroyed, and only destruction from compromised', () => {
     expect(reachable('destroyed')).toEqual([])
     expect(reachable('compromised')).toEqual(['destroyed'])
     expect(reachable('retired')).not.toContain('active')
     expect(reachable('grace')).not.toContain('active')
   })
 
-  it('KEY-1 has an active key from the first moment, and tells of its successor an hour ahead', () => {
+  it('KEY-1 has an active key from the start, and publishes its successor an hour ahead', () => {
     const chain = begun()
     expect(activeKey(chain.state)?.kid).toBe('key-1')
     chain.pass(23 * HOUR - 1)
@@ -108,7 +108,7 @@ describe('a chain of keys', () => {
     expect([chain.key('key-1').state, chain.key('key-2').state]).toEqual(['grace', 'active'])
   })
 
-  it('KEY-1 keeps the old key for 24 hours of grace, then destroys its secret', () => {
+  it('KEY-1 keeps the old key for a grace period of 24 hours, then destroys its secret', () => {
     const chain = begun()
     for (let hour = 0; hour < 47; hour++) chain.pass(HOUR)
     expect(chain.key('key-1').state).toBe('grace')
@@ -120,7 +120,7 @@ describe('a chain of keys', () => {
     expect(chain.secrets.has('key-1')).toBe(false)
   })
 
-  it('KEY-1 on demand puts a new key in place at once; the old one is in grace as long as others may use it', () => {
+  it('KEY-1 rotates on demand and keeps the old key while peers may still use it', () => {
     const chain = begun()
     chain.pass(2 * HOUR)
     chain.send({ type: 'rotate', now: chain.now })
@@ -132,7 +132,7 @@ describe('a chain of keys', () => {
     expect(chain.openable()).not.toContain('key-1')
   })
 
-  it('KEY-1 in an emergency voids every key at once and goes on with a new one', () => {
+  it('KEY-1 revokes every key in an emergency and activates a new one', () => {
     const chain = begun()
     chain.pass(23 * HOUR)
     chain.send({ type: 'rotate', now: chain.now })
@@ -149,21 +149,21 @@ describe('a chain of keys', () => {
     expect(chain.state.revocations).toEqual([])
   })
 
-  it('KEY-1 keeps the newest emergencies of many: each covers those before it, and the file of the chain has an end', () => {
+  it('KEY-1 bounds the revocation history, because each revocation covers the earlier ones', () => {
     const chain = begun()
     for (let i = 0; i < 50; i++) chain.send({ type: 'compromised', now: ++chain.now, reason: 'paranoid' })
     expect(chain.state.revocations).toHaveLength(16)
     expect(chain.state.revocations.at(-1)?.kids).toEqual(['key-50'])
   })
 
-  it('KEY-1 after a long sleep drops what is over and has an active key again', () => {
+  it('KEY-1 retires expired keys and activates a new one after a long suspend', () => {
     const chain = begun()
     chain.pass(1000 * HOUR)
     expect(activeKey(chain.state)).toMatchObject({ kid: 'key-2', notBefore: chain.now })
     expect([...chain.secrets]).toEqual(['key-2'])
   })
 
-  it('KEY-1 goes on above what others know when its chain was lost, and never back with the clock', () => {
+  it('KEY-1 keeps sequences increasing after a lost chain or a clock set back', () => {
     const chain = begun()
     chain.pass(20 * HOUR)
     chain.send({ type: 'rotate', now: chain.now })
@@ -174,12 +174,12 @@ describe('a chain of keys', () => {
     expect(back.state.making?.sequence).toBe(known)
   })
 
-  it('KEY-1 does again after a restart what was under way', () => {
+  it('KEY-1 repeats interrupted effects after a restart', () => {
     const chain = begun()
     const { state } = stepChain(chain.state, { type: 'compromised', now: chain.now, reason: 'lost' })
     const { effects } = stepChain(state, { type: 'loaded', now: chain.now })
     expect(effects.map(({ type }) => type)).toEqual(['destroy', 'revoke', 'make'])
-    // The one made for the process that ended is not taken, and does not stay.
+    // A key that the previous process requested is discarded.
     const answered = stepChain(stepChain(state, { type: 'loaded', now: chain.now }).state, {
       type: 'made',
       now: chain.now,
@@ -190,7 +190,7 @@ describe('a chain of keys', () => {
     expect(answered.effects).toEqual([{ type: 'destroy', kid: 'late' }])
   })
 
-  it('KEY-1 holds its rules through any order of time, rotations, emergencies and restarts', () => {
+  it('KEY-1 keeps its invariants under any sequence of ticks, rotations, emergencies and restarts', () => {
     const action = fc.oneof(
       {
         weight: 6,
@@ -224,10 +224,10 @@ describe('a chain of keys', () => {
           expect(keys.map(({ sequence }) => sequence)).toEqual(
             [...new Set(keys.map(({ sequence }) => sequence))].sort((a, b) => a - b),
           )
-          // No secret outlives its use, none goes before.
+          // Secrets exist exactly for the keys that can decrypt.
           expect([...chain.secrets].sort()).toEqual(chain.openable().sort())
           for (const kid of void_) expect(chain.openable()).not.toContain(kid)
-          // What was told to others is opened until its grace is over.
+          // Every published key can decrypt until its grace period ends.
           for (const told of chain.published) {
             if (void_.has(told.kid) || told.expires + POLICY.grace <= chain.now) continue
             expect(chain.openable()).toContain(told.kid)

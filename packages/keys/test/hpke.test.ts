@@ -6,7 +6,7 @@ import { p256FromSeed } from '../src/p256.ts'
 import { SUITES, sealingKeyPair } from '../src/sealing/suites.ts'
 
 const uses = ['sealing', 'sealing-inner'] as const
-/** The library's own, over WebCrypto. */
+/** The library's WebCrypto implementations. */
 const REFERENCE = {
   sealing: new hpke.CipherSuite(
     hpke.KEM_DHKEM_X25519_HKDF_SHA256,
@@ -22,9 +22,9 @@ const REFERENCE = {
 const aad = utf8('header')
 const info = utf8('info')
 
-describe('the building blocks of HPKE', () => {
+describe('HPKE primitives', () => {
   for (const use of uses) {
-    it(`MSG-1 ${use}: what the library seals over WebCrypto is opened here, and the other way round`, async () => {
+    it(`MSG-1 ${use}: interoperates with the library's WebCrypto implementation in both directions`, async () => {
       const seed = systemRandom.bytes(32)
       const { pair, publicKey } = await sealingKeyPair(use, seed)
       const theirs = REFERENCE[use]
@@ -48,7 +48,7 @@ describe('the building blocks of HPKE', () => {
       }
     })
 
-    it(`MSG-1 ${use}: another associated data, a short or an altered ciphertext does not open`, async () => {
+    it(`MSG-1 ${use}: rejects other associated data and truncated or modified ciphertext`, async () => {
       const { pair, publicKey } = await sealingKeyPair(use, systemRandom.bytes(32))
       const suite = SUITES[use]
       const { encapsulatedSecret: enc, ciphertext: ct } = await suite.Seal(
@@ -66,7 +66,7 @@ describe('the building blocks of HPKE', () => {
   }
 
   it('MSG-1 opens the first message of RFC 9180, A.1.1.1 (X25519, HKDF-SHA256)', async () => {
-    // The vector's cipher is AES-128-GCM, so that the KEM and the KDF are ours and the cipher the library's.
+    // The vector uses AES-128-GCM, so only the KEM and KDF are Askee's.
     const { dhkemX25519, hkdfSha256 } = await import('../src/sealing/node-hpke.ts')
     const suite = new hpke.CipherSuite(dhkemX25519, hkdfSha256, hpke.AEAD_AES_128_GCM)
     const privateKey = await suite.DeserializePrivateKey(
@@ -81,7 +81,7 @@ describe('the building blocks of HPKE', () => {
     expect(toHex(opened)).toBe('4265617574792069732074727574682c20747275746820626561757479')
   })
 
-  it('MSG-1 derives what node derives (HKDF, RFC 5869)', async () => {
+  it("MSG-1 matches Node's HKDF (RFC 5869)", async () => {
     const { hkdfSha256 } = await import('../src/sealing/node-hpke.ts')
     const kdf = hkdfSha256()
     for (const [ikm, salt, info, length] of [
@@ -96,7 +96,7 @@ describe('the building blocks of HPKE', () => {
     }
   })
 
-  it('MSG-1 refuses keys of small order and points that are none', async () => {
+  it('MSG-1 rejects small-order keys and invalid points', async () => {
     const small = [
       '0000000000000000000000000000000000000000000000000000000000000000',
       '0100000000000000000000000000000000000000000000000000000000000000',

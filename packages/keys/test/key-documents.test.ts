@@ -53,7 +53,7 @@ function revocation(sequence: number, revokedAt: number): Parameters<typeof sign
 }
 
 describe('signed key documents', () => {
-  it('KEY-1 come back as they were signed, under the identity that signed them', () => {
+  it('KEY-1 round-trips bundles and revocations with their signer', () => {
     const bundle = bundleAt(1, 1000)
     expect(verifyKeyBundle(signKeyBundle(identity, bundle))).toEqual({
       node: identity.id,
@@ -110,7 +110,7 @@ describe('signed key documents', () => {
     ['no envelope', 'codec/schema', () => encode({ hello: 1 })],
   ]
   for (const [what, code, bytes] of table) {
-    it(`KEY-1 refuses as a bundle ${what}: ${code}`, () => {
+    it(`KEY-1 rejects as a bundle ${what}: ${code}`, () => {
       expect(codeOf(() => verifyKeyBundle(bytes()))).toBe(code)
     })
   }
@@ -128,10 +128,10 @@ describe('signed key documents', () => {
   })
 })
 
-describe('keys of others', () => {
+describe('peer keys', () => {
   const time = (): VirtualTime => new VirtualTime(1_700_000_000_000)
 
-  it('KEY-1 uses the newest key whose time has come, and refuses those that are over', async () => {
+  it('KEY-1 uses the newest valid key and rejects expired ones', async () => {
     const clock = time()
     const keys = createPeerKeys(clock)
     const now = clock.now()
@@ -152,7 +152,7 @@ describe('keys of others', () => {
     )
   })
 
-  it('KEY-1 takes an older key that arrives after its successor, while that one waits for its time', () => {
+  it('KEY-1 accepts an older key that arrives after its successor, if that is not yet valid', () => {
     const clock = time()
     const keys = createPeerKeys(clock)
     keys.acceptBundle(signKeyBundle(identity, bundleAt(6, clock.now() + HOUR)))
@@ -160,7 +160,7 @@ describe('keys of others', () => {
     expect(keys.current(identity.id, 'sealing').sequence).toBe(5)
   })
 
-  it('KEY-1 names a node that signs two keys with one sequence, and takes the same bundle twice', () => {
+  it('KEY-1 reports two keys with the same sequence, and accepts a duplicate bundle', () => {
     const clock = time()
     const keys = createPeerKeys(clock)
     const bytes = signKeyBundle(identity, bundleAt(1, clock.now()))
@@ -169,7 +169,7 @@ describe('keys of others', () => {
     expect(codeOf(() => keys.acceptBundle(second))).toBe('keys/bundle-conflict')
   })
 
-  it('KEY-1 after a revocation refuses every key up to it, held or told later, in any order', () => {
+  it('KEY-1 rejects every key up to a revocation, in any order of arrival', () => {
     const clock = time()
     const now = clock.now()
     const keys = createPeerKeys(clock)
@@ -187,7 +187,7 @@ describe('keys of others', () => {
     expect(keys.current(identity.id, 'sealing').sequence).toBe(3)
   })
 
-  it('KEY-1 lets nobody revoke or publish in the name of another', () => {
+  it('KEY-1 rejects bundles and revocations signed by another node', () => {
     const clock = time()
     const keys = createPeerKeys(clock)
     keys.acceptBundle(signKeyBundle(identity, bundleAt(1, clock.now())))
@@ -201,7 +201,7 @@ describe('keys of others', () => {
     expect(codeOf(() => keys.acceptRevocation(early))).toBe('keys/revocation-forged')
   })
 
-  it('KEY-1 believes nothing of a node whose identity is void', () => {
+  it('KEY-1 rejects all keys of a revoked identity', () => {
     const clock = time()
     const keys = createPeerKeys(clock)
     keys.acceptBundle(signKeyBundle(identity, bundleAt(1, clock.now())))
@@ -220,7 +220,7 @@ describe('keys of others', () => {
     keys.assertIdentity(other.id)
   })
 
-  it('KEY-1 keeps to its bound, and forgets nodes without a revocation first', () => {
+  it('KEY-1 stays within its limit and evicts nodes without a revocation first', () => {
     const clock = time()
     const keys = createPeerKeys(clock, 3)
     const nodes = Array.from({ length: 6 }, () => createIdentity(random))
@@ -234,7 +234,7 @@ describe('keys of others', () => {
     expect(known).toEqual(['keys/no-peer-key', 'keys/no-peer-key', 'keys/no-peer-key', 'taken', 'taken'])
   })
 
-  it('KEY-1 never hands out a revoked, expired or superseded key, whatever arrives in whatever order', () => {
+  it('KEY-1 never returns a revoked, expired or superseded key, in any order of arrival', () => {
     const act = fc.oneof(
       fc.record({ do: fc.constant('bundle' as const), sequence: fc.integer({ min: 1, max: 6 }) }),
       fc.record({ do: fc.constant('revoke' as const), sequence: fc.integer({ min: 1, max: 5 }) }),

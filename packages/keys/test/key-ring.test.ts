@@ -111,8 +111,8 @@ function activeKid(ring: KeyRing): string {
   return ring.keys().find(({ use, state }) => use === 'sealing' && state === 'active')?.kid as string
 }
 
-describe('the keys of a node', () => {
-  it('KEY-1 are made once, kept over a restart, and never in clear on disk', async () => {
+describe('key ring', () => {
+  it('KEY-1 creates keys once, keeps them across a restart, and never stores them in plaintext', async () => {
     const { time, all } = await nodes(1)
     const [{ ring, store, identity, directory, exchange }] = all as [Node]
     const kids = ring.keys().map(({ kid }) => kid)
@@ -143,7 +143,7 @@ describe('the keys of a node', () => {
     await again.stop()
   })
 
-  it('KEY-1 rotate daily by themselves: the old secret goes when its grace is over', async () => {
+  it('KEY-1 rotates daily and destroys the old secret after its grace period', async () => {
     const { time, all } = await nodes(1)
     const [{ ring, store }] = all as [Node]
     const first = activeKid(ring)
@@ -159,7 +159,7 @@ describe('the keys of a node', () => {
     await ring.stop()
   })
 
-  it('KEY-1 are not touched any more once the ring has stopped, also when that comes in the middle of a rotation', async () => {
+  it('KEY-1 writes nothing after it has stopped, even in the middle of a rotation', async () => {
     const time = new VirtualTime()
     const { store } = await keyStore()
     const written: string[] = []
@@ -180,17 +180,18 @@ describe('the keys of a node', () => {
     })
     await ring.start()
     written.length = 0
-    // Nothing waits for what this tick begins.
+    // Nothing awaits the work that this tick starts.
     await time.advance(23 * HOUR)
     await ring.stop()
     const atStop = [...written]
     expect(atStop).not.toEqual([])
-    // Long enough for whatever goes on without the ring.
-    await new Promise((resolve) => setTimeout(resolve, 200))
+    // A second stop waits for anything that the tick queued after the first.
+    await new Promise((resolve) => setImmediate(resolve))
+    await ring.stop()
     expect(written).toEqual(atStop)
   })
 
-  it('KEY-1 sign for audit and status with keys of their own', async () => {
+  it('KEY-1 signs with separate keys for audit and status', async () => {
     const { all } = await nodes(1)
     const [{ ring, identity }] = all as [Node]
     const message = utf8('a list')
@@ -202,10 +203,10 @@ describe('the keys of a node', () => {
     await ring.stop()
   })
 
-  it('KEY-1 reach others by gossip, or when asked', async () => {
+  it('KEY-1 distributes keys by gossip and on request', async () => {
     const { all } = await nodes(3)
     const [a, b, c] = all as [Node, Node, Node]
-    // c came last: nobody's first announcement reached it.
+    // Node c joined last, so it missed the first announcements.
     expect(await codeOf(() => c.peerKeys.current(a.identity.id, 'sealing'))).toBe('keys/no-peer-key')
     expect((await c.exchange.current(a.identity.id, 'sealing')).kid).toBe(activeKid(a.ring))
     await a.ring.rotate('sealing')
@@ -215,10 +216,10 @@ describe('the keys of a node', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('KEY-1 that ended while the machine slept are replaced when somebody asks, not a minute later', async () => {
+  it('KEY-1 replaces keys that expired during a suspend as soon as a peer asks', async () => {
     const time = new VirtualTime()
     const network = createMemoryMeshNetwork({ timers: time, clock: time })
-    // Nothing moves the timers, as nothing does while a laptop is closed.
+    // Time passes without firing timers, as in a suspended laptop.
     const clock = { now: () => time.now() + slept, monotonic: () => time.monotonic() }
     let slept = 0
     const a = await node(time, network, clock)
@@ -231,7 +232,7 @@ describe('the keys of a node', () => {
     for (const one of [a, b]) await one.ring.stop()
   })
 
-  it('KEY-1 in an emergency are void everywhere at once, and gone from the disk', async () => {
+  it('KEY-1 revokes keys on all peers and erases them from disk in an emergency', async () => {
     const { all } = await nodes(3)
     const [a, b, c] = all as [Node, Node, Node]
     const old = activeKid(a.ring)
@@ -249,7 +250,7 @@ describe('the keys of a node', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('KEY-1 are told as void again to those who were away, within the hour', async () => {
+  it('KEY-1 rebroadcasts revocations within an hour to peers that were offline', async () => {
     const { time, all, network } = await nodes(2)
     const [a, b] = all as [Node, Node]
     const old = (await b.exchange.current(a.identity.id, 'sealing')).kid
@@ -265,7 +266,7 @@ describe('the keys of a node', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('KEY-1 are made anew when a clock that was far ahead is set right', async () => {
+  it('KEY-1 replaces keys after a clock that was far ahead is corrected', async () => {
     const { all, time, network } = await nodes(1)
     const [b] = all as [Node]
     let ahead = 30 * 24 * HOUR
@@ -280,7 +281,7 @@ describe('the keys of a node', () => {
     for (const one of [a, b]) await one.ring.stop()
   })
 
-  it('KEY-1 are told void to who comes later, however many emergencies there were', async () => {
+  it('KEY-1 gives a late peer the current revocation, however many emergencies there were', async () => {
     const { all, time, network } = await nodes(1)
     const [a] = all as [Node]
     await a.ring.emergency('compromised', ['sealing'])
@@ -293,7 +294,7 @@ describe('the keys of a node', () => {
     for (const one of [a, late]) await one.ring.stop()
   })
 
-  it('KEY-1 of a void identity are refused by all', async () => {
+  it('KEY-1 makes all peers reject the keys of a revoked identity', async () => {
     const { all } = await nodes(2)
     const [a, b] = all as [Node, Node]
     await b.exchange.current(a.identity.id, 'sealing')
@@ -308,7 +309,7 @@ describe('the keys of a node', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('KEY-1 in an emergency go even when nothing can be written down, and what failed is done with the next tick', async () => {
+  it('KEY-1 destroys keys in an emergency even if writes fail, and retries at the next tick', async () => {
     const time = new VirtualTime()
     const { store } = await keyStore()
     const told: string[] = []
@@ -345,7 +346,7 @@ describe('the keys of a node', () => {
     await ring.stop()
   })
 
-  it('KEY-1 that lost their secret are void at the next start, and others turn to the new ones', async () => {
+  it('KEY-1 revokes keys whose secret is missing at startup, and peers switch to the new ones', async () => {
     const { time, all } = await nodes(2)
     const [a, b] = all as [Node, Node]
     const old = (await b.exchange.current(a.identity.id, 'sealing')).kid
@@ -359,7 +360,7 @@ describe('the keys of a node', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('KEY-1 whose chain was lost begin anew: secrets without a key are destroyed, and others turn to the new ones', async () => {
+  it('KEY-1 starts a new chain if the old one is lost, and destroys orphaned secrets', async () => {
     const { time, all } = await nodes(2)
     const [a, b] = all as [Node, Node]
     await a.ring.rotate('sealing')
@@ -376,7 +377,7 @@ describe('the keys of a node', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('NET-3 the topic rejects what its author did not sign, and what is no key document', async () => {
+  it('NET-3 rejects gossip that its author did not sign or that is not a key document', async () => {
     const time = new VirtualTime()
     const rules = keyTopics(time).get(KEYS_TOPIC)
     const { all } = await nodes(1)

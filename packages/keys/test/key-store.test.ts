@@ -51,14 +51,14 @@ async function codeOf(promise: Promise<unknown>): Promise<string | undefined> {
   )
 }
 
-/** Every byte on disk below a folder. */
+/** The concatenated contents of all files under a folder. */
 function everything(directory: string): Buffer {
   const files = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((e) => e.isFile())
   return Buffer.concat(files.map((file) => readFileSync(join(file.parentPath, file.name))))
 }
 
 describe('the key store', () => {
-  it('KEY-1 destroys a secret also when the change cannot be written down, as on a full disk, and says so later', async () => {
+  it('KEY-1 destroys a secret even if recording the change fails, and records it afterwards', async () => {
     const { directory, deviceKey, open } = await home()
     await (await open()).replace('stolen', utf8('key'))
     const told: string[] = []
@@ -78,7 +78,7 @@ describe('the key store', () => {
     expect(told).toEqual(['stolen.secret gone'])
   })
 
-  it('STO-1 keeps secrets over a restart, private and never in clear', async () => {
+  it('STO-1 keeps secrets across a restart, with private permissions and never in plaintext', async () => {
     const at = await home()
     const store = await at.open()
     const made = await store.secret('cache-key', 32)
@@ -98,7 +98,7 @@ describe('the key store', () => {
     }
   })
 
-  it('STO-2 gives all who ask at once the same secret', async () => {
+  it('STO-2 gives concurrent callers the same secret', async () => {
     const stores = await (async () => {
       const at = await home()
       return [await at.open(), await at.open()]
@@ -109,7 +109,7 @@ describe('the key store', () => {
     expect(new Set(asked.map((bytes) => Buffer.from(bytes).toString('hex'))).size).toBe(1)
   })
 
-  it('STO-1 refuses another device key, a file in the place of another, and every flipped byte', async () => {
+  it('STO-1 rejects another device key, swapped files and every flipped byte', async () => {
     const at = await home()
     const store = await at.open()
     await store.replace('a', utf8('first'))
@@ -134,7 +134,7 @@ describe('the key store', () => {
     }
   })
 
-  it('STO-1 does what a map does, whatever the order of calls', async () => {
+  it('STO-1 behaves like a map for any sequence of calls', async () => {
     const name = fc.constantFrom('a', 'b', 'c')
     const command = fc.oneof(
       fc.record({ kind: fc.constant('replace' as const), name, bytes: fc.uint8Array({ minLength: 1 }) }),
@@ -162,7 +162,7 @@ describe('the key store', () => {
     )
   })
 
-  it('STO-1 takes no name that leaves the folder, and no secret of another length', async () => {
+  it('STO-1 rejects names with path traversal and secrets of another length', async () => {
     const store = await (await home()).open()
     for (const name of ['', '..', '../x', 'a/b', 'A', 'a\0', 'a'.repeat(81), '.a']) {
       expect(await codeOf(store.replace(name, utf8('x'))), name).toBe('keys/secret-name')
@@ -171,7 +171,7 @@ describe('the key store', () => {
     expect(await codeOf(store.secret('short', 32))).toBe('keys/secret-length')
   })
 
-  it('STO-2 loses nothing acknowledged and mixes nothing when killed while writing', async () => {
+  it('STO-2 keeps every acknowledged write intact when killed while writing', async () => {
     const at = await home()
     const script = fileURLToPath(new URL('support/key-store-writer.ts', import.meta.url))
     const store = await at.open()
@@ -202,7 +202,7 @@ describe('the key store', () => {
 })
 
 describe('identities in the key store', () => {
-  it('KEY-1 keeps an identity, each name its own', async () => {
+  it('KEY-1 stores a separate identity for each name', async () => {
     const at = await home()
     const store = await at.open()
     const { id } = await store.identity('node')
@@ -210,7 +210,7 @@ describe('identities in the key store', () => {
     expect((await store.identity('owner')).id).not.toBe(id)
   })
 
-  it('STO-1 takes over a raw seed once: same identity, and the raw file is gone', async () => {
+  it('STO-1 migrates a plaintext seed and erases its file', async () => {
     const at = await home()
     const identity = createIdentity(random)
     const raw = join(at.directory, '..', 'node.key')
@@ -225,12 +225,12 @@ describe('identities in the key store', () => {
     expect((await store.identity('node')).id).toBe(identity.id)
   })
 
-  it('STO-2 goes on where a crash stopped the taking over, and never overwrites another identity', async () => {
+  it('STO-2 resumes an interrupted migration, and never overwrites another identity', async () => {
     const at = await home()
     const identity = createIdentity(random)
     const store = await at.open()
     const raw = join(folder, 'raw.key')
-    // Wrapped already, raw file not removed yet.
+    // The seed is already wrapped, but the plaintext file still exists.
     await store.replace('node', identity.exportSeed())
     writeFileSync(raw, identity.exportSeed())
     await store.adopt('node', raw)
@@ -244,11 +244,11 @@ describe('identities in the key store', () => {
     expect((await store.identity('node')).id).toBe(identity.id)
   })
 
-  it('KEY-2 moves to another device key, also after a stop half way', async () => {
+  it('KEY-2 rewraps with another device key, also after an interruption', async () => {
     const [at, next] = [await home(), await home()]
     const store = await at.open()
     for (const name of ['a', 'b', 'c']) await store.replace(name, utf8(`secret ${name}`))
-    // Half way: one is wrapped by the new key already.
+    // Simulate an interruption: one secret is already wrapped by the new key.
     await (await openKeyStore({ directory: at.directory, deviceKey: next.deviceKey, random })).replace(
       'b',
       utf8('secret b'),
@@ -262,10 +262,10 @@ describe('identities in the key store', () => {
   })
 })
 
-describe('backups of keys', () => {
+describe('key backups', () => {
   const PHRASE = 'seven words that nobody else would guess'
 
-  it('STO-1 bring an identity to another machine, and nothing in clear', async () => {
+  it('STO-1 restores an identity on another machine and contains no plaintext', async () => {
     const [at, other] = [await (await home()).open(), await (await home()).open()]
     const { id } = await at.identity('node')
     await at.replace('note', utf8('words that would be seen at once'))
@@ -276,7 +276,7 @@ describe('backups of keys', () => {
     expect(await restoreKeys(other, backup, PHRASE, random), 'a second time changes nothing').toEqual([])
   })
 
-  it('STO-1 tell a wrong passphrase from damage, and never put one identity over another', async () => {
+  it('STO-1 distinguishes a wrong passphrase from damage, and never overwrites another identity', async () => {
     const [at, other] = [await (await home()).open(), await (await home()).open()]
     await at.identity('node')
     await at.identity('owner')

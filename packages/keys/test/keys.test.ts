@@ -25,7 +25,7 @@ function codeOf(body: () => unknown): string | undefined {
 }
 
 describe('identity', () => {
-  it('KEY-1 gives the keys and signatures of RFC 8032, section 7.1, tests 1 to 3', () => {
+  it('KEY-1 matches the test vectors 1 to 3 of RFC 8032, section 7.1', () => {
     const vectors = [
       [
         '9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60',
@@ -54,8 +54,8 @@ describe('identity', () => {
     }
   })
 
-  it('KEY-1 refuses all keys of small order, under which anybody signs everything', () => {
-    // Orders 4, 1, 8, 8 and 2, then 0 and 1 in their longer spellings; each also with the sign bit.
+  it('KEY-1 rejects all small-order keys, for which anyone can forge signatures', () => {
+    // Points of order 4, 1, 8, 8 and 2, then non-canonical encodings of 0 and 1; each also with the sign bit.
     const points = [
       '00'.repeat(32),
       `01${'00'.repeat(31)}`,
@@ -71,14 +71,14 @@ describe('identity', () => {
       for (const sign of [0, 0x80]) {
         const key = fromHex(point)
         key[31] = (key[31] as number) | sign
-        // Without the factor of 8 about every eighth message would fit.
+        // Without the cofactor, about every eighth message would verify.
         const fits = Array.from({ length: 64 }, (_, i) => verifySignature(key, utf8(`${i}`), signature))
         expect(fits, toHex(key)).not.toContain(true)
       }
     }
   })
 
-  it('NET-1 names a node by the libp2p peer id of its key, and back', () => {
+  it('NET-1 converts between a public key and its libp2p peer ID', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (key) => {
         const id = nodeIdFromPublicKey(key)
@@ -104,7 +104,7 @@ describe('signed document', () => {
   const verify = (bytes: Uint8Array, domain = 'askee/test/1', maxBytes = 100) =>
     verifyDocument(bytes, domain, schema, { maxBytes })
 
-  it('MSG-1 is read by anyone and names its signer', () => {
+  it('MSG-1 verifies without prior knowledge and returns its signer', () => {
     expect(verify(document)).toMatchObject({ signer: identity.id, value: { n: 7 } })
   })
 
@@ -116,7 +116,7 @@ describe('signed document', () => {
     }
   })
 
-  it('MSG-1 never passes for a document of another kind, signer or size', () => {
+  it('MSG-1 is rejected for another domain, signer or size limit', () => {
     expect(codeOf(() => verify(document, 'askee/other/1'))).toBe('signature/invalid')
     expect(codeOf(() => verify(new Uint8Array(10_000)))).toBe('codec/too-large')
     expect(codeOf(() => verify(encode({ hello: 1 })))).toBe('codec/schema')
@@ -126,7 +126,7 @@ describe('signed document', () => {
     expect(codeOf(() => verify(signDocument(identity, 'askee/test/1', { n: 'x' })))).toBe('codec/schema')
   })
 
-  it('MSG-1 refuses a second encoding of the same value', () => {
+  it('MSG-1 rejects a non-canonical encoding of the same value', () => {
     const text = Buffer.from(document).toString('latin1')
     const unsorted = `${text[0]}${text.slice(text.indexOf('fsigner'))}${text.slice(1, text.indexOf('fsigner'))}`
     expect(codeOf(() => verify(new Uint8Array(Buffer.from(unsorted, 'latin1'))))).toMatch(

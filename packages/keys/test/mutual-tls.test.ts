@@ -5,20 +5,20 @@ import { describe, expect, it } from 'vitest'
 import { identityToPem, listToPem, toPem } from '../src/authority/index.ts'
 import { x509 } from '../src/authority/library.ts'
 import { createIdentity, type Identity } from '../src/index.ts'
-import { type House, house, keepSigners } from './support/house.ts'
+import { type TestAuthority, testAuthority, useSignerStore } from './support/test-authority.ts'
 
-keepSigners()
+useSignerStore()
 
 describe('mutual TLS', () => {
-  /** What both ends say of each other, or why there is no connection. */
+  /** The peer identity that each end sees, or the reason why the handshake failed. */
   async function handshake(
-    server: House,
+    server: TestAuthority,
     serverNode: Identity,
-    client: House,
+    client: TestAuthority,
     clientNode: Identity,
     crl: Uint8Array[],
   ): Promise<string> {
-    const end = async (at: House, node: Identity) => ({
+    const end = async (at: TestAuthority, node: Identity) => ({
       key: identityToPem(node),
       cert: toPem(await at.issue(node), at.intermediate),
     })
@@ -54,18 +54,18 @@ describe('mutual TLS', () => {
     return seen
   }
 
-  it('KEY-3 two nodes of one house know each other; a stranger and a revoked node are named as such', async () => {
-    const at = await house()
+  it('KEY-3 authenticates two nodes of one authority, and rejects foreign and revoked nodes', async () => {
+    const at = await testAuthority()
     const [server, client] = [createIdentity(random), createIdentity(random)]
     const lists = async (): Promise<Uint8Array[]> => Object.values((await at.trust()).lists)
     expect(await handshake(at, server, at, client, await lists())).toContain(`askee:node:${client.id}`)
-    const other = await house()
-    const stranger: House = { ...other, root: at.root }
+    const other = await testAuthority()
+    const stranger: TestAuthority = { ...other, root: at.root }
     expect(await handshake(at, server, stranger, client, await lists())).toMatch(
       /^[A-Z_]*(FAILURE|UNABLE)[A-Z_]*$/,
     )
     const certificate = await at.issue(client)
-    const again: House = { ...at, issue: async () => certificate }
+    const again: TestAuthority = { ...at, issue: async () => certificate }
     expect(await handshake(at, server, again, client, await lists())).toContain(`askee:node:${client.id}`)
     await at.authority.revoke(
       new x509.X509Certificate(Uint8Array.from(certificate)).serialNumber,

@@ -12,22 +12,22 @@ import {
   createKeyExchange,
   createOwnerRoot,
   createPeerKeys,
-  createVoidBook,
-  createVoidMemory,
+  createRevocationPublisher,
+  createRevokedIdentityStore,
   type Identity,
   KEYS_TOPIC,
   keyTopics,
   openKeyStore,
   openSoftwareDeviceKey,
   signAdoption,
-  signIdentityVoid,
+  signIdentityRevocation,
   splitSeed,
   verifyAdoption,
   verifyCertifiedNode,
-  verifyIdentityVoid,
+  verifyIdentityRevocation,
 } from '../src/index.ts'
 import { fromBase32, toBase32 } from '../src/owner-root/base32.ts'
-import { madeUp } from './support/made-up-share.ts'
+import { forgeShare } from './support/forge-share.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-owner-root-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -43,8 +43,8 @@ const codeOf = async (work: () => unknown): Promise<string> => {
   }
 }
 
-describe("an owner's root in shares", () => {
-  it('KEY-1 any three of five shares give it back, in any order, as people type them', async () => {
+describe('owner root shares', () => {
+  it('KEY-1 recovers the root from any three of five shares, in any order and spelling', async () => {
     const { root, shares } = await createOwnerRoot({ total: 5, threshold: 3 }, random)
     const typed = [
       (share: string) => share.toLowerCase(),
@@ -66,7 +66,7 @@ describe("an owner's root in shares", () => {
     }
   })
 
-  it('PER-6 shares of a personality give it back, and are none of a root', async () => {
+  it('PER-6 recovers a personality from its shares, and rejects them as shares of a root', async () => {
     const identity = createIdentity(random)
     const shares = await splitSeed('personality', identity, { total: 5, threshold: 3 }, random)
     const three = shares.slice(2)
@@ -77,7 +77,7 @@ describe("an owner's root in shares", () => {
     expect(await codeOf(() => combineOwnerRoot(ofRoot, 'personality'))).toBe('keys/share-kind')
   })
 
-  it('KEY-1 too few shares, mixed up ones and made up ones are named as such', async () => {
+  it('KEY-1 distinguishes too few, mixed and forged shares', async () => {
     const { shares } = await createOwnerRoot({ total: 5, threshold: 3 }, random)
     const [a, b, c] = shares as [string, string, string]
     const other = await createOwnerRoot({ total: 5, threshold: 3 }, random)
@@ -86,12 +86,12 @@ describe("an owner's root in shares", () => {
     expect(await code(a, b)).toBe('keys/shares-too-few')
     expect(await code(a, b, a, b)).toBe('keys/shares-too-few')
     expect(await code(a, b, other.shares[2] as string)).toBe('keys/shares-mixed')
-    // Of another splitting of the same root.
+    // A share from another split of the same root.
     expect(
       await code(
         a,
         b,
-        madeUp(c, (body) => (body[4]! ^= 1)),
+        forgeShare(c, (body) => (body[4]! ^= 1)),
       ),
     ).toBe('keys/shares-mixed')
     for (const at of [16, 40, 56]) {
@@ -99,22 +99,22 @@ describe("an owner's root in shares", () => {
         await code(
           a,
           b,
-          madeUp(c, (body) => (body[at]! ^= 1)),
+          forgeShare(c, (body) => (body[at]! ^= 1)),
         ),
         `byte ${at}`,
       ).toBe('keys/shares-wrong')
     }
-    // Shares of another secret under the names of this one.
+    // Shares of another secret with this one's metadata.
     const renamed = other.shares.map((share) =>
-      madeUp(share, (body) => Buffer.from(fromBase32(a) as Uint8Array).copy(body, 4, 4, 16)),
+      forgeShare(share, (body) => Buffer.from(fromBase32(a) as Uint8Array).copy(body, 4, 4, 16)),
     )
     expect(await code(...renamed)).toBe('keys/shares-wrong')
   })
 
-  it('KEY-1 shares beyond those needed make up for wrong ones, which are named', async () => {
+  it('KEY-1 uses surplus shares to identify forged ones', async () => {
     const { root, shares } = await createOwnerRoot({ total: 5, threshold: 3 }, random)
-    // Each at another byte: the same error in two shares can cancel out.
-    const bad = shares.map((share, i) => madeUp(share, (body) => (body[20 + i]! ^= 1)))
+    // Change a different byte in each, because the same error in two shares can cancel out.
+    const bad = shares.map((share, i) => forgeShare(share, (body) => (body[20 + i]! ^= 1)))
     const given = (...wrong: number[]): string[] =>
       shares.map((share, i) => (wrong.includes(i + 1) ? (bad[i] as string) : share))
     for (const wrong of [[], [1], [3], [5], [1, 2], [2, 4], [4, 5]]) {
@@ -122,7 +122,7 @@ describe("an owner's root in shares", () => {
       expect([found.root.id, found.wrong]).toEqual([root.id, wrong])
     }
     expect(await codeOf(() => combineOwnerRoot(given(1, 2, 3)))).toBe('keys/shares-wrong')
-    // Two of one number, whichever comes first.
+    // Two shares with the same number, in either order.
     const [a, b, c] = shares as [string, string, string]
     const [badA] = bad as [string]
     expect(await combineOwnerRoot([badA, a, b, c])).toMatchObject({ wrong: [1] })
@@ -130,7 +130,7 @@ describe("an owner's root in shares", () => {
     expect(await codeOf(() => combineOwnerRoot([a, badA, b]))).toBe('keys/shares-too-few')
   })
 
-  it('KEY-1 every mistyped, missing and added character of a share is found', async () => {
+  it('KEY-1 detects every mistyped, missing or added character in a share', async () => {
     const { shares } = await createOwnerRoot({ total: 3, threshold: 2 }, random)
     const [a, b] = shares as [string, string, string]
     const characters = a.replaceAll('-', '')
@@ -150,15 +150,15 @@ describe("an owner's root in shares", () => {
     }
   })
 
-  it('KEY-1 fewer shares than the threshold give no seed, whatever the numbers', async () => {
+  it('KEY-1 recovers no seed from fewer shares than the threshold', async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 2, max: 8 }), fc.nat(6), async (threshold, more) => {
         const { root, shares } = await createOwnerRoot({ total: threshold + more, threshold }, random)
         expect((await combineOwnerRoot(shares.slice(-threshold))).root.id).toBe(root.id)
         const few = shares
           .slice(0, threshold - 1)
-          // With the threshold written smaller they are combined, and give nothing.
-          .map((share) => madeUp(share, (body) => (body[3] = threshold - 1)))
+          // With a forged lower threshold they are combined, but yield no valid seed.
+          .map((share) => forgeShare(share, (body) => (body[3] = threshold - 1)))
         expect(await codeOf(() => combineOwnerRoot(few))).toBe('keys/shares-wrong')
       }),
       { numRuns: 20 },
@@ -174,7 +174,7 @@ describe("an owner's root in shares", () => {
     }
   })
 
-  it('KEY-1 base 32 gives back any bytes', () => {
+  it('KEY-1 round-trips any bytes through base32', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         expect(fromBase32(toBase32(bytes))).toEqual(bytes)
@@ -184,24 +184,24 @@ describe("an owner's root in shares", () => {
   })
 })
 
-describe('what an owner root says', () => {
+describe('owner root documents', () => {
   const node = createIdentity(random)
   const root = createIdentity(random)
   const adoption = signAdoption(node, root.id, NOW)
   const lost = { at: NOW, reason: 'lost' } as const
 
-  it('KEY-1 certifies a node and declares it void, with the right that the node gave it', () => {
+  it('KEY-1 certifies and revokes a node that adopted the root', () => {
     expect(verifyAdoption(adoption)).toEqual({ node: node.id, root: root.id })
     const certificate = certifyNode(root, node.id, NOW)
     expect(verifyCertifiedNode(certificate)).toEqual({ node: node.id, root: root.id, at: NOW })
-    const document = signIdentityVoid(root, adoption, lost)
-    expect(verifyIdentityVoid(document)).toEqual({ node: node.id, root: root.id, ...lost })
+    const document = signIdentityRevocation(root, adoption, lost)
+    expect(verifyIdentityRevocation(document)).toEqual({ node: node.id, root: root.id, ...lost })
   })
 
-  it('KEY-1 voids nobody who did not adopt it', async () => {
+  it('KEY-1 cannot revoke a node that did not adopt the root', async () => {
     const stranger = createIdentity(random)
-    expect(await codeOf(() => signIdentityVoid(stranger, adoption, lost))).toBe('keys/not-adopted')
-    // Signed all the same, with what is at hand.
+    expect(await codeOf(() => signIdentityRevocation(stranger, adoption, lost))).toBe('keys/not-adopted')
+    // Forge the document anyway, from the available parts.
     const { signDocument } = await import('../src/signed-document.ts')
     const forged = (signer: Identity, named: Identity, given: Uint8Array) =>
       signDocument(signer, 'askee/owner-root-void/1', { v: 1, node: named.id, adoption: given, ...lost })
@@ -214,17 +214,18 @@ describe('what an owner root says', () => {
       [forged(root, node, new Uint8Array(5)), 'codec/malformed'],
       [adoption, 'signature/invalid'],
     ]
-    for (const [document, code] of table) expect(await codeOf(() => verifyIdentityVoid(document))).toBe(code)
-    const good = signIdentityVoid(root, adoption, lost)
+    for (const [document, code] of table)
+      expect(await codeOf(() => verifyIdentityRevocation(document))).toBe(code)
+    const good = signIdentityRevocation(root, adoption, lost)
     for (let at = 0; at < good.byteLength; at++) {
       const bad = Uint8Array.from(good)
       bad[at]! ^= 1
-      expect(await codeOf(() => verifyIdentityVoid(bad)), `byte ${at}`).not.toBe('none')
+      expect(await codeOf(() => verifyIdentityRevocation(bad)), `byte ${at}`).not.toBe('none')
     }
   })
 })
 
-describe('a void identity', () => {
+describe('a revoked identity', () => {
   async function home(time: VirtualTime, network: ReturnType<typeof createMemoryMeshNetwork>, name: string) {
     const identity = createIdentity(random)
     const deviceKey = await openSoftwareDeviceKey({ path: join(folder, `${name}.key`), random })
@@ -235,8 +236,8 @@ describe('a void identity', () => {
       const peerKeys = createPeerKeys(time)
       const documents = () => ({ revocations: [], bundles: [] })
       const exchange = createKeyExchange({ mesh, peerKeys, documents, logger: silentLogger })
-      const memory = createVoidMemory({ store, peerKeys, timers: time, logger: silentLogger })
-      const book = createVoidBook({
+      const memory = createRevokedIdentityStore({ store, peerKeys, timers: time, logger: silentLogger })
+      const book = createRevocationPublisher({
         store,
         peerKeys,
         announcer: exchange,
@@ -260,7 +261,7 @@ describe('a void identity', () => {
     return { identity, mesh, start }
   }
 
-  it('KEY-1 told by any node is refused by all, also by those that start later, and after its teller started again', async () => {
+  it('KEY-1 is rejected by all nodes, including later ones, also after the publisher restarts', async () => {
     const time = new VirtualTime(NOW)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const [friend, peer, thief] = [
@@ -270,7 +271,10 @@ describe('a void identity', () => {
     ]
     const { root } = await createOwnerRoot({ total: 5, threshold: 3 }, random)
     const lost = createIdentity(random)
-    const document = signIdentityVoid(root, signAdoption(lost, root.id, NOW), { at: NOW, reason: 'lost' })
+    const document = signIdentityRevocation(root, signAdoption(lost, root.id, NOW), {
+      at: NOW,
+      reason: 'lost',
+    })
     let teller = await friend.start()
     let hearer = await peer.start()
     const isVoid = async () =>
@@ -288,7 +292,7 @@ describe('a void identity', () => {
     await time.advance(HOUR)
     await eventually(isVoid)
 
-    // Who keeps what it heard needs to be told once.
+    // A node that persists revocations needs to receive each only once.
     const listener = await home(time, network, 'listener')
     let careful = await listener.start()
     const refuses = () => codeOf(() => careful.peerKeys.assertIdentity(lost.id))
@@ -299,8 +303,8 @@ describe('a void identity', () => {
     expect(await refuses()).toBe('keys/identity-revoked')
     await careful.stop()
 
-    // Nobody carries what is no void, or one from the future.
-    const future = signIdentityVoid(root, signAdoption(lost, root.id, NOW), {
+    // Invalid and future-dated revocations are not relayed.
+    const future = signIdentityRevocation(root, signAdoption(lost, root.id, NOW), {
       at: NOW + 3 * HOUR,
       reason: 'lost',
     })

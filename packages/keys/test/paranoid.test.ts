@@ -6,19 +6,19 @@ import { VirtualTime } from '@askee/core/testing'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
-  type Alert,
-  type Conversations,
   createIdentity,
   createKeyRing,
   createOpener,
   createPeerKeys,
   createSealer,
-  errorReplyIn,
   type Identity,
-  openConversations,
   openKeyStore,
+  openSecureMessaging,
   openSoftwareDeviceKey,
+  type ParanoidAlert,
   type PeerKeys,
+  parseErrorReply,
+  type SecureMessaging,
   sealErrorReply,
   signAlert,
   signDocument,
@@ -44,11 +44,11 @@ interface Node {
   readonly sealer: ReturnType<typeof createSealer>
   readonly freezes: string[]
   readonly acts: string[]
-  door: Conversations
+  messaging: SecureMessaging
   reopen(): Promise<void>
 }
 
-/** Nodes that hear each other's documents at once. */
+/** Nodes that receive each other's key documents immediately. */
 async function nodes(time: VirtualTime): Promise<[Node, Node]> {
   const directories: PeerKeys[] = []
   const make = async (): Promise<Node> => {
@@ -83,8 +83,8 @@ async function nodes(time: VirtualTime): Promise<[Node, Node]> {
     const opener = createOpener({ self: identity.id, clock: time, keyRing: ring, peerKeys })
     const freezes: string[] = []
     const acts: string[] = []
-    const open = (): Promise<Conversations> =>
-      openConversations(
+    const open = (): Promise<SecureMessaging> =>
+      openSecureMessaging(
         {
           sealer,
           opener,
@@ -108,9 +108,9 @@ async function nodes(time: VirtualTime): Promise<[Node, Node]> {
       sealer,
       freezes,
       acts,
-      door: await open(),
+      messaging: await open(),
       reopen: async () => {
-        node.door = await open()
+        node.messaging = await open()
       },
     }
     return node
@@ -118,12 +118,17 @@ async function nodes(time: VirtualTime): Promise<[Node, Node]> {
   const [a, b] = [await make(), await make()]
   await a.ring.start()
   await b.ring.start()
-  // What the first told before the second was there.
+  // Replay the bundles that the first node published before the second existed.
   for (const document of a.ring.documents().bundles) directories[1]?.acceptBundle(document)
   return [a, b]
 }
 
-function alert(node: Node, action: Alert['action'], at: number, change: Partial<Alert> = {}): Alert {
+function alert(
+  node: Node,
+  action: ParanoidAlert['action'],
+  at: number,
+  change: Partial<ParanoidAlert> = {},
+): ParanoidAlert {
   return { action, node: node.identity.id, sequence: at, at, reason: 'test', ...change }
 }
 
@@ -131,54 +136,54 @@ const activeKid = ({ ring }: Node): string | undefined =>
   ring.keys().find(({ use, state }) => use === 'sealing' && state === 'active')?.kid
 
 describe('paranoid mode', () => {
-  it('MSG-2 is entered by a signed alert: new keys, two layers, and nothing but critical conversations', async () => {
+  it('MSG-2 is entered by a signed alert, with new keys, two layers and only critical conversations', async () => {
     const time = new VirtualTime()
     const [alice, bob] = await nodes(time)
     const talk = { to: bob.identity.id, conv: 'talk', typ: 'text/1', body: utf8('hello') }
     const critical = { ...talk, conv: 'consent/1' }
-    expect((await bob.door.open(await alice.door.seal(talk))).layers).toBe('single')
+    expect((await bob.messaging.open(await alice.messaging.seal(talk))).layers).toBe('single')
     const before = activeKid(bob)
     const old = await alice.sealer.seal(critical, 'double')
 
-    await bob.door.alert(signAlert(bob.owner, alert(bob, 'enter', time.now())))
-    expect(bob.door.mode()).toBe('paranoid')
+    await bob.messaging.alert(signAlert(bob.owner, alert(bob, 'enter', time.now())))
+    expect(bob.messaging.mode()).toBe('paranoid')
     expect(bob.freezes).toEqual(['frozen'])
     expect(bob.acts).toEqual(['paranoid.entered'])
     expect(activeKid(bob)).not.toBe(before)
-    expect(await codeOf(bob.door.open(old)), 'the keys of before open nothing').toBe('keys/key-revoked')
+    expect(await codeOf(bob.messaging.open(old)), 'the keys of before open nothing').toBe('keys/key-revoked')
 
-    const single = await bob.door.open(await alice.door.seal(critical)).catch((error: unknown) => error)
+    const single = await bob.messaging.open(await alice.messaging.seal(critical)).catch((error: unknown) => error)
     expect(errorCode(single)).toBe('paranoid/single-layer')
     const reply = (await sealErrorReply(bob.sealer, single)) as Uint8Array
-    expect(errorReplyIn(await alice.door.open(reply))?.code).toBe('paranoid/single-layer')
-    expect(await codeOf(bob.door.open(await alice.sealer.seal(talk, 'double')))).toBe('paranoid/frozen')
-    const double = await bob.door.open(await alice.sealer.seal(critical, 'double'))
+    expect(parseErrorReply(await alice.messaging.open(reply))?.code).toBe('paranoid/single-layer')
+    expect(await codeOf(bob.messaging.open(await alice.sealer.seal(talk, 'double')))).toBe('paranoid/frozen')
+    const double = await bob.messaging.open(await alice.sealer.seal(critical, 'double'))
     expect(double).toMatchObject({ layers: 'double', body: utf8('hello') })
 
-    expect(await codeOf(bob.door.seal({ ...talk, to: alice.identity.id }))).toBe('paranoid/frozen')
-    const sent = await bob.door.seal({ ...critical, to: alice.identity.id })
+    expect(await codeOf(bob.messaging.seal({ ...talk, to: alice.identity.id }))).toBe('paranoid/frozen')
+    const sent = await bob.messaging.seal({ ...critical, to: alice.identity.id })
     expect(parseEnvelope(sent).header.typ).toBe('double/1')
-    expect((await alice.door.open(sent)).layers).toBe('double')
+    expect((await alice.messaging.open(sent)).layers).toBe('double')
     for (const one of [alice, bob]) await one.ring.stop()
   })
 
-  it('MSG-2 is left by a signed alert of the owner, and conversations go on', async () => {
+  it("MSG-2 is left by the owner's signed alert, which resumes conversations", async () => {
     const time = new VirtualTime()
     const [alice, bob] = await nodes(time)
-    await bob.door.alert(signAlert(bob.identity, alert(bob, 'enter', time.now())))
+    await bob.messaging.alert(signAlert(bob.identity, alert(bob, 'enter', time.now())))
     await time.advance(1000)
-    expect(await codeOf(bob.door.alert(signAlert(bob.identity, alert(bob, 'leave', time.now()))))).toBe(
+    expect(await codeOf(bob.messaging.alert(signAlert(bob.identity, alert(bob, 'leave', time.now()))))).toBe(
       'paranoid/alert-signer',
     )
-    expect(bob.door.mode()).toBe('paranoid')
-    await bob.door.alert(signAlert(bob.owner, alert(bob, 'leave', time.now())))
-    expect([bob.door.mode(), bob.freezes, bob.acts]).toEqual([
+    expect(bob.messaging.mode()).toBe('paranoid')
+    await bob.messaging.alert(signAlert(bob.owner, alert(bob, 'leave', time.now())))
+    expect([bob.messaging.mode(), bob.freezes, bob.acts]).toEqual([
       'normal',
       ['frozen', 'thawed'],
       ['paranoid.entered', 'paranoid.left'],
     ])
     const talk = { to: bob.identity.id, conv: 'talk', typ: 'text/1', body: utf8('hello') }
-    expect((await bob.door.open(await alice.door.seal(talk))).layers).toBe('single')
+    expect((await bob.messaging.open(await alice.messaging.seal(talk))).layers).toBe('single')
     for (const one of [alice, bob]) await one.ring.stop()
   })
 
@@ -186,52 +191,52 @@ describe('paranoid mode', () => {
     const ahead = new VirtualTime(HOUR * 24 * 365)
     const [alice, bob] = await nodes(ahead)
     let now = ahead.now()
-    const sign = (action: Alert['action']) =>
-      bob.door.alert(signAlert(bob.owner, alert(bob, action, now, { sequence: bob.door.nextAlert() })))
-    expect(bob.door.nextAlert()).toBe(now)
+    const sign = (action: ParanoidAlert['action']) =>
+      bob.messaging.alert(signAlert(bob.owner, alert(bob, action, now, { sequence: bob.messaging.nextAlert() })))
+    expect(bob.messaging.nextAlert()).toBe(now)
     await sign('enter')
-    // The same clock, a year back.
+    // Set the clock back by a year.
     now = HOUR
     ahead.now = () => now
     await bob.reopen()
     await sign('leave')
-    expect(bob.door.mode()).toBe('normal')
+    expect(bob.messaging.mode()).toBe('normal')
     await sign('enter')
     await bob.reopen()
-    expect(bob.door.mode()).toBe('paranoid')
+    expect(bob.messaging.mode()).toBe('paranoid')
     await sign('leave')
-    expect(bob.door.mode()).toBe('normal')
+    expect(bob.messaging.mode()).toBe('normal')
     for (const one of [alice, bob]) await one.ring.stop()
   })
 
   it('MSG-2 survives a restart', async () => {
     const time = new VirtualTime()
     const [alice, bob] = await nodes(time)
-    await bob.door.alert(signAlert(bob.owner, alert(bob, 'enter', time.now())))
+    await bob.messaging.alert(signAlert(bob.owner, alert(bob, 'enter', time.now())))
     const kid = activeKid(bob)
     await bob.reopen()
-    expect(bob.door.mode()).toBe('paranoid')
+    expect(bob.messaging.mode()).toBe('paranoid')
     expect(bob.freezes, 'what is frozen is told again').toEqual(['frozen', 'frozen'])
     expect(activeKid(bob), 'and owes no second emergency').toBe(kid)
-    expect(await codeOf(bob.door.alert(signAlert(bob.owner, alert(bob, 'leave', time.now()))))).toBe(
+    expect(await codeOf(bob.messaging.alert(signAlert(bob.owner, alert(bob, 'leave', time.now()))))).toBe(
       'paranoid/alert-replayed',
     )
     for (const one of [alice, bob]) await one.ring.stop()
   })
 
-  it('MSG-2 does after a crash the emergency that is still owed', async () => {
+  it('MSG-2 completes the emergency key rotation after a crash', async () => {
     const time = new VirtualTime()
     const [alice, bob] = await nodes(time)
     const kid = activeKid(bob)
     const { emergency } = bob.ring
     bob.ring.emergency = () => Promise.reject(new Error('the process ends here'))
-    expect(await codeOf(bob.door.alert(signAlert(bob.owner, alert(bob, 'enter', time.now()))))).toContain(
+    expect(await codeOf(bob.messaging.alert(signAlert(bob.owner, alert(bob, 'enter', time.now()))))).toContain(
       'ends here',
     )
-    expect([bob.door.mode(), activeKid(bob)]).toEqual(['paranoid', kid])
+    expect([bob.messaging.mode(), activeKid(bob)]).toEqual(['paranoid', kid])
     bob.ring.emergency = emergency
     await bob.reopen()
-    expect(bob.door.mode()).toBe('paranoid')
+    expect(bob.messaging.mode()).toBe('paranoid')
     expect(activeKid(bob)).not.toBe(kid)
     for (const one of [alice, bob]) await one.ring.stop()
   })
@@ -280,17 +285,17 @@ describe('paranoid mode', () => {
     ],
     ['that is no document', 'codec/malformed', () => new Uint8Array(20).fill(255)],
   ]
-  it('MSG-2 refuses alerts that are forged, old, or for another', async () => {
+  it('MSG-2 rejects alerts that are forged, stale or for another node', async () => {
     const time = new VirtualTime()
     const [alice, bob] = await nodes(time)
     for (const [what, code, forgery] of table) {
-      expect(await codeOf(bob.door.alert(forgery(bob, time.now()))), what).toBe(code)
+      expect(await codeOf(bob.messaging.alert(forgery(bob, time.now()))), what).toBe(code)
     }
-    expect([bob.door.mode(), bob.freezes, bob.acts]).toEqual(['normal', [], []])
+    expect([bob.messaging.mode(), bob.freezes, bob.acts]).toEqual(['normal', [], []])
     for (const one of [alice, bob]) await one.ring.stop()
   })
 
-  it('MSG-2 takes each alert once and in order, and owes an emergency until it is done', () => {
+  it('MSG-2 accepts each alert once and in order, and keeps the rotation pending until it completes', () => {
     const [self, owner, thief] = Array.from({ length: 3 }, () => createIdentity(random).id) as [
       Identity['id'],
       Identity['id'],

@@ -7,7 +7,7 @@ import { ReplayGuard } from '../src/sealing/replay-guard.ts'
 const MINUTE = 60_000
 const START = 1_700_000_000_000
 
-describe('the memory of messages', () => {
+describe('replay cache', () => {
   const ROOM = { senders: 10, messages: 100, messagesPerSender: 100, conversationsPerSender: 10 }
   const header = (from: string, mid: number, seq: number, ts: number, conv = 'c'): EnvelopeHeader =>
     ({ from, mid: Uint8Array.of(mid >> 8, mid & 255), seq, ts, exp: ts + 5 * MINUTE, conv }) as EnvelopeHeader
@@ -20,7 +20,7 @@ describe('the memory of messages', () => {
     }
   }
 
-  it('MSG-1 stays within its bound: one sender cannot use up what others need', () => {
+  it('MSG-1 limits each sender, so that one cannot exhaust the cache', () => {
     const guard = new ReplayGuard(0, { ...ROOM, messagesPerSender: 10, messages: 25, senders: 3 })
     const codes = Array.from({ length: 20 }, (_, i) => claim(guard, header('a', i, i + 1, START), START))
     expect(codes.filter((code) => code === 'taken')).toHaveLength(10)
@@ -33,7 +33,7 @@ describe('the memory of messages', () => {
     expect(guard.size).toBe(1)
   })
 
-  it('MSG-1 refuses what is new when it is full, and forgets nothing for it', () => {
+  it('MSG-1 rejects new messages when full instead of evicting old ones', () => {
     const guard = new ReplayGuard(0, { ...ROOM, messages: 30 })
     const first = header('a', 0, 1, START)
     expect(claim(guard, first, START)).toBe('taken')
@@ -46,7 +46,7 @@ describe('the memory of messages', () => {
     expect(claim(guard, { ...first, conv: 'other' }, START)).toBe('envelope/replay')
   })
 
-  it('MSG-1 refuses what it forgot, also when the clock goes back', () => {
+  it('MSG-1 rejects an evicted message even if the clock goes back', () => {
     const guard = new ReplayGuard(0)
     const first = header('a', 1, 1, START)
     expect(claim(guard, first, START)).toBe('taken')
@@ -56,7 +56,7 @@ describe('the memory of messages', () => {
     expect(claim(guard, { ...first, conv: 'other' }, START + MINUTE)).toBe('envelope/replay')
   })
 
-  it('MSG-1 forgets only what is over', () => {
+  it('MSG-1 evicts only expired messages', () => {
     const guard = new ReplayGuard(0)
     expect(claim(guard, header('a', 1, 1, START), START)).toBe('taken')
     expect(claim(guard, header('a', 2, 2, START + 4 * MINUTE), START + 4 * MINUTE)).toBe('taken')
@@ -67,7 +67,7 @@ describe('the memory of messages', () => {
     expect(claim(guard, header('a', 2, 5, START + 4 * MINUTE, 'other'), now)).toBe('envelope/replay')
   })
 
-  it('MSG-1 takes each message once and each conversation in order, whatever arrives', () => {
+  it('MSG-1 accepts each message once and each conversation in order, for any input', () => {
     const arrival = fc.record({
       from: fc.constantFrom('a', 'b'),
       mid: fc.integer({ min: 0, max: 6 }),
@@ -86,10 +86,10 @@ describe('the memory of messages', () => {
           now += pause
           const one = header(from, mid, seq, now - age, conv)
           if (one.exp < now || claim(guard, one, now) !== 'taken') continue
-          // The same message within its life is a replay.
+          // The same message within its lifetime is a replay.
           expect(taken.get(`${from}${mid}`) ?? 0).toBeLessThan(now)
           taken.set(`${from}${mid}`, one.exp)
-          // After ten minutes whatever was said before is too old to be taken.
+          // After ten minutes, all earlier messages are stale.
           const before = last.get(`${from}${conv}`)
           if (before !== undefined && now - before.at < 10 * MINUTE) {
             expect(seq).toBeGreaterThan(before.seq)

@@ -37,8 +37,8 @@ async function ringOf(identity: Identity, time: VirtualTime, name: string, how: 
   return ring
 }
 
-describe('a node that came back from a backup', () => {
-  it('KEY-1 declares lost what it had before, and others refuse that and take its new keys', async () => {
+describe('a node restored from a backup', () => {
+  it('KEY-1 revokes its earlier keys, and peers switch to its new ones', async () => {
     const time = new VirtualTime()
     await time.advance(1_000_000)
     const identity = createIdentity(random)

@@ -7,15 +7,15 @@ import {
   fromPem,
   listToPem,
   MAX_REVOKED,
-  NODE_REVOCATION_LIFE,
+  NODE_REVOCATION_RETENTION,
   readRevocationList,
   verifyNodeCertificate,
 } from '../src/authority/index.ts'
 import { cryptoOf, SIGNING_ALGORITHM, SIGNING_KEY, x509 } from '../src/authority/library.ts'
 import { createIdentity } from '../src/index.ts'
-import { house, keepSigners } from './support/house.ts'
+import { testAuthority, useSignerStore } from './support/test-authority.ts'
 
-keepSigners()
+useSignerStore()
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR
@@ -26,9 +26,9 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
   )
 }
 
-describe('lists of revoked certificates', () => {
-  it('KEY-3 a list forgets no revocation because of a clock that was wrong for a while', async () => {
-    const at = await house()
+describe('certificate revocation lists', () => {
+  it('KEY-3 keeps all revocations while the clock is temporarily wrong', async () => {
+    const at = await testAuthority()
     const wrong = { by: 0 }
     const authority = createAuthority({
       clock: { now: () => at.clock.now() + wrong.by, monotonic: () => at.clock.monotonic() },
@@ -37,7 +37,7 @@ describe('lists of revoked certificates', () => {
       certificate: at.intermediate,
       grant: () => [],
       keep: async () => {},
-      keepRevokedFor: NODE_REVOCATION_LIFE,
+      keepRevokedFor: NODE_REVOCATION_RETENTION,
     })
     const code = async (node: Certificate) => {
       const trust = await at.trust()
@@ -59,8 +59,8 @@ describe('lists of revoked certificates', () => {
     expect(await code(behind)).toBe('certificate/revoked')
   })
 
-  it('KEY-3 refuses to revoke a number that it never gave, so that a mistyped one is seen', async () => {
-    const [at, other] = [await house(), await house()]
+  it('KEY-3 refuses to revoke a serial number that it did not issue', async () => {
+    const [at, other] = [await testAuthority(), await testAuthority()]
     const serialOf = (certificate: Certificate): string =>
       new x509.X509Certificate(Uint8Array.from(certificate)).serialNumber
     const mine = serialOf(await at.issue(createIdentity(random)))
@@ -81,7 +81,7 @@ describe('lists of revoked certificates', () => {
     expect(at.kept).toEqual([])
     await at.authority.revoke(mine, 'ended')
     await at.authority.revoke(others, 'ended', 'any')
-    // Once on the list it stays there, by whatever way it came.
+    // Once listed, a serial number stays, however it was added.
     await at.authority.revoke(others, 'compromised')
     expect(at.kept.at(-1)?.revoked.map(({ serial, reason }) => [serial, reason])).toEqual([
       [mine, 'ended'],
@@ -89,8 +89,8 @@ describe('lists of revoked certificates', () => {
     ])
   })
 
-  it('KEY-3 a list says what it was made of, to who goes on from it', async () => {
-    const at = await house()
+  it("KEY-3 restores the authority's state from a published list", async () => {
+    const at = await testAuthority()
     const certificate = await at.issue(createIdentity(random))
     const { serialNumber: serial } = new x509.X509Certificate(Uint8Array.from(certificate))
     const list = await at.authority.revoke(serial, 'superseded')
@@ -115,7 +115,7 @@ describe('lists of revoked certificates', () => {
         expect(await code(list.subarray(0, byte), at.intermediate)).toBe('certificate/malformed')
       }
     }
-    // Others read it as it is meant, and what they wrote is read here.
+    // The X.509 library reads these lists, and its lists are read here.
     const seen = new x509.X509Crl(Uint8Array.from(list))
     expect(
       await seen.verify({ publicKey: new x509.X509Certificate(Uint8Array.from(at.intermediate)).publicKey }),
@@ -140,8 +140,8 @@ describe('lists of revoked certificates', () => {
     )
   })
 
-  it('KEY-3 serves a house of thousands: a full list is taken by verifiers, and one more is refused as that', async () => {
-    const at = await house()
+  it('KEY-3 verifies a full list, and refuses further revocations as list-full', async () => {
+    const at = await testAuthority()
     const good = await at.issue(createIdentity(random))
     const bad = await at.issue(createIdentity(random))
     const at0 = at.clock.now() - HOUR
@@ -158,7 +158,7 @@ describe('lists of revoked certificates', () => {
         certificate: at.intermediate,
         grant: () => [],
         keep: async () => {},
-        keepRevokedFor: NODE_REVOCATION_LIFE,
+        keepRevokedFor: NODE_REVOCATION_RETENTION,
       },
       { listNumber: 7, revoked },
     )
@@ -173,8 +173,8 @@ describe('lists of revoked certificates', () => {
     expect(await verify(good)).toBe('valid')
     expect(await verify(bad)).toBe('certificate/revoked')
     expect(await codeOf(authority.revoke(serialOf(good), 'ended'))).toBe('certificate/list-full')
-    // Those of nodes that are over give up their place, no more of them than are needed.
-    await at.clock.advance(NODE_REVOCATION_LIFE)
+    // Only as many expired node entries are dropped as needed.
+    await at.clock.advance(NODE_REVOCATION_RETENTION)
     const next = readRevocationList(await authority.revoke(serialOf(good), 'ended'), at.intermediate).revoked
     expect(next.map(({ serial }) => serial)).toEqual([
       ...revoked.slice(1).map(({ serial }) => serial),
@@ -183,8 +183,8 @@ describe('lists of revoked certificates', () => {
     ])
   }, 60_000)
 
-  it('KEY-3 every list has a higher number, and is kept before it is handed out', async () => {
-    const at = await house()
+  it('KEY-3 numbers lists in increasing order and stores each before returning it', async () => {
+    const at = await testAuthority()
     const serials = await Promise.all(
       [1, 2, 3].map(async () => {
         const certificate = await at.issue(createIdentity(random))

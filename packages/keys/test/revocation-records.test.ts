@@ -24,7 +24,7 @@ const MINUTE = 60_000
 const folder = mkdtempSync(join(tmpdir(), 'askee-revocation-records-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** A machine whose clock somebody sets. */
+/** A virtual clock that can be set. */
 class SetClock extends VirtualTime {
   shift = 0
   override now(): number {
@@ -70,7 +70,7 @@ async function three(): Promise<{ time: VirtualTime; network: Network; all: [Nod
   }
 }
 
-/** `promise`, with time going on while it waits for it. */
+/** Awaits `promise` while advancing virtual time. */
 async function meanwhile<T>(time: VirtualTime, promise: Promise<T>): Promise<T> {
   let isOver = false
   const end = promise.finally(() => {
@@ -87,9 +87,9 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     (error: unknown) => errorCode(error) ?? String(error),
   )
 
-describe('a revocation that nobody was told of', () => {
+describe('missed revocations', () => {
   it.each(['emergency', 'identity'] as const)(
-    'KEY-1 is found in the record of a node that is gone, by one that was away (%s)',
+    'KEY-1 finds the revocation of an offline node in the DHT (%s)',
     async (kind) => {
       const { time, network, all } = await three()
       const [gone, away, holder] = all
@@ -108,7 +108,7 @@ describe('a revocation that nobody was told of', () => {
       await gone.ring.stop()
       await gone.mesh.stop()
       network.heal()
-      // It knows a key that is good for a day, and would seal to it.
+      // The peer still has a key that is valid for a day, and would use it.
       expect(await current()).toBe('usable')
       await time.advance(HOUR)
       expect(await current()).toBe(kind === 'emergency' ? 'mesh/unreachable' : 'keys/identity-revoked')
@@ -116,7 +116,7 @@ describe('a revocation that nobody was told of', () => {
     },
   )
 
-  it('KEY-1 is asked for again after a minute when the record could not be had', async () => {
+  it('KEY-1 retries a failed lookup after a minute', async () => {
     const time = new VirtualTime(1_790_000_000_000)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     let asked = 0
@@ -125,7 +125,7 @@ describe('a revocation that nobody was told of', () => {
       decorate(mesh, {
         getRecord: (...args) => {
           asked += 1
-          // One that does not answer is given up after five seconds.
+          // A lookup without a response times out after five seconds.
           if (!isBroken) return mesh.getRecord(...args)
           return new Promise((_, reject) => {
             args[1]?.signal?.addEventListener('abort', () => reject(args[1]?.signal?.reason))
@@ -163,7 +163,7 @@ describe('a revocation that nobody was told of', () => {
     for (const { ring } of [away, holder]) await ring.stop()
   })
 
-  it('KEY-1 is believed of nobody but its signer, and asked for once an hour', async () => {
+  it("KEY-1 accepts only the node's own revocations from its record, and looks it up once an hour", async () => {
     const { time, all } = await three()
     const [liar, reader, victim] = all
     const nodes = [liar.identity.id, victim.identity.id]
@@ -197,7 +197,7 @@ describe('a revocation that nobody was told of', () => {
     for (const { ring } of [reader, victim]) await ring.stop()
   })
 
-  it('KEY-1 is found although a document of before was recorded while the clock was ahead', async () => {
+  it('KEY-1 finds a revocation even if an earlier record was written while the clock was ahead', async () => {
     const clock = new SetClock(1_790_000_000_000)
     const network = createMemoryMeshNetwork({ clock, timers: clock })
     const identity = createIdentity(random)
@@ -218,7 +218,7 @@ describe('a revocation that nobody was told of', () => {
     clock.shift = 48 * HOUR
     await meanwhile(clock, createRevocationRecords(around(first!)).put(of(5)))
     clock.shift = 0
-    // The node starts again without its own copy, and a holder has come that never saw the old record.
+    // The node restarts without its copy of the record, and a new holder has never seen it.
     await first!.stop()
     const [again, late] = [identity.id, createIdentity(random).id].map((id) => network.node(id, { topics }))
     await Promise.all([again!.start(), late!.start()])
@@ -229,7 +229,7 @@ describe('a revocation that nobody was told of', () => {
     }
   })
 
-  it('KEY-1 stands in a record of its node with every newest one, as long as they fit', async () => {
+  it('KEY-1 records the newest revocation of each use, as many as fit', async () => {
     const { time, all } = await three()
     const [own, other] = all
     const records = createRevocationRecords({

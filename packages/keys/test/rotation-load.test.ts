@@ -11,7 +11,6 @@ import {
   createOpener,
   createPeerKeys,
   createSealer,
-  errorReplyIn,
   type KeyExchange,
   type KeyRing,
   keyTopics,
@@ -19,6 +18,7 @@ import {
   openKeyStore,
   openSoftwareDeviceKey,
   type PeerKeys,
+  parseErrorReply,
   type Sealer,
   sealErrorReply,
 } from '../src/index.ts'
@@ -37,7 +37,7 @@ interface Node {
   readonly sealer: Sealer
   readonly opener: Opener
   ring(): KeyRing
-  /** Ends the ring and starts another from what is on disk. */
+  /** Stops the key ring and starts a new one from disk. */
   restart(): Promise<void>
 }
 
@@ -110,7 +110,7 @@ function activeKid(ring: KeyRing): string {
 }
 
 describe('rotation under load', () => {
-  it('KEY-1 loses no message in three days of rotation, delays, partitions and restarts, in one layer or two', async () => {
+  it('KEY-1 loses no message in three days of rotations, delays, partitions and restarts, with one or two layers', async () => {
     const { time, alice, bob, network } = await twoNodes()
     const dice = seededRandom(7)
     const codes = new Map<string, number>()
@@ -128,7 +128,7 @@ describe('rotation under load', () => {
     let sent = 0
     await alice.exchange.fetch(bob.id)
     for (let step = 0; step < 288; step++) {
-      // Every fifth hour is spent apart: news of keys are missed.
+      // Partition the nodes every fifth hour, so that they miss key announcements.
       if (step % 20 === 12) network.partition([alice.id], [bob.id])
       if (step % 20 === 15) network.heal()
       if (step % 70 === 40) await bob.restart()
@@ -141,7 +141,7 @@ describe('rotation under load', () => {
         used.add((await alice.exchange.current(bob.id, 'sealing')).kid)
         underway.push({ at: time.now() + dice.below(4 * MINUTE), bytes })
       } catch (error) {
-        // Apart, with a key that is over: it is told at once, nothing is lost silently.
+        // During a partition, an expired key causes an immediate error and no silent loss.
         expect(errorCode(error)).toBe('mesh/unreachable')
       }
       await time.advance(4 * MINUTE)
@@ -155,7 +155,7 @@ describe('rotation under load', () => {
     for (const one of [alice, bob]) await one.ring().stop()
   })
 
-  it('KEY-1 after an emergency the old keys open nothing, on this node or after a restart, and are on no disk', async () => {
+  it('KEY-1 cannot decrypt with old keys after an emergency, even after a restart, and erases them', async () => {
     const { time, alice, bob } = await twoNodes()
     await alice.exchange.fetch(bob.id)
     await time.advance(23 * HOUR + 30 * MINUTE)
@@ -170,7 +170,7 @@ describe('rotation under load', () => {
       .ring()
       .keys()
       .map(({ use, kid }) => `${use}.${kid}.secret`)
-    // Sealed to the newest key and still under way.
+    // Messages to the newest key that are still in transit.
     const underway = await Promise.all(
       ['single', 'double'].map((layers) =>
         alice.sealer.seal(
@@ -190,7 +190,7 @@ describe('rotation under load', () => {
     for (const one of [alice, bob]) await one.ring().stop()
   })
 
-  it('KEY-1 a sender that heard of no emergency is told, asks for the new key, and is read again', async () => {
+  it('KEY-1 recovers when a sender that missed an emergency gets an error and fetches the new key', async () => {
     const { alice, bob, network } = await twoNodes()
     await alice.exchange.fetch(bob.id)
     const old = activeKid(bob.ring())
@@ -201,7 +201,7 @@ describe('rotation under load', () => {
     const refused = await bob.opener.open(await alice.sealer.seal(message)).catch((error: unknown) => error)
     expect(errorCode(refused)).toBe('keys/key-revoked')
     const reply = (await sealErrorReply(bob.sealer, refused)) as Uint8Array
-    expect(errorReplyIn(await alice.opener.open(reply))?.code).toBe('keys/key-revoked')
+    expect(parseErrorReply(await alice.opener.open(reply))?.code).toBe('keys/key-revoked')
     await alice.exchange.fetch(bob.id)
     expect(alice.peerKeys.current(bob.id, 'sealing').kid).not.toBe(old)
     expect(await codeOf(bob.opener.open(await alice.sealer.seal(message)))).toBe('opened')

@@ -7,7 +7,7 @@ import { keepNodes, LIMITS, type SessionNode, TALK } from './support/session-nod
 keepNodes()
 
 describe('a sealed mesh', () => {
-  it('MSG-1 carries requests, answers and refusals that nobody on the way reads', async () => {
+  it('MSG-1 encrypts requests, responses and errors end to end', async () => {
     const { node } = house()
     const seen: string[] = []
     const [alice, bob] = [await node({ wrap: tapped(seen) }), await node()]
@@ -24,7 +24,7 @@ describe('a sealed mesh', () => {
     expect([alice.sessions.size, bob.sessions.size]).toEqual([1, 1])
   })
 
-  it('MSG-1 asks for keys at first contact, opens one session for many at once, and passes the rest through', async () => {
+  it('MSG-1 fetches keys at first contact, shares one handshake among concurrent requests, and passes other protocols through', async () => {
     const { node } = house()
     const [alice, bob] = [await node(), await node()]
     echo(bob)
@@ -37,7 +37,7 @@ describe('a sealed mesh', () => {
     expect(await alice.sealed.request(bob.id, '/askee/test/plain/1', utf8('x'))).toEqual(utf8('x'))
   })
 
-  it('MSG-1 says nothing in clear, and nothing at all, where no session can be opened', async () => {
+  it('MSG-1 sends no request if no session can be opened', async () => {
     const { node, network } = house()
     const seen: string[] = []
     const [alice, bob] = [await node({ wrap: tapped(seen) }), await node()]
@@ -61,7 +61,7 @@ describe('a sealed mesh', () => {
     for (const text of seen) expect(text).not.toMatch(/swordfish/)
   })
 
-  it('MSG-1 keeps to the limits of a protocol', async () => {
+  it("MSG-1 enforces a protocol's size limits", async () => {
     const { node } = house()
     const [alice, bob] = [await node(), await node()]
     bob.sealed.handle(TALK, LIMITS, async ({ body }) => new Uint8Array(2 * body.byteLength))
@@ -75,7 +75,7 @@ describe('a sealed mesh', () => {
     expect((await failure(ask(100, 200))).code).toBe('answered')
   })
 
-  it('MSG-1 waits for an answer, and for a session, no longer than it is told', async () => {
+  it('MSG-1 applies the timeout to both the handshake and the response', async () => {
     const { node, time, network } = house()
     const [alice, bob] = [await node(), await node()]
     const mute = network.node('12D3KooWmute' as SessionNode['id'], { topics: new Map() })
@@ -95,7 +95,7 @@ describe('a sealed mesh', () => {
     expect((await asked).code).toBe('mesh/timeout')
   })
 
-  it('MSG-1 opens anew when the other side restarted, and sends again what was not read', async () => {
+  it('MSG-1 opens a new session after the peer restarts, and resends the unprocessed request', async () => {
     const { node } = house()
     const [alice, bob] = [await node(), await node()]
     const heard = echo(bob)
@@ -106,7 +106,7 @@ describe('a sealed mesh', () => {
   })
 
   it.each([-4, 4])(
-    'MSG-1 talks at once to a node that has just started, with a clock %i minutes off',
+    'MSG-1 connects immediately to a newly started node whose clock is %i minutes off',
     async (minutes) => {
       const { node } = house()
       const alice = await node({ clockOff: minutes * MINUTE })
@@ -124,16 +124,16 @@ describe('a sealed mesh', () => {
     const { node, time } = house()
     const [alice, bob] = [await node({ clockOff: minutes * MINUTE }), await node()]
     const heard = echo(bob)
-    // Their keys are of the past for both.
+    // Wait until both nodes' keys are valid by both clocks.
     await time.advance(15 * MINUTE)
     const { code: mesh, told } = await failure(say(alice, bob, 'one'))
     expect(mesh).toBe('mesh/unreachable')
-    // Alice cannot read the refusal either: it is as far from her time as she is from Bob's.
+    // Alice cannot open the rejection either, because it has the same skew.
     expect([code, code === 'envelope/stale' ? 'envelope/future' : 'envelope/stale']).toContain(told)
     expect(heard).toEqual([])
   })
 
-  it('MSG-1 carries out nothing twice when a request is replayed, turned, cut or brought by another', async () => {
+  it('MSG-1 never handles a request twice if it is replayed, reflected, truncated or relayed by another peer', async () => {
     const { node } = house()
     const wire = meddler()
     const [alice, bob, carol] = [await node({ wrap: wire.wrap }), await node(), await node()]
@@ -148,7 +148,7 @@ describe('a sealed mesh', () => {
     await say(alice, carol, 'hello')
     const brought = async (by: SessionNode, to: SessionNode, bytes: Uint8Array): Promise<unknown> =>
       (await failure(by.mesh.request(to.id, TALK, bytes))).told
-    // Known to who holds the session: told inside it.
+    // The session's real peer gets the error inside the session.
     const replayed = await alice.mesh.request(bob.id, TALK, frame)
     expect(Buffer.from(replayed).toString('latin1')).not.toMatch(/session/)
     expect(replayed[1]).toBe(3)
@@ -165,7 +165,7 @@ describe('a sealed mesh', () => {
     expect(heard).toEqual(['pay 10'])
   })
 
-  it('MSG-1 takes no answer but the one to its question', async () => {
+  it('MSG-1 accepts only the response that matches its request', async () => {
     const { node } = house()
     const wire = meddler()
     const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]

@@ -8,24 +8,24 @@ import { settled } from './support/settled.ts'
 
 keepNodes()
 
-describe('the keys of sessions', () => {
-  it('KEY-1 are ended by an emergency of either side, which voids what is under way, and made anew', async () => {
+describe('sessions and key changes', () => {
+  it('KEY-1 replaces sessions after an emergency on either side, and drops messages in flight', async () => {
     const { node, network } = house()
     const [alice, bob] = [await node(), await node()]
     const heard = echo(bob)
     await say(alice, bob, 'one')
-    // Bob's side, told by gossip: both sessions are gone at once.
+    // Bob's emergency reaches Alice by gossip, and both sessions end at once.
     await bob.ring.emergency('compromised', ['sealing'])
     expect(bob.sessions.size).toBe(0)
     await eventually(() => alice.sessions.size === 0)
     expect(await say(alice, bob, 'two')).toBe('two heard')
-    // Apart: Alice hears of nothing and finds out.
+    // During a partition Alice misses the gossip, and finds out on her next request.
     network.partition([alice.id], [bob.id])
     await bob.ring.emergency('compromised', ['sealing'])
     network.heal()
     expect(alice.sessions.size).toBe(1)
     expect(await say(alice, bob, 'three')).toBe('three heard')
-    // The one who opens.
+    // Now the initiator has the emergency.
     network.partition([alice.id], [bob.id])
     await alice.ring.emergency('compromised', ['sealing'])
     network.heal()
@@ -37,7 +37,7 @@ describe('the keys of sessions', () => {
     expect((await failure(say(alice, bob, 'five'))).told).toBe('keys/identity-revoked')
   })
 
-  it('KEY-1 change daily under load, and no message is lost', async () => {
+  it('KEY-1 loses no message during daily key rotation under load', async () => {
     const { node, time } = house()
     const [alice, bob] = [await node(), await node()]
     const heard = echo(bob)
@@ -54,7 +54,7 @@ describe('the keys of sessions', () => {
     expect(opened.size).toBeGreaterThanOrEqual(3)
   })
 
-  it('KEY-1 end when the key that opened them is erased at the end of its grace', async () => {
+  it('KEY-1 ends a session when its handshake key is destroyed after the grace period', async () => {
     const { node, time } = house()
     const kept = { sessions: { limits: { idleAfter: 1e12, lifetime: 1e12 } } }
     const [alice, bob] = [await node(kept), await node(kept)]
@@ -75,7 +75,7 @@ describe('the keys of sessions', () => {
 })
 
 describe('sessions', () => {
-  it('MSG-1 end when nobody uses them, and vouch for the last word before', async () => {
+  it('MSG-1 ends an idle session after signing its last message', async () => {
     const { node, time } = house()
     const [alice, bob] = [await node(), await node()]
     echo(bob)
@@ -88,7 +88,7 @@ describe('sessions', () => {
     expect([alice.sessions.size, bob.sessions.size]).toEqual([0, 0])
   })
 
-  it('MSG-1 are renewed every hour, and the old one serves while no new one can be opened', async () => {
+  it('MSG-1 renews hourly, and keeps the old session while renewal fails', async () => {
     const { node, time } = house()
     let attempts = 0
     let isBlocked = false
@@ -123,7 +123,7 @@ describe('sessions', () => {
     expect(sids.size).toBe(2)
   })
 
-  it('MSG-1 end after two hours although no new one can be opened', async () => {
+  it('MSG-1 ends a session after two hours even if renewal fails', async () => {
     const { node, time } = house()
     let isBlocked = false
     const wrap = (mesh: Mesh): Mesh =>
@@ -147,7 +147,7 @@ describe('sessions', () => {
     expect(await say(alice, bob, 'on')).toBe('on heard')
   })
 
-  it('MSG-1 are opened by no hello, answer or refusal of before', async () => {
+  it('MSG-1 opens no usable session from a replayed hello, accept or rejection', async () => {
     const { node } = house()
     const open = '/askee/session/open/1'
     const hellos: Uint8Array[] = []
@@ -171,7 +171,7 @@ describe('sessions', () => {
     expect(brought.told).toBe('session/wrong-peer')
     await alice.mesh.request(bob.id, open, hello)
     expect(bob.sessions.size).toBe(1)
-    // Where the session is gone it gives one for which nobody has keys: a place of her own, and no more.
+    // If the session is gone, a replay creates one whose keys nobody has, which costs only one of Alice's slots.
     bob.sessions.endAll('restart')
     await alice.mesh.request(bob.id, open, hello)
     expect(await say(alice, bob, 'two')).toBe('two heard')
@@ -186,7 +186,7 @@ describe('sessions', () => {
     expect(heard).toEqual(['one', 'two'])
   })
 
-  it('MSG-1 end where nobody signs what was said in them, and the log says so', async () => {
+  it('MSG-1 ends a session with unsigned messages and logs a warning', async () => {
     const { node, time } = house()
     const wrap = (mesh: Mesh): Mesh =>
       decorate(mesh, {
@@ -208,20 +208,20 @@ describe('sessions', () => {
     expect(await say(alice, bob, 'two')).toBe('two heard')
   })
 
-  it('MSG-1 outlive the refusal of one message', async () => {
+  it('MSG-1 keeps a session after one message is rejected', async () => {
     const { node, time } = house()
     const wire = meddler()
     const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
     const heard = echo(bob)
     await say(alice, bob, 'one')
     const { sid } = (await alice.sessions.to(bob.id, 'test')).context
-    // Held up on its way for longer than a message may be.
+    // Delay the message beyond its lifetime.
     wire.next = async (...args) => {
       await time.advance(5 * MINUTE + 1)
       return alice.mesh.request(...args)
     }
     expect(await say(alice, bob, 'two', { timeout: 10 * MINUTE })).toBe('two heard')
-    // Overtaken by more than the window.
+    // Reorder the message by more than the window.
     wire.next = async (...args) => {
       for (let i = 0; i < 70; i++) await say(alice, bob, 'fast')
       return alice.mesh.request(...args)
@@ -234,7 +234,7 @@ describe('sessions', () => {
   it.each([
     ['bare', 'say \u001b[2J', 'mesh/unreachable', 'mesh/refused'],
     ['in the session', 'no \u001b[2J', 'mesh/unreachable', 'codec/schema'],
-  ])('NET-5 tell nothing of a peer but codes (%s)', async (where, text, code, told) => {
+  ])('NET-5 passes on only error codes from a peer (%s)', async (where, text, code, told) => {
     const { node } = house()
     const wire = meddler()
     const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
@@ -249,9 +249,9 @@ describe('sessions', () => {
     expect(await failure(say(alice, bob, text))).toEqual({ code, told })
   })
 
-  it('MSG-1 are bounded for each peer and in all, without ending what is in use for a stranger', async () => {
+  it('MSG-1 limits sessions per peer and in total, and evicts no active one for an unknown peer', async () => {
     const { node, time } = house()
-    // Three for strangers.
+    // Unknown peers get three of the slots.
     const limits = { acceptedPerPeer: 2, sessions: 12 }
     const [alice, erin] = [await node(), await node()]
     const bob = await node({ sessions: { limits }, isKnown: (peer) => peer === erin.id })
@@ -276,7 +276,7 @@ describe('sessions', () => {
     expect(heard).toEqual(['one', 'two', 'three', 'four', 'five', 'seven'])
   })
 
-  it('MSG-2 of paranoid mode have two layers, what is not critical is frozen, and goes on afterwards', async () => {
+  it('MSG-2 uses two layers in paranoid mode, suspends other conversations, and resumes them afterwards', async () => {
     const { node } = house()
     const owner = await node()
     const bob = await node({ owner: owner.identity, critical: ['test/'] })

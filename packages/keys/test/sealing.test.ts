@@ -7,13 +7,13 @@ import {
   createPeerKeys,
   createSealer,
   type EnvelopeHeader,
-  errorReplyIn,
   type Identity,
   kidOf,
   MAX_BODY_BYTES,
   type Message,
   type Opener,
   type OpenerComponents,
+  parseErrorReply,
   type Sealer,
   sealErrorReply,
   signKeyRevocation,
@@ -36,7 +36,7 @@ interface Party {
   readonly sealer: Sealer
   readonly opener: Opener
   readonly peerKeys: ReturnType<typeof createPeerKeys>
-  /** Kids of keys that this party has, and why it lacks one. */
+  /** The IDs of keys that this party no longer has, with the reason. */
   readonly lost: Map<string, string>
 }
 
@@ -95,7 +95,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
   )
 }
 
-/** The envelope with another header, signed by `by` as the facts say. */
+/** The envelope with a modified header, validly signed by `by`. */
 function resigned(envelope: ParsedEnvelope, by: Identity, change: Partial<EnvelopeHeader> = {}): Uint8Array {
   const hdr = encodeHeader({ ...envelope.header, ...change })
   const { enc, ct } = envelope
@@ -103,7 +103,7 @@ function resigned(envelope: ParsedEnvelope, by: Identity, change: Partial<Envelo
 }
 
 describe('envelopes', () => {
-  it('MSG-1 are read by their recipient, and say who sent them, when, and in which conversation', async () => {
+  it('MSG-1 gives the recipient the body, sender, time and conversation', async () => {
     const { alice, bob } = await pair()
     const sealed = await alice.sealer.seal(message(bob))
     const opened = await bob.opener.open(sealed)
@@ -113,7 +113,7 @@ describe('envelopes', () => {
     expect(Buffer.from(sealed).includes('meet at noon')).toBe(false)
   })
 
-  it('MSG-1 carry from nothing to a mebibyte, and no more', async () => {
+  it('MSG-1 carries bodies from 0 bytes to 1 MiB and rejects larger ones', async () => {
     const { alice, bob } = await pair()
     for (const size of [0, 1, MAX_BODY_BYTES]) {
       const body = new Uint8Array(size).fill(7)
@@ -127,7 +127,7 @@ describe('envelopes', () => {
     )
   })
 
-  it('MSG-2 in two layers hide even what they are, and need both keys', async () => {
+  it('MSG-2 hides the type with two layers, and needs both keys to open', async () => {
     const { alice, bob } = await pair()
     const sealed = await alice.sealer.seal(message(bob), 'double')
     expect(parseEnvelope(sealed).header.typ).toBe('double/1')
@@ -284,7 +284,7 @@ describe('envelopes', () => {
       'codec/malformed',
       async (alice, bob) => {
         const bytes = await alice.sealer.seal(message(bob))
-        // A map of four entries with its length in two bytes.
+        // A non-canonical CBOR map header: four entries, with the length in two bytes.
         return Uint8Array.from([0xb8, 0x04, ...bytes.subarray(1)])
       },
     ],
@@ -299,7 +299,7 @@ describe('envelopes', () => {
     })
   }
 
-  it('MSG-1 refuse every flipped bit', async () => {
+  it('MSG-1 rejects every flipped bit', async () => {
     const { alice, bob } = await pair()
     const bytes = await alice.sealer.seal(message(bob, 'x'))
     for (let bit = 0; bit < bytes.byteLength * 8; bit += 5) {
@@ -310,7 +310,7 @@ describe('envelopes', () => {
     expect(await codeOf(bob.opener.open(bytes)), 'forgeries use up nothing').toBe('opened')
   })
 
-  it('MSG-1 are opened once even when they arrive many times at the same moment', async () => {
+  it('MSG-1 opens only one of many concurrent copies', async () => {
     const { alice, bob } = await pair()
     const bytes = await alice.sealer.seal(message(bob))
     const codes = await Promise.all(Array.from({ length: 20 }, () => codeOf(bob.opener.open(bytes))))
@@ -318,7 +318,7 @@ describe('envelopes', () => {
     expect(new Set(codes)).toEqual(new Set(['opened', 'envelope/replay']))
   })
 
-  it('MSG-1 that are proven fresh by an exchange are opened although the memory of messages is full', async () => {
+  it('MSG-1 opens `by-exchange` envelopes even if the replay cache is full', async () => {
     const clock = new VirtualTime(START)
     const mallory = await party(clock)
     const bob = await party(clock, { messages: 2 })
@@ -331,7 +331,7 @@ describe('envelopes', () => {
     expect(await codeOf(bob.opener.open(hello, 'by-exchange'))).toBe('opened')
   })
 
-  it('MSG-1 keep their order over a restart of the sender, whose counter is gone', async () => {
+  it('MSG-1 keeps sequences increasing across a restart of the sender', async () => {
     const { clock, alice, bob } = await pair()
     for (let i = 0; i < 5; i++) await bob.opener.open(await alice.sealer.seal(message(bob)))
     await clock.advance(1000)
@@ -341,7 +341,7 @@ describe('envelopes', () => {
 })
 
 describe('error replies', () => {
-  it('MSG-1 tell a proven sender why, encrypted', async () => {
+  it('MSG-1 sends an authenticated sender the encrypted error code', async () => {
     const { alice, bob } = await pair()
     const bytes = await alice.sealer.seal(message(bob))
     await bob.opener.open(bytes)
@@ -350,13 +350,13 @@ describe('error replies', () => {
     expect(Buffer.from(reply).includes('envelope/replay')).toBe(false)
     const opened = await alice.opener.open(reply)
     expect(opened.from).toBe(bob.identity.id)
-    expect(errorReplyIn(opened)).toMatchObject({
+    expect(parseErrorReply(opened)).toMatchObject({
       code: 'envelope/replay',
       mid: parseEnvelope(bytes).header.mid,
     })
   })
 
-  it('MSG-1 go to nobody who is not proven, and answer no error', async () => {
+  it('MSG-1 sends no reply to an unauthenticated sender or to an error reply', async () => {
     const { clock, alice, bob } = await pair()
     const mallory = await party(clock)
     const forged = resigned(parseEnvelope(await alice.sealer.seal(message(bob))), mallory.identity)
@@ -378,7 +378,7 @@ describe('error replies', () => {
 })
 
 describe('the primitives', () => {
-  it('MSG-1 are none that node calls experimental', async () => {
+  it('MSG-1 uses no primitive that Node marks as experimental', async () => {
     const { alice, bob } = await pair()
     await bob.opener.open(await alice.sealer.seal(message(bob), 'double'))
     await new Promise((resolve) => setImmediate(resolve))

@@ -6,7 +6,7 @@ import { Session, type SessionInit } from '../src/sessions/session.ts'
 import { SESSION_LIMITS, SessionTable } from '../src/sessions/table.ts'
 import { sessionPair } from './support/session-pair.ts'
 
-/** As the real ones, with fewer places: to fill all takes seconds. */
+/** The real limits with fewer slots, because filling all of them takes seconds. */
 const LIMITS = { ...SESSION_LIMITS, sessions: 400 }
 const { sessions: PLACES, spareAfter } = LIMITS
 const STRANGERS = PLACES / 4
@@ -15,9 +15,9 @@ const ACCEPTED = (3 * PLACES) / 4
 interface Table {
   readonly time: VirtualTime
   readonly table: SessionTable
-  /** A session with a peer of this name, or the code that it was refused with. */
+  /** Adds a session with the named peer, or returns the code of its rejection. */
   add(name: string, role?: SessionInit['role']): Session | string
-  /** As many peers as that, one session each; how many were taken. */
+  /** Adds one session for each of `count` peers, and returns how many were accepted. */
   crowd(kind: string, count: number, role?: SessionInit['role']): number
   left(kind: string): number
 }
@@ -52,19 +52,19 @@ function table(): Table {
   }
 }
 
-describe('the places of sessions', () => {
-  it('MSG-1 are not all for strangers, however many identities they have and keep busy', () => {
+describe('session table', () => {
+  it('MSG-1 limits unknown peers to their share, however many active identities they use', () => {
     const { add, crowd, left, table: held } = table()
     expect(crowd('stranger', PLACES + 100)).toBe(STRANGERS)
     expect(add('stranger again')).toBe('session/limit')
-    // This node opens its own, and those with whom it has business open theirs.
+    // This node and its known peers can still open sessions.
     expect(crowd('mine', PLACES - ACCEPTED, 'initiator')).toBe(PLACES - ACCEPTED)
     expect(crowd('friend', ACCEPTED - STRANGERS)).toBe(ACCEPTED - STRANGERS)
     expect(held.size).toBe(PLACES)
     expect(left('stranger')).toBe(STRANGERS)
   })
 
-  it('MSG-1 are given up by strangers for who is known, in use or not, and never the other way', async () => {
+  it('MSG-1 evicts even active sessions of unknown peers for known ones, and never the reverse', async () => {
     const { time, add, crowd, left, table: held } = table()
     crowd('stranger', STRANGERS)
     crowd('friend', ACCEPTED)
@@ -73,14 +73,14 @@ describe('the places of sessions', () => {
     crowd('mine', PLACES - ACCEPTED, 'initiator')
     expect(add('mine more', 'initiator')).toBe('session/limit')
     await time.advance(spareAfter)
-    // What is spare makes room for its like and for who stands above it.
+    // An idle session is evicted for one of equal or higher rank.
     expect(add('stranger more')).toBe('session/limit')
     expect(add('friend more')).toBeInstanceOf(Session)
     expect(add('mine more', 'initiator')).toBeInstanceOf(Session)
     expect([held.size, left('mine')]).toEqual([PLACES, PLACES - ACCEPTED + 1])
   })
 
-  it('MSG-1 that are spare go to the next stranger', async () => {
+  it('MSG-1 evicts an idle session for a new unknown peer', async () => {
     const { time, add, crowd, left } = table()
     crowd('stranger', STRANGERS)
     expect(add('newcomer')).toBe('session/limit')

@@ -6,14 +6,14 @@ import { CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
 import { ask, codeOf, flush, forged, MINUTE, open, plain, START } from './support/session-frames.ts'
 import { sessionPair } from './support/session-pair.ts'
 
-describe('a thief of the keys of a session, who has not the identity of who speaks in it', () => {
-  it('MSG-1 is found out by the next checkpoint when what it said stands in the place of something else', async () => {
+describe('an attacker with the session keys but not the identity key', () => {
+  it('MSG-1 is detected at the next checkpoint after replacing a message', async () => {
     const time = new VirtualTime(START)
     const pair = sessionPair(time, { window: 64 })
     const { a, b } = pair
     open(b, ask(a))
     expect(codeOf(() => open(b, forged(pair, { seq: 2, ts: time.now() })))).toBe('opened')
-    // What the true one says under that number is refused, and said again under another.
+    // The real sender's message with that sequence is rejected, and resent with another.
     expect(codeOf(() => open(b, ask(a)))).toBe('session/replay')
     open(b, ask(a))
     await time.advance(CHECKPOINT_PERIOD)
@@ -23,7 +23,7 @@ describe('a thief of the keys of a session, who has not the identity of who spea
   })
 
   it.each([40, 2 ** 40])(
-    'MSG-1 is found out within three minutes although it speaks ahead of the other (%i)',
+    'MSG-1 is detected within three minutes even when using future sequences (%i)',
     async (ahead) => {
       const time = new VirtualTime(START)
       const pair = sessionPair(time, { window: 64 })
@@ -32,7 +32,7 @@ describe('a thief of the keys of a session, who has not the identity of who spea
       expect(codeOf(() => open(b, forged(pair, { seq: ahead, ts: time.now() })))).toBe('opened')
       for (let minute = 0; minute < 3 && b.ended === undefined; minute++) {
         await time.advance(CHECKPOINT_PERIOD)
-        // Whether what the true one says is still taken depends on how far ahead the thief is.
+        // Whether the real sender's messages are still accepted depends on how far ahead the attacker is.
         codeOf(() => flush(pair))
       }
       await time.advance(1)
@@ -40,7 +40,7 @@ describe('a thief of the keys of a session, who has not the identity of who spea
     },
   )
 
-  it('MSG-1 continues it alone for three minutes, however it writes its messages', async () => {
+  it('MSG-1 can use the session alone for at most three minutes, with any kind of frame', async () => {
     const time = new VirtualTime(START)
     const pair = sessionPair(time, { window: 64 })
     const { a, b } = pair
@@ -50,7 +50,7 @@ describe('a thief of the keys of a session, who has not the identity of who spea
     seq += 1
     const say = (change: Partial<FrameHeader>, content = plain()): string =>
       codeOf(() => open(b, forged(pair, { seq: ++seq, ts: time.now(), ...change }, content)))
-    // One that only carries a checkpoint would never be overdue.
+    // A checkpoint-only frame would never become overdue.
     for (const kind of [FRAME_KINDS.flush, FRAME_KINDS.flushed, FRAME_KINDS.answer]) {
       expect(say({ kind })).toBe('session/kind')
     }
@@ -66,8 +66,8 @@ describe('a thief of the keys of a session, who has not the identity of who spea
   })
 })
 
-describe('the age of a session', () => {
-  it('MSG-1 ends it after two hours, renewed or not', async () => {
+describe('session age', () => {
+  it('MSG-1 ends a session after two hours, whether or not it was renewed', async () => {
     const time = new VirtualTime(START)
     const { a, b } = sessionPair(time)
     await time.advance(60 * MINUTE - 1)
@@ -84,7 +84,7 @@ describe('the age of a session', () => {
   it.each([
     ['is set back', -23, 0],
     ['is asleep with the machine', 0, -23],
-  ])('MSG-1 is that of the other clock when one %s', async (_, wall, monotonic) => {
+  ])('MSG-1 measures the age by the other clock when one %s', async (_, wall, monotonic) => {
     const time = new VirtualTime(START)
     const off = { wall: 0, monotonic: 0 }
     const clock = {

@@ -9,7 +9,7 @@ import { sealLayers } from '../src/sessions/cipher.ts'
 import { FRAME_HEADER_BYTES, FRAME_KINDS, joinFrame, parseFrame } from '../src/sessions/frame.ts'
 import { CHECKPOINT_MESSAGES, CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
 import { ReplayWindow } from '../src/sessions/replay-window.ts'
-import { deriveKeys, makeShare, type SessionContext } from '../src/sessions/schedule.ts'
+import { createEphemeralKeys, deriveKeys, type SessionContext } from '../src/sessions/schedule.ts'
 import {
   altered,
   ask,
@@ -24,7 +24,7 @@ import {
 } from './support/session-frames.ts'
 import { type SessionPair, sessionPair } from './support/session-pair.ts'
 
-/** A frame of Alice that carries a checkpoint as she should not make it. */
+/** A frame from Alice with an invalid checkpoint. */
 function withCheckpoint(
   pair: SessionPair,
   change: Partial<Checkpoint>,
@@ -50,7 +50,7 @@ function withCheckpoint(
 }
 
 describe('a session', () => {
-  it.each(['single', 'double'] as const)('MSG-1 carries what nobody else reads, in %s layers', (layers) => {
+  it.each(['single', 'double'] as const)('MSG-1 encrypts messages in %s layers', (layers) => {
     const { a, b } = sessionPair(new VirtualTime(START), { layers })
     const question = ask(a)
     const { seq, body } = open(b, question)
@@ -62,7 +62,7 @@ describe('a session', () => {
     }
   })
 
-  it('MSG-2 in two layers needs the keys of both', () => {
+  it('MSG-2 needs the keys of both layers to decrypt', () => {
     const { a, b, keys } = sessionPair(new VirtualTime(START), { layers: 'double' })
     const question = ask(a)
     const [outer, inner] = keys[0]
@@ -188,7 +188,7 @@ describe('a session', () => {
     if (isFatal) expect(codeOf(() => ask(pair.b))).toBe('session/ended')
   })
 
-  it('MSG-1 reads nothing in which a single bit changed', () => {
+  it('MSG-1 rejects a frame with any bit flipped', () => {
     const pair = sessionPair(new VirtualTime(START))
     const bytes = ask(pair.a)
     const at = fc.nat(bytes.byteLength * 8 - 1)
@@ -197,7 +197,7 @@ describe('a session', () => {
         const changed = Uint8Array.from(bytes)
         changed[bit >> 3] = (changed[bit >> 3] as number) ^ (1 << (bit & 7))
         const code = codeOf(() => open(pair.b, changed))
-        // Another session or version is found out before the keys are tried.
+        // A wrong session ID or version is detected before decryption.
         return code !== 'opened' && pair.b.ended === undefined
       }),
       { numRuns: 300 },
@@ -205,7 +205,7 @@ describe('a session', () => {
     expect(codeOf(() => open(pair.b, bytes))).toBe('opened')
   })
 
-  it('MSG-1 takes each sequence once, and none further behind than its window', () => {
+  it('MSG-1 accepts each sequence once, and none behind its window', () => {
     const sequences = fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 60 })
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 12 }), sequences, (size, seqs) => {
@@ -223,7 +223,7 @@ describe('a session', () => {
     )
   })
 
-  it('MSG-1 loses nothing but what was lost, doubled or far behind, in whatever order messages come', () => {
+  it('MSG-1 accepts every message in any order, except duplicates and those behind the window', () => {
     const delivery = fc.record({ delay: fc.nat(20), copies: fc.constantFrom(0, 1, 1, 1, 2) })
     fc.assert(
       fc.property(fc.array(delivery, { minLength: 150, maxLength: 400 }), (plan) => {
@@ -245,8 +245,8 @@ describe('a session', () => {
     )
   })
 
-  it('MSG-1 derives other keys for any other node, key, session, conversation, mode, opening or direction', () => {
-    const [own, theirs] = [makeShare('double'), makeShare('double')]
+  it('MSG-1 derives different keys for any other node, key, session, conversation, mode, handshake or direction', () => {
+    const [own, theirs] = [createEphemeralKeys('double'), createEphemeralKeys('double')]
     const context: SessionContext = {
       sid: '0'.repeat(32),
       conv: 'talk',
@@ -285,20 +285,20 @@ describe('a session', () => {
   })
 })
 
-describe('what was said in a session', () => {
-  it(`MSG-1 is vouched for by a signature every ${CHECKPOINT_MESSAGES} messages`, () => {
+describe('session checkpoints', () => {
+  it(`MSG-1 signs a checkpoint every ${CHECKPOINT_MESSAGES} messages`, () => {
     const { a, b } = sessionPair(new VirtualTime(START))
     const sent = Array.from({ length: CHECKPOINT_MESSAGES + 1 }, () => ask(a))
     for (const bytes of sent) open(b, bytes)
     const signed = sent.map((bytes) => parseFrame(bytes).checkpoint)
     expect(signed).toEqual([...Array(CHECKPOINT_MESSAGES).fill(false), true])
-    // Taken: the next one begins after it.
+    // After the acknowledgment, the next checkpoint starts behind it.
     open(a, b.seal(FRAME_KINDS.answer, TYPE, utf8('')).bytes)
     expect(a.wantsFlush).toBe(false)
     expect(b.ended).toBeUndefined()
   })
 
-  it('MSG-1 is vouched for after a minute at the latest, and nothing more is taken from who does not', async () => {
+  it('MSG-1 signs within a minute, and stops accepting messages from a peer that does not', async () => {
     const time = new VirtualTime(START)
     const { a, b } = sessionPair(time)
     open(b, ask(a))
@@ -313,7 +313,7 @@ describe('what was said in a session', () => {
     expect(b.isUnsigned).toBe(true)
   })
 
-  it('MSG-1 is refused when too much came without a checkpoint', () => {
+  it('MSG-1 rejects too many messages without a checkpoint', () => {
     const pair = sessionPair(new VirtualTime(START))
     let seq = 0
     const next = (): string => codeOf(() => open(pair.b, forged(pair, { seq: ++seq })))
@@ -322,7 +322,7 @@ describe('what was said in a session', () => {
     expect(pair.b.ended).toBe('session/unsigned')
   })
 
-  it('MSG-1 is not vouched for in any number before it comes', () => {
+  it('MSG-1 limits how many messages a checkpoint may cover in advance', () => {
     const pair = sessionPair(new VirtualTime(START), { window: 1024 })
     const { alice, b } = pair
     const vouch = (first: number, last: number, seq: number): string => {
@@ -336,14 +336,14 @@ describe('what was said in a session', () => {
     expect(b.ended).toBe('session/checkpoint-ahead')
   })
 
-  it('MSG-1 is not said to who takes no checkpoints for ever', () => {
+  it('MSG-1 stops sending to a peer that never acknowledges checkpoints', () => {
     const { a } = sessionPair(new VirtualTime(START))
     for (let i = 0; i < 4 * CHECKPOINT_MESSAGES; i++) ask(a)
     expect(codeOf(() => ask(a))).toBe('session/unacknowledged')
     expect(codeOf(() => ask(a))).toBe('session/ended')
   })
 
-  it('MSG-1 is vouched for also when it comes later than its checkpoint, and only as it was signed', () => {
+  it('MSG-1 accepts a message that arrives after its checkpoint only if it matches', () => {
     const pair = sessionPair(new VirtualTime(START), { window: 1024 })
     const { a, b } = pair
     const late = ask(a, 'late')

@@ -27,8 +27,8 @@ async function keyStore(): Promise<KeyStore> {
   return openKeyStore({ directory, deviceKey, random })
 }
 
-describe('the signing keys of a node', () => {
-  it('KEY-1 for status are read once: a token that holds the device key may be slow, or be taken out', async () => {
+describe('signing keys', () => {
+  it('KEY-1 unwraps the status key only once, because a token may be slow or removed', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const reads: string[] = []
@@ -56,7 +56,7 @@ describe('the signing keys of a node', () => {
     await ring.stop()
   })
 
-  it('KEY-1 for audit that version 0.1.0 made for 90 days are good for one, and sign for the next before they go', async () => {
+  it('KEY-1 shortens 90-day audit keys of version 0.1.0 to one day, and lets each sign for its successor', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const sealed: string[] = []
@@ -77,19 +77,19 @@ describe('the signing keys of a node', () => {
     const auditKid = (ring: KeyRing) =>
       ring.keys().find(({ use, state }) => use === 'audit' && state === 'active')?.kid
     const old = auditKid(former) as string
-    // Also over days in which nothing ran.
+    // This also holds across days in which the agent did not run.
     await time.advance(5 * 24 * HOUR)
     const ring = createKeyRing(parts)
     await ring.start()
     expect(sealed).toEqual([`${old} ${auditKid(ring)}`])
     expect(await store.read(`audit.${old}`)).toBeUndefined()
-    // What is void vouches for nothing.
+    // A revoked key does not sign for its successor.
     await ring.emergency('compromised', ['audit'])
     expect(sealed).toHaveLength(1)
     await ring.stop()
   })
 
-  it('KEY-1 for audit sign for the next also when the process ended in between', async () => {
+  it('KEY-1 lets an audit key sign for its successor even after a restart in between', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const sealed: string[] = []
@@ -127,7 +127,7 @@ describe('the signing keys of a node', () => {
     await second.stop()
   })
 
-  it('KEY-1 for audit are gone once the next one is there, and wait for it while the disk is full', async () => {
+  it('KEY-1 destroys an audit key only once its successor is stored, and waits while the disk is full', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const sealed: string[] = []

@@ -22,12 +22,12 @@ import { openLayers, sealLayers } from '../../../packages/keys/src/sessions/ciph
 import { encodeContent } from '../../../packages/keys/src/sessions/content.ts'
 import { encodeFrameHeader, joinFrame } from '../../../packages/keys/src/sessions/frame.ts'
 import {
-  announcing,
   encodeAccept,
   encodeHello,
-  type Opening,
+  type HandshakeSecrets,
+  withEncodingMarker,
 } from '../../../packages/keys/src/sessions/handshake.ts'
-import { deriveKeys, handshakeOf, type Share } from '../../../packages/keys/src/sessions/schedule.ts'
+import { deriveKeys, type EphemeralKeys, handshakeOf } from '../../../packages/keys/src/sessions/schedule.ts'
 import { encodeBlockAnswer, encodeBlockRequest } from '../../../packages/network/src/blocks/protocol.ts'
 import { messageId } from '../../../packages/network/src/gossip-service.ts'
 import { dhtKey, encodeRecord } from '../../../packages/network/src/records/codec.ts'
@@ -83,13 +83,13 @@ async function makeEnvelopes(): Promise<Envelopes> {
 }
 
 /** An X25519 share whose private key is known, for vectors alone. */
-function shareOf(seed: Uint8Array): Share {
+function shareOf(seed: Uint8Array): EphemeralKeys {
   const key = Buffer.concat([Buffer.from('302e020100300506032b656e04220420', 'hex'), seed])
   const privateKey = createPrivateKey({ key, format: 'der', type: 'pkcs8' })
   const spki = createPublicKey(privateKey).export({ format: 'der', type: 'spki' })
   return { publicKey: Uint8Array.from(spki.subarray(-32)), innerKey: null, privateKey, innerPrivate: null }
 }
-const OPENINGS: readonly [Opening, Opening] = [
+const OPENINGS: readonly [HandshakeSecrets, HandshakeSecrets] = [
   { share: shareOf(fill(5)), secret: fill(6) },
   { share: shareOf(fill(7)), secret: fill(8) },
 ]
@@ -292,7 +292,7 @@ function behavior() {
   const content = { typ: type, checkpoint: undefined, body }
   return {
     sid: SID,
-    announcingSecret: hex(announcing(OPENINGS[0], SID).secret),
+    announcingSecret: hex(withEncodingMarker(OPENINGS[0], SID).secret),
     sessionSecret: hex(sessionSecret),
     pairSecret: hex(pairSecret),
     seq: place.seq,

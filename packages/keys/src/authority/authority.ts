@@ -7,7 +7,7 @@ import { type CertificateRevocationReason, makeRevocationList, type RevokedCerti
 import {
   CAPABILITIES,
   type Capability,
-  LIST_LIFE,
+  LIST_LIFETIME,
   MAX_NODE_HOURS,
   MAX_REVOKED,
   MIN_NODE_HOURS,
@@ -16,8 +16,8 @@ import type { CertificateSigner } from './signer.ts'
 
 const REQUEST_DOMAIN = 'askee/certificate-request/1'
 const MAX_REQUEST_BYTES = 512
-/** A request is good for as long as clocks may differ, so that an old one brings no certificate to a key given up. */
-const REQUEST_LIFE = 5 * 60_000
+/** A request is valid only within the clock skew, so that replaying an old one cannot certify an abandoned key. */
+const REQUEST_LIFETIME = 5 * 60_000
 const HOUR = 3_600_000
 
 const requestSchema = z.strictObject({
@@ -27,50 +27,50 @@ const requestSchema = z.strictObject({
   at: z.number().int(),
 })
 
-/** What an authority must not forget; its keeper is the caller. */
+/** The state of an authority, which the caller must persist. */
 export interface AuthorityState {
-  /** Number of the last list; the next is higher. */
+  /** The number of the latest revocation list. */
   readonly listNumber: number
   readonly revoked: readonly RevokedCertificate[]
 }
 
 export interface AuthorityComponents extends IssueComponents {
-  /** Signs for nodes; an intermediate. For the root's own list: the root. */
+  /** The intermediate's key, or the root's key for the root's own revocation list. */
   readonly signer: CertificateSigner
   readonly certificate: Certificate
-  /** Which of the capabilities asked for a node gets; refuses by throwing. */
+  /** Decides which of the requested capabilities a node receives. It throws to reject the request. */
   readonly grant: (node: NodeId, asked: readonly Capability[]) => readonly Capability[]
   /**
-   * Keeps the state and the list that says it; resolves when they are on disk. Nothing is handed out before. A list and
-   * the certificate of its authority are enough to go on from (`readRevocationList`).
+   * Durably stores the state and its revocation list. The list is not returned before this resolves. The state can
+   * be rebuilt from the list and the authority's certificate (`readRevocationList`).
    */
   readonly keep: (state: AuthorityState, list: Uint8Array) => Promise<void>
   /**
-   * After what time a revoked certificate may leave a full list: longer than any that is issued lives. Default never, as
-   * for intermediates; for nodes `NODE_REVOCATION_LIFE`.
+   * How long a revoked certificate must stay on a full list; longer than any certificate's lifetime. Default: for
+   * ever, as for intermediates. For nodes, use `NODE_REVOCATION_RETENTION`.
    */
   readonly keepRevokedFor?: Milliseconds
 }
 
-/** Issues certificates of 24 to 72 hours, and says which of them no longer hold. */
+/** Issues node certificates that last 24 to 72 hours, and publishes revocation lists. */
 export interface Authority {
   /**
-   * @param request signed by the node that the certificate is for: it shows that it has the key
+   * Issues a node certificate.
+   * @param request signed by the node, as proof that it has the key
    * @throws AskeeError `certificate/request`, `codec/*`, `signature/*`
    */
   issue(request: Uint8Array): Promise<Certificate>
   /**
-   * Revokes, and gives the new list.
-   * @param origin `own`: only what this authority issued; `any`: also what it cannot tell to be its own
-   * @throws AskeeError `certificate/serial`, `certificate/unknown-serial` when this authority never gave that number,
-   * `certificate/list-full`
+   * Revokes a certificate and returns the new list.
+   * @param origin `own` accepts only serial numbers that this authority issued; `any` skips that check
+   * @throws AskeeError `certificate/serial`, `certificate/unknown-serial`, `certificate/list-full`
    */
   revoke(serial: string, reason: CertificateRevocationReason, origin?: 'own' | 'any'): Promise<Uint8Array>
-  /** A list valid for 24 hours, with a higher number than any before (RFC 5280, 5). */
+  /** Signs a new revocation list with a higher number, valid for 24 hours (RFC 5280, 5). */
   revocationList(): Promise<Uint8Array>
 }
 
-/** Asks for a certificate. */
+/** Creates a signed certificate request. */
 export function requestCertificate(
   identity: Identity,
   init: { readonly capabilities: readonly Capability[]; readonly hours: number; readonly now: number },
@@ -85,31 +85,31 @@ export function createAuthority(
 ): Authority {
   const { signer, certificate, clock, grant, keep } = components
   let state = start
-  let lane: Promise<unknown> = Promise.resolve()
+  let queue: Promise<unknown> = Promise.resolve()
 
   const list = async (revoked: readonly RevokedCertificate[]): Promise<Uint8Array> => {
     const now = clock.now()
     const next = { listNumber: state.listNumber + 1, revoked }
-    const content = { number: next.listNumber, from: now, until: now + LIST_LIFE, revoked }
+    const content = { number: next.listNumber, from: now, until: now + LIST_LIFETIME, revoked }
     const bytes = await makeRevocationList(content, certificate, signer)
     await keep(next, bytes)
     state = next
     return bytes
   }
   /**
-   * With room for one more. A clock that is wrong for a moment would empty a list that goes by time alone, so only the one
-   * whose place is needed leaves it.
+   * Frees one entry of a full list. Only one expired entry is dropped, because a briefly wrong clock could otherwise
+   * empty the list.
    */
-  const withRoom = (held: readonly RevokedCertificate[]): readonly RevokedCertificate[] => {
+  const withFreeEntry = (held: readonly RevokedCertificate[]): readonly RevokedCertificate[] => {
     if (held.length < MAX_REVOKED) return held
     const life = components.keepRevokedFor ?? Infinity
     const over = held.findIndex(({ at }) => at + life <= clock.now())
     if (over < 0) throw listFull(held, life)
     return held.toSpliced(over, 1)
   }
-  const inTurn = (work: () => Promise<Uint8Array>): Promise<Uint8Array> => {
-    const turn = lane.then(work)
-    lane = turn.catch(() => undefined)
+  const enqueue = (work: () => Promise<Uint8Array>): Promise<Uint8Array> => {
+    const turn = queue.then(work)
+    queue = turn.catch(() => undefined)
     return turn
   }
 
@@ -118,7 +118,7 @@ export function createAuthority(
       const { signer: node, value } = verifyDocument(request, REQUEST_DOMAIN, requestSchema, {
         maxBytes: MAX_REQUEST_BYTES,
       })
-      if (Math.abs(clock.now() - value.at) > REQUEST_LIFE) {
+      if (Math.abs(clock.now() - value.at) > REQUEST_LIFETIME) {
         throw new AskeeError(
           'certificate/request',
           'the time of the request is more than five minutes off; ask again',
@@ -128,16 +128,16 @@ export function createAuthority(
       return issueNode(components, { signer, certificate }, { node, capabilities, life: value.hours * HOUR })
     },
     revoke: (serial, reason, origin = 'own') =>
-      inTurn(async () => {
+      enqueue(async () => {
         if (!/^(?:[0-9a-f]{2}){1,20}$/.test(serial)) {
           throw new AskeeError('certificate/serial', 'expected a serial number in hexadecimal')
         }
         const held = state.revoked
         if (held.some((one) => one.serial === serial)) return list(held)
         if (origin === 'own' && !isSerialOf(signer, serial)) throw unknownSerial(serial)
-        return list([...withRoom(held), { serial, at: clock.now(), reason }])
+        return list([...withFreeEntry(held), { serial, at: clock.now(), reason }])
       }),
-    revocationList: () => inTurn(() => list(state.revoked)),
+    revocationList: () => enqueue(() => list(state.revoked)),
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * DER (X.690), as far as a list of revoked certificates needs it. The certificates' library reads no list of more than some
- * thousand entries and takes minutes to write one.
+ * Tags of the DER (X.690) subset that revocation lists need. The X.509 library cannot read lists of more than a few
+ * thousand entries, and takes minutes to write them.
  */
 export const TAG = {
   boolean: 0x01,
@@ -15,7 +15,7 @@ export const TAG = {
   extensions: 0xa0,
 } as const
 
-/** One element: its tag, its content, and its whole bytes with both and the length. */
+/** A DER element: its tag, its content, and its complete encoding. */
 export interface Element {
   readonly tag: number
   readonly content: Uint8Array
@@ -33,14 +33,20 @@ export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   return Buffer.concat([Buffer.of(tag, 0x80 | size.byteLength), size, content])
 }
 
-/** @param bytes of a number without sign, highest first */
+/**
+ * Encodes an INTEGER.
+ * @param bytes an unsigned big-endian number
+ */
 export function derUnsigned(bytes: Uint8Array, tag: number = TAG.integer): Buffer {
   const from = bytes.findIndex((byte) => byte !== 0)
   const digits = from < 0 ? Buffer.of(0) : Buffer.from(bytes.subarray(from))
   return der(tag, (digits[0] as number) < 0x80 ? digits : Buffer.concat([Buffer.of(0), digits]))
 }
 
-/** The digits of an INTEGER without sign, without leading zeros. @throws RangeError when it is negative or empty */
+/**
+ * The bytes of an unsigned INTEGER, without leading zeros.
+ * @throws RangeError if it is negative or empty
+ */
 export function unsignedOf({ content }: Element): Uint8Array {
   if (content.byteLength === 0 || (content[0] as number) >= 0x80)
     throw new RangeError('not a positive number')
@@ -48,7 +54,10 @@ export function unsignedOf({ content }: Element): Uint8Array {
   return content.subarray(from < 0 ? content.byteLength - 1 : from)
 }
 
-/** @param at milliseconds since 1970; seconds are kept (RFC 5280, 4.1.2.5) */
+/**
+ * Encodes a time to the second (RFC 5280, 4.1.2.5).
+ * @param at Unix time in milliseconds
+ */
 export function derTime(at: number): Buffer {
   const digits = `${new Date(at).toISOString().replace(/[-:T]/g, '').slice(0, 14)}Z`
   const isShort = digits < '2050'
@@ -58,7 +67,10 @@ export function derTime(at: number): Buffer {
   )
 }
 
-/** @throws RangeError */
+/**
+ * Decodes a time to Unix milliseconds.
+ * @throws RangeError if it is invalid
+ */
 export function timeOf({ tag, content }: Element): number {
   const text = Buffer.from(content).toString('latin1')
   const digits = tag === TAG.utcTime ? `${text < '50' ? '20' : '19'}${text}` : text
@@ -69,7 +81,7 @@ export function timeOf({ tag, content }: Element): number {
   throw new RangeError('invalid time')
 }
 
-/** Reads elements one behind the other. */
+/** Reads consecutive DER elements. */
 export class DerReader {
   readonly #bytes: Uint8Array
   #at = 0
@@ -87,7 +99,10 @@ export class DerReader {
     return this.#bytes[this.#at]
   }
 
-  /** @throws RangeError when there is none, it is cut off, or of another tag */
+  /**
+   * Reads the next element.
+   * @throws RangeError if it is missing, truncated or has none of `tags`
+   */
   next(...tags: readonly number[]): Element {
     const bytes = this.#bytes
     const start = this.#at
@@ -100,7 +115,7 @@ export class DerReader {
       const size = length & 0x7f
       if (size < 1 || size > 4 || from + size > bytes.byteLength) throw new RangeError('no length')
       length = Buffer.from(bytes.subarray(from, from + size)).readUIntBE(0, size)
-      // X.690, 10.1: in the shortest form, so that every content has one encoding.
+      // X.690, 10.1 requires the shortest form, so that every value has one encoding.
       if (length < 0x80 || bytes[from] === 0) throw new RangeError('a length that is not minimally encoded')
       from += size
     }
@@ -109,7 +124,10 @@ export class DerReader {
     return { tag, content: bytes.subarray(from, this.#at), whole: bytes.subarray(start, this.#at) }
   }
 
-  /** @throws RangeError when something follows */
+  /**
+   * Asserts that all input was read.
+   * @throws RangeError if bytes remain
+   */
   end(): void {
     if (!this.isAtEnd()) throw new RangeError('trailing bytes')
   }

@@ -1,6 +1,6 @@
 /**
- * A certificate authority for organisations: a root (in a token), an intermediate, and node certificates of 24 to 72
- * hours with capabilities. An entry of its own (`@askee/keys/authority`): most nodes never load it.
+ * A certificate authority for organizations: a root, optionally in a token, an intermediate, and node certificates
+ * with capabilities that last 24 to 72 hours. It is a separate entry point because most nodes never load it.
  */
 export {
   type Authority,
@@ -9,6 +9,7 @@ export {
   createAuthority,
   requestCertificate,
 } from './authority.ts'
+export * from './deprecated.ts'
 export { type Certificate, type IssueComponents, isSerialOf, issueIntermediate, issueRoot } from './issue.ts'
 export {
   type CertificateRevocationReason,
@@ -19,17 +20,17 @@ export {
 export {
   CAPABILITIES,
   type Capability,
-  LIST_LIFE,
+  LIST_LIFETIME,
   MAX_NODE_HOURS,
   MAX_REVOKED,
   MIN_NODE_HOURS,
-  NODE_REVOCATION_LIFE,
+  NODE_REVOCATION_RETENTION,
 } from './names.ts'
 export { fromPem, identityToPem, listToPem, toPem } from './pem.ts'
 export { type CertificateSigner, openPkcs11Signer, openSoftwareSigner, type WantedKey } from './signer.ts'
 export {
   type CertificateErrorCode,
-  type Trust,
+  type TrustAnchors,
   type VerifiedCertificate,
   verifyNodeCertificate,
 } from './verify.ts'

@@ -15,7 +15,7 @@ import { cryptoOf, SIGNING_ALGORITHM, SIGNING_KEY, spkiOf, x509 } from './librar
 import { BACKDATE, CAPABILITY_URI, type Capability, NODE_URI } from './names.ts'
 import type { CertificateSigner } from './signer.ts'
 
-/** Certificates are DER, as they stand on disk and travel. */
+/** A DER-encoded X.509 certificate. */
 export type Certificate = Uint8Array
 
 export interface IssueComponents {
@@ -25,9 +25,12 @@ export interface IssueComponents {
 
 const DAY = 86_400_000
 const ED25519_SPKI = fromHex('302a300506032b6570032100')
-/** RFC 5280: positive, at most 20 bytes. Random, so that nobody can tell how many there are. */
+/**
+ * Serial numbers are positive and at most 20 bytes (RFC 5280). They are random, so they do not reveal how many were
+ * issued.
+ */
 const SERIAL_RANDOM_BYTES = 10
-/** Behind the random part: which authority made it, and that nothing in it is mistyped. */
+/** A checksum after the random part, which identifies the issuer and detects typos. */
 const SERIAL_CHECK_BYTES = 6
 
 interface Plan {
@@ -41,8 +44,8 @@ interface Plan {
 }
 
 /**
- * The certificate of a root: signs nothing but intermediates and the list of those revoked.
- * @param name of the organisation, at most 40 characters
+ * Issues a self-signed root certificate, which signs only intermediates and their revocation list.
+ * @param name the organization, at most 40 characters
  */
 export function issueRoot(
   components: IssueComponents,
@@ -62,9 +65,10 @@ export function issueRoot(
 }
 
 /**
- * The certificate of an intermediate, which signs those of nodes; the root's key is needed for it and then locked away.
- * @param init.name of the organisation; default as in the root's certificate
- * @param init.ordinal from 1, the default: each of a root has its own, and so its own name, by which lists are told apart
+ * Issues an intermediate certificate, which signs node certificates, so that the root key can stay locked away.
+ * @param init.name the organization; default: that of the root
+ * @param init.ordinal unique per root, from 1 (the default). It gives each intermediate and its lists a distinct
+ * name
  */
 export function issueIntermediate(
   components: IssueComponents,
@@ -86,7 +90,7 @@ export function issueIntermediate(
   })
 }
 
-/** The certificate of a node: its key is the Ed25519 key of its id. */
+/** Issues a node certificate for the Ed25519 key in the node's ID. */
 export function issueNode(
   components: IssueComponents,
   issuer: { readonly signer: CertificateSigner; readonly certificate: Certificate },
@@ -169,7 +173,7 @@ function serialCheck(start: Uint8Array, issuerSpki: Uint8Array): Uint8Array {
   return createHash('sha256').update(bytes).digest().subarray(0, SERIAL_CHECK_BYTES)
 }
 
-/** Whether an authority gave that serial number, in hexadecimal: a mistyped one, or one of another authority, is found so. */
+/** Whether the authority issued this hexadecimal serial number. It detects typos and numbers of other authorities. */
 export function isSerialOf(issuer: Pick<CertificateSigner, 'publicKey'>, serial: string): boolean {
   if (serial.length !== 2 * (SERIAL_RANDOM_BYTES + SERIAL_CHECK_BYTES) || !/^[0-9a-f]+$/.test(serial)) {
     return false

@@ -1,4 +1,4 @@
-// The library's parts find each other by metadata; without this its import fails.
+// The X.509 library uses reflection metadata and fails to load without this import.
 import 'reflect-metadata'
 import { createPublicKey, webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
@@ -9,22 +9,22 @@ export { x509 }
 
 export const SIGNING_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 
-/** WebCrypto as this runtime has it. */
-export const own = webcrypto as webcrypto.Crypto
+/** The runtime's WebCrypto implementation. */
+export const webCrypto = webcrypto as webcrypto.Crypto
 
-/** WebCrypto whose signatures are made by `signer`: its key may be in a token, so WebCrypto cannot hold it. */
+/** A WebCrypto facade that signs with `signer`, whose key may be in a token that WebCrypto cannot use. */
 export function cryptoOf(signer: CertificateSigner): webcrypto.Crypto {
   const subtle = {
     sign: async (_algorithm: unknown, _key: unknown, data: ArrayBuffer) =>
       Uint8Array.from(await signer.sign(new Uint8Array(data))).buffer,
-    exportKey: own.subtle.exportKey.bind(own.subtle),
-    importKey: own.subtle.importKey.bind(own.subtle),
-    digest: own.subtle.digest.bind(own.subtle),
+    exportKey: webCrypto.subtle.exportKey.bind(webCrypto.subtle),
+    importKey: webCrypto.subtle.importKey.bind(webCrypto.subtle),
+    digest: webCrypto.subtle.digest.bind(webCrypto.subtle),
   }
   return { subtle } as unknown as webcrypto.Crypto
 }
 
-/** Stands for the key that only `cryptoOf(signer)` can reach. */
+/** A placeholder for the private key behind `cryptoOf(signer)`. */
 export const SIGNING_KEY = { algorithm: SIGNING_ALGORITHM, type: 'private' } as unknown as webcrypto.CryptoKey
 
 /** SubjectPublicKeyInfo of a P-256 point. */
@@ -32,8 +32,8 @@ export function spkiOf(point: Uint8Array): Buffer {
   return createPublicKey({ key: p256Jwk(point), format: 'jwk' }).export({ format: 'der', type: 'spki' })
 }
 
-/** Whether a certificate claims to be signed with ECDSA and SHA-256: nothing else is verified. */
-export function isSignedAsOurs(signed: { readonly signatureAlgorithm: unknown }): boolean {
+/** Whether a certificate declares ECDSA with SHA-256, the only algorithm that is accepted. */
+export function usesSupportedAlgorithm(signed: { readonly signatureAlgorithm: unknown }): boolean {
   const { name, hash } = signed.signatureAlgorithm as { name?: string; hash?: { name?: string } }
   return name === 'ECDSA' && hash?.name === 'SHA-256'
 }

@@ -8,7 +8,7 @@ import type { CertificateSigner } from './signer.ts'
 
 export type CertificateRevocationReason = 'compromised' | 'superseded' | 'ended' | 'withdrawn'
 
-/** As RFC 5280, 5.3.1 numbers them. */
+/** Reason codes from RFC 5280, 5.3.1. */
 const REASONS = {
   compromised: 1,
   superseded: 4,
@@ -17,17 +17,17 @@ const REASONS = {
 } as const satisfies Record<CertificateRevocationReason, number>
 
 export interface RevokedCertificate {
-  /** Serial number in hexadecimal, as `verifyNodeCertificate` gives it. */
+  /** The serial number in hexadecimal, as `verifyNodeCertificate` returns it. */
   readonly serial: string
   readonly at: number
   readonly reason: CertificateRevocationReason
 }
 
-/** What an authority published of the certificates that it revoked (RFC 5280, 5). */
+/** The contents of a certificate revocation list (RFC 5280, 5). */
 export interface RevocationList {
-  /** Higher than of any list before; below 2^48. */
+  /** Increases with every list, and stays below 2^48. */
   readonly number: number
-  /** From when it is good, and until when; in whole seconds. */
+  /** The validity period, rounded to seconds. */
   readonly from: Timestamp
   readonly until: Timestamp
   readonly revoked: readonly RevokedCertificate[]
@@ -39,7 +39,7 @@ const REASON_CODE = der(TAG.oid, fromHex('551d15'))
 const CRL_NUMBER = der(TAG.oid, fromHex('551d14'))
 const MAX_NUMBER_BYTES = 6
 
-/** Signs a list. */
+/** Encodes and signs a revocation list. */
 export async function makeRevocationList(
   list: RevocationList,
   issuer: Certificate,
@@ -55,7 +55,7 @@ export async function makeRevocationList(
     nameOf(issuer),
     derTime(list.from),
     derTime(list.until),
-    // RFC 5280, 5.1.2.6: where none is revoked, the list is left out.
+    // RFC 5280, 5.1.2.6: the sequence is omitted if no certificate is revoked.
     ...(entries.length === 0 ? [] : [der(TAG.sequence, ...entries)]),
     der(TAG.extensions, der(TAG.sequence, extension(CRL_NUMBER, derUnsigned(number)))),
   )
@@ -75,15 +75,15 @@ function extension(oid: Uint8Array, value: Uint8Array): Buffer {
   return der(TAG.sequence, oid, der(TAG.octetString, value))
 }
 
-/** The issuer as it stands in what it signs. */
+/** The issuer's DER-encoded subject name. */
 function nameOf(issuer: Certificate): Uint8Array {
   return new Uint8Array(new x509.X509Certificate(Uint8Array.from(issuer)).subjectName.toArrayBuffer())
 }
 
 /**
- * Reads a list that an authority signed, whatever its age.
- * @param issuer certificate of the authority
- * @throws AskeeError `certificate/malformed`, `certificate/too-large`, `certificate/list-signature` when another signed it
+ * Parses a revocation list and verifies its signature, but not its age.
+ * @param issuer the authority's certificate
+ * @throws AskeeError `certificate/malformed`, `certificate/too-large`, `certificate/list-signature`
  */
 export function readRevocationList(bytes: Uint8Array, issuer: Certificate): RevocationList {
   if (bytes.byteLength > MAX_LIST_BYTES) {
@@ -119,7 +119,10 @@ interface ParsedList {
   readonly list: RevocationList
 }
 
-/** @throws RangeError */
+/**
+ * Parses a DER revocation list.
+ * @throws RangeError if it is malformed
+ */
 function parse(bytes: Uint8Array): ParsedList {
   const outside = new DerReader(bytes)
   const whole = new DerReader(outside.next(TAG.sequence).content)
@@ -167,13 +170,13 @@ function numberOf(extensions: Element): number {
   return Buffer.from(digits).readUIntBE(0, digits.byteLength)
 }
 
-/** The value of the only extension: ours have one, and one that is not known must not be passed over. */
+/** The value of the single expected extension. Any other extension is an error, because it must not be ignored. */
 function extensionValue(extensions: Element, oid: Uint8Array): Uint8Array {
   const all = new DerReader(extensions.content)
   const one = new DerReader(all.next(TAG.sequence).content)
   all.end()
   assertIs(one.next(TAG.oid), oid)
-  // Written out by some, although it is the default.
+  // Some encoders write the `critical` flag even when it has the default value.
   if (one.peek() === TAG.boolean) one.next()
   const { content } = one.next(TAG.octetString)
   one.end()

@@ -1,24 +1,24 @@
-/** What a certificate may allow its node. */
+/** The permissions that a certificate can grant to a node. */
 export const CAPABILITIES = ['request', 'compute', 'relay', 'witness', 'standby', 'operate'] as const
 export type Capability = (typeof CAPABILITIES)[number]
 
-/** Node and capabilities stand as URIs among the subject's alternative names: standard tools show them. */
+/** The node ID and its capabilities are URIs in the subject alternative names, where standard tools display them. */
 export const NODE_URI = 'askee:node:'
 export const CAPABILITY_URI = 'askee:capability:'
 
 const HOUR = 3_600_000
 export const MIN_NODE_HOURS = 24
 export const MAX_NODE_HOURS = 72
-/** Clocks differ: a certificate is valid a little before it was made. */
+/** A certificate is valid from slightly before its issuance, to allow for clock skew. */
 export const BACKDATE = 5 * 60_000
-export const MAX_NODE_LIFE = MAX_NODE_HOURS * HOUR + BACKDATE
-/** A revoked certificate of a node is over by then, and was on a list after its end (RFC 5280, 3.3). */
-export const NODE_REVOCATION_LIFE = MAX_NODE_LIFE + 24 * HOUR
-/** A list older than this is no list: whoever withholds the newer one gains nothing. */
-export const LIST_LIFE = 24 * HOUR
+export const MAX_NODE_LIFETIME = MAX_NODE_HOURS * HOUR + BACKDATE
+/** By then a revoked node certificate has expired and has appeared on a list after its expiry (RFC 5280, 3.3). */
+export const NODE_REVOCATION_RETENTION = MAX_NODE_LIFETIME + 24 * HOUR
+/** Older lists are rejected, so withholding a newer list gains an attacker little. */
+export const LIST_LIFETIME = 24 * HOUR
 /**
- * Revoked certificates of one list at once: when it is full, those of nodes leave it that are older than
- * `NODE_REVOCATION_LIFE`. At 49 bytes each they fit `MAX_LIST_BYTES`, which every verifier takes.
+ * Maximum entries of one list. A full list drops node certificates older than `NODE_REVOCATION_RETENTION`. At 49
+ * bytes each they fit in `MAX_LIST_BYTES`.
  */
 export const MAX_REVOKED = 20_000
 export const MAX_LIST_BYTES = 1_048_576

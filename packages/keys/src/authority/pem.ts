@@ -4,12 +4,12 @@ import type { Certificate } from './issue.ts'
 
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex')
 
-/** Certificates as text (RFC 7468), as TLS libraries and people's tools want them. */
+/** Encodes certificates as PEM (RFC 7468). */
 export function toPem(...certificates: readonly Certificate[]): string {
   return pem('CERTIFICATE', certificates)
 }
 
-/** A list of revoked certificates as text. */
+/** Encodes a revocation list as PEM. */
 export function listToPem(list: Uint8Array): string {
   return pem('X509 CRL', [list])
 }
@@ -26,11 +26,11 @@ function pem(label: string, parts: readonly Uint8Array[]): string {
     .join('')
 }
 
-/** A list of 20,000 as text; no certificate comes near. */
+/** Enough for a revocation list of 20,000 entries. */
 const MAX_PEM_CHARACTERS = 1_500_000
 
 /**
- * The first certificate or list in a text.
+ * Decodes the first PEM block of the given kind.
  * @throws AskeeError `certificate/malformed`, `certificate/too-large`
  */
 export function fromPem(text: string, kind: 'CERTIFICATE' | 'X509 CRL'): Uint8Array {
@@ -46,7 +46,7 @@ export function fromPem(text: string, kind: 'CERTIFICATE' | 'X509 CRL'): Uint8Ar
   throw new AskeeError('certificate/malformed', `expected "${begin}" and base64 below it`)
 }
 
-/** A node's private key as text, for the TLS context of this process. Never write it down. */
+/** A node's private key as PEM, for this process's TLS context. It must never be stored or logged. */
 export function identityToPem(identity: Identity): string {
   return pem('PRIVATE KEY', [Buffer.concat([PKCS8_PREFIX, identity.exportSeed()])])
 }

@@ -5,7 +5,7 @@ import { openToken, type TokenInit } from '../device-key/pkcs11/token.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { p256FromSeed } from '../p256.ts'
 
-/** A P-256 key that signs certificates, wherever it lives. */
+/** A P-256 key that signs certificates, in the key store or in a token. */
 export interface CertificateSigner {
   /** Uncompressed point, 65 bytes. */
   readonly publicKey: Uint8Array
@@ -20,8 +20,8 @@ const SEED_BYTES = 32
 const ID_BYTES = 16
 
 /**
- * A signer whose key is kept in the key store.
- * @param wanted default: made at the first call
+ * Opens a signer whose key is in the key store.
+ * @param wanted by default the key is created if it is missing
  * @throws AskeeError `keys/no-key`, `keys/key-held`
  */
 export async function openSoftwareSigner(
@@ -42,9 +42,9 @@ export async function openSoftwareSigner(
 }
 
 /**
- * A signer whose key never leaves a token.
- * @param init.wanted default: made there at the first call
- * @throws AskeeError `keys/no-key`, `keys/key-held`, and as `openPkcs11DeviceKey`
+ * Opens a signer whose key never leaves a PKCS#11 token.
+ * @param init.wanted by default the key is created if it is missing
+ * @throws AskeeError `keys/no-key`, `keys/key-held`, and the errors of `openPkcs11DeviceKey`
  */
 export async function openPkcs11Signer(
   init: TokenInit & { readonly keyLabel: string; readonly wanted?: WantedKey; readonly random: Random },

@@ -2,9 +2,9 @@ import { X509Certificate as NodeCertificate } from 'node:crypto'
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { nodeIdFromPublicKey } from '../node-id.ts'
 import type { Certificate } from './issue.ts'
-import { isSignedAsOurs, own, x509 } from './library.ts'
+import { usesSupportedAlgorithm, webCrypto, x509 } from './library.ts'
 import { type RevocationList, readRevocationList } from './list.ts'
-import { CAPABILITIES, CAPABILITY_URI, type Capability, MAX_NODE_LIFE, NODE_URI } from './names.ts'
+import { CAPABILITIES, CAPABILITY_URI, type Capability, MAX_NODE_LIFETIME, NODE_URI } from './names.ts'
 
 export type CertificateErrorCode =
   | 'certificate/too-large'
@@ -26,13 +26,13 @@ export type CertificateErrorCode =
   | 'certificate/intermediate-revoked'
   | 'certificate/capability'
 
-/** What a verifier knows beforehand. */
-export interface Trust {
-  /** The root's certificate, got by another way than the chain. */
+/** The trusted inputs for verifying a certificate. */
+export interface TrustAnchors {
+  /** The root certificate, obtained independently of the chain. */
   readonly root: Certificate
-  /** The newest lists of the root (intermediates revoked) and of the intermediate (nodes revoked). */
+  /** The newest revocation lists: the root's for intermediates, and the intermediate's for nodes. */
   readonly lists: { readonly root: Uint8Array; readonly intermediate: Uint8Array }
-  /** Highest numbers of lists seen so far; older ones are refused. */
+  /** The highest list numbers seen so far. Older lists are rejected. */
   readonly seen?: { readonly root: number; readonly intermediate: number }
   readonly now: Timestamp
 }
@@ -42,7 +42,7 @@ export interface VerifiedCertificate {
   readonly capabilities: readonly Capability[]
   readonly serial: string
   readonly notAfter: Timestamp
-  /** Numbers of the lists used: keep the highest for `Trust.seen`. */
+  /** The numbers of the lists that were used. Store the highest for `TrustAnchors.seen`. */
   readonly lists: { readonly root: number; readonly intermediate: number }
 }
 
@@ -62,14 +62,14 @@ function refuse(code: CertificateErrorCode, text: string): never {
 }
 
 /**
- * Verifies a node's certificate against a root: signatures, validity, constraints, both lists, and that its key is the one
- * of the node it names. Fails closed: without a list of today nothing is valid.
+ * Verifies a node certificate up to the root: signatures, validity, constraints, both revocation lists, and that the
+ * key matches the node ID. It fails closed without current lists.
  * @param required a capability that the node must have
  * @throws AskeeError with a CertificateErrorCode
  */
 export async function verifyNodeCertificate(
   chain: { readonly node: Certificate; readonly intermediate: Certificate },
-  trust: Trust,
+  trust: TrustAnchors,
   required?: Capability,
 ): Promise<VerifiedCertificate> {
   const root = parse(trust.root, "the root's certificate")
@@ -108,11 +108,11 @@ function parse(bytes: Certificate, what: string): x509.X509Certificate {
   let certificate: x509.X509Certificate
   let isExact: boolean
   try {
-    // The library is lenient about bytes that no signature covers; OpenSSL, which TLS uses, reads them too and gives them back
-    // in the one form there is.
+    // The library tolerates variations in bytes that no signature covers. Require the canonical encoding, as OpenSSL
+    // re-encodes it.
     isExact = new NodeCertificate(bytes).raw.equals(bytes)
     certificate = new x509.X509Certificate(Uint8Array.from(bytes))
-    // Everything that is looked at later is parsed here, so that no getter throws something else.
+    // Force lazy parsing now, so that no getter throws a foreign error later.
     void certificate.extensions
     void certificate.publicKey.rawData
   } catch (cause) {
@@ -134,7 +134,8 @@ async function checkIssued(certificate: x509.X509Certificate, issuer: x509.X509C
     )
   }
   const valid =
-    isSignedAsOurs(certificate) && (await verifies(() => certificate.verify(signatureOf(issuer), own)))
+    usesSupportedAlgorithm(certificate) &&
+    (await verifies(() => certificate.verify(signatureOf(issuer), webCrypto)))
   if (!valid) refuse('certificate/signature', `${issuer.subject} did not sign this certificate`)
 }
 
@@ -182,8 +183,8 @@ function checkLeaf(leaf: x509.X509Certificate): void {
     refuse('certificate/usage', 'the certificate of a node is for signatures only')
   }
   const life = leaf.notAfter.getTime() - leaf.notBefore.getTime()
-  if (life > MAX_NODE_LIFE || life <= 0) {
-    refuse('certificate/lifetime', `expected a lifetime of at most ${MAX_NODE_LIFE} ms, received ${life}`)
+  if (life > MAX_NODE_LIFETIME || life <= 0) {
+    refuse('certificate/lifetime', `expected a lifetime of at most ${MAX_NODE_LIFETIME} ms, received ${life}`)
   }
 }
 
@@ -203,7 +204,7 @@ function subjectOf(leaf: x509.X509Certificate): { node: NodeId; capabilities: Ca
   return { node, capabilities: CAPABILITIES.filter((one) => named.includes(one)) }
 }
 
-/** The list of an issuer, if it is of today and no older than one that was seen. */
+/** Parses an issuer's list, and rejects it if it is expired or older than one already seen. */
 function listOf(bytes: Uint8Array, issuer: Certificate, now: Timestamp, seen: number): RevocationList {
   const list = readRevocationList(bytes, issuer)
   if (list.from > now + 5 * 60_000 || list.until <= now) {

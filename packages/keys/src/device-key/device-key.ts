@@ -1,21 +1,21 @@
 /**
- * The key-encryption key of this machine. Whatever is secret on disk is wrapped by it; where it lives (a file, the
- * operating system's keychain, behind a passphrase, in a token) is the provider's business.
+ * This machine's key-encryption key, which wraps every secret on disk. The provider decides where it is kept: in a
+ * file, in the system keychain, behind a passphrase or in a token.
  */
 export interface DeviceKey {
   readonly provider: 'software' | 'keychain' | 'passphrase' | 'pkcs11'
   /**
-   * `secret` (1 byte to 64 KiB) encrypted and bound to `context`, which says what it is for. Two calls never give the same bytes.
+   * Encrypts a secret of 1 byte to 64 KiB and binds it to `context`, its purpose. The output is randomized.
    * @throws AskeeError `keys/secret-size`, `keys/closed`
    */
   wrap(secret: Uint8Array, context: string): Promise<Uint8Array>
   /**
-   * The secret again.
-   * @throws AskeeError `keys/wrong-key` wrapped by another key, `keys/wrong-context` wrapped for another purpose,
-   * `keys/unwrap-refused` changed since, `keys/wrapped-format` not made by `wrap`, `keys/closed`
+   * Decrypts a wrapped secret.
+   * @throws AskeeError `keys/wrong-key`, `keys/wrong-context`, `keys/unwrap-refused` if it was modified,
+   * `keys/wrapped-format` if `wrap` did not produce it, `keys/closed`
    */
   unwrap(wrapped: Uint8Array, context: string): Promise<Uint8Array>
-  /** Forgets the key; the object is useless after. Safe to call twice. */
+  /** Discards the key, after which all other calls fail. Idempotent. */
   close(): Promise<void>
 }
 
@@ -38,5 +38,5 @@ export type DeviceKeyErrorCode =
   | 'keys/pin-locked'
   | 'keys/pkcs11'
 
-/** Largest secret that is wrapped. Data is encrypted with keys that are wrapped, never wrapped itself. */
+/** Maximum size of a wrapped secret. Bulk data is encrypted with a wrapped key instead. */
 export const MAX_SECRET_BYTES = 65_536

@@ -1,4 +1,4 @@
-/** The machine's key-encryption key, and where it may live. */
+/** The device key and its providers. */
 export { type DeviceKey, type DeviceKeyErrorCode, MAX_SECRET_BYTES } from './device-key.ts'
 export { type KeychainInit, openKeychainDeviceKey } from './keychain.ts'
 export { changePassphrase, openPassphraseDeviceKey, type PassphraseInit } from './passphrase.ts'

@@ -4,25 +4,25 @@ import { DEVICE_KEY_BYTES, memoryCipher } from './memory-cipher.ts'
 import { wrappingDeviceKey } from './wrapping.ts'
 
 export interface KeychainInit {
-  /** Name of the entry's service; one for each installation. */
+  /** The keychain service name, one per installation. */
   readonly service: string
-  /** Name of the entry within the service: one that does not change with how somebody types it. */
+  /** The keychain account name. It must be canonical, not depend on how the user typed a path. */
   readonly account: string
   /**
-   * Names that the entry may have had before. Where there is none of the present name, the key of the first of these is taken
-   * over; the old entry stays, for something else may go by that name.
+   * Earlier account names. If `account` has no entry, the first of these that exists is copied. The old entry stays,
+   * because something else may use it.
    */
   readonly formerAccounts?: readonly string[]
   readonly random: Random
 }
 
 /**
- * A device key in the operating system's keychain (macOS Keychain, Windows Credential Manager, the Secret Service on
- * Linux), made at the first call. On Linux the kernel's keyring is never used instead: it forgets at a restart.
- * @throws AskeeError `keys/no-keychain` where there is none, or it is locked
+ * Opens or creates a device key in the system keychain: macOS Keychain, Windows Credential Manager or the Linux
+ * Secret Service. The Linux kernel keyring is never used, because it is lost at reboot.
+ * @throws AskeeError `keys/no-keychain` if there is none or it is locked
  */
 export async function openKeychainDeviceKey(init: KeychainInit): Promise<DeviceKey> {
-  const text = await heldOrNew(init)
+  const text = await loadOrCreate(init)
   if (!/^[0-9a-f]{64}$/.test(text)) {
     throw new AskeeError(
       'keys/device-key-file',
@@ -32,7 +32,7 @@ export async function openKeychainDeviceKey(init: KeychainInit): Promise<DeviceK
   return wrappingDeviceKey('keychain', memoryCipher(fromHex(text)), init.random)
 }
 
-async function heldOrNew(init: KeychainInit): Promise<string> {
+async function loadOrCreate(init: KeychainInit): Promise<string> {
   try {
     const { AsyncEntry } = await import('@napi-rs/keyring')
     const entryOf = (account: string) =>
@@ -42,7 +42,7 @@ async function heldOrNew(init: KeychainInit): Promise<string> {
     if (held !== null) return held
     let key: string | null = null
     for (const account of init.formerAccounts ?? []) key ??= (await entryOf(account).getPassword()) ?? null
-    // Text, because every system's own tool for the keychain can show and restore text.
+    // Stored as text, which every system's keychain tool can show and restore.
     await entry.setPassword(key ?? toHex(init.random.bytes(DEVICE_KEY_BYTES)))
     const kept = await entry.getPassword()
     if (kept === null) throw new TypeError('the entry was not saved')

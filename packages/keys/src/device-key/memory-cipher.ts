@@ -5,7 +5,7 @@ import { KEY_ID_BYTES, TAG_BYTES, type WrappingCipher } from './wrapping.ts'
 export const DEVICE_KEY_BYTES = 32
 const ALGORITHM = 'aes-256-gcm'
 
-/** AES-256-GCM under a key in this process. The bytes given are wiped: OpenSSL keeps the only copy we can reach. */
+/** AES-256-GCM with a key in this process's memory. The given bytes are wiped, so OpenSSL holds the only copy. */
 export function memoryCipher(key: Uint8Array): WrappingCipher {
   if (key.byteLength !== DEVICE_KEY_BYTES) {
     throw new AskeeError(

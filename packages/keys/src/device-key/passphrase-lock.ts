@@ -8,11 +8,11 @@ import { WRAPPING_OVERHEAD, wrappingDeviceKey } from './wrapping.ts'
 
 const derive = promisify(argon2)
 
-/** Cost of one guess. The least is what OWASP asks for argon2id, more than twice over; about 0.2 s of one core. */
+/** Argon2id cost: more than twice OWASP's minimum, about 0.2 s of CPU per guess. */
 const MEMORY_KIB = 64 * 1024
 const PASSES = 3
 const LANES = 1
-/** A file with more than this is no file of ours: it would stop the start for minutes. */
+/** Higher costs in a file are rejected, because they would stall startup for minutes. */
 const MAX_MEMORY_KIB = 1024 * 1024
 const MAX_PASSES = 16
 const SALT_BYTES = 16
@@ -29,12 +29,12 @@ const bodySchema = z.strictObject({
   salt: z.instanceof(Uint8Array).refine((salt) => salt.byteLength === SALT_BYTES),
   wrapped: z.instanceof(Uint8Array).refine((wrapped) => wrapped.byteLength <= MAX_WRAPPED_BYTES),
 })
-/** The checksum tells a damaged file from a wrong passphrase: the person must know which. */
+/** The checksum distinguishes a damaged file from a wrong passphrase. */
 const fileSchema = z.strictObject({ body: z.instanceof(Uint8Array), checksum: z.string().length(64) })
 
 type Cost = Pick<z.output<typeof bodySchema>, 'memoryKib' | 'passes' | 'lanes'>
 
-/** A passphrase in the one form that every keyboard gives (NFKC), as bytes. */
+/** The passphrase as UTF-8 in form NFKC, so that all keyboards give the same bytes. */
 function normalized(passphrase: string): Buffer {
   const bytes = Buffer.from(passphrase.normalize('NFKC'), 'utf8')
   if (bytes.byteLength >= 1 && bytes.byteLength <= MAX_PASSPHRASE_BYTES) return bytes
@@ -62,9 +62,9 @@ async function wrappingKey(
 }
 
 /**
- * A file that only the passphrase opens: `secret` (1 byte to 64 KiB) wrapped by argon2id (RFC 9106) of it; salt and
- * parameters stand beside.
- * @param context what the file is, e.g. `askee/key-backup/1`
+ * Encrypts a secret of 1 byte to 64 KiB with a key derived by Argon2id (RFC 9106). The result includes salt and
+ * parameters.
+ * @param context the file's purpose, such as `askee/key-backup/1`
  * @throws AskeeError `keys/passphrase-size`, `keys/passphrase-encoding`, `keys/secret-size`
  */
 export async function lockWithPassphrase(
@@ -90,7 +90,7 @@ export async function lockWithPassphrase(
 }
 
 /**
- * What `lockWithPassphrase` locked.
+ * Decrypts the output of `lockWithPassphrase`.
  * @throws AskeeError `keys/wrong-passphrase`, `keys/passphrase-size`, `keys/locked-file` when the file is damaged
  */
 export async function unlockWithPassphrase(

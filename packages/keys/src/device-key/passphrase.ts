@@ -1,6 +1,6 @@
 import { dirname } from 'node:path'
 import { AskeeError, errorCode, type Random } from '@askee/core'
-import { createFile, privateFolder, readIfThere, replaceFile } from '../files.ts'
+import { createFile, privateFolder, readIfExists, replaceFile } from '../files.ts'
 import type { DeviceKey } from './device-key.ts'
 import { DEVICE_KEY_BYTES, memoryCipher } from './memory-cipher.ts'
 import { lockWithPassphrase, unlockWithPassphrase } from './passphrase-lock.ts'
@@ -9,22 +9,23 @@ import { wrappingDeviceKey } from './wrapping.ts'
 const CONTEXT = 'askee/passphrase-device-key/1'
 
 export interface PassphraseInit {
-  /** Where salt, parameters and the wrapped key stand; made at the first call. Mode 0600. */
+  /** The file with the salt, parameters and wrapped key. It is created with mode 0600 if missing. */
   readonly path: string
-  /** Asked once. At most 1 KiB in UTF-8; compared in Unicode form NFKC, so that every keyboard gives the same. */
+  /** Called once. The passphrase is normalized to NFKC and may have at most 1 KiB in UTF-8. */
   readonly passphrase: () => Promise<string>
   readonly random: Random
 }
 
 /**
- * A device key behind a passphrase: 32 random bytes, wrapped by argon2id of the passphrase, so that a new passphrase needs
- * no new wrapping of anything else.
- * @throws AskeeError `keys/wrong-passphrase`, `keys/device-key-file` when the file is damaged, `keys/passphrase-size`
+ * Opens or creates a passphrase-protected device key. The key itself is random, so changing the passphrase rewraps
+ * nothing else.
+ * @throws AskeeError `keys/wrong-passphrase`, `keys/device-key-file` when the file is damaged,
+ * `keys/passphrase-size`
  */
 export async function openPassphraseDeviceKey(init: PassphraseInit): Promise<DeviceKey> {
   const { path, random } = init
   const passphrase = await init.passphrase()
-  let file = await readIfThere(path)
+  let file = await readIfExists(path)
   if (file === undefined) {
     await privateFolder(dirname(path))
     const locked = await lockWithPassphrase(random.bytes(DEVICE_KEY_BYTES), passphrase, CONTEXT, random)
@@ -34,14 +35,15 @@ export async function openPassphraseDeviceKey(init: PassphraseInit): Promise<Dev
 }
 
 /**
- * Takes another passphrase; what the key wrapped stays as it is. Copies of the old file still open with the old one.
+ * Atomically replaces the passphrase; the device key stays the same. Copies of the old file still open with the old
+ * passphrase.
  * @throws AskeeError as `openPassphraseDeviceKey`
  */
 export async function changePassphrase(
   init: PassphraseInit & { readonly next: () => Promise<string> },
 ): Promise<void> {
   const { path, random } = init
-  const file = await readIfThere(path)
+  const file = await readIfExists(path)
   if (file === undefined) throw new AskeeError('keys/device-key-file', `${path}: there is no such file`)
   const key = await unlock(path, file, await init.passphrase(), random)
   try {

@@ -4,8 +4,8 @@ import { memoryCipher } from './memory-cipher.ts'
 import { wrappingDeviceKey } from './wrapping.ts'
 
 /**
- * Wraps under a secret of the key store, in the same format as a device key. For what must open again on another machine:
- * the secret goes into a backup, the device key stays where it is.
+ * A wrapping key made from a key store secret, with the device key's format. Use it for data that must be restorable
+ * elsewhere: the secret is backed up, but the device key is not.
  * @param secret 32 bytes, wiped by the call
  * @throws AskeeError `keys/device-key-file` for another length
  */

@@ -1,21 +1,21 @@
 import { dirname } from 'node:path'
 import { AskeeError, type Random } from '@askee/core'
-import { createFile, privateFolder, readIfThere } from '../files.ts'
+import { createFile, privateFolder, readIfExists } from '../files.ts'
 import type { DeviceKey } from './device-key.ts'
 import { DEVICE_KEY_BYTES, memoryCipher } from './memory-cipher.ts'
 import { wrappingDeviceKey } from './wrapping.ts'
 
 /**
- * A device key in a file of mode 0600 (32 random bytes), made at the first call. It stops whoever gets a copy of the other
- * files without this one; it does not stop whoever reads this machine's disk. Keep it apart from backups.
- * @throws AskeeError `keys/device-key-file` when the file is not such a key
+ * Opens or creates a device key of 32 random bytes in a file of mode 0600. It protects copies of the other files,
+ * but not against someone who reads the whole disk. Keep it out of backups.
+ * @throws AskeeError `keys/device-key-file` if the file is not such a key
  */
 export async function openSoftwareDeviceKey(init: {
   readonly path: string
   readonly random: Random
 }): Promise<DeviceKey> {
   const { path, random } = init
-  let key = await readIfThere(path)
+  let key = await readIfExists(path)
   if (key === undefined) {
     await privateFolder(dirname(path))
     key = await createFile(path, random.bytes(DEVICE_KEY_BYTES), random)

@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto'
 import { AskeeError, bytesEqual, concat, type Random, utf8 } from '@askee/core'
 import { type DeviceKey, MAX_SECRET_BYTES } from './device-key.ts'
 
-/** AES-256-GCM under a key that may be out of reach (in a token). `sealed` is ciphertext and 16-byte tag. */
+/** AES-256-GCM with a key that may be inside a token. `sealed` is the ciphertext followed by a 16-byte tag. */
 export interface WrappingCipher {
-  /** 8 bytes that name the key and tell nothing about it. */
+  /** Eight bytes that identify the key without revealing it. */
   readonly keyId: Uint8Array
   seal(nonce: Uint8Array, associated: Uint8Array, secret: Uint8Array): Promise<Uint8Array>
-  /** Throws when the tag does not fit. */
+  /** Decrypts, and throws if authentication fails. */
   open(nonce: Uint8Array, associated: Uint8Array, sealed: Uint8Array): Promise<Uint8Array>
   close(): Promise<void>
 }
@@ -15,7 +15,7 @@ export interface WrappingCipher {
 const VERSION = 1
 export const KEY_ID_BYTES = 8
 const CONTEXT_ID_BYTES = 8
-/** NIST SP 800-38D, 8.2.2: with random nonces of 96 bits a key is good for 2^32 calls; a device wraps some dozens a day. */
+/** NIST SP 800-38D, 8.2.2 allows 2^32 random 96-bit nonces per key. A device key wraps a few dozen secrets a day. */
 const NONCE_BYTES = 12
 export const TAG_BYTES = 16
 const HEADER_BYTES = 1 + KEY_ID_BYTES + CONTEXT_ID_BYTES + NONCE_BYTES
@@ -29,8 +29,8 @@ function contextId(context: string): Uint8Array {
 }
 
 /**
- * A device key over any cipher. Format: version (1), key id (8), context id (8), nonce (12), ciphertext, tag (16); the
- * tag covers all of it and the context. Key id and context id only let a refusal say why.
+ * Builds a device key from a cipher. Format: version (1), key ID (8), context ID (8), nonce (12), ciphertext, tag
+ * (16). The tag covers the header and the context. The two IDs exist only for precise error messages.
  */
 export function wrappingDeviceKey(
   provider: DeviceKey['provider'],

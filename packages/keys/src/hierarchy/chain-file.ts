@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { KeyStore } from '../key-store/index.ts'
 import type { ChainState, KeyRecord } from './chain.ts'
 
-/** A chain holds some dozens of keys of some hundred bytes. */
+/** A chain has a few dozen keys of a few hundred bytes. */
 const MAX_CHAIN_BYTES = 65_536
 
 const safe = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
@@ -36,7 +36,7 @@ function fileName(use: string): string {
   return `chain.${use}`
 }
 
-/** The chain as it was kept, under the policy of `empty`; undefined at the first start. */
+/** Loads a stored chain, with the use and policy of `empty`. Returns undefined at the first start. */
 export async function loadChain(store: KeyStore, empty: ChainState): Promise<ChainState | undefined> {
   const bytes = await store.read(fileName(empty.use))
   if (bytes === undefined) return undefined
@@ -48,12 +48,12 @@ export async function loadChain(store: KeyStore, empty: ChainState): Promise<Cha
   }
 }
 
-/** Version 0.1.0 made keys for 90 days that are good for one now. */
+/** Caps a key's lifetime at the policy's. Version 0.1.0 created some keys for 90 days that now last one. */
 function shortened(key: KeyRecord, activeFor: Milliseconds): KeyRecord {
   return { ...key, expires: Math.min(key.expires, key.notBefore + activeFor) }
 }
 
-/** Keeps the chain, whole or not at all. */
+/** Stores the chain atomically. */
 export async function saveChain(store: KeyStore, chain: ChainState): Promise<void> {
   const { nextSequence, keys, revocations } = chain
   await store.replace(fileName(chain.use), encode({ v: 1, nextSequence, keys, revocations }))

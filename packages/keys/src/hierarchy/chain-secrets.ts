@@ -5,26 +5,27 @@ import type { ChainState } from './chain.ts'
 import { isOpenable } from './states.ts'
 import { type ChainUse, isSigning } from './uses.ts'
 
-/** Bytes of entropy that a key is made of, whatever its use. */
+/** Length of the seed of a key of any use. */
 export const SEED_BYTES = 32
 
 const SECRET_NAME = /^([a-z-]+)\.[0-9a-f]{32}$/
 
-/** Name in the key store of the secret of a key. */
+/** The key store name of a key's seed. */
 export function secretName(use: ChainUse, kid: string): string {
   return `${use}.${kid}`
 }
 
-/** The public half of a seed. */
+/** Derives the public key from a seed. */
 export async function publicKeyOf(use: ChainUse, seed: Uint8Array): Promise<Uint8Array> {
   if (isSigning(use)) return identityFromSeed(seed).publicKey
   return (await sealingKeyPair(use, seed)).publicKey
 }
 
 /**
- * Brings secrets and chain together at the start: a secret that no key of the chain has (a crash, a chain put back) is
- * destroyed. Those of dead keys go with the chain's next step: one may still have to sign for the key after it.
- * @returns `lost` when a key that others may use has no secret any more
+ * Reconciles the key store with a chain at startup, destroying secrets that belong to no key of the chain, as after
+ * a crash or rollback. Secrets of dead keys stay until the chain's next step, because one may still have to sign for
+ * its successor.
+ * @returns `lost` if a key that peers may use has no secret
  */
 export async function reconcileSecrets(store: KeyStore, chain: ChainState): Promise<'whole' | 'lost'> {
   const openable = new Set(
@@ -36,7 +37,7 @@ export async function reconcileSecrets(store: KeyStore, chain: ChainState): Prom
   return [...openable].every((name) => held.includes(name)) ? 'whole' : 'lost'
 }
 
-/** Whether nothing changed that must be kept: ticks come every minute and change nothing most of the time. */
+/** Whether two states need no write in between. Ticks come every minute and usually change nothing. */
 export function sameKeys(a: ChainState, b: ChainState): boolean {
   return (
     a.making === b.making &&

@@ -4,32 +4,32 @@ import type { ChainUse, RotationPolicy } from './uses.ts'
 
 export type RevocationReason = 'compromised' | 'lost' | 'paranoid' | 'ended'
 
-/** One key of a chain; the secret is elsewhere. */
+/** The public part of one key in a chain. */
 export interface KeyRecord {
-  /** Digest of use and public key; see `kidOf`. */
+  /** The key ID; see `kidOf`. */
   readonly kid: string
   readonly publicKey: Uint8Array
   readonly state: KeyState
-  /** Others may use it from `notBefore` until just before `expires`. */
+  /** Peers may use the key from `notBefore` until just before `expires`. */
   readonly notBefore: Timestamp
   readonly expires: Timestamp
-  /** The key before it in the chain. */
+  /** The ID of the previous key in the chain. */
   readonly previous: string | null
-  /** Grows along the chain; not below the time (ms since 1970) at which the key was made. */
+  /** Increases along the chain, and is at least the key's creation time in Unix milliseconds. */
   readonly sequence: number
 }
 
-/** An emergency: every key up to `sequence` is void. */
+/** An emergency revocation of every key up to `sequence`. */
 export interface RevocationRecord {
   readonly sequence: number
   readonly kids: readonly string[]
   readonly revokedAt: Timestamp
-  /** After this nobody would use the revoked keys anyway: they are expired everywhere. */
+  /** After this time all the revoked keys have expired anyway. */
   readonly until: Timestamp
   readonly reason: RevocationReason
 }
 
-/** A key that is being made. */
+/** A key that is being generated. */
 export interface Successor {
   readonly sequence: number
   readonly notBefore: Timestamp
@@ -40,7 +40,7 @@ export interface Successor {
 export interface ChainState {
   readonly use: ChainUse
   readonly policy: RotationPolicy
-  /** In order of sequence. Of destroyed keys the newest few stay, for history. */
+  /** Ordered by sequence. The newest few destroyed keys are kept as history. */
   readonly keys: readonly KeyRecord[]
   readonly revocations: readonly RevocationRecord[]
   readonly nextSequence: number
@@ -48,7 +48,7 @@ export interface ChainState {
 }
 
 export type ChainEvent =
-  /** First after every start: what was under way when the process ended is done again. */
+  /** The first event after every start. It repeats any interrupted effects. */
   | { readonly type: 'loaded'; readonly now: Timestamp }
   | { readonly type: 'tick'; readonly now: Timestamp }
   | {
@@ -58,17 +58,17 @@ export type ChainEvent =
       readonly kid: string
       readonly publicKey: Uint8Array
     }
-  /** A new key now, the old one in grace. */
+  /** Activates a new key now and puts the old one into its grace period. */
   | { readonly type: 'rotate'; readonly now: Timestamp }
-  /** Everything up to now is void at once. */
+  /** Revokes all existing keys immediately. */
   | { readonly type: 'compromised'; readonly now: Timestamp; readonly reason: RevocationReason }
   | { readonly type: 'secret-gone'; readonly kid: string }
 
 export type ChainEffect =
   | ({ readonly type: 'make' } & Successor)
-  /** Tell others of the key. */
+  /** Announce the key to peers. */
   | { readonly type: 'publish'; readonly kid: string }
-  /** Tell others that keys are void. */
+  /** Announce the revocation to peers. */
   | { readonly type: 'revoke'; readonly revocation: RevocationRecord }
   /** Destroy the secret, then report `secret-gone`. */
   | { readonly type: 'destroy'; readonly kid: string }
@@ -77,7 +77,7 @@ export function emptyChain(use: ChainUse, policy: RotationPolicy): ChainState {
   return { use, policy, keys: [], revocations: [], nextSequence: 1, making: null }
 }
 
-/** The key that others should use now, if there is one. */
+/** The key that peers should use now, if any. */
 export function activeKey(chain: ChainState): KeyRecord | undefined {
   return chain.keys.find((key) => key.state === 'active')
 }

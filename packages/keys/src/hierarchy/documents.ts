@@ -10,12 +10,12 @@ const REVOCATION_DOMAIN = 'askee/key-revocation/1'
 
 const KID_BYTES = 16
 const MAX_PUBLIC_KEY_BYTES = 133
-/** A chain names no more keys than this in one revocation; `sequence` voids the rest as well. */
+/** Maximum number of key IDs that one revocation lists. Its `sequence` revokes the rest too. */
 const MAX_KIDS = 64
 export const MAX_BUNDLE_BYTES = 1024
 export const MAX_REVOCATION_BYTES = 4096
-/** Nobody may publish a key that is good for longer: it would outlive every revocation that was kept. */
-const MAX_LIFE = 400 * 86_400_000
+/** Maximum validity of a published key, which must not outlive the stored revocations. */
+const MAX_LIFETIME = 400 * 86_400_000
 
 const kidSchema = z.string().regex(/^[0-9a-f]{32}$/)
 const timestamp = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
@@ -42,15 +42,15 @@ const revocationSchema = z.strictObject({
   reason: z.enum(['compromised', 'lost', 'paranoid', 'ended']),
 })
 
-/** A public key and when it may be used; the node's identity signs it. */
+/** A public key with its validity period, signed by the node's identity. */
 export type KeyBundle = z.output<typeof bundleSchema>
 /**
- * Every key of `use` up to `sequence` is void from now on. For `signing` it is the node's identity itself, and with it
- * all that it ever signed as a bundle.
+ * Revokes every key of `use` up to `sequence`. For `signing` it revokes the node's identity, and with it all its key
+ * bundles.
  */
 export type KeyRevocation = z.output<typeof revocationSchema>
 
-/** The name of a key: 128 bits of a digest over use and public key, so that no two keys can share one. */
+/** The key ID: 128 bits of a digest over the use and the public key. */
 export function kidOf(use: KeyUse, publicKey: Uint8Array): string {
   const hash = createHash('sha256')
     .update(utf8(`askee/kid/1\0${use}\0`))
@@ -71,7 +71,8 @@ export function signKeyRevocation(identity: Identity, revocation: Omit<KeyRevoca
 }
 
 /**
- * @param from when given, a bundle of any other node is refused
+ * Verifies a signed key bundle.
+ * @param from the required signer, if any
  * @throws AskeeError `keys/bundle-forged`, `codec/*`, `signature/*`
  */
 export function verifyKeyBundle(bytes: Uint8Array, from?: NodeId): { node: NodeId; bundle: KeyBundle } {
@@ -80,13 +81,16 @@ export function verifyKeyBundle(bytes: Uint8Array, from?: NodeId): { node: NodeI
   if (kidOf(value.use, value.publicKey) !== value.kid) {
     throw new AskeeError('keys/bundle-forged', `the key id ${value.kid} does not match its key`)
   }
-  if (value.expires <= value.notBefore || value.expires - value.notBefore > MAX_LIFE) {
+  if (value.expires <= value.notBefore || value.expires - value.notBefore > MAX_LIFETIME) {
     throw new AskeeError('keys/bundle-forged', 'expected a validity of more than 0 and at most 400 days')
   }
   return { node: signer, bundle: value }
 }
 
-/** @throws AskeeError `keys/revocation-forged`, `codec/*`, `signature/*` */
+/**
+ * Verifies a signed key revocation.
+ * @throws AskeeError `keys/revocation-forged`, `codec/*`, `signature/*`
+ */
 export function verifyKeyRevocation(
   bytes: Uint8Array,
   from?: NodeId,

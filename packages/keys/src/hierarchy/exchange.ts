@@ -18,7 +18,7 @@ import type { RevocationRecords } from './revocation-records.ts'
 import { type Announcement, decodeAnnouncement, encodeAnnouncement, KEYS_TOPIC } from './topic.ts'
 import type { ChainUse } from './uses.ts'
 
-/** Asks a node for its signed key documents. */
+/** The protocol for fetching a node's signed key bundles and revocations. */
 export const KEY_DOCUMENTS_PROTOCOL: ProtocolName = '/askee/keys/documents/1'
 
 const MAX_DOCUMENTS = 16
@@ -41,21 +41,21 @@ const answerSchema = z.strictObject({
 export interface KeyExchangeComponents {
   readonly mesh: Mesh
   readonly peerKeys: PeerKeys
-  /** This node's own; `KeyRing.documents`. */
+  /** This node's own documents; see `KeyRing.documents`. */
   readonly documents: KeyRing['documents']
-  /** Left out: who was away learns of a revocation from the node itself or not at all. */
+  /** Without it, a node that was offline learns of a revocation only from the revoking node itself. */
   readonly records?: RevocationRecords
   readonly logger: Logger
 }
 
-/** Carries keys between nodes: news by gossip, the rest when asked for. */
+/** Distributes public keys between nodes: changes by gossip, and everything else on request. */
 export interface KeyExchange extends Startable, KeyAnnouncer {
   /**
-   * The key of a node for a use; when none is known the node is asked.
-   * @throws AskeeError as `PeerKeys.current`, or a MeshErrorCode when it cannot be asked
+   * Returns a node's current key for a use, fetching it if none is known.
+   * @throws AskeeError as `PeerKeys.current`, or a MeshErrorCode if the node is unreachable
    */
   current(node: NodeId, use: ChainUse, signal?: AbortSignal): Promise<KeyBundle>
-  /** Asks a node for all its documents. What it did not sign, or is over, is left out. */
+  /** Fetches all key documents of a node. Expired ones and those of other signers are ignored. */
   fetch(node: NodeId, signal?: AbortSignal): Promise<void>
 }
 
@@ -74,20 +74,20 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
     }
   }
 
-  /** Looks under way: whoever else wants a key of the node waits for the same one. */
-  const looks = new Map<NodeId, Promise<void>>()
+  /** Revocation checks in progress, which concurrent callers share. */
+  const checks = new Map<NodeId, Promise<void>>()
 
-  /** A node that is not here may have revoked its keys while this one was away: its record says so. Never throws. */
-  const look = (node: NodeId): Promise<void> => {
+  /** Checks for revocations that were missed, asking the node if it is connected and the DHT otherwise. Never throws. */
+  const checkIfDue = (node: NodeId): Promise<void> => {
     const { records } = components
-    const underWay = looks.get(node)
+    const underWay = checks.get(node)
     if (underWay !== undefined) return underWay
     if (records?.isDue(node) !== true) return Promise.resolve()
-    const turn = lookAfter(node, records).finally(() => looks.delete(node))
-    looks.set(node, turn)
+    const turn = checkRevocations(node, records).finally(() => checks.delete(node))
+    checks.set(node, turn)
     return turn
   }
-  const lookAfter = async (node: NodeId, records: RevocationRecords): Promise<void> => {
+  const checkRevocations = async (node: NodeId, records: RevocationRecords): Promise<void> => {
     try {
       if (mesh.peers().includes(node)) await fetch(node)
       else for (const document of await records.find(node)) take('revocation', document, node)
@@ -131,7 +131,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
       await mesh.publish(KEYS_TOPIC, encodeAnnouncement(kind, document))
     },
     async current(node, use, signal) {
-      await look(node)
+      await checkIfDue(node)
       try {
         return peerKeys.current(node, use)
       } catch (error) {

@@ -1,4 +1,4 @@
-/** The keys of a node: their lives, how others learn of them, and how they learn that one is void. */
+/** Key lifecycle: rotation, distribution to peers, and revocation. */
 export type { KeyRecord, RevocationReason } from './chain.ts'
 export {
   type KeyBundle,
@@ -29,7 +29,7 @@ export {
   type RevocationRecords,
   type RevocationRecordsComponents,
 } from './revocation-records.ts'
-export { type KeyState, TRANSITIONS } from './states.ts'
+export { KEY_TRANSITIONS, type KeyState } from './states.ts'
 export { KEYS_TOPIC, keyTopics } from './topic.ts'
 export {
   CHAIN_USES,

@@ -36,7 +36,10 @@ import {
   type SigningUse,
 } from './uses.ts'
 
-/** Tells other nodes of signed documents. May fail: revocations are told again, bundles are asked for. */
+/**
+ * Announces signed key documents to peers. Failure is tolerable: revocations are rebroadcast, and bundles are
+ * fetched on demand.
+ */
 export interface KeyAnnouncer {
   announce(kind: 'bundle' | 'revocation' | 'void', document: Uint8Array): Promise<void>
 }
@@ -49,9 +52,9 @@ export interface KeyRingComponents {
   readonly random: Random
   readonly logger: Logger
   readonly announcer: KeyAnnouncer
-  /** Every key made, revoked and destroyed is written down here. */
+  /** Receives an event for every key that is published, revoked or destroyed. */
   readonly audit?: AuditSink
-  /** Has the audit key seal the log and name the next one, `next`: its last act. */
+  /** Lets the outgoing audit key seal the log and name its successor `next`, just before it is destroyed. */
   readonly sealLog?: (key: Identity, next: string) => void
 }
 
@@ -59,42 +62,43 @@ export interface KeyRingInit {
   readonly policies?: Readonly<Record<ChainUse, RotationPolicy>>
 }
 
-/** This node's own keys. */
+/** This node's own rotating keys. */
 export interface KeyRing extends Startable {
-  /** Every key of every chain, for people to look at. */
+  /** Every key of every chain, for display. */
   keys(): readonly (KeyRecord & { readonly use: ChainUse })[]
-  /** Signed bundles and revocations that others need now, revocations first. */
+  /** The signed revocations and bundles that peers currently need. */
   documents(): { readonly revocations: Uint8Array[]; readonly bundles: Uint8Array[] }
   /**
-   * The key pair that opens what was sealed to `kid`.
-   * @throws AskeeError `keys/unknown-key`, `keys/key-expired` its grace is over, `keys/key-revoked`
+   * The key pair that decrypts messages sealed to `kid`.
+   * @throws AskeeError `keys/unknown-key`, `keys/key-expired` after its grace period, `keys/key-revoked`
    */
   keyPair(use: SealingUse, kid: string): Promise<SealingKeyPair>
-  /** The active key of a chain of signing keys. */
+  /** The active signing key for a use. */
   signer(use: SigningUse): Promise<Identity>
-  /** Signs with it. */
+  /** Signs a message with the active key for a use. */
   sign(use: SigningUse, message: Uint8Array): Promise<{ kid: string; signature: Uint8Array }>
-  /** A new key now; the old one opens what is under way until its grace is over. */
+  /** Activates a new key now. The old one still decrypts messages in transit during its grace period. */
   rotate(use: ChainUse): Promise<void>
   /**
-   * Voids every key of the uses (default: all) at once, makes new ones, and tells everyone. Resolves when the old secrets are
-   * gone and the announcer was asked; rejects with the first failure, after all the rest was done.
+   * Revokes all keys of the given uses (default: all), creates new ones and announces both. It resolves when the old
+   * secrets are destroyed and the announcer was called. It completes every step before rejecting with the first
+   * failure.
    */
   emergency(reason: RevocationReason, uses?: readonly ChainUse[]): Promise<void>
-  /** Declares the node's identity void, for ever. The caller makes a new one. */
+  /** Revokes the node's identity permanently. The caller must create a new one. */
   revokeIdentity(reason: RevocationReason): Promise<void>
   /**
-   * Calls back for every key that opens nothing from now on, its grace being over or for an emergency, before anything else
-   * is done about it; for `signing` when the identity is void. The returned function ends it.
+   * Subscribes to keys that become unusable, by expiry of their grace period or by revocation; `signing` means the
+   * identity. Listeners run before any other effect. Returns a function that unsubscribes.
    */
   onDead(listener: (use: KeyUse, kid: string) => void): () => void
-  /** Calls back for every key that this process makes, before it is published. The returned function ends it. */
+  /** Subscribes to keys that this process creates, before they are published. Returns a function that unsubscribes. */
   onMade(listener: (use: ChainUse, kid: string) => void): () => void
 }
 
 const TICK_PERIOD = 60_000
-/** Whoever missed a revocation hears of it within the hour. Bundles are asked for. */
-const REMIND_PERIOD = 3_600_000
+/** Interval for rebroadcasting revocations. Bundles are fetched on demand instead. */
+const REBROADCAST_INTERVAL = 3_600_000
 const IDENTITY_REVOCATION = 'identity-revocation'
 const FOR_EVER = Number.MAX_SAFE_INTEGER
 
@@ -107,16 +111,16 @@ class StoredKeyRing implements KeyRing {
   readonly #policies: Readonly<Record<ChainUse, RotationPolicy>>
   readonly #chains = new Map<ChainUse, ChainState>()
   readonly #pairs = new Map<string, Promise<SealingKeyPair>>()
-  /** Those that were asked for. */
+  /** Cache of the signing keys that have been used. */
   readonly #signers = new Map<string, Identity>()
   readonly #cancels: (() => void)[] = []
-  /** One event at a time. */
-  #lane: Promise<unknown> = Promise.resolve()
-  /** Uses of which something could not be carried out. */
-  readonly #owed = new Set<ChainUse>()
+  /** Serializes events. */
+  #queue: Promise<unknown> = Promise.resolve()
+  /** Uses with a failed effect that must be retried. */
+  readonly #needsRetry = new Set<ChainUse>()
   readonly #listeners = new Set<(use: KeyUse, kid: string) => void>()
-  readonly #makers = new Set<(use: ChainUse, kid: string) => void>()
-  #telling: Promise<void> = Promise.resolve()
+  readonly #createdListeners = new Set<(use: ChainUse, kid: string) => void>()
+  #announcing: Promise<void> = Promise.resolve()
   #identityRevocation: Uint8Array | undefined
 
   constructor(components: KeyRingComponents, init: KeyRingInit) {
@@ -125,7 +129,7 @@ class StoredKeyRing implements KeyRing {
   }
 
   async start(): Promise<void> {
-    this.#identityRevocation = await this.#keptIdentityRevocation()
+    this.#identityRevocation = await this.#storedIdentityRevocation()
     for (const use of CHAIN_USES) {
       const empty = emptyChain(use, this.#policies[use])
       const chain = (await loadChain(this.#parts.store, empty)) ?? empty
@@ -138,15 +142,15 @@ class StoredKeyRing implements KeyRing {
     }
     this.#cancels.push(
       this.#parts.timers.every(TICK_PERIOD, () => void this.#tick()),
-      this.#parts.timers.every(REMIND_PERIOD, () => {
-        for (const document of this.documents().revocations) this.#tell('revocation', document)
+      this.#parts.timers.every(REBROADCAST_INTERVAL, () => {
+        for (const document of this.documents().revocations) this.#announce('revocation', document)
       }),
     )
   }
 
   async stop(): Promise<void> {
     for (const cancel of this.#cancels.splice(0)) cancel()
-    await this.#lane.catch(() => undefined)
+    await this.#queue.catch(() => undefined)
     this.#pairs.clear()
     this.#signers.clear()
   }
@@ -159,14 +163,14 @@ class StoredKeyRing implements KeyRing {
     const revocations = this.#identityRevocation === undefined ? [] : [this.#identityRevocation]
     const bundles: Uint8Array[] = []
     for (const [use, chain] of this.#chains) {
-      // It voids what those before it did: an answer has room for few.
+      // The newest revocation covers all earlier ones, and a response has room for only a few.
       const newest = chain.revocations.at(-1)
       if (newest !== undefined) revocations.push(this.#signRevocation(use, newest))
       for (const key of chain.keys) {
         if (key.state === 'active' || key.state === 'pre-active') bundles.push(this.#signBundle(use, key))
       }
     }
-    // After a long sleep the timer comes up to a minute late: whoever asks meanwhile is told of the new keys at once.
+    // After a long suspend the timer may be a minute late, so rotate expired keys now.
     const now = this.#parts.clock.now()
     if (this.keys().some(({ state, expires }) => state === 'active' && expires <= now)) void this.#tick()
     return { revocations, bundles }
@@ -175,7 +179,7 @@ class StoredKeyRing implements KeyRing {
   async keyPair(use: SealingUse, kid: string): Promise<SealingKeyPair> {
     const key = this.#chains.get(use)?.keys.find((held) => held.kid === kid)
     if (key === undefined || !isOpenable(key.state)) throw this.#unusable(use, kid, key)
-    // The timer may be late: time decides, not the last tick.
+    // Check the clock, because the last tick may be overdue.
     if (key.expires + this.#policies[use].grace <= this.#parts.clock.now()) {
       throw this.#unusable(use, kid, key)
     }
@@ -213,7 +217,7 @@ class StoredKeyRing implements KeyRing {
     const turns = await Promise.allSettled(
       uses.map((use) => this.#send(use, { type: 'compromised', now, reason })),
     )
-    await this.#telling
+    await this.#announcing
     const failed = turns.find((turn) => turn.status === 'rejected')
     if (failed !== undefined) throw failed.reason
   }
@@ -228,10 +232,10 @@ class StoredKeyRing implements KeyRing {
       until: FOR_EVER,
       reason,
     })
-    this.#dead('signing', kidOf('signing', this.#parts.identity.publicKey))
+    this.#emitDead('signing', kidOf('signing', this.#parts.identity.publicKey))
     await this.#parts.store.replace(IDENTITY_REVOCATION, this.#identityRevocation)
-    this.#tell('revocation', this.#identityRevocation)
-    await this.#telling
+    this.#announce('revocation', this.#identityRevocation)
+    await this.#announcing
   }
 
   onDead(listener: (use: KeyUse, kid: string) => void): () => void {
@@ -240,95 +244,98 @@ class StoredKeyRing implements KeyRing {
   }
 
   onMade(listener: (use: ChainUse, kid: string) => void): () => void {
-    this.#makers.add(listener)
-    return () => void this.#makers.delete(listener)
+    this.#createdListeners.add(listener)
+    return () => void this.#createdListeners.delete(listener)
   }
 
-  #dead(use: KeyUse, kid: string): void {
+  #emitDead(use: KeyUse, kid: string): void {
     for (const listener of this.#listeners) listener(use, kid)
   }
 
-  /** Told for ever, unless the node has a new identity by now. */
-  async #keptIdentityRevocation(): Promise<Uint8Array | undefined> {
+  /** The stored revocation of this identity, which is rebroadcast for ever. One for a previous identity is ignored. */
+  async #storedIdentityRevocation(): Promise<Uint8Array | undefined> {
     const kept = await this.#parts.store.read(IDENTITY_REVOCATION)
     if (kept === undefined) return undefined
     return verifyKeyRevocation(kept).node === this.#parts.identity.id ? kept : undefined
   }
 
-  /** Steps the chain and carries out what follows; the new state is on disk before anybody is told. */
+  /** Queues an event for a chain. The new state is stored before anything is announced. */
   #send(use: ChainUse, event: ChainEvent): Promise<void> {
-    const turn = this.#lane.then(() => this.#step(use, event))
-    this.#lane = turn.catch(() => undefined)
+    const turn = this.#queue.then(() => this.#step(use, event))
+    this.#queue = turn.catch(() => undefined)
     return turn
   }
 
   /**
-   * Whatever fails, the rest is still done: an emergency may not stop half way because a log is full. What failed is owed,
-   * and done again with the next tick.
+   * Runs all effects even if some fail, so that a full audit log cannot stop an emergency halfway. Failed effects
+   * are retried at the next tick.
    */
   async #step(use: ChainUse, event: ChainEvent): Promise<void> {
     const before = this.#chains.get(use) as ChainState
     const { state, effects } = stepChain(before, event)
     if (effects.length === 0 && sameKeys(before, state)) return
     this.#chains.set(use, state)
-    for (const effect of effects) if (effect.type === 'destroy') this.#dead(use, effect.kid)
+    for (const effect of effects) if (effect.type === 'destroy') this.#emitDead(use, effect.kid)
     const failures: unknown[] = []
     const attempt = async (work: () => Promise<void>): Promise<boolean> => {
       try {
         await work()
         return true
       } catch (error) {
-        this.#owed.add(use)
+        this.#needsRetry.add(use)
         failures.push(error)
         return false
       }
     }
     await attempt(() => saveChain(this.#parts.store, state))
     for (const effect of effects) {
-      const isDone = await attempt(() => this.#carryOut(use, effect))
-      // The key before has to sign for it: its secret goes when the next one is there.
+      const isDone = await attempt(() => this.#runEffect(use, effect))
+      // The previous audit key must sign for its successor, so keep its secret until that exists.
       if (!isDone && use === 'audit' && effect.type === 'make') break
     }
     if (failures.length > 0) throw failures[0]
   }
 
-  async #carryOut(use: ChainUse, effect: ChainEffect): Promise<void> {
+  async #runEffect(use: ChainUse, effect: ChainEffect): Promise<void> {
     switch (effect.type) {
       case 'make': {
         const seed = this.#parts.random.bytes(SEED_BYTES)
         const publicKey = await publicKeyOf(use, seed)
         const kid = kidOf(use, publicKey)
-        // On disk before anybody can seal to it.
+        // Store the secret before any peer can encrypt to the key.
         await this.#parts.store.replace(secretName(use, kid), seed)
         seed.fill(0)
         if (use === 'audit') await this.#sealLog(effect.previous, kid)
-        for (const listener of this.#makers) listener(use, kid)
+        for (const listener of this.#createdListeners) listener(use, kid)
         const now = this.#parts.clock.now()
         return this.#step(use, { type: 'made', now, sequence: effect.sequence, kid, publicKey })
       }
       case 'publish': {
         const key = this.#chains.get(use)?.keys.find(({ kid }) => kid === effect.kid)
         if (key === undefined) return
-        // A status list carries the word for its key, and the log stays here: both are told to who asks.
-        if (!isSigning(use)) this.#tell('bundle', this.#signBundle(use, key))
-        return this.#writeDown('key.published', use, { kid: effect.kid })
+        // Signing keys are not gossiped: a status list carries its own key's bundle, and the audit log stays local.
+        if (!isSigning(use)) this.#announce('bundle', this.#signBundle(use, key))
+        return this.#audit('key.published', use, { kid: effect.kid })
       }
       case 'revoke': {
         const { sequence, reason } = effect.revocation
-        if (use !== 'audit') this.#tell('revocation', this.#signRevocation(use, effect.revocation))
-        return this.#writeDown('key.revoked', use, { sequence, reason })
+        if (use !== 'audit') this.#announce('revocation', this.#signRevocation(use, effect.revocation))
+        return this.#audit('key.revoked', use, { sequence, reason })
       }
       case 'destroy': {
         this.#pairs.delete(effect.kid)
         this.#signers.delete(effect.kid)
         await this.#parts.store.destroy(secretName(use, effect.kid))
         await this.#step(use, { type: 'secret-gone', kid: effect.kid })
-        return this.#writeDown('key.destroyed', use, { kid: effect.kid })
+        return this.#audit('key.destroyed', use, { kid: effect.kid })
       }
     }
   }
 
-  /** By the key before, unless that one is void. Where it fails the log has a seal less, and a key all the same. */
+  /**
+   * Seals the log with the previous audit key, unless that is revoked. A failure costs one seal but does not block
+   * the rotation.
+   */
   async #sealLog(previous: string | null, next: string): Promise<void> {
     const key = this.#chains.get('audit')?.keys.find(({ kid }) => kid === previous)
     if (key === undefined || key.state === 'compromised') return
@@ -345,7 +352,7 @@ class StoredKeyRing implements KeyRing {
     return seed === undefined ? undefined : identityFromSeed(seed)
   }
 
-  async #writeDown(
+  async #audit(
     action: 'key.published' | 'key.revoked' | 'key.destroyed',
     use: ChainUse,
     content: Record<string, string | number>,
@@ -360,18 +367,18 @@ class StoredKeyRing implements KeyRing {
 
   async #tick(): Promise<void> {
     for (const use of CHAIN_USES) {
-      // Stopped meanwhile: the next ring does the rest, and the files are its own by now.
+      // The ring has stopped, and the files may already belong to its successor.
       if (this.#cancels.length === 0) return
-      const type = this.#owed.delete(use) ? 'loaded' : 'tick'
+      const type = this.#needsRetry.delete(use) ? 'loaded' : 'tick'
       await this.#send(use, { type, now: this.#parts.clock.now() }).catch((error: unknown) => {
         this.#parts.logger.error({ use, error: errorText(error) }, 'keys could not be rotated')
       })
     }
   }
 
-  /** In order, and apart from the chains: a slow network holds up no emergency. */
-  #tell(kind: 'bundle' | 'revocation', document: Uint8Array): void {
-    this.#telling = this.#telling
+  /** Queues an announcement separately from the chains, so that a slow network cannot delay an emergency. */
+  #announce(kind: 'bundle' | 'revocation', document: Uint8Array): void {
+    this.#announcing = this.#announcing
       .then(() => this.#parts.announcer.announce(kind, document))
       .catch((error: unknown) => {
         this.#parts.logger.warn({ kind, error: errorText(error) }, 'a key document could not be announced')

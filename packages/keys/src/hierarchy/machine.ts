@@ -2,9 +2,9 @@ import type { Timestamp } from '@askee/core'
 import { activeKey, type ChainEffect, type ChainEvent, type ChainState, type KeyRecord } from './chain.ts'
 import { type KeyState, transitionNumber } from './states.ts'
 
-/** Destroyed keys, and emergencies, that stay in the history of a chain. */
+/** Number of destroyed keys, and of revocations, that a chain keeps as history. */
 const MAX_HISTORY = 16
-/** By so much clocks differ: others use a key that long before its time. */
+/** Tolerated clock skew: peers may use a key this long before its `notBefore`. */
 const CLOCK_SKEW = 5 * 60_000
 
 interface Step {
@@ -13,10 +13,10 @@ interface Step {
 }
 
 /**
- * One chain of keys. Pure: time arrives in events. Every change of a key's state is one of `TRANSITIONS`.
+ * The pure state machine of one key chain. Every change of a key's state is one of `KEY_TRANSITIONS`.
  *
- * A key that was told to others stays openable until `expires + grace`, because a sender who heard of nothing newer may
- * use it until `expires`; only an emergency ends it before.
+ * A published key can decrypt until `expires + grace`, because a sender that missed its successor may use it until
+ * `expires`. Only an emergency ends it sooner.
  */
 export function stepChain(state: ChainState, event: ChainEvent): Step {
   switch (event.type) {
@@ -51,11 +51,11 @@ function after(step: Step, effects: readonly ChainEffect[]): Step {
 }
 
 /**
- * Lets time pass: every key into the state that `now` asks for, and a successor when one is due. It is made before the secrets
- * go, since a key may have to sign for the next one.
+ * Advances every key to its state at `now`, and requests a successor if one is due. The successor is created before
+ * secrets are destroyed, because a key may have to sign for it.
  */
 function settle(state: ChainState, now: Timestamp): Step {
-  let keys = state.keys.map((key) => timed(ofNow(key, state, now), state.policy.grace, now))
+  let keys = state.keys.map((key) => timed(expireIfFutureDated(key, state, now), state.policy.grace, now))
   const newest = Math.max(0, ...keys.filter(({ state: at }) => at === 'active').map((key) => key.sequence))
   keys = keys.map((key) => (key.state === 'active' && key.sequence < newest ? replaced(key, state) : key))
   const effects = newlyDead(state.keys, keys)
@@ -66,8 +66,11 @@ function settle(state: ChainState, now: Timestamp): Step {
   return { state: next, effects: [...makeEffects(next), ...effects] }
 }
 
-/** Nobody else takes a key before its time. One that was made while the clock was ahead is over, and makes room for another. */
-function ofNow(key: KeyRecord, { policy }: ChainState, now: Timestamp): KeyRecord {
+/**
+ * Expires a key that was created while the clock was ahead. No peer would accept it, and it would block a usable
+ * one.
+ */
+function expireIfFutureDated(key: KeyRecord, { policy }: ChainState, now: Timestamp): KeyRecord {
   const lead = key.state === 'pre-active' ? policy.lead : 0
   return key.notBefore > now + lead + CLOCK_SKEW ? { ...key, notBefore: now, expires: now } : key
 }
@@ -79,7 +82,7 @@ function timed(key: KeyRecord, grace: number, now: Timestamp): KeyRecord {
   return key
 }
 
-/** Without a grace nothing is under way to the key: whoever takes the machine must not find it. */
+/** Demotes a superseded key. Without a grace period it retires at once, so that a later thief cannot find it. */
 function replaced(key: KeyRecord, { policy }: ChainState): KeyRecord {
   const last = move(key, 'grace')
   return policy.grace === 0 ? move(last, 'retired') : last
@@ -92,8 +95,8 @@ function needsSuccessor(state: ChainState, now: Timestamp): boolean {
 }
 
 /**
- * Asks for a key. Its sequence follows the clock, so that a node that lost its chain goes on above what others know of it,
- * and never goes back, whatever the clock does.
+ * Requests a new key. Its sequence follows the clock but never decreases, so a node that lost its chain continues
+ * above what peers know.
  */
 function makeAt(state: ChainState, notBefore: Timestamp, now: Timestamp): ChainState {
   const previous = state.keys.at(-1)?.kid ?? null
@@ -113,7 +116,7 @@ function rotated(state: ChainState, now: Timestamp): Step {
 
 function made(state: ChainState, event: Extract<ChainEvent, { type: 'made' }>): Step {
   const { making } = state
-  // A key that was asked for before an emergency or a restart is no longer wanted.
+  // A key that was requested before an emergency or restart is obsolete.
   if (making?.sequence !== event.sequence) return { state, effects: [{ type: 'destroy', kid: event.kid }] }
   const { kid, publicKey } = event
   const key: KeyRecord = { kid, publicKey, state: 'pre-active', ...making }
@@ -158,7 +161,7 @@ function newlyDead(before: readonly KeyRecord[], now: readonly KeyRecord[]): Cha
     .map(({ kid }) => ({ type: 'destroy', kid }))
 }
 
-/** Nothing is opened with it again: its secret has to go. */
+/** Whether the key is permanently unusable, so that its secret must be destroyed. */
 function isDead({ state }: KeyRecord): boolean {
   return state === 'retired' || state === 'compromised'
 }

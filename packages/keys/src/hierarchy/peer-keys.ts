@@ -1,6 +1,11 @@
 import { AskeeError, bytesEqual, type Clock, type NodeId, type Timestamp } from '@askee/core'
-import { verifyIdentityVoid } from '../owner-root/documents.ts'
-import { createVoidSet, MAX_KNOWN_VOIDS, type VoidIdentities, type VoidTier } from '../owner-root/void-set.ts'
+import { verifyIdentityRevocation } from '../owner-root/documents.ts'
+import {
+  createRevokedIdentitySet,
+  MAX_KNOWN_REVOKED,
+  type RevocationTier,
+  type RevokedIdentities,
+} from '../owner-root/revoked-identity-set.ts'
 import {
   isUsable,
   type KeyBundle,
@@ -20,62 +25,73 @@ export type PeerKeyErrorCode =
   | 'keys/identity-revoked'
   | 'keys/no-peer-key'
 
-/** Public keys of other nodes. Knows only what was signed by their identities, and nothing that was revoked. */
+/** The verified public keys of other nodes, without revoked ones. */
 export interface PeerKeys {
   /**
-   * Takes a signed bundle.
-   * @param from when given, a bundle of any other node is refused
-   * @returns whether it was news
+   * Verifies and stores a signed key bundle.
+   * @param from the required signer, if any
+   * @returns whether it was new
    * @throws AskeeError with a PeerKeyErrorCode, `codec/*` or `signature/*`
    */
   acceptBundle(bytes: Uint8Array, from?: NodeId): boolean
   /**
-   * Takes a signed revocation: what it names is refused from now on.
-   * @returns whether it was news
+   * Verifies and applies a signed key revocation.
+   * @returns whether it was new
    */
   acceptRevocation(bytes: Uint8Array, from?: NodeId): boolean
   /**
-   * Takes the word of an owner root that a node which adopted it is void, whoever brings it.
-   * @param teller `person`: at this machine, so that nothing the mesh says displaces it
-   * @returns whether it was news
+   * Applies an owner root's revocation of a node that adopted it. Anyone may deliver it.
+   * @param teller `person` if the local user issued it, which protects it from eviction by revocations from the mesh
+   * @returns whether it was new
    * @throws AskeeError `keys/not-adopted`, `keys/revocation-forged`, `codec/*`, `signature/*`
    */
   acceptVoid(bytes: Uint8Array, teller?: 'mesh' | 'person'): boolean
-  /** What this node itself verified before it was started again. @param as what it was; else judged anew */
-  recallVoid(nodes: Iterable<NodeId>, as?: VoidTier | 'told'): void
-  /** Void identities that are remembered. */
-  readonly voids: VoidIdentities
-  /** @throws AskeeError `keys/no-peer-key`, `keys/revoked`, `keys/identity-revoked` */
+  /**
+   * Restores revoked identities that this node verified before a restart.
+   * @param as their stored tier, or `told` for those that the local user revoked; by default it is determined again
+   */
+  recallVoid(nodes: Iterable<NodeId>, as?: RevocationTier | 'told'): void
+  /** The revoked identities that this node remembers. */
+  readonly voids: RevokedIdentities
+  /**
+   * The node's currently valid key for a use.
+   * @throws AskeeError `keys/no-peer-key`, `keys/revoked`, `keys/identity-revoked`
+   */
   current(node: NodeId, use: ChainUse): KeyBundle
-  /** @throws AskeeError `keys/identity-revoked` */
+  /**
+   * Checks that the node's identity is not revoked.
+   * @throws AskeeError `keys/identity-revoked`
+   */
   assertIdentity(node: NodeId): void
   /**
-   * Calls back for every revocation that is news: keys of the use up to a sequence are void, for `signing` the node itself.
-   * The returned function ends it.
+   * Subscribes to new revocations: of the keys of `use` up to `sequence`, or for `signing` of the node's identity.
+   * Returns a function that unsubscribes.
    */
   onVoid(listener: (node: NodeId, use: KeyUse, sequence: number) => void): () => void
 }
 
-/** Nodes remembered; the one not heard of for longest makes room. */
+/** Maximum number of nodes whose keys are cached. The least recently updated is evicted. */
 const MAX_NODES = 10_000
-/** Active, announced and one more, in case news arrive in another order. */
+/** The active key, its successor, and room for bundles that arrive out of order. */
 const MAX_BUNDLES = 4
-/** A clock may differ by this much (facts: five minutes), as for envelopes. */
+/** Tolerated clock skew, the same as for envelopes. */
 const CLOCK_SKEW = 5 * 60_000
 
 interface Chain {
   bundles: KeyBundle[]
-  /** Keys up to here are void. */
+  /** Keys up to this sequence are revoked. */
   revokedTo: number
-  /** After this time they are expired anyway. */
+  /** After this time the revoked keys have expired anyway. */
   revokedUntil: number
 }
 
 type Peer = Map<ChainUse, Chain>
 
 /**
- * @param maxNodes nodes remembered, and as many void identities of strangers
- * @param isKnown whether the owner let a node or its owner root in: their voids make room for no stranger's
+ * Creates the cache of peers' keys.
+ * @param maxNodes the limit on cached nodes, and on revoked identities of unknown peers
+ * @param isKnown whether the user has a relationship with a node or owner root. Revocations of unknown peers never
+ * evict theirs
  */
 export function createPeerKeys(
   clock: Clock,
@@ -83,7 +99,7 @@ export function createPeerKeys(
   isKnown: (id: NodeId) => boolean = () => false,
 ): PeerKeys {
   const peers = new Map<NodeId, Peer>()
-  const voids = createVoidSet({ known: MAX_KNOWN_VOIDS, strangers: maxNodes })
+  const voids = createRevokedIdentitySet({ known: MAX_KNOWN_REVOKED, strangers: maxNodes })
   const listeners = new Set<(node: NodeId, use: KeyUse, sequence: number) => void>()
 
   const assertIdentity = (node: NodeId): void => {
@@ -103,15 +119,15 @@ export function createPeerKeys(
     return chain
   }
 
-  const voidIdentity = (node: NodeId, as: VoidTier | 'told'): boolean => {
+  const markRevoked = (node: NodeId, as: RevocationTier | 'told'): boolean => {
     peers.delete(node)
     return voids.add(node, as)
   }
-  const tierOf = (node: NodeId, root?: NodeId): VoidTier =>
+  const tierOf = (node: NodeId, root?: NodeId): RevocationTier =>
     isKnown(node) || (root !== undefined && isKnown(root)) ? 'known' : 'strangers'
 
   const takeRevocation = (node: NodeId, revocation: KeyRevocation): boolean => {
-    if (revocation.use === 'signing') return voidIdentity(node, tierOf(node))
+    if (revocation.use === 'signing') return markRevoked(node, tierOf(node))
     const chain = chainOf(node, revocation.use)
     if (revocation.sequence <= chain.revokedTo) return false
     chain.revokedTo = revocation.sequence
@@ -126,7 +142,7 @@ export function createPeerKeys(
       `it is dated ${new Date(at).toISOString()}, in the future; if that is not so, set this machine's clock`,
     )
   }
-  const tell = (node: NodeId, use: KeyUse, sequence: number): void => {
+  const emit = (node: NodeId, use: KeyUse, sequence: number): void => {
     for (const listener of listeners) listener(node, use, sequence)
   }
 
@@ -144,19 +160,19 @@ export function createPeerKeys(
     acceptRevocation(bytes, from) {
       const { node, revocation } = verifyKeyRevocation(bytes, from)
       assertNotAhead(revocation.revokedAt)
-      const isNews = takeRevocation(node, revocation)
-      if (isNews) tell(node, revocation.use, revocation.sequence)
-      return isNews
+      const isNew = takeRevocation(node, revocation)
+      if (isNew) emit(node, revocation.use, revocation.sequence)
+      return isNew
     },
     acceptVoid(bytes, teller = 'mesh') {
-      const { node, root, at } = verifyIdentityVoid(bytes)
+      const { node, root, at } = verifyIdentityRevocation(bytes)
       assertNotAhead(at)
-      const isNews = voidIdentity(node, teller === 'person' ? 'told' : tierOf(node, root))
-      if (isNews) tell(node, 'signing', 0)
-      return isNews
+      const isNew = markRevoked(node, teller === 'person' ? 'told' : tierOf(node, root))
+      if (isNew) emit(node, 'signing', 0)
+      return isNew
     },
     recallVoid(nodes, as) {
-      for (const node of nodes) voidIdentity(node, as ?? tierOf(node))
+      for (const node of nodes) markRevoked(node, as ?? tierOf(node))
     },
     voids,
     onVoid(listener) {
@@ -167,7 +183,8 @@ export function createPeerKeys(
       assertIdentity(node)
       const now = clock.now()
       const chain = peers.get(node)?.get(use)
-      // A new node's first key is of the future for who is behind, and its owner opens with a key before its time as well.
+      // If this clock is behind, a new node's first key lies in the future. Its owner already accepts it, so allow
+      // for skew.
       const usable =
         chain?.bundles.findLast((bundle) => isUsable(bundle, now)) ??
         chain?.bundles.find((bundle) => isUsable(bundle, now + CLOCK_SKEW))
@@ -197,7 +214,7 @@ function takeBundle(chain: Chain, bundle: KeyBundle, node: NodeId, now: number):
       `${node} signed two keys for ${bundle.use} with the sequence ${bundle.sequence}`,
     )
   }
-  // An older key is news only while the newer ones that are known wait for their time.
+  // An older key is useful only while all newer ones are not yet valid.
   if (chain.bundles.some((held) => held.sequence > bundle.sequence && held.notBefore <= now)) {
     throw new AskeeError('keys/bundle-stale', `${node} has a newer key for ${bundle.use} than ${bundle.kid}`)
   }
@@ -205,7 +222,10 @@ function takeBundle(chain: Chain, bundle: KeyBundle, node: NodeId, now: number):
   return true
 }
 
-/** The node to forget: the one not heard of for longest whose revocations are over, else simply that one. */
+/**
+ * The node to evict: the least recently updated one without an unexpired revocation, otherwise the least recently
+ * updated.
+ */
 function oldest(peers: Map<NodeId, Peer>, now: number): NodeId {
   for (const [node, peer] of peers) {
     if ([...peer.values()].every((chain) => chain.revokedUntil <= now)) return node

@@ -5,9 +5,9 @@ import { saveChain } from './chain-file.ts'
 import { CHAIN_USES, ROTATION_POLICIES } from './uses.ts'
 
 /**
- * For an identity that came back from a backup, before its ring is started: the keys of its chains are lost. Sequences
- * follow the clock, so all that were made before `now` are declared lost without knowing them, and other nodes stop
- * sealing to them at once, not when they expire. Overwrites chains that are there.
+ * Revokes all rotating keys of an identity that was restored from a backup, so that peers stop using them at once.
+ * Sequences follow the clock, so this covers every key created before `now` without knowing it. Call it before
+ * starting the key ring; it overwrites existing chains.
  */
 export async function restartChains(store: KeyStore, now: Timestamp): Promise<void> {
   for (const use of CHAIN_USES) {

@@ -22,17 +22,20 @@ export interface RevocationRecordsComponents {
   readonly logger: Logger
 }
 
-/** A node's revocations in the DHT, for whoever was away when they were told and finds the node gone. */
+/** Publishes key revocations in the DHT, for peers that missed the gossip and cannot reach the node. */
 export interface RevocationRecords {
-  /** Puts this node's newest revocation of each use; the mesh puts it again for as long as it holds. Never throws. */
+  /**
+   * Publishes this node's newest revocation of each use. The mesh republishes the record until it expires. Never
+   * throws.
+   */
   put(document: Uint8Array): Promise<void>
-  /** Whether a node was not looked after for an hour, or for a minute since that failed. */
+  /** Whether a node's revocations should be checked: an hour after the last check, or a minute after a failed one. */
   isDue(node: NodeId): boolean
-  /** A node was looked after. */
+  /** Records the outcome of a check. */
   looked(node: NodeId, outcome: 'done' | 'failed'): void
   /**
-   * What a node's record holds, and no more than that it was signed by somebody. Empty when there is none.
-   * @throws AskeeError when that cannot be known in five seconds
+   * The documents in a node's record, which the caller must verify. Empty if there is no record.
+   * @throws AskeeError if the lookup fails or takes more than five seconds
    */
   find(node: NodeId): Promise<readonly Uint8Array[]>
 }
@@ -40,18 +43,21 @@ export interface RevocationRecords {
 const NAMESPACE = 'key-revocations'
 const NAME = 'all'
 const QUORUM = 1
-/** With the record's own fields and signature below 8 KiB. */
+/** Keeps the whole record, with its fields and signature, below 8 KiB. */
 const MAX_VALUE_BYTES = 7000
-/** A void identity holds for ever, a record does not; the mesh is told of it again at each start. */
-const MAX_LIFE = 400 * 86_400_000
-/** A lookup goes over a dozen nodes; who waits has a message to send. */
+/** An identity revocation is permanent but a record is not, so it is republished at each start. */
+const MAX_LIFETIME = 400 * 86_400_000
+/** A lookup visits about a dozen nodes, and delays a message that is waiting to be sent. */
 const FIND_TIMEOUT = 5000
-/** As often as a node tells of its revocations again. */
-const LOOK_PERIOD = 3_600_000
-/** After a look that failed: who is offline waits five seconds a minute, and not with every message. */
-const LOOK_RETRY = 60_000
-/** Nodes of which it is remembered when they were looked after. */
-const MAX_LOOKED_AFTER = 10_000
+/** The same interval at which nodes rebroadcast their revocations. */
+const CHECK_INTERVAL = 3_600_000
+/**
+ * Retry delay after a failed check, so that an offline node waits for the timeout once a minute and not for every
+ * message.
+ */
+const CHECK_RETRY_DELAY = 60_000
+/** Maximum number of nodes whose last check time is remembered. */
+const MAX_CHECKED_NODES = 10_000
 const ENVELOPE_BYTES = 256
 
 const valueSchema = z
@@ -61,15 +67,15 @@ const valueSchema = z
 export function createRevocationRecords(components: RevocationRecordsComponents): RevocationRecords {
   const { mesh, clock, timers, logger } = components
   const newest = new Map<KeyUse, { document: Uint8Array; sequence: number; until: number }>()
-  /** When a node is to be looked after again. */
+  /** The time of the next check, by node. */
   const dueAt = new Map<NodeId, Milliseconds>()
   let recorded = ''
   const own = new OwnRecords(components)
-  let lane: Promise<unknown> = Promise.resolve()
+  let queue: Promise<unknown> = Promise.resolve()
 
   const putAll = async (): Promise<void> => {
     const now = clock.now()
-    // What voids the node itself comes first, then what holds longest.
+    // Longest-lasting first, which puts an identity revocation at the front.
     const held = [...newest.values()].filter(({ until }) => until > now).sort((a, b) => b.until - a.until)
     const documents: Uint8Array[] = []
     for (const { document } of held) {
@@ -79,7 +85,7 @@ export function createRevocationRecords(components: RevocationRecordsComponents)
     const text = Buffer.from(value).toString('latin1')
     const [last] = held
     if (last === undefined || text === recorded) return
-    const expires = Math.min(last.until, now + MAX_LIFE)
+    const expires = Math.min(last.until, now + MAX_LIFETIME)
     await own.putNext({ namespace: NAMESPACE, name: NAME, value, expires }, { quorum: QUORUM })
     recorded = text
   }
@@ -90,11 +96,11 @@ export function createRevocationRecords(components: RevocationRecordsComponents)
       const { use, until } = revocation
       const isNewest = revocation.sequence >= (newest.get(use)?.sequence ?? -1)
       if (isNewest) newest.set(use, { document, sequence: revocation.sequence, until })
-      const turn = lane.then(putAll).catch((error: unknown) => {
-        // It is told again within the hour, and then recorded.
+      const turn = queue.then(putAll).catch((error: unknown) => {
+        // The hourly rebroadcast retries it.
         logger.debug({ error: errorText(error) }, 'revocations were not recorded')
       })
-      lane = turn
+      queue = turn
       return turn
     },
     isDue(node) {
@@ -103,8 +109,8 @@ export function createRevocationRecords(components: RevocationRecordsComponents)
     },
     looked(node, outcome) {
       dueAt.delete(node)
-      dueAt.set(node, clock.monotonic() + (outcome === 'done' ? LOOK_PERIOD : LOOK_RETRY))
-      if (dueAt.size > MAX_LOOKED_AFTER) dueAt.delete(dueAt.keys().next().value as NodeId)
+      dueAt.set(node, clock.monotonic() + (outcome === 'done' ? CHECK_INTERVAL : CHECK_RETRY_DELAY))
+      if (dueAt.size > MAX_CHECKED_NODES) dueAt.delete(dueAt.keys().next().value as NodeId)
     },
     async find(node) {
       const limit = new AbortController()

@@ -1,17 +1,17 @@
 import { AskeeError, type Clock, decode, encode, type TopicName, type TopicRules } from '@askee/core'
 import { z } from 'zod'
-import { verifyIdentityVoid } from '../owner-root/documents.ts'
+import { verifyIdentityRevocation } from '../owner-root/documents.ts'
 import { MAX_BUNDLE_BYTES, MAX_REVOCATION_BYTES, verifyKeyBundle, verifyKeyRevocation } from './documents.ts'
 
-/** Where nodes tell of their new and of their void keys. */
+/** The gossip topic for new keys and revocations. */
 export const KEYS_TOPIC: TopicName = '/askee/topic/keys/1'
 
 const ENVELOPE = 512
 export const MAX_ANNOUNCEMENT_BYTES = Math.max(MAX_BUNDLE_BYTES, MAX_REVOCATION_BYTES) + ENVELOPE
-/** An emergency of all uses takes eight messages; two in a row must pass. A day of rotation takes two. */
+/** An emergency for all uses takes eight messages, and two in a row must fit. Daily rotation takes two. */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
-/** Two sealing keys a day of each of 100,000 nodes. */
+/** Messages per second for 100,000 nodes with two sealing keys a day each. */
 const EXPECTED_RATE = 3
 const CLOCK_SKEW = 5 * 60_000
 
@@ -25,15 +25,18 @@ export function encodeAnnouncement(kind: Announcement['kind'], document: Uint8Ar
   return encode({ kind, document })
 }
 
-/** @throws AskeeError `codec/*` */
+/**
+ * Parses a gossip message of the keys topic.
+ * @throws AskeeError `codec/*`
+ */
 export function decodeAnnouncement(bytes: Uint8Array): Announcement {
   return decode(bytes, announcementSchema, MAX_ANNOUNCEMENT_BYTES)
 }
 
 /**
- * The topic of this package with its rules, to be declared when the mesh is made. Only a node itself tells of its keys, and
- * anybody of an identity that an owner root declared void; what
- * it did not sign, or signed wrongly, is rejected; what is over, or of a clock too far ahead, is dropped without blame.
+ * The keys topic with its validation rules, to be declared when the mesh is created. Only a node may announce its
+ * own keys, but anyone may relay a revocation by an owner root. Invalid signatures are rejected with a penalty;
+ * expired and future-dated documents are ignored without one.
  */
 export function keyTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([
@@ -51,8 +54,8 @@ export function keyTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
               return verifyKeyBundle(document, from).bundle.expires > clock.now() ? 'accept' : 'ignore'
             }
             if (kind === 'void') {
-              // Two signatures inside say all: whoever brings it, for the node itself may be lost.
-              return verifyIdentityVoid(document).at <= clock.now() + CLOCK_SKEW ? 'accept' : 'ignore'
+              // It carries both signatures, so anyone may relay it; the node itself may be lost.
+              return verifyIdentityRevocation(document).at <= clock.now() + CLOCK_SKEW ? 'accept' : 'ignore'
             }
             const { revocation } = verifyKeyRevocation(document, from)
             return revocation.revokedAt <= clock.now() + CLOCK_SKEW ? 'accept' : 'ignore'

@@ -1,13 +1,13 @@
 import type { Milliseconds } from '@askee/core'
 
 /**
- * What a key may be used for; no key serves two uses. `signing` is the node's identity itself. `sealing` opens envelopes;
- * `sealing-inner` is the independent second layer of paranoid mode. `audit` seals the log of what was done, `status` signs
- * which consents stand.
+ * The purposes of keys; no key has two. `signing` is the node's identity. `sealing` decrypts envelopes, and
+ * `sealing-inner` their second layer in paranoid mode. `audit` seals the audit log. `status` signs the list of valid
+ * consents.
  */
 export const KEY_USES = ['signing', 'sealing', 'sealing-inner', 'audit', 'status'] as const
 export type KeyUse = (typeof KEY_USES)[number]
-/** Uses whose keys follow each other in a chain. The identity is the node's name, so it is revoked, never rotated. */
+/** The uses whose keys rotate in a chain. The identity is the node's name, so it can only be revoked. */
 export type ChainUse = Exclude<KeyUse, 'signing'>
 export const CHAIN_USES = ['sealing', 'sealing-inner', 'audit', 'status'] as const satisfies ChainUse[]
 export type SealingUse = 'sealing' | 'sealing-inner'
@@ -18,11 +18,11 @@ export function isSigning(use: ChainUse): use is SigningUse {
 }
 
 export interface RotationPolicy {
-  /** How long others may start to use a key. */
+  /** How long peers may use a key for new messages. */
   readonly activeFor: Milliseconds
-  /** How long before its time a successor is made and told, so that nobody is without a key at the change. */
+  /** How long before its activation a successor is published, so that peers always have a valid key. */
   readonly lead: Milliseconds
-  /** How long after its time a key still opens what was under way. */
+  /** How long after its expiry a key still decrypts messages in transit. */
   readonly grace: Milliseconds
 }
 
@@ -33,7 +33,7 @@ export const GRACE: Milliseconds = DAY
 export const ROTATION_POLICIES: Readonly<Record<ChainUse, RotationPolicy>> = {
   sealing: { activeFor: DAY, lead: HOUR, grace: GRACE },
   'sealing-inner': { activeFor: DAY, lead: HOUR, grace: GRACE },
-  // Its last act is to name the next one: nobody signs with it later, so its secret goes at once.
+  // An audit key's last use is to name its successor, so its secret is destroyed without a grace period.
   audit: { activeFor: DAY, lead: 0, grace: 0 },
   status: { activeFor: 90 * DAY, lead: DAY, grace: GRACE },
 }

@@ -16,10 +16,10 @@ const contentSchema = z.strictObject({
 })
 
 /**
- * The named secrets in one file that only the passphrase opens. Name what lasts (identities, the key of a database): a
- * sealing key that came back would open what was sealed before it was destroyed.
- * @returns at most 64 KiB; leave it where the machine's loss does not reach
- * @throws AskeeError `keys/backup-name` when one is not held, `keys/secret-size` when all together are too large,
+ * Encrypts the named secrets with a passphrase. Include only long-lived ones, such as identities and database keys:
+ * a restored sealing key would defeat forward secrecy.
+ * @returns the backup file of at most 64 KiB, to be kept away from this machine
+ * @throws AskeeError `keys/backup-name` if a secret is missing, `keys/secret-size` if they are too large together,
  * `keys/passphrase-size`
  */
 export async function backUpKeys(
@@ -64,9 +64,9 @@ export async function changeBackupPassphrase(init: {
 }
 
 /**
- * Puts the secrets of a backup into a key store. One that is held already must be the same: a machine never changes its
- * identity without somebody destroying the one it has. Nothing is written when any of them differs.
- * @returns the names that were not held before
+ * Restores the secrets of a backup into a key store. If any existing secret differs, nothing is written, so an
+ * identity is never replaced by accident.
+ * @returns the names of the secrets that were added
  * @throws AskeeError `keys/wrong-passphrase`, `keys/locked-file`, `keys/restore-conflict`
  */
 export async function restoreKeys(

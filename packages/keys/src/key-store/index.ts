@@ -1,4 +1,4 @@
-/** Named secrets on disk, wrapped by the device key; and their backup behind a passphrase. */
+/** Named secrets on disk, wrapped by the device key, and their passphrase-protected backup. */
 export { backUpKeys, changeBackupPassphrase, restoreKeys } from './backup.ts'
 export {
   type FileRecord,

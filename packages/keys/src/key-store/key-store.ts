@@ -6,46 +6,52 @@ import {
   createFile,
   eraseFile,
   privateFolder,
-  readIfThere,
+  readIfExists,
   replaceFile,
   syncFolder,
   TEMPORARY_SUFFIX,
 } from '../files.ts'
 import { type Identity, identityFromSeed } from '../identity.ts'
 
-/** Secrets by name, on disk only wrapped by the device key. */
+/** Named secrets, stored on disk wrapped by the device key. */
 export interface KeyStore {
   /**
-   * The secret of that name; made of `length` random bytes when there is none. Two that ask at once get the same.
-   * @throws AskeeError `keys/secret-length` when the one held has another length, and what `DeviceKey.unwrap` throws
+   * Returns the named secret, creating it from `length` random bytes if missing. Concurrent callers get the same
+   * value.
+   * @throws AskeeError `keys/secret-length` if the stored one has another length, and whatever `DeviceKey.unwrap`
+   * throws
    */
   secret(name: string, length: number): Promise<Uint8Array>
-  /** The secret of that name, or undefined. */
+  /** Returns the named secret, or undefined if it does not exist. */
   read(name: string): Promise<Uint8Array | undefined>
-  /** Keeps `bytes` (1 byte to 64 KiB) under that name. When it resolves, they are on disk; until then the old ones are. */
+  /** Stores 1 byte to 64 KiB under a name, atomically and durably. */
   replace(name: string, bytes: Uint8Array): Promise<void>
-  /** Overwrites and removes the secret. A copy of the file made before can still be opened with the device key. */
+  /** Overwrites and deletes a secret. An earlier copy of its file can still be decrypted with the device key. */
   destroy(name: string): Promise<void>
-  /** Names held now, in order. */
+  /** The names of all stored secrets, sorted. */
   names(): Promise<string[]>
-  /** The Ed25519 identity of that name; made when there is none. */
+  /** Returns the named Ed25519 identity, creating it if missing. */
   identity(name: string): Promise<Identity>
   /**
-   * Takes over a raw 32-byte seed that an earlier version kept in clear: wraps it, reads it back, then erases the raw
-   * file. Does nothing when there is no raw file; goes on where a crash stopped it.
-   * @throws AskeeError `keys/identity-file` when it is not a seed, `keys/migration-conflict` when another is held
+   * Migrates a plaintext 32-byte seed of an earlier version: wraps it, reads it back and erases the file. It does
+   * nothing without that file, and resumes after a crash.
+   * @throws AskeeError `keys/identity-file` if the file is not a seed, `keys/migration-conflict` if a different one
+   * is stored
    */
   adopt(name: string, rawSeedPath: string): Promise<void>
 }
 
-/** Told of every change before it is made, so that somebody can say later which files are the newest. */
+/** Is notified before every change to a file, for rollback detection. */
 export interface FileRecord {
-  /** @returns called when it is done, with what stands there then */
+  /**
+   * Announces a write, or a removal if `next` is null.
+   * @returns a function to call afterwards with the file's actual contents
+   */
   changing(file: string, next: Uint8Array | null): (now: Uint8Array | null) => void
 }
 
 export interface KeyStoreInit {
-  /** Its own folder; made of mode 0700. One process at a time opens it. */
+  /** A dedicated folder, created with mode 0700. Only one process may open it at a time. */
   readonly directory: string
   readonly deviceKey: DeviceKey
   readonly random: Random
@@ -68,7 +74,7 @@ function fileOf(directory: string, name: string): string {
   )
 }
 
-/** Opens the secrets of a folder and removes what a crash left half written. */
+/** Opens the key store in a folder and removes temporary files left by a crash. */
 export async function openKeyStore(init: KeyStoreInit): Promise<KeyStore> {
   const { directory, deviceKey, random, record } = init
   await privateFolder(directory)
@@ -79,10 +85,10 @@ export async function openKeyStore(init: KeyStoreInit): Promise<KeyStore> {
   const changing = (name: string, next: Uint8Array | null): ((now: Uint8Array | null) => void) =>
     record?.changing(`${name}${SUFFIX}`, next) ?? (() => undefined)
   const read = async (name: string): Promise<Uint8Array | undefined> => {
-    const wrapped = await readIfThere(fileOf(directory, name))
+    const wrapped = await readIfExists(fileOf(directory, name))
     return wrapped === undefined ? undefined : deviceKey.unwrap(wrapped, contextOf(name))
   }
-  /** The secret held under that name after the call: `bytes`, or what was there before. */
+  /** Stores `bytes` unless the secret exists, and returns the stored value. */
   const create = async (name: string, bytes: Uint8Array): Promise<Uint8Array> => {
     const wrapped = await deviceKey.wrap(bytes, contextOf(name))
     const path = fileOf(directory, name)
@@ -117,8 +123,8 @@ export async function openKeyStore(init: KeyStoreInit): Promise<KeyStore> {
       try {
         changed = changing(name, null)
       } catch {
-        // A full disk must not keep a key alive, and has some room afterwards. Killed before that is written, the next check
-        // takes the file for one that somebody took away (README).
+        // A full disk must not prevent destroying a key, so record the change afterwards, when there is space. If
+        // the process is killed in between, the next check reports a rollback (see limits.md).
       }
       await eraseFile(path)
       changed ??= changing(name, null)
@@ -127,7 +133,7 @@ export async function openKeyStore(init: KeyStoreInit): Promise<KeyStore> {
     names: () => namesIn(directory),
     identity: async (name) => identityFromSeed(await secret(name, SEED_BYTES)),
     async adopt(name, rawSeedPath) {
-      const raw = await readIfThere(rawSeedPath)
+      const raw = await readIfExists(rawSeedPath)
       if (raw === undefined) return
       if (raw.byteLength !== SEED_BYTES) {
         throw new AskeeError(
@@ -155,9 +161,9 @@ async function namesIn(directory: string): Promise<string[]> {
 }
 
 /**
- * Wraps every secret of a folder anew, for another provider or after the device key may have been seen. Safe to stop and
- * to start again: what is wrapped by `to` already is left as it is.
- * @returns how many were wrapped anew
+ * Rewraps every secret with another device key, to change providers or after a suspected leak. It can be resumed,
+ * because secrets already wrapped by `to` are skipped.
+ * @returns the number of rewrapped secrets
  */
 export async function rewrapKeyStore(
   init: Omit<KeyStoreInit, 'deviceKey'> & { readonly from: DeviceKey; readonly to: DeviceKey },
@@ -166,7 +172,7 @@ export async function rewrapKeyStore(
   let count = 0
   for (const name of await namesIn(directory)) {
     const path = fileOf(directory, name)
-    const wrapped = await readIfThere(path)
+    const wrapped = await readIfExists(path)
     if (wrapped === undefined || (await isWrappedBy(to, wrapped, contextOf(name)))) continue
     const bytes = await from.unwrap(wrapped, contextOf(name))
     const again = await to.wrap(bytes, contextOf(name))

@@ -1,9 +1,9 @@
-/** Crockford's base 32: no letter that is taken for another, and small letters are the same. */
+/** Crockford's base32: case-insensitive and without confusable letters. */
 const DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ'
 const LOOKALIKES: Readonly<Record<string, string>> = { O: '0', I: '1', L: '1' }
 const GROUP = 7
 
-/** Groups of seven with hyphens, for paper. */
+/** Encodes bytes in hyphenated groups of seven characters, for writing on paper. */
 export function toBase32(bytes: Uint8Array): string {
   let text = ''
   let value = 0

@@ -5,11 +5,11 @@ import { signDocument, verifyDocument } from '../signed-document.ts'
 
 const ADOPTION_DOMAIN = 'askee/owner-root-adoption/1'
 const CERTIFICATE_DOMAIN = 'askee/owner-root-certificate/1'
-const VOID_DOMAIN = 'askee/owner-root-void/1'
+const IDENTITY_REVOCATION_DOMAIN = 'askee/owner-root-void/1'
 
 const MAX_BODY_BYTES = 256
-/** A void holds an adoption, which is a body with signer and signature. */
-export const MAX_VOID_BYTES = 1024
+/** An identity revocation embeds an adoption, which is itself a signed document. */
+export const MAX_IDENTITY_REVOCATION_BYTES = 1024
 const MAX_ADOPTION_BYTES = 512
 
 const timestamp = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
@@ -17,43 +17,52 @@ const nodeId = z.string().max(64)
 
 const adoptionSchema = z.strictObject({ v: z.literal(1), root: nodeId, at: timestamp })
 const certificateSchema = z.strictObject({ v: z.literal(1), node: nodeId, at: timestamp })
-const voidSchema = z.strictObject({
+const identityRevocationSchema = z.strictObject({
   v: z.literal(1),
   node: nodeId,
-  /** The node's own word that this root may speak about it: so nobody needs to know it beforehand. */
+  /** The node's signed adoption of this root, so that verifiers need no prior knowledge. */
   adoption: z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_ADOPTION_BYTES),
   at: timestamp,
   reason: z.enum(['compromised', 'lost', 'ended']),
 })
 
-export type VoidReason = z.output<typeof voidSchema>['reason']
+export type IdentityRevocationReason = z.output<typeof identityRevocationSchema>['reason']
 
-/** That the identity of a node is void, for ever. */
-export interface IdentityVoid {
+/** A verified, permanent revocation of a node's identity by its owner root. */
+export interface IdentityRevocation {
   readonly node: NodeId
   readonly root: NodeId
   readonly at: Timestamp
-  readonly reason: VoidReason
+  readonly reason: IdentityRevocationReason
 }
 
-/** A node says which root may declare it void. It holds for ever: a thief of the node could take it back otherwise. */
+/**
+ * Signs a node's authorization for a root to revoke it. It cannot be withdrawn, or a thief of the node could
+ * withdraw it too.
+ */
 export function signAdoption(node: Identity, root: NodeId, at: Timestamp): Uint8Array {
   return signDocument(node, ADOPTION_DOMAIN, { v: 1, root, at })
 }
 
-/** @throws AskeeError `codec/*`, `signature/*` */
+/**
+ * Verifies an adoption and returns the node and its root.
+ * @throws AskeeError `codec/*`, `signature/*`
+ */
 export function verifyAdoption(bytes: Uint8Array): { readonly node: NodeId; readonly root: NodeId } {
   const options = { maxBytes: MAX_BODY_BYTES }
   const { signer, value } = verifyDocument(bytes, ADOPTION_DOMAIN, adoptionSchema, options)
   return { node: signer, root: value.root as NodeId }
 }
 
-/** The root says that a node is its owner's. */
+/** Signs the root's statement that a node belongs to its owner. */
 export function certifyNode(root: Identity, node: NodeId, at: Timestamp): Uint8Array {
   return signDocument(root, CERTIFICATE_DOMAIN, { v: 1, node, at })
 }
 
-/** @throws AskeeError `codec/*`, `signature/*` */
+/**
+ * Verifies the output of `certifyNode`.
+ * @throws AskeeError `codec/*`, `signature/*`
+ */
 export function verifyCertifiedNode(bytes: Uint8Array): {
   readonly node: NodeId
   readonly root: NodeId
@@ -65,25 +74,30 @@ export function verifyCertifiedNode(bytes: Uint8Array): {
 }
 
 /**
- * The root declares a node void that adopted it, as when its machine is lost.
- * @param adoption signed by the node
- * @throws AskeeError `keys/not-adopted` when it adopted another root
+ * Revokes a node that adopted this root, for example after its machine was lost.
+ * @param adoption the node's signed adoption
+ * @throws AskeeError `keys/not-adopted` if it adopted another root
  */
-export function signIdentityVoid(
+export function signIdentityRevocation(
   root: Identity,
   adoption: Uint8Array,
-  init: { readonly at: Timestamp; readonly reason: VoidReason },
+  init: { readonly at: Timestamp; readonly reason: IdentityRevocationReason },
 ): Uint8Array {
   const { node } = adoptedBy(root.id, adoption)
-  return signDocument(root, VOID_DOMAIN, { v: 1, node, adoption, ...init })
+  return signDocument(root, IDENTITY_REVOCATION_DOMAIN, { v: 1, node, adoption, ...init })
 }
 
 /**
- * Needs nothing but the document: both the root and the node have signed in it.
- * @throws AskeeError `keys/not-adopted` when the node never gave that root the right, `codec/*`, `signature/*`
+ * Verifies an identity revocation. It is self-contained, with the signatures of both the root and the node.
+ * @throws AskeeError `keys/not-adopted` if the node did not adopt that root, `codec/*`, `signature/*`
  */
-export function verifyIdentityVoid(bytes: Uint8Array): IdentityVoid {
-  const { signer: root, value } = verifyDocument(bytes, VOID_DOMAIN, voidSchema, { maxBytes: MAX_VOID_BYTES })
+export function verifyIdentityRevocation(bytes: Uint8Array): IdentityRevocation {
+  const { signer: root, value } = verifyDocument(
+    bytes,
+    IDENTITY_REVOCATION_DOMAIN,
+    identityRevocationSchema,
+    { maxBytes: MAX_IDENTITY_REVOCATION_BYTES },
+  )
   const { node } = adoptedBy(root, value.adoption)
   if (node !== value.node) {
     throw new AskeeError('keys/not-adopted', `${value.node} did not adopt the root ${root}; ${node} did`)

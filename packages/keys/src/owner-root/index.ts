@@ -1,18 +1,30 @@
 /**
- * The owner's root: a key that is kept nowhere, and that some of the owner's shares of it give back. It certifies nodes as the
- * owner's, and declares one void whose machine is lost.
+ * The owner root: a key that is never stored, only split into shares. It certifies the owner's nodes and revokes
+ * those whose machines are lost.
  */
 export {
   certifyNode,
-  type IdentityVoid,
+  type IdentityRevocation,
+  type IdentityRevocationReason,
   signAdoption,
-  signIdentityVoid,
-  type VoidReason,
+  signIdentityRevocation,
   verifyAdoption,
   verifyCertifiedNode,
-  verifyIdentityVoid,
+  verifyIdentityRevocation,
 } from './documents.ts'
 export { keyForPaper, keyFromPaper } from './paper-key.ts'
+export {
+  createRevocationPublisher,
+  PUBLISHED_REVOCATIONS_SECRET,
+  type RevocationPublisher,
+  type RevocationPublisherComponents,
+} from './revocation-publisher.ts'
+export type { RevocationTier, RevokedIdentities } from './revoked-identity-set.ts'
+export {
+  createRevokedIdentityStore,
+  REVOKED_IDENTITY_SECRETS,
+  type RevokedIdentityStoreComponents,
+} from './revoked-identity-store.ts'
 export {
   type CombinedRoot,
   combineOwnerRoot,
@@ -23,6 +35,3 @@ export {
   type SplitRoot,
   splitSeed,
 } from './shares.ts'
-export { createVoidBook, VOID_BOOK, type VoidBook, type VoidBookComponents } from './void-book.ts'
-export { createVoidMemory, VOID_MEMORY, type VoidMemoryComponents } from './void-memory.ts'
-export type { VoidIdentities, VoidTier } from './void-set.ts'

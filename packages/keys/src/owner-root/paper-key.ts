@@ -5,7 +5,7 @@ import { fromBase32, toBase32 } from './base32.ts'
 
 const VERSION = 1
 const SEED_BYTES = 32
-/** Behind the seed: finds what was mistyped. */
+/** Length of the checksum that detects typos. */
 const CHECK_BYTES = 4
 
 function checkOf(body: Uint8Array): Uint8Array {
@@ -15,15 +15,15 @@ function checkOf(body: Uint8Array): Uint8Array {
     .subarray(0, CHECK_BYTES)
 }
 
-/** A whole key as a text of some sixty letters and digits, to be written on paper. Whoever reads it has the key. */
+/** Encodes a private key as about sixty letters and digits, to be written on paper. The text is as secret as the key. */
 export function keyForPaper(key: Identity): string {
   const body = concat(Uint8Array.of(VERSION), key.exportSeed())
   return toBase32(concat(body, checkOf(body)))
 }
 
 /**
- * The key again, in upper or lower case, with or without hyphens.
- * @throws AskeeError `keys/paper-key` when it is mistyped or something else
+ * Decodes a key from paper, in either case and with or without hyphens.
+ * @throws AskeeError `keys/paper-key` if it is mistyped or not a key
  */
 export function keyFromPaper(text: string): Identity {
   const bytes = text.length <= 4 * SEED_BYTES ? fromBase32(text) : undefined

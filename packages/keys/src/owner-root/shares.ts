@@ -15,11 +15,11 @@ export type ShareErrorCode =
 
 const VERSION = 1
 const SEED_BYTES = 32
-/** Behind the seed inside the shared secret: combining wrong shares gives garbage, and no error (Shamir, 1979). */
+/** A checksum inside the shared secret, because combining wrong shares yields garbage and no error. */
 const SECRET_CHECK_BYTES = 8
 const SET_BYTES = 4
 const TAG_BYTES = 8
-/** Behind each share: finds what was mistyped before shares are combined. */
+/** A checksum on each share, which detects typos before combining. */
 const SHARE_CHECK_BYTES = 4
 /** Version, number, total, threshold. */
 const HEAD_BYTES = 4
@@ -32,21 +32,21 @@ interface Share {
   readonly number: number
   readonly total: number
   readonly threshold: number
-  /** Of the splitting: shares of two splittings of one root do not go together. */
+  /** A random ID of the split. Shares from two splits of one root cannot be combined. */
   readonly set: Uint8Array
-  /** Of the root's public key. */
+  /** A hash of the root's public key. */
   readonly tag: Uint8Array
   readonly data: Uint8Array
 }
 
-/** What shares are of, and how people call it. Those of one kind are refused as the other. */
+/** The kinds of secret that can be split, with their names for messages. A share of one kind is rejected as another. */
 const KINDS = { 'owner-root': 'root', personality: 'personality', recovery: 'recovery key' } as const
 export type ShareKind = keyof typeof KINDS
 
-/** A root and what opens it again. */
+/** An owner root with its shares. */
 export interface SplitRoot {
   readonly root: Identity
-  /** One text for each keeper, some hundred characters that can be written on paper. */
+  /** One text of about a hundred characters for each shareholder, suitable for paper. */
   readonly shares: readonly string[]
 }
 
@@ -61,8 +61,8 @@ function tagOf(kind: ShareKind, root: NodeId): Uint8Array {
 }
 
 /**
- * Makes an owner root and splits its seed (Shamir's secret sharing over GF(256)): any `threshold` of the shares give it
- * back, fewer tell nothing of it. The root itself is kept nowhere; use it now, and let it go.
+ * Generates an owner root and splits its seed with Shamir's secret sharing over GF(256). Any `threshold` shares
+ * recover it, and fewer reveal nothing. The root is not stored: use it and discard it.
  * @param init.total 2 to 16
  * @param init.threshold 2 to `total`
  * @throws AskeeError `keys/share-count`
@@ -77,7 +77,10 @@ export interface ShareCount {
   readonly threshold: number
 }
 
-/** The seed of an identity in shares, as `createOwnerRoot` makes them. @throws AskeeError `keys/share-count` */
+/**
+ * Splits the seed of an existing identity into shares.
+ * @throws AskeeError `keys/share-count`
+ */
 export async function splitSeed(
   kind: ShareKind,
   root: Identity,
@@ -141,19 +144,19 @@ function parseShare(kind: ShareKind, text: string, position: number): Share {
   }
 }
 
-/** A root, and which of the shares that were given are not of it. */
+/** A recovered root, with the given shares that did not belong to it. */
 export interface CombinedRoot {
   readonly root: Identity
-  /** Their places among those given, from 1: made up, for a mistyped one is found before. */
+  /** The 1-based positions of forged shares. Mistyped shares are rejected earlier. */
   readonly wrong: readonly number[]
 }
 
 /**
- * The root again, or the identity that was split as another kind. The same share twice counts once. Where there are more than are needed, some may be made up: every choice
- * of as many as are needed is tried (3 of 5 shares: 10; at most 12,870), and the wrong ones are named.
- * @param texts of shares, upper or lower case, with or without hyphens
- * @throws AskeeError `keys/share-damaged` and `keys/share-kind` naming which, `keys/shares-mixed` when they are of different roots or splittings,
- * `keys/shares-too-few`, `keys/shares-wrong` when no choice of them gives the root
+ * Recovers an identity from its shares. Duplicates count once. Surplus shares expose forged ones: every subset of
+ * threshold size is tried (10 for 3 of 5, at most 12,870).
+ * @param texts the shares, in either case and with or without hyphens
+ * @throws AskeeError `keys/share-damaged` or `keys/share-kind` with the position, `keys/shares-mixed` for different
+ * roots or splits, `keys/shares-too-few`, `keys/shares-wrong` if no subset works
  */
 export async function combineOwnerRoot(
   texts: readonly string[],
@@ -186,7 +189,7 @@ function isSame(a: Share, b: Share): boolean {
   return a.number === b.number && bytesEqual(a.data, b.data)
 }
 
-/** Every choice of `size` shares with different numbers. */
+/** Every subset of `size` shares with distinct numbers. */
 function* choices(shares: readonly Share[], size: number): Generator<readonly Share[]> {
   if (size === 0) {
     yield []
@@ -199,7 +202,7 @@ function* choices(shares: readonly Share[], size: number): Generator<readonly Sh
   }
 }
 
-/** Tries each of the others in the place of one that is right. */
+/** Finds forged shares by substituting each one into a set that is known to work. */
 async function wrongOf(shares: readonly Share[], right: readonly Share[]): Promise<number[]> {
   const wrong: number[] = []
   for (const [i, share] of shares.entries()) {

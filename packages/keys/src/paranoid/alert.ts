@@ -9,31 +9,34 @@ const MAX_ALERT_BYTES = 1024
 const alertSchema = z.strictObject({
   v: z.literal(1),
   action: z.enum(['enter', 'leave']),
-  /** The node that it is for: an alert for one says nothing to another. */
+  /** The target node, so that an alert cannot be replayed to another. */
   node: z.string().max(64),
-  /** Higher than of any alert before. */
+  /** Must be higher than that of every earlier alert. */
   sequence: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
   reason: z.string().max(200),
 })
 
-/** Sends a node into paranoid mode or out of it. */
-export interface Alert {
+/** An order for a node to enter or leave paranoid mode. */
+export interface ParanoidAlert {
   readonly action: 'enter' | 'leave'
   readonly node: NodeId
   readonly sequence: number
   readonly at: Timestamp
-  /** For people; at most 200 characters. */
+  /** A human-readable reason of at most 200 characters. */
   readonly reason: string
 }
 
-/** Signs an alert. Its sequence is its time, or what `Conversations.nextAlert` says. */
-export function signAlert(identity: Identity, alert: Alert): Uint8Array {
+/** Signs an alert. Use its time as the sequence, or `SecureMessaging.nextAlert`. */
+export function signAlert(identity: Identity, alert: ParanoidAlert): Uint8Array {
   return signDocument(identity, ALERT_DOMAIN, { v: 1, ...alert })
 }
 
-/** @throws AskeeError `codec/*`, `signature/*` */
-export function verifyAlert(bytes: Uint8Array): { signer: NodeId; alert: Alert } {
+/**
+ * Verifies a signed alert.
+ * @throws AskeeError `codec/*`, `signature/*`
+ */
+export function verifyAlert(bytes: Uint8Array): { signer: NodeId; alert: ParanoidAlert } {
   const { signer, value } = verifyDocument(bytes, ALERT_DOMAIN, alertSchema, { maxBytes: MAX_ALERT_BYTES })
   const { v: _, ...alert } = value
   return { signer, alert: { ...alert, node: alert.node as NodeId } }

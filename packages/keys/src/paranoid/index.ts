@@ -1,4 +1,4 @@
-/** Paranoid mode: two independent layers, only what is critical, entered and left by a signed alert. */
-export { type Alert, signAlert, verifyAlert } from './alert.ts'
+/** Paranoid mode: two independent encryption layers and only critical conversations, switched by signed alerts. */
+export { type ParanoidAlert, signAlert, verifyAlert } from './alert.ts'
 export type { AlertRefusal, ParanoidRules, ParanoidState } from './machine.ts'
-export { type ConversationComponents, type Conversations, openConversations } from './paranoid.ts'
+export { openSecureMessaging, type SecureMessaging, type SecureMessagingComponents } from './paranoid.ts'

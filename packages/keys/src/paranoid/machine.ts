@@ -1,12 +1,12 @@
 import type { NodeId, Timestamp } from '@askee/core'
-import type { Alert } from './alert.ts'
+import type { ParanoidAlert } from './alert.ts'
 
-/** Entered by either of several; left by the owner alone. */
+/** Who may switch paranoid mode on (`enterBy`) and off (`leaveBy`), and what stays allowed in it. */
 export interface ParanoidRules {
   readonly self: NodeId
   readonly enterBy: readonly NodeId[]
   readonly leaveBy: readonly NodeId[]
-  /** Conversations that go on: their names, or the beginnings of their names when they end with a slash. */
+  /** Conversations that continue in paranoid mode. A name that ends with a slash is a prefix. */
   readonly critical: readonly string[]
 }
 
@@ -14,20 +14,25 @@ export interface ParanoidState {
   readonly mode: 'normal' | 'paranoid'
   /** When the mode began; 0 before any alert. */
   readonly since: Timestamp
-  /** Of the last alert taken. */
+  /** The sequence of the last accepted alert. */
   readonly sequence: number
-  /** Whether the keys of before are void yet: owed again after a crash. */
+  /** Whether the emergency key rotation has completed. If not, it is repeated after a crash. */
   readonly rotation: 'due' | 'done'
 }
 
 export type ParanoidEvent =
   | { readonly type: 'loaded' }
-  | { readonly type: 'alert'; readonly signer: NodeId; readonly alert: Alert; readonly now: Timestamp }
+  | {
+      readonly type: 'alert'
+      readonly signer: NodeId
+      readonly alert: ParanoidAlert
+      readonly now: Timestamp
+    }
   | { readonly type: 'rotated' }
 
 export type ParanoidEffect =
   | { readonly type: 'rotate-emergency' }
-  /** Conversations that are not critical stop, or go on. */
+  /** Suspends or resumes the conversations that are not critical. */
   | { readonly type: 'freeze' }
   | { readonly type: 'thaw' }
   | { readonly type: 'refused'; readonly code: AlertRefusal }
@@ -40,7 +45,7 @@ export type AlertRefusal =
 
 export const NORMAL: ParanoidState = { mode: 'normal', since: 0, sequence: 0, rotation: 'done' }
 
-/** A sleeping machine may hear of danger a day late; that all is well must be said now. */
+/** An alert to enter may reach a suspended machine a day late, but one to leave must be fresh. */
 const MAX_AGE = { enter: 24 * 3_600_000, leave: 5 * 60_000 } as const
 const CLOCK_SKEW = 5 * 60_000
 
@@ -49,11 +54,11 @@ interface Step {
   readonly effects: readonly ParanoidEffect[]
 }
 
-/** Paranoid mode: entered and left by a signed alert, each alert once, in order. */
+/** The pure state machine of paranoid mode. It accepts each signed alert once and in order. */
 export function stepParanoid(state: ParanoidState, event: ParanoidEvent, rules: ParanoidRules): Step {
   switch (event.type) {
     case 'loaded':
-      return { state, effects: owed(state) }
+      return { state, effects: pendingEffects(state) }
     case 'rotated':
       return { state: { ...state, rotation: 'done' }, effects: [] }
     case 'alert': {
@@ -64,7 +69,7 @@ export function stepParanoid(state: ParanoidState, event: ParanoidEvent, rules: 
       if (alert.action === 'enter') {
         if (state.mode === 'paranoid') return { state: { ...state, sequence }, effects: [] }
         const entered: ParanoidState = { mode: 'paranoid', since: now, sequence, rotation: 'due' }
-        return { state: entered, effects: owed(entered) }
+        return { state: entered, effects: pendingEffects(entered) }
       }
       if (state.mode === 'normal') return { state: { ...state, sequence }, effects: [] }
       return { state: { ...state, mode: 'normal', since: now, sequence }, effects: [{ type: 'thaw' }] }
@@ -72,7 +77,7 @@ export function stepParanoid(state: ParanoidState, event: ParanoidEvent, rules: 
   }
 }
 
-function owed(state: ParanoidState): ParanoidEffect[] {
+function pendingEffects(state: ParanoidState): ParanoidEffect[] {
   const effects: ParanoidEffect[] = state.mode === 'paranoid' ? [{ type: 'freeze' }] : []
   return state.rotation === 'due' ? [...effects, { type: 'rotate-emergency' }] : effects
 }
@@ -90,7 +95,7 @@ function refusal(
   return age > MAX_AGE[alert.action] || age < -CLOCK_SKEW ? 'paranoid/alert-stale' : undefined
 }
 
-/** Whether a conversation goes on in paranoid mode. */
+/** Whether a conversation continues in paranoid mode. */
 export function isCritical(conv: string, { critical }: ParanoidRules): boolean {
   return critical.some((name) => (name.endsWith('/') ? conv.startsWith(name) : conv === name))
 }

@@ -25,48 +25,55 @@ const stateSchema = z.strictObject({
   rotation: z.enum(['due', 'done']),
 })
 
-export interface ConversationComponents {
+export interface SecureMessagingComponents {
   readonly sealer: Sealer
   readonly opener: Opener
   readonly keyRing: Pick<KeyRing, 'emergency'>
-  /** Keeps the mode over a restart, wrapped like every secret. */
+  /** Persists the mode across restarts. */
   readonly store: KeyStore
   readonly clock: Clock
   readonly audit?: AuditSink
-  /** Told when conversations that are not critical stop, and when they go on. */
+  /** Called when conversations that are not critical are suspended or resumed. */
   readonly onFreeze?: (state: 'frozen' | 'thawed') => void
 }
 
-/** The door for messages: one layer in normal mode; in paranoid mode two, and critical conversations only. */
-export interface Conversations {
+/**
+ * Seals and opens envelopes according to the current mode: one layer normally, and in paranoid mode two layers and
+ * only critical conversations.
+ */
+export interface SecureMessaging {
   readonly mode: () => ParanoidState['mode']
-  /** The sequence for an alert that is signed now: the time, or above the last one's where the clock was set back. */
+  /** The sequence for a new alert: the current time, or one above the last if the clock was set back. */
   readonly nextAlert: () => number
   /**
-   * @param atLeast layers that the recipient wants, whatever the mode here
+   * Seals a message.
+   * @param atLeast the layers that the recipient requires, whatever the local mode
    * @throws AskeeError `paranoid/frozen`, and what `Sealer.seal` throws
    */
   seal(message: Message, atLeast?: Layers): Promise<Uint8Array>
-  /** @throws AskeeError `paranoid/frozen`, `paranoid/single-layer`, and what `Opener.open` throws */
+  /**
+   * Opens an envelope if the current mode allows it.
+   * @throws AskeeError `paranoid/frozen`, `paranoid/single-layer`, and what `Opener.open` throws
+   */
   open(received: Uint8Array, freshness?: Freshness): Promise<OpenedMessage>
   /**
-   * Takes a signed alert. Entering voids every key of before and makes new ones.
+   * Applies a signed alert. Entering paranoid mode revokes and replaces all rotating keys.
    * @throws AskeeError with an AlertRefusal, `codec/*` or `signature/*`
    */
   alert(bytes: Uint8Array): Promise<void>
 }
 
-/** Opens the door in the mode that it was left in; what a crash interrupted is done now. */
-export async function openConversations(
-  components: ConversationComponents,
+/** Restores the stored mode and completes a switch that a crash interrupted. */
+export async function openSecureMessaging(
+  components: SecureMessagingComponents,
   rules: ParanoidRules,
-): Promise<Conversations> {
+): Promise<SecureMessaging> {
   const { sealer, opener, keyRing, store, clock, audit, onFreeze } = components
   const kept = await store.read(STATE_NAME)
   let state: ParanoidState = kept === undefined ? NORMAL : decode(kept, stateSchema, MAX_STATE_BYTES)
-  let lane: Promise<void> = Promise.resolve()
+  let queue: Promise<void> = Promise.resolve()
 
-  const carryOut = async (effect: ParanoidEffect): Promise<void> => {
+  const runEffect = async (effect: ParanoidEffect): Promise<void> => {
     switch (effect.type) {
       case 'refused':
         throw new AskeeError(effect.code, 'the alert is refused; nothing changed')
@@ -82,19 +89,19 @@ export async function openConversations(
   const step = async (event: ParanoidEvent): Promise<void> => {
     const next = stepParanoid(state, event, rules)
     if (next.state !== state) {
-      // On disk first: a crash may not bring back the mode of before.
+      // Store it first, so that a crash cannot restore the previous mode.
       await store.replace(STATE_NAME, encode(next.state))
       const changed = next.state.mode !== state.mode
       state = next.state
-      if (changed) await writeDown(state)
+      if (changed) await recordInAudit(state)
     }
-    for (const effect of next.effects) await carryOut(effect)
+    for (const effect of next.effects) await runEffect(effect)
   }
-  const writeDown = async ({ mode, sequence }: ParanoidState): Promise<void> => {
+  const recordInAudit = async ({ mode, sequence }: ParanoidState): Promise<void> => {
     const action = mode === 'paranoid' ? 'paranoid.entered' : 'paranoid.left'
     await audit?.append({ action, subject: 'system', outcome: 'done', content: { sequence } })
   }
-  const assertGoesOn = (conv: string): void => {
+  const assertAllowed = (conv: string): void => {
     if (state.mode === 'normal' || isCritical(conv, rules)) return
     throw new AskeeError('paranoid/frozen', `${conv} is frozen while this node is in paranoid mode`)
   }
@@ -104,15 +111,15 @@ export async function openConversations(
     mode: () => state.mode,
     nextAlert: () => Math.max(state.sequence + 1, clock.now()),
     async seal(message, atLeast = 'single') {
-      assertGoesOn(message.conv)
+      assertAllowed(message.conv)
       return sealer.seal(message, state.mode === 'paranoid' ? 'double' : atLeast)
     },
     async open(received, freshness = 'by-clock') {
       const opened = await opener.open(received, freshness)
       const { from, mid, conv, typ, layers } = opened
       try {
-        assertGoesOn(conv)
-        // That a message was refused may come in one layer: the second may be what failed.
+        assertAllowed(conv)
+        // Error replies may have one layer, because the second may be what failed.
         if (state.mode === 'paranoid' && layers === 'single' && typ !== ERROR_TYPE) {
           throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
         }
@@ -128,11 +135,11 @@ export async function openConversations(
       return opened
     },
     alert(bytes) {
-      const turn = lane.then(() => {
+      const turn = queue.then(() => {
         const { signer, alert } = verifyAlert(bytes)
         return step({ type: 'alert', signer, alert, now: clock.now() })
       })
-      lane = turn.catch(() => undefined)
+      queue = turn.catch(() => undefined)
       return turn
     },
   }

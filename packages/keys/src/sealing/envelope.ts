@@ -1,20 +1,23 @@
 import { AskeeError, concat, decode, encode, type NodeId, utf8 } from '@askee/core'
 import { z } from 'zod'
 
-/** Largest body of one message. What is larger is a block, sealed with a key that a message carries. */
+/** Maximum size of a message body. Send larger data as an encrypted block, with its key in a message. */
 export const MAX_BODY_BYTES = 1_048_576
 const MAX_HEADER_BYTES = 1024
-/** Room for header, encapsulated key, tags, signature and CBOR, also of the second layer. */
+/** Upper bound for header, encapsulated key, tags, signature and CBOR framing of both layers. */
 const OVERHEAD_BYTES = 2048
 export const MAX_ENVELOPE_BYTES = MAX_BODY_BYTES + OVERHEAD_BYTES
 
-/** An envelope is taken when its time and ours differ by no more. */
+/** Maximum difference between an envelope's timestamp and the local clock. */
 export const MAX_CLOCK_SKEW = 5 * 60_000
-/** From `ts` to `exp`. Longer would only cost memory: after the skew it is refused anyway. */
+/**
+ * Maximum time from `ts` to `exp`. A longer one would only waste replay cache, because the skew check rejects it
+ * anyway.
+ */
 export const MAX_LIFETIME = 10 * 60_000
 
 const SIGNATURE_DOMAIN = utf8('askee/envelope/1\0')
-/** X25519. */
+/** Length of an X25519 encapsulated key. */
 const ENCAPSULATED_BYTES = 32
 const SIGNATURE_BYTES = 64
 export const MID_BYTES = 16
@@ -32,20 +35,20 @@ const name = z.string().regex(/^[a-z0-9][a-z0-9./-]{0,63}$/)
 
 const headerSchema = z.strictObject({
   v: z.literal(1),
-  /** What the body is. */
+  /** The type of the body. */
   typ: name,
-  /** 128 random bits that name this message. */
+  /** A random 128-bit message ID. */
   mid: bytes(MID_BYTES),
   from: nodeId,
   fromKid: kid,
   to: nodeId,
-  /** The recipient's key that the body is sealed to. */
+  /** The ID of the recipient's key that the body is encrypted to. */
   toKid: kid,
-  /** When it was made, and after when it is refused. */
+  /** Creation and expiry times. */
   ts: time,
   exp: time,
   nonce: bytes(NONCE_BYTES),
-  /** Grows with every message of one sender in one conversation. */
+  /** Increases with every message of a sender in a conversation. */
   seq: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER),
   conv: name,
 })
@@ -71,14 +74,17 @@ export interface ParsedEnvelope extends Envelope {
 }
 
 /**
- * What the sender signs: domain, header, encapsulated key and ciphertext as received. The header is one CBOR value and `enc`
- * has one length, so that no byte can move from one part to the next.
+ * The signed bytes: domain, header, encapsulated key and ciphertext. The concatenation is unambiguous, because the
+ * header is one CBOR value and `enc` has a fixed length.
  */
 export function signedPart({ hdr, enc, ct }: Pick<Envelope, 'hdr' | 'enc' | 'ct'>): Uint8Array {
   return concat(SIGNATURE_DOMAIN, hdr, enc, ct)
 }
 
-/** @throws AskeeError `envelope/conversation` when typ, conv or seq cannot stand in a header */
+/**
+ * Validates and encodes a header.
+ * @throws AskeeError `envelope/conversation` if `typ`, `conv` or `seq` is invalid
+ */
 export function encodeHeader(header: EnvelopeHeader): Uint8Array {
   const { error } = headerSchema.safeParse(header)
   if (error === undefined) return encode(header)
@@ -89,7 +95,10 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
   return encode(envelope)
 }
 
-/** @throws AskeeError `codec/*` */
+/**
+ * Parses an envelope without verifying it.
+ * @throws AskeeError `codec/*`
+ */
 export function parseEnvelope(received: Uint8Array): ParsedEnvelope {
   const envelope = decode(received, envelopeSchema, MAX_ENVELOPE_BYTES)
   return { ...envelope, header: decode(envelope.hdr, headerSchema, MAX_HEADER_BYTES) }

@@ -3,21 +3,21 @@ import { z } from 'zod'
 import type { AuthenticSender, OpenedMessage } from './opener.ts'
 import type { Sealer } from './sealer.ts'
 
-/** `typ` of an answer that says why a message was refused. */
+/** The `typ` of a reply that explains why a message was rejected. */
 export const ERROR_TYPE = 'error/1'
 
 const MAX_ERROR_BYTES = 256
 const errorSchema = z.strictObject({
-  /** Of the message that was refused. */
+  /** The ID of the rejected message. */
   mid: z.instanceof(Uint8Array).refine((mid) => mid.byteLength === 16),
   code: z.string().refine(isErrorCode),
 })
 export type ErrorReply = z.output<typeof errorSchema>
 
 /**
- * An encrypted answer with the code for which a message was refused, or undefined when none may be sent: to a sender that is not
- * proven, or to an error, which would never end. What is no coded error of ours is not told. Always of one layer: the second
- * may be what failed.
+ * Seals a reply with the error code for a rejected message. It returns undefined for an unauthenticated sender, and
+ * for an error reply, which would loop. Only codes are disclosed. The reply has one layer, because the second may be
+ * what failed.
  */
 export async function sealErrorReply(sealer: Sealer, error: unknown): Promise<Uint8Array | undefined> {
   const sender =
@@ -29,9 +29,9 @@ export async function sealErrorReply(sealer: Sealer, error: unknown): Promise<Ui
 }
 
 /**
- * The error that another node answered, or undefined when the message is none.
+ * Parses an error reply, or returns undefined for any other message.
  * @throws AskeeError `codec/*`
  */
-export function errorReplyIn({ typ, body }: OpenedMessage): ErrorReply | undefined {
+export function parseErrorReply({ typ, body }: OpenedMessage): ErrorReply | undefined {
   return typ === ERROR_TYPE ? decode(body, errorSchema, MAX_ERROR_BYTES) : undefined
 }

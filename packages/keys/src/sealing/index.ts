@@ -1,11 +1,11 @@
-/** Messages that only their recipient can read, once, and that say who sent them. */
+/** Envelopes: signed, encrypted messages with replay protection. */
 export {
   type EnvelopeHeader,
   MAX_BODY_BYTES,
   MAX_CLOCK_SKEW,
   MAX_ENVELOPE_BYTES,
 } from './envelope.ts'
-export { ERROR_TYPE, type ErrorReply, errorReplyIn, sealErrorReply } from './error-reply.ts'
+export { ERROR_TYPE, type ErrorReply, parseErrorReply, sealErrorReply } from './error-reply.ts'
 export {
   type AuthenticSender,
   createOpener,

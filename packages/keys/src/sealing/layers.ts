@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { MAX_ENVELOPE_BYTES } from './envelope.ts'
 import { type SealingKeyPair, SUITES } from './suites.ts'
 
-/** `typ` of an envelope whose body is sealed a second time, by an independent suite to an independent key. */
+/** The `typ` of an envelope whose body is encrypted again, with an independent suite and key. */
 export const DOUBLE_TYPE = 'double/1'
 
 const innerSchema = z.strictObject({
@@ -13,7 +13,7 @@ const innerSchema = z.strictObject({
 })
 const contentSchema = z.strictObject({ typ: z.string().max(64), body: z.instanceof(Uint8Array) })
 
-/** What stands inside the second layer: the true type is hidden as well. */
+/** The plaintext of the inner layer, which also hides the real type. */
 export type InnerContent = z.output<typeof contentSchema>
 
 export interface RecipientKey {
@@ -21,7 +21,7 @@ export interface RecipientKey {
   readonly publicKey: Uint8Array
 }
 
-/** Seals with the second suite. `hdr` is bound in, so that the inner layer fits no other message. */
+/** Encrypts the inner layer, bound to `hdr` so that it cannot be moved to another envelope. */
 export async function sealInner(
   recipient: RecipientKey,
   content: { typ: string; body: Uint8Array },
@@ -34,7 +34,7 @@ export async function sealInner(
 }
 
 /**
- * Opens the second layer.
+ * Decrypts the inner layer.
  * @throws AskeeError `envelope/unreadable`, and what `keyPair` throws
  */
 export async function openInner(

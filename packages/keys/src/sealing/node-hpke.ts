@@ -13,9 +13,9 @@ import * as hpke from 'hpke'
 import { p256FromSeed, p256Jwk } from '../p256.ts'
 
 /**
- * The building blocks of RFC 9180 by synchronous calls of node:crypto. Through WebCrypto, which the library takes by itself, one
- * message goes to the thread pool and back some twenty times, and ChaCha20-Poly1305 is experimental in Node 24.
- * A test holds every block against the library's own.
+ * The HPKE (RFC 9180) primitives as synchronous node:crypto calls. The library's WebCrypto default needs about
+ * twenty thread pool round trips per message, and its ChaCha20-Poly1305 is experimental in Node 24. A test checks
+ * each primitive against the library's.
  */
 
 const TAG_BYTES = 16
@@ -24,8 +24,8 @@ const BLOCK_BYTES = 64
 const EMPTY = new Uint8Array(0)
 
 /**
- * HMAC-SHA-256 (RFC 2104) of two one-shot hashes: nine of them stand in one message, and an object of `createHmac` costs
- * three times as much as both. Keys here are digests, so never longer than a block.
+ * HMAC-SHA-256 (RFC 2104) from two one-shot hashes, which is three times faster than `createHmac`; a message needs
+ * nine. The keys are digests, so they never exceed one block.
  */
 function hmac(key: Uint8Array, data: Uint8Array): Uint8Array {
   if (key.byteLength > BLOCK_BYTES) throw new RangeError('expected a key of at most one block')
@@ -59,7 +59,7 @@ export const hkdfSha256: hpke.KDFFactory = () => ({
 })
 
 function aead(id: number, name: string, cipherName: 'aes-256-gcm' | 'chacha20-poly1305'): hpke.AEADFactory {
-  // One name for both: their types differ in node, their use here does not.
+  // Node types the two ciphers differently, but they are used identically here.
   const algorithm = cipherName as 'aes-256-gcm'
   const options = { authTagLength: TAG_BYTES }
   return () => ({
@@ -89,10 +89,10 @@ export const aes256Gcm = aead(0x0002, 'AES-256-GCM', 'aes-256-gcm')
 /** RFC 8439. */
 export const chacha20Poly1305 = aead(0x0003, 'ChaCha20Poly1305', 'chacha20-poly1305')
 
-/** A key as node:crypto holds it; it is never handed out. */
+/** An HPKE key backed by a node:crypto KeyObject. */
 export interface NodeKey extends hpke.Key {
   readonly handle: KeyObject
-  /** Of a public key: as it travels, so that it is not exported for every message. */
+  /** The serialized form of a public key, cached to avoid an export per message. */
   readonly raw?: Uint8Array
 }
 
@@ -101,9 +101,12 @@ interface Curve {
   readonly name: string
   readonly publicBytes: number
   generate(): { publicKey: KeyObject; privateKey: KeyObject }
-  /** The private key of 32 bytes of entropy. */
+  /** Derives the private key from a 32-byte seed. */
   fromSeed(seed: Uint8Array): KeyObject
-  /** @throws when the bytes are no point of the curve */
+  /**
+   * Parses a public key.
+   * @throws if the bytes are not a point on the curve
+   */
   parse(publicKey: Uint8Array): KeyObject
   serialize(publicKey: KeyObject): Uint8Array
 }
@@ -192,7 +195,7 @@ function dhkem(curve: Curve): hpke.KEMFactory<NodeKey> {
     async Encap(recipient) {
       const { publicKey, privateKey } = curve.generate()
       const enc = curve.serialize(publicKey)
-      // Throws for points of small order: their secret would be zero.
+      // This throws for small-order points, whose shared secret would be zero.
       const dh = diffieHellman({ privateKey, publicKey: recipient.handle })
       return { shared_secret: await sharedSecret(dh, enc, rawOf(recipient)), enc }
     },

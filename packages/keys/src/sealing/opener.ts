@@ -33,7 +33,7 @@ export type EnvelopeErrorCode =
   | 'envelope/body-size'
   | 'envelope/conversation'
 
-/** What is known of the sender of a refused envelope, once its signature held: enough to answer. */
+/** The authenticated sender of an envelope, with what is needed to address a reply. */
 export interface AuthenticSender {
   readonly from: NodeId
   readonly mid: Uint8Array
@@ -55,17 +55,18 @@ export interface OpenerComponents {
 }
 
 /**
- * Why a message cannot be one that was taken before. `by-clock`: it was made after this process started, and is remembered
- * until it is over. `by-exchange`: it answers something of this process, or is worth nothing without the answer of this
- * process, as the two envelopes that open a session; so it needs no memory, which others could fill.
+ * How replays are excluded. `by-clock`: the message was created after this process started, and is cached until it
+ * expires. `by-exchange`: the message is part of a challenge and response, like the two that open a session, so it
+ * needs no cache that an attacker could fill.
  */
 export type Freshness = 'by-clock' | 'by-exchange'
 
 export interface Opener {
   /**
-   * Opens an envelope, once. Nothing is decrypted before the sender is proven.
-   * @throws AskeeError with an EnvelopeErrorCode, `codec/*`, `keys/unknown-key`, `keys/key-expired`, `keys/key-revoked`,
-   * `keys/identity-revoked`; its `details.sender` is an AuthenticSender when the signature held
+   * Verifies and decrypts an envelope, rejecting replays. Nothing is decrypted before the sender is authenticated.
+   * @throws AskeeError with an EnvelopeErrorCode, `codec/*`, `keys/unknown-key`, `keys/key-expired`,
+   * `keys/key-revoked` or `keys/identity-revoked`. If the signature was valid, `details.sender` is an
+   * AuthenticSender
    */
   open(received: Uint8Array, freshness?: Freshness): Promise<OpenedMessage>
 }

@@ -3,40 +3,40 @@ import { type EnvelopeHeader, MAX_CLOCK_SKEW } from './envelope.ts'
 
 export interface ReplayGuardLimits {
   readonly senders: number
-  /** Messages of all senders remembered at once; some 150 bytes each. */
+  /** Maximum number of cached messages of all senders, at about 150 bytes each. */
   readonly messages: number
   readonly messagesPerSender: number
-  /** Conversations of one sender whose order is kept; the least recent one makes room. */
+  /** Maximum number of conversations per sender whose order is tracked. The least recent is evicted. */
   readonly conversationsPerSender: number
 }
 
 const LIMITS: ReplayGuardLimits = {
   senders: 8192,
   messages: 131_072,
-  // 27 a second in ten minutes.
+  // Allows 27 messages per second for ten minutes.
   messagesPerSender: 16_384,
   conversationsPerSender: 256,
 }
 
-/** From one look through all senders to the next. */
+/** Minimum interval between sweeps over all senders. */
 const SWEEP_PERIOD = 1000
 
 interface Sender {
-  /** Message → when it may be forgotten. */
+  /** Expiry times by message ID. */
   readonly messages: Map<string, Timestamp>
-  /** Conversation → highest sequence. */
+  /** The highest sequence by conversation. */
   readonly conversations: Map<string, number>
-  /** Nothing is due to be forgotten before. */
+  /** The earliest time at which an entry expires. */
   nextSweep: Timestamp
-  /** From then on all that was said before the newest message is refused for its age, so that its order is kept by itself. */
+  /** After this time every message older than the newest is rejected as stale, so the sequences are no longer needed. */
   orderedUntil: Timestamp
 }
 
 /**
- * Remembers every message until it would be refused for its age, within a bound, and keeps the order of conversations.
- * A message that was forgotten is never taken again, even when the clock goes back: what is at most as old as what was
- * forgotten is refused. When memory is full new messages are refused, not old ones forgotten: eight senders can fill it, and
- * names cost nothing. What must be heard in a flood goes through a session.
+ * A bounded replay cache that also enforces the order of each conversation. Messages stay cached until they expire,
+ * and anything as old as an evicted message is rejected even if the clock goes back.
+ * When the cache is full, new messages are rejected. Eight senders can fill it and identities are free, so traffic
+ * that must survive a flood uses a session.
  */
 export class ReplayGuard {
   readonly #limits: ReplayGuardLimits
@@ -46,19 +46,23 @@ export class ReplayGuard {
   #forgottenTo: Timestamp = 0
   #sweptAt: Timestamp = 0
 
-  /** @param startedAt what was made before is refused: it may have been taken by the process before this one */
+  /**
+   * Creates an empty cache.
+   * @param startedAt older messages are rejected, because the previous process may have accepted them
+   */
   constructor(startedAt: Timestamp, limits: Partial<ReplayGuardLimits> = {}) {
     this.#startedAt = startedAt
     this.#limits = { ...LIMITS, ...limits }
   }
 
-  /** Messages remembered now. */
+  /** The number of cached messages. */
   get size(): number {
     return this.#size
   }
 
   /**
-   * Takes a message, once and in order. Call it for authentic messages only, and without waiting between the checks.
+   * Records a message, rejecting replays and reordering. Call it only for authenticated messages, with no await
+   * since the other checks.
    * @throws AskeeError `envelope/replay`, `envelope/reordered`, `envelope/before-start`, `envelope/replay-memory`
    */
   claim(header: EnvelopeHeader, now: Timestamp): void {
@@ -79,11 +83,11 @@ export class ReplayGuard {
         `expected a sequence above ${last} in ${header.conv}, received ${header.seq}`,
       )
     }
-    this.#makeRoom(header.from, now)
+    this.#ensureCapacity(header.from, now)
     this.#remember(this.#senderOf(header.from), header, mid, now)
   }
 
-  #makeRoom(from: NodeId, now: Timestamp): void {
+  #ensureCapacity(from: NodeId, now: Timestamp): void {
     const limits = this.#limits
     const isFull = (): boolean =>
       this.#size >= limits.messages || (!this.#senders.has(from) && this.#senders.size >= limits.senders)
@@ -118,7 +122,7 @@ export class ReplayGuard {
     }
   }
 
-  /** Not with every message of who fills the memory. */
+  /** Rate-limited, so that a flood does not trigger a sweep per message. */
   #sweepAll(now: Timestamp): void {
     if (Math.abs(now - this.#sweptAt) < SWEEP_PERIOD) return
     this.#sweptAt = now

@@ -19,37 +19,43 @@ export interface SealerComponents {
   readonly identity: Identity
   readonly clock: Clock
   readonly random: Random
-  /** The recipient's key now; `KeyExchange.current` or `PeerKeys.current`. */
+  /** Looks up the recipient's current key, such as `KeyExchange.current` or `PeerKeys.current`. */
   readonly recipientKey: (node: NodeId, use: SealingUse) => RecipientKey | Promise<RecipientKey>
 }
 
 export interface Message {
   readonly to: NodeId
-  /** Conversation: 1 to 64 of a–z, 0–9, dot, slash and hyphen. */
+  /** The conversation name: 1 to 64 characters of a–z, 0–9, dot, slash and hyphen. */
   readonly conv: string
-  /** What the body is, of the same characters. */
+  /** The type of the body, with the same syntax as `conv`. */
   readonly typ: string
   /** At most 1 MiB. */
   readonly body: Uint8Array
 }
 
-/** How many independent layers protect a message: two in paranoid mode. */
+/** The number of independent encryption layers: two in paranoid mode. */
 export type Layers = 'single' | 'double'
 
 export interface Sealer {
   /**
-   * An envelope that only its recipient can open, once, within five minutes.
+   * Signs and encrypts a message. Only its recipient can open it, once and within five minutes.
    * @throws AskeeError `envelope/body-size`, `envelope/conversation`, and what `recipientKey` throws
    */
   seal(message: Message, layers?: Layers): Promise<Uint8Array>
 }
 
-/** Conversations whose last sequence is kept. Forgetting one is harmless: sequences follow the clock. */
+/**
+ * Maximum number of conversations whose last sequence is cached. Eviction is harmless, because sequences follow the
+ * clock.
+ */
 const MAX_CONVERSATIONS = 4096
-/** Parsed public keys kept. */
+/** Size of the cache of parsed public keys. */
 const MAX_KEYS = 256
 
-/** Seals messages of one identity. Sequences start from the clock, so that they grow over restarts without being kept. */
+/**
+ * Creates a sealer for one identity. Sequences start from the clock, so they increase across restarts without being
+ * stored.
+ */
 export function createSealer(components: SealerComponents): Sealer {
   const { identity, clock, random, recipientKey } = components
   const fromKid = kidOf('signing', identity.publicKey)

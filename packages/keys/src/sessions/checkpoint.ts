@@ -7,7 +7,7 @@ import { signDocument, verifyDocument } from '../signed-document.ts'
 const DOMAIN = 'askee/session-checkpoint/1'
 const LEAF_BYTES = 32
 export const MAX_CHECKPOINT_BYTES = 512
-/** Messages that one checkpoint covers at most. */
+/** Maximum number of messages that one checkpoint covers. */
 export const MAX_LEAVES = 256
 
 const bytes = (length: number): z.ZodType<Uint8Array> =>
@@ -23,7 +23,7 @@ const schema = z.strictObject({
     .max(64)
     .transform((id) => id as NodeId),
   direction: z.literal([0, 1]),
-  /** Of the session's opening, and with it of both identities and keys. */
+  /** The handshake digest, which binds both identities and their keys. */
   handshake: bytes(32),
   first: counted,
   last: counted,
@@ -33,16 +33,16 @@ const schema = z.strictObject({
 })
 export type Checkpoint = z.output<typeof schema>
 
-/** A signed checkpoint with what it covers. */
+/** A signed checkpoint with the leaves that it covers. */
 export interface CoveredMessages {
   readonly document: Uint8Array
-  /** One after the other, 32 bytes each. */
+  /** Concatenated message digests of 32 bytes each. */
   readonly leaves: Uint8Array
 }
 
 /**
- * What stands for a message in a checkpoint: SHA-256 of the frame as it travels, whose keys are those of the session for both
- * sides. As text of 32 characters, one a byte: hundreds wait in each session, and as arrays they take four times the room.
+ * A message's leaf in a checkpoint: the SHA-256 of its encrypted frame. It is a Latin-1 string, because a session
+ * holds hundreds and arrays would take four times the memory.
  */
 export function leafOf(frame: Uint8Array): string {
   return hash('sha256', frame, 'binary')
@@ -57,7 +57,7 @@ export function signCheckpoint(identity: Identity, checkpoint: Omit<Checkpoint, 
 }
 
 /**
- * A checkpoint of `signer` whose leaves are the ones given.
+ * Verifies a checkpoint's signature and that it covers the given leaves.
  * @throws AskeeError `session/checkpoint-signature`, `session/checkpoint-leaves`
  */
 export function verifyCheckpoint({ document, leaves }: CoveredMessages, signer: NodeId): Checkpoint {
@@ -85,13 +85,13 @@ function verified(document: Uint8Array, signer: NodeId): Checkpoint {
   }
 }
 
-/** The leaf at a place of a checkpoint, the first is 0. */
+/** The leaf at a zero-based index. */
 export function leafAt(leaves: Uint8Array, index: number): string {
   const view = Buffer.from(leaves.buffer, leaves.byteOffset, leaves.byteLength)
   return view.toString('latin1', index * LEAF_BYTES, (index + 1) * LEAF_BYTES)
 }
 
-/** Leaves as a checkpoint carries them. */
+/** Concatenates leaves for a checkpoint. */
 export function joinLeaves(leaves: readonly string[]): Uint8Array {
   return Buffer.from(leaves.join(''), 'latin1')
 }

@@ -5,12 +5,12 @@ import type { DirectionKeys, LayerKey } from './schedule.ts'
 const TAG_BYTES = 16
 const OPTIONS = { authTagLength: TAG_BYTES }
 
-/** Bytes that sealing adds. */
+/** The encryption overhead in bytes. */
 export function sealingBytes(keys: DirectionKeys): number {
   return keys.length * TAG_BYTES
 }
 
-/** Seals in every layer, the last one first. A sequence must never be used twice with the same keys. */
+/** Encrypts with every layer, innermost first. A sequence must never be reused with the same keys. */
 export function sealLayers(
   keys: DirectionKeys,
   seq: number,
@@ -22,7 +22,10 @@ export function sealLayers(
   return sealed
 }
 
-/** @throws AskeeError `session/unreadable` */
+/**
+ * Decrypts all layers.
+ * @throws AskeeError `session/unreadable`
+ */
 export function openLayers(
   keys: DirectionKeys,
   seq: number,
@@ -32,7 +35,7 @@ export function openLayers(
   try {
     let plain = sealed
     for (const key of keys) plain = openLayer(key, seq, header, plain)
-    // Not node's Buffer, whose slices and comparisons behave otherwise.
+    // Return a plain Uint8Array, because a Buffer slices and compares differently.
     return new Uint8Array(plain.buffer, plain.byteOffset, plain.byteLength)
   } catch (cause) {
     throw new AskeeError('session/unreadable', 'the keys of this session cannot decrypt it', {}, { cause })
@@ -45,7 +48,7 @@ function sealLayer(
   header: Uint8Array,
   plain: readonly Uint8Array[],
 ): readonly Uint8Array[] {
-  // One name for both: their types differ in node, their use here does not.
+  // Node types the two ciphers differently, but they are used identically here.
   const cipher = createCipheriv(name as 'aes-256-gcm', key, nonceOf(iv, seq), OPTIONS)
   cipher.setAAD(header)
   const sealed = plain.map((part) => cipher.update(part))
@@ -65,7 +68,7 @@ function openLayer(
   decipher.setAAD(header)
   decipher.setAuthTag(sealed.subarray(end))
   const plain = decipher.update(sealed.subarray(0, end))
-  // Throws when the tag does not hold; a stream cipher has nothing left to give.
+  // This verifies the tag. A stream cipher returns no further bytes.
   decipher.final()
   return plain
 }

@@ -1,10 +1,6 @@
 import { AskeeError, concat, fromUtf8, utf8 } from '@askee/core'
 
-/**
- * What is sealed in a frame:
- *
- *     u8 n | n bytes type | [u16 n | n bytes checkpoint | u16 n | n bytes leaves] | body
- */
+/** The plaintext of a frame: u8 n | n bytes type | [u16 n | n bytes checkpoint | u16 n | n bytes leaves] | body */
 export interface FrameContent {
   readonly typ: string
   readonly checkpoint: { readonly document: Uint8Array; readonly leaves: Uint8Array } | undefined
@@ -24,7 +20,10 @@ export function encodeContent({ typ, checkpoint, body }: FrameContent): Uint8Arr
   return concat(head, u16(document.byteLength), document, u16(leaves.byteLength), leaves, body)
 }
 
-/** @throws AskeeError `session/malformed` */
+/**
+ * Parses the plaintext of a frame.
+ * @throws AskeeError `session/malformed`
+ */
 export function readContent(frame: { readonly checkpoint: boolean }, content: Uint8Array): FrameContent {
   let at = 0
   const take = (length: number): Uint8Array => {

@@ -1,18 +1,16 @@
 import { AskeeError, concat } from '@askee/core'
 
 /**
- * One message of a session, big endian:
- *
- *     u8 version | u8 kind | u8 direction | u8 checkpoint | 16 session | u48 seq | u48 re | u48 ts | u32 life | u48 acked |
- *     u32 length | sealed
- *
- * Everything before `sealed` is associated data of the sealing. A fixed layout, because a busy conversation reads
- * thousands of them a second.
+ * The kinds of session frame. A frame has a fixed big-endian layout, because a busy session parses thousands per
+ * second:
+ * u8 version | u8 kind | u8 direction | u8 checkpoint | 16 session | u48 seq | u48 re | u48 ts | u32 life | u48
+ * acked | u32 length | sealed
+ * Everything before `sealed` is associated data.
  */
 export const FRAME_KINDS = { request: 1, answer: 2, refusal: 3, flush: 4, flushed: 5 } as const
 export type FrameKind = (typeof FRAME_KINDS)[keyof typeof FRAME_KINDS]
 
-/** 0 from who opened the session, 1 from who accepted it. */
+/** 0 for frames from the initiator, 1 for frames from the responder. */
 export type Direction = 0 | 1
 
 const VERSION = 1
@@ -25,23 +23,23 @@ const MAX_U48 = 2 ** 48 - 1
 export interface FrameHeader {
   readonly kind: FrameKind
   readonly direction: Direction
-  /** Whether a signed checkpoint stands before the body. */
+  /** Whether a signed checkpoint precedes the body. */
   readonly checkpoint: boolean
-  /** The session, as hexadecimal text. */
+  /** The session ID in hexadecimal. */
   readonly sid: string
-  /** 1, 2, 3 … in each direction. */
+  /** Counts from 1 in each direction. */
   readonly seq: number
-  /** Of an answer: the sequence of its request; else 0. */
+  /** For a response, the sequence of its request; otherwise 0. */
   readonly re: number
   readonly ts: number
-  /** Milliseconds from `ts` after which it is refused. */
+  /** The frame's lifetime in milliseconds from `ts`. */
   readonly life: number
-  /** Up to here the other side's messages are covered by its checkpoints. */
+  /** Acknowledges the peer's checkpoints up to this sequence. */
   readonly acked: number
 }
 
 export interface Frame extends FrameHeader {
-  /** The whole frame, and its two parts. */
+  /** The whole frame; `header` and `sealed` are its two parts. */
   readonly bytes: Uint8Array
   readonly header: Uint8Array
   readonly sealed: Uint8Array
@@ -68,7 +66,7 @@ export function joinFrame(header: Uint8Array, sealed: readonly Uint8Array[]): Ui
 }
 
 /**
- * What a header says, and how many sealed bytes follow it.
+ * Parses a frame header, with the length of the ciphertext that follows.
  * @throws AskeeError `session/malformed`
  */
 export function readFrameHeader(bytes: Uint8Array): FrameHeader & { readonly sealedBytes: number } {
@@ -91,7 +89,10 @@ export function readFrameHeader(bytes: Uint8Array): FrameHeader & { readonly sea
   }
 }
 
-/** @throws AskeeError `session/malformed`, `session/cut` */
+/**
+ * Parses a whole frame without decrypting it.
+ * @throws AskeeError `session/malformed`, `session/cut`
+ */
 export function parseFrame(bytes: Uint8Array): Frame {
   const { sealedBytes, ...header } = readFrameHeader(bytes)
   const sealed = bytes.subarray(FRAME_HEADER_BYTES)

@@ -3,14 +3,17 @@ import { z } from 'zod'
 import type { OpenedMessage } from '../sealing/opener.ts'
 import type { Layers } from '../sealing/sealer.ts'
 import { SID_BYTES } from './frame.ts'
-import { digest, makeShare, type Share } from './schedule.ts'
+import { createEphemeralKeys, digest, type EphemeralKeys } from './schedule.ts'
 
 /** `typ` of the two envelopes that open a session. */
 export const HELLO_TYPE = 'session-hello/1'
 export const ACCEPT_TYPE = 'session-accept/1'
 
 const SECRET_BYTES = 32
-/** The last bytes of a secret say that its sender chooses forms. Those of an agent that does not look so by chance once in 2^64. */
+/**
+ * Length of the marker at the end of a secret that signals support for negotiated encodings. An older agent's secret
+ * matches with probability 2^-64.
+ */
 const ANNOUNCEMENT_BYTES = 8
 const ANNOUNCEMENT_DOMAIN = 'askee/session-forms/1\0'
 const MAX_BYTES = 512
@@ -26,7 +29,7 @@ const offer = {
 }
 const helloSchema = z.strictObject({
   ...offer,
-  /** `ask`: the responder's idea of the initiator's keys is out of date, it should ask for them before it answers. */
+  /** `ask` tells the responder to fetch the initiator's keys before it responds, because its copy is outdated. */
   keys: z.enum(['known', 'ask']),
 })
 const acceptSchema = z.strictObject({ ...offer, hello: bytes(32) })
@@ -34,32 +37,32 @@ const acceptSchema = z.strictObject({ ...offer, hello: bytes(32) })
 export type Hello = z.output<typeof helloSchema>
 export type Accept = z.output<typeof acceptSchema>
 
-/** One side's part of a session that is being opened. */
-export interface Opening {
-  readonly share: Share
+/** One side's ephemeral keys and secret for a handshake. */
+export interface HandshakeSecrets {
+  readonly share: EphemeralKeys
   readonly secret: Uint8Array
 }
 
-export function makeOpening(layers: Layers, random: Random): Opening {
-  return { share: makeShare(layers), secret: random.bytes(SECRET_BYTES) }
+export function createHandshakeSecrets(layers: Layers, random: Random): HandshakeSecrets {
+  return { share: createEphemeralKeys(layers), secret: random.bytes(SECRET_BYTES) }
 }
 
 /**
- * The same, telling whoever understands it that this side chooses the forms of messages. To all others it is as random as before: the
- * way in which TLS 1.3 tells of itself (RFC 8446, 4.1.3). 192 random bits are left.
+ * Adds the marker for negotiated encodings to the secret. Older peers see only random bytes, as with the downgrade
+ * marker of TLS 1.3 (RFC 8446, 4.1.3). 192 random bits remain.
  */
-export function announcing(opening: Opening, sid: string): Opening {
+export function withEncodingMarker(opening: HandshakeSecrets, sid: string): HandshakeSecrets {
   const secret = Uint8Array.from(opening.secret)
-  secret.set(announcementOf(secret, sid), SECRET_BYTES - ANNOUNCEMENT_BYTES)
+  secret.set(encodingMarker(secret, sid), SECRET_BYTES - ANNOUNCEMENT_BYTES)
   return { ...opening, secret }
 }
 
-/** Whether the sender of this secret chooses forms. */
-export function isAnnounced(secret: Uint8Array, sid: string): boolean {
-  return bytesEqual(secret.subarray(SECRET_BYTES - ANNOUNCEMENT_BYTES), announcementOf(secret, sid))
+/** Whether a peer's secret has the marker for negotiated encodings. */
+export function hasEncodingMarker(secret: Uint8Array, sid: string): boolean {
+  return bytesEqual(secret.subarray(SECRET_BYTES - ANNOUNCEMENT_BYTES), encodingMarker(secret, sid))
 }
 
-function announcementOf(secret: Uint8Array, sid: string): Uint8Array {
+function encodingMarker(secret: Uint8Array, sid: string): Uint8Array {
   const random = secret.subarray(0, SECRET_BYTES - ANNOUNCEMENT_BYTES)
   return digest(concat(utf8(`${ANNOUNCEMENT_DOMAIN}${sid}`), random)).subarray(0, ANNOUNCEMENT_BYTES)
 }
@@ -68,11 +71,19 @@ export function makeSid(random: Random): string {
   return Buffer.from(random.bytes(SID_BYTES)).toString('hex')
 }
 
-export function encodeHello(sid: string, { share, secret }: Opening, keys: Hello['keys']): Uint8Array {
+export function encodeHello(
+  sid: string,
+  { share, secret }: HandshakeSecrets,
+  keys: Hello['keys'],
+): Uint8Array {
   return encode({ v: 1, sid, share: share.publicKey, innerShare: share.innerKey, secret, keys })
 }
 
-export function encodeAccept(sid: string, { share, secret }: Opening, hello: Uint8Array): Uint8Array {
+export function encodeAccept(
+  sid: string,
+  { share, secret }: HandshakeSecrets,
+  hello: Uint8Array,
+): Uint8Array {
   return encode({
     v: 1,
     sid,
@@ -83,7 +94,10 @@ export function encodeAccept(sid: string, { share, secret }: Opening, hello: Uin
   })
 }
 
-/** @throws AskeeError `session/hello`, `codec/*` */
+/**
+ * Parses the initiator's handshake message.
+ * @throws AskeeError `session/hello`, `codec/*`
+ */
 export function readHello(opened: OpenedMessage): Hello {
   if (opened.typ !== HELLO_TYPE) {
     throw new AskeeError('session/hello', `expected ${HELLO_TYPE}, received ${opened.typ}`)
@@ -92,7 +106,7 @@ export function readHello(opened: OpenedMessage): Hello {
 }
 
 /**
- * The answer to exactly the hello that was sent.
+ * Parses the responder's handshake message and checks that it matches the hello that was sent.
  * @throws AskeeError `session/accept`, `codec/*`
  */
 export function readAccept(opened: OpenedMessage, sid: string, hello: Uint8Array): Accept {

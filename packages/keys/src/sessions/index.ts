@@ -1,15 +1,16 @@
 /**
- * Sessions: conversations of many messages. Opened by one signed envelope each way; then each message is sealed under keys of
- * the session, with a signed checkpoint from time to time, so that whoever stole those keys alone is found out.
+ * Encrypted sessions for long conversations. One signed envelope in each direction opens a session, and messages
+ * then use session keys. Periodic checkpoints, signed with the identity key, expose an attacker who stole only the
+ * session keys.
  */
 export type { FrameContent } from './content.ts'
 export {
-  type ChooseForm,
-  type FormedSession,
-  type FramePlace,
-  type MessageForm,
-  PLAIN_FORM,
-} from './form.ts'
+  type EncodingContext,
+  type EncodingSelector,
+  type FrameMetadata,
+  type MessageEncoding,
+  PLAIN_ENCODING,
+} from './encoding.ts'
 export { FRAME_KINDS, type FrameKind } from './frame.ts'
 export { ReplayWindow } from './replay-window.ts'
 export { type SealedMeshComponents, type SealedMeshInit, sealedMesh } from './sealed-mesh.ts'

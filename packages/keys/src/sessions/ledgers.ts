@@ -1,24 +1,27 @@
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { type Checkpoint, type CoveredMessages, joinLeaves, leafAt, MAX_LEAVES } from './checkpoint.ts'
 
-/** A checkpoint is signed after this many messages of a direction … */
+/** A checkpoint is due after this many messages in one direction. */
 export const CHECKPOINT_MESSAGES = 128
-/** … or when a message waits for one for this long. */
+/** A checkpoint is also due when a message has been unsigned for this long. */
 export const CHECKPOINT_PERIOD: Milliseconds = 60_000
-/** Messages that one side takes without a checkpoint of the other: four of its batches. */
+/** Maximum number of messages that are accepted without a checkpoint: four batches. */
 const MAX_UNCOVERED = 4 * CHECKPOINT_MESSAGES
-/** Messages that may be vouched for before they come: as many as one checkpoint covers. */
+/** Maximum number of messages that a checkpoint may cover before they arrive. */
 const MAX_PROMISED = MAX_LEAVES
-/** What waits longer for a checkpoint ends the session. */
+/** The session ends if a message stays unsigned for longer. */
 const MAX_WAIT: Milliseconds = 3 * CHECKPOINT_PERIOD
 
-/** Messages of so long have one time together. */
+/** Messages within this interval share one timestamp. */
 const MARK_PERIOD: Milliseconds = 1000
 
-/** A message that only carries a checkpoint waits for none itself, or checkpoints would never end. */
-export type Weight = 'waits' | 'carries'
+/**
+ * Whether a message `waits` for a checkpoint or only `carries` one. The latter needs none itself, or checkpoints
+ * would never stop.
+ */
+export type CheckpointRole = 'waits' | 'carries'
 
-/** Since when messages wait, as few times as do: a conversation may have hundreds under way. */
+/** Tracks how long messages have waited. Timestamps are coarse, because hundreds of messages may be in flight. */
 class Waiting {
   #marks: { to: number; readonly at: Milliseconds }[] = []
 
@@ -28,37 +31,37 @@ class Waiting {
     else last.to = Math.max(last.to, seq)
   }
 
-  /** Nothing waits up to this sequence. */
+  /** Marks all messages up to this sequence as no longer waiting. */
   end(to: number): void {
     this.#marks = this.#marks.filter((mark) => mark.to > to)
   }
 
-  /** For how long the oldest has waited, to a second; undefined when none does. */
+  /** How long the oldest message has waited, to a second, or undefined if none is waiting. */
   since(at: Milliseconds): Milliseconds | undefined {
     const [oldest] = this.#marks
     return oldest === undefined ? undefined : at - oldest.at
   }
 }
 
-/** What this side said: covered by its own checkpoints, kept until the other side has taken them. */
+/** Digests of the sent messages, kept until the peer acknowledges a checkpoint that covers them. */
 export class SentLedger {
   /** Leaves of the messages from `#first` on. */
   readonly #leaves: string[] = []
   #first = 1
-  /** Up to here a checkpoint was sent. */
+  /** The highest sequence that a sent checkpoint covers. */
   #signedTo = 0
   readonly #unsigned = new Waiting()
   readonly #unacknowledged = new Waiting()
 
-  /** Every message, in order. */
-  add(leaf: string, at: Milliseconds, weight: Weight): void {
+  /** Records a sent message. It must be called for every message, in order. */
+  add(leaf: string, at: Milliseconds, weight: CheckpointRole): void {
     this.#leaves.push(leaf)
     if (weight === 'carries') return
     this.#unsigned.add(this.#last, at)
     this.#unacknowledged.add(this.#last, at)
   }
 
-  /** The other side took checkpoints up to here; what it cannot have taken is passed over. */
+  /** Applies the peer's acknowledgment. One beyond the last sent checkpoint is ignored. */
   acknowledge(to: number): void {
     if (to < this.#first || to > this.#signedTo) return
     this.#leaves.splice(0, to - this.#first + 1)
@@ -72,24 +75,24 @@ export class SentLedger {
     return (this.#unsigned.since(at) ?? 0) >= CHECKPOINT_PERIOD
   }
 
-  /** Whether a message was sent so long ago that a checkpoint for it should have been taken. */
+  /** Whether a message has gone unacknowledged for longer than the checkpoint interval. */
   isUnacknowledged(at: Milliseconds): boolean {
     return (this.#unacknowledged.since(at) ?? 0) >= CHECKPOINT_PERIOD
   }
 
-  /** Whether the other side takes no checkpoints: then this conversation must begin anew. */
+  /** Whether the peer has stopped acknowledging checkpoints, so that the session must be replaced. */
   get isWorn(): boolean {
     return this.#leaves.length >= MAX_UNCOVERED
   }
 
-  /** What the next checkpoint covers, or undefined when there is nothing. */
+  /** The range and leaves for the next checkpoint, or undefined if there is nothing to cover. */
   next(): { first: number; last: number; leaves: Uint8Array } | undefined {
     const covered = this.#leaves.slice(0, MAX_LEAVES)
     if (covered.length === 0) return undefined
     return { first: this.#first, last: this.#first + covered.length - 1, leaves: joinLeaves(covered) }
   }
 
-  /** A checkpoint up to here is on its way. */
+  /** Records that a checkpoint up to this sequence was sent. */
   signed(to: number): void {
     this.#signedTo = Math.max(this.#signedTo, to)
     this.#unsigned.end(to)
@@ -100,11 +103,11 @@ export class SentLedger {
   }
 }
 
-/** What the other side said, until it vouches for it. */
+/** Digests of the received messages, kept until a checkpoint of the peer covers them. */
 export class ReceivedLedger {
-  /** Sequence → leaf. */
+  /** Leaves by sequence. */
   readonly #uncovered = new Map<number, string>()
-  /** Leaves that the other side vouched for before their messages came. */
+  /** Leaves that a checkpoint covered before their messages arrived. */
   readonly #promised = new Map<number, string>()
   readonly #waiting = new Waiting()
   #coveredTo = 0
@@ -113,8 +116,11 @@ export class ReceivedLedger {
     return this.#coveredTo
   }
 
-  /** @throws AskeeError `session/unsigned`, `session/checkpoint-mismatch` */
-  add(seq: number, leaf: string, at: Milliseconds, weight: Weight): void {
+  /**
+   * Records a received message.
+   * @throws AskeeError `session/unsigned`, `session/checkpoint-mismatch`
+   */
+  add(seq: number, leaf: string, at: Milliseconds, weight: CheckpointRole): void {
     if (seq <= this.#coveredTo) {
       const promised = this.#promised.get(seq)
       this.#promised.delete(seq)
@@ -128,18 +134,18 @@ export class ReceivedLedger {
     if (weight === 'waits') this.#waiting.add(seq, at)
   }
 
-  /** Whether a message has waited for longer than its sender should let it. */
+  /** Whether the peer's checkpoint is due. */
   isDue(at: Milliseconds): boolean {
     return (this.#waiting.since(at) ?? 0) >= CHECKPOINT_PERIOD
   }
 
-  /** Whether a message has waited for so long that its sender does not mean to vouch for it. */
+  /** Whether the peer's checkpoint is so late that the session must end. */
   isOverdue(at: Milliseconds): boolean {
     return (this.#waiting.since(at) ?? 0) > MAX_WAIT
   }
 
   /**
-   * Takes a checkpoint of the other side, whose signature and leaves were verified. One that says nothing new is passed over.
+   * Applies a verified checkpoint of the peer. One that covers nothing new is ignored.
    * @throws AskeeError `session/checkpoint-gap`, `session/checkpoint-mismatch`, `session/checkpoint-ahead`
    */
   cover({ first, last }: Checkpoint, { leaves }: CoveredMessages, oldestWanted: number): void {

@@ -14,66 +14,66 @@ import type { KeyRing } from '../hierarchy/key-ring.ts'
 import type { PeerKeys } from '../hierarchy/peer-keys.ts'
 import { GRACE } from '../hierarchy/uses.ts'
 import type { Identity } from '../identity.ts'
-import type { Conversations } from '../paranoid/paranoid.ts'
+import type { SecureMessaging } from '../paranoid/paranoid.ts'
 import { parseEnvelope } from '../sealing/envelope.ts'
-import { errorReplyIn, sealErrorReply } from '../sealing/error-reply.ts'
+import { parseErrorReply, sealErrorReply } from '../sealing/error-reply.ts'
 import type { OpenedMessage } from '../sealing/opener.ts'
 import type { Layers, Sealer } from '../sealing/sealer.ts'
-import { type ChooseForm, PLAIN_FORM } from './form.ts'
+import { type EncodingSelector, PLAIN_ENCODING } from './encoding.ts'
 import {
   ACCEPT_TYPE,
-  announcing,
+  createHandshakeSecrets,
   encodeAccept,
   encodeHello,
+  type HandshakeSecrets,
   HELLO_TYPE,
   type Hello,
-  isAnnounced,
-  makeOpening,
+  hasEncodingMarker,
   makeSid,
-  type Opening,
   readAccept,
   readHello,
+  withEncodingMarker,
 } from './handshake.ts'
 import { deriveKeys, handshakeOf, type SessionContext, secretOf } from './schedule.ts'
 import { Session, type SessionInit } from './session.ts'
 
-/** Opens a session: a signed envelope each way. */
+/** The session handshake: one signed envelope in each direction. */
 export const SESSION_OPEN_PROTOCOL: ProtocolName = '/askee/session/open/1'
 export const MAX_OPENING_BYTES = 4096
 
-/** Keys changed on either side, the peer wants two layers: each is tried once. */
+/** The first attempt, plus one retry each for a changed key on either side and for a peer that requires two layers. */
 const MAX_ATTEMPTS = 4
 
-export interface OpeningComponents {
+export interface HandshakeComponents {
   readonly mesh: Mesh
   readonly identity: Identity
   readonly clock: Clock
   readonly random: Random
-  /** The door in the mode that the node is in. */
-  readonly conversations: () => Conversations
-  /** For error replies, which go out in any mode. */
+  /** Returns the envelope layer, which applies the node's current mode. */
+  readonly conversations: () => SecureMessaging
+  /** Seals error replies, which are sent in any mode. */
   readonly sealer: Sealer
   readonly keyRing: Pick<KeyRing, 'keys'>
   readonly peerKeys: Pick<PeerKeys, 'current'>
   readonly exchange: Pick<KeyExchange, 'fetch'>
   readonly ages: SessionAges
-  /** Messages that may overtake one in a conversation, or undefined when it is none of this node's. */
+  /** The reordering window of a conversation, or undefined if this node does not support it. */
   readonly windowOf: (conv: string) => number | undefined
-  /** How messages to and from a peer are written; without it plainly. */
-  readonly formOf?: ChooseForm | undefined
+  /** Chooses the message encoding of each session. Default: the plain encoding. */
+  readonly formOf?: EncodingSelector | undefined
 }
 
-/** What steals a session's keys learns no more than what is said until it is renewed, or ends. */
+/** Age limits of a session, which bound what stolen session keys reveal. */
 export interface SessionAges {
-  /** A fresh one is opened at this age; the old one goes on until there is one … */
+  /** The age at which a replacement is opened. The old session stays in use until then. */
   readonly renewAfter: Milliseconds
-  /** … but never beyond this age. */
+  /** The age at which a session ends, even without a replacement. */
   readonly lifetime: Milliseconds
 }
 
 /**
- * Opening envelopes have conversations of their own, one for each way: both nodes may open sessions to each other at once,
- * and the order of a conversation is kept for each sender.
+ * Each direction of the handshake has its own conversation, because both nodes may open sessions at once and order
+ * is enforced per sender and conversation.
  */
 const OPEN = '/open'
 const ACCEPT = '/accept'
@@ -83,7 +83,7 @@ interface Attempt {
   readonly keys: Hello['keys']
 }
 
-/** What the other side answered instead of a session. */
+/** The peer rejected the handshake with this code. */
 class Refusal extends Error {
   readonly code: string
   constructor(code: string) {
@@ -93,11 +93,12 @@ class Refusal extends Error {
 }
 
 /**
- * Opens a session with a peer. Keys that are out of date are asked for, and two layers taken where the peer wants them.
- * @throws AskeeError `session/refused` with the peer's code in its details, and what sealing, opening and the mesh throw
+ * Opens a session with a peer, retrying with fresh keys or with two layers if needed.
+ * @throws AskeeError `session/refused` with the peer's code in its details, and errors of the envelope layer and the
+ * mesh
  */
 export async function openSession(
-  parts: OpeningComponents,
+  parts: HandshakeComponents,
   peer: NodeId,
   conv: string,
   options: { readonly timeout: number; readonly signal?: AbortSignal },
@@ -107,16 +108,17 @@ export async function openSession(
     try {
       return await tryOpening(parts, peer, conv, attempt, options)
     } catch (error) {
-      const next = i < MAX_ATTEMPTS ? await changed(parts, peer, attempt, error, options.signal) : undefined
+      const next =
+        i < MAX_ATTEMPTS ? await retryParameters(parts, peer, attempt, error, options.signal) : undefined
       if (next === undefined) throw withCode(error, peer)
       attempt = next
     }
   }
 }
 
-/** How to try again, or undefined when that would change nothing. */
-async function changed(
-  { exchange }: OpeningComponents,
+/** The parameters for a retry, or undefined if retrying would not help. */
+async function retryParameters(
+  { exchange }: HandshakeComponents,
   peer: NodeId,
   attempt: Attempt,
   error: unknown,
@@ -134,7 +136,7 @@ async function changed(
   }
   const code = errorCode(error)
   if (code === 'session/key-changed') return attempt
-  // The peer answered to a key that this node does not have any more.
+  // The peer encrypted its response to a key that this node no longer has.
   return isKeyGone(code) && attempt.keys === 'known' ? { ...attempt, keys: 'ask' } : undefined
 }
 
@@ -145,29 +147,29 @@ function withCode(error: unknown, peer: NodeId): unknown {
 }
 
 async function tryOpening(
-  parts: OpeningComponents,
+  parts: HandshakeComponents,
   peer: NodeId,
   conv: string,
   { layers, keys }: Attempt,
   options: { readonly timeout: number; readonly signal?: AbortSignal },
 ): Promise<Session> {
   const { mesh, identity, random } = parts
-  const door = parts.conversations()
-  const wanted: Layers = door.mode() === 'paranoid' ? 'double' : layers
+  const messaging = parts.conversations()
+  const wanted: Layers = messaging.mode() === 'paranoid' ? 'double' : layers
   const sid = makeSid(random)
   const own = openingOf(parts, wanted, sid)
   const body = encodeHello(sid, own, keys)
-  const hello = await door.seal({ to: peer, conv: `${conv}${OPEN}`, typ: HELLO_TYPE, body }, wanted)
+  const hello = await messaging.seal({ to: peer, conv: `${conv}${OPEN}`, typ: HELLO_TYPE, body }, wanted)
   const answer = await mesh.request(peer, SESSION_OPEN_PROTOCOL, hello, {
     ...options,
     maxResponseBytes: MAX_OPENING_BYTES,
-    // Of two equal ones the other side takes one.
+    // A duplicate is harmless, because the peer accepts a session ID only once.
     repeatable: true,
   })
-  const opened = await door.open(answer, 'by-exchange')
+  const opened = await messaging.open(answer, 'by-exchange')
   assertFrom(opened, peer, conv)
   const { mid, toKid } = parseEnvelope(hello).header
-  const refusal = errorReplyIn(opened)
+  const refusal = parseErrorReply(opened)
   if (refusal !== undefined) {
     if (!bytesEqual(refusal.mid, mid)) throw new AskeeError('session/accept', 'it refuses another hello')
     throw new Refusal(refusal.code)
@@ -189,26 +191,26 @@ async function tryOpening(
 }
 
 /**
- * Answers a hello. The answer is an accepting envelope or, when the sender is proven, an encrypted refusal.
- * @param take keeps the session; may throw
- * @throws AskeeError when the sender is not proven: a bare code is all that it is told
+ * Handles a hello. It returns an accept envelope, or an encrypted rejection if the sender is authenticated.
+ * @param take stores the session; it may throw
+ * @throws AskeeError if the sender is not authenticated, which then receives only the code
  */
 export async function acceptSession(
-  parts: OpeningComponents,
+  parts: HandshakeComponents,
   from: NodeId,
   received: Uint8Array,
   take: (session: Session) => void,
 ): Promise<Uint8Array> {
-  const door = parts.conversations()
+  const messaging = parts.conversations()
   try {
-    const opened = await door.open(received, 'by-exchange')
+    const opened = await messaging.open(received, 'by-exchange')
     if (opened.from !== from) {
       throw new AskeeError('session/wrong-peer', `a hello from ${opened.from} was sent by ${from}`)
     }
     try {
       return await answer(parts, opened, received, take)
     } catch (error) {
-      throw error instanceof AskeeError ? told(error, opened) : error
+      throw error instanceof AskeeError ? withSender(error, opened) : error
     }
   } catch (error) {
     const reply = await sealErrorReply(parts.sealer, error)
@@ -218,7 +220,7 @@ export async function acceptSession(
 }
 
 async function answer(
-  parts: OpeningComponents,
+  parts: HandshakeComponents,
   opened: OpenedMessage,
   hello: Uint8Array,
   take: (session: Session) => void,
@@ -249,14 +251,17 @@ async function answer(
   return accept
 }
 
-function openingOf({ formOf, random }: OpeningComponents, layers: Layers, sid: string): Opening {
-  const opening = makeOpening(layers, random)
-  return formOf === undefined ? opening : announcing(opening, sid)
+function openingOf({ formOf, random }: HandshakeComponents, layers: Layers, sid: string): HandshakeSecrets {
+  const opening = createHandshakeSecrets(layers, random)
+  return formOf === undefined ? opening : withEncodingMarker(opening, sid)
 }
 
-/** @param secret that the other side told */
+/**
+ * Builds the session after a handshake.
+ * @param secret the peer's handshake secret
+ */
 function sessionOf(
-  parts: OpeningComponents,
+  parts: HandshakeComponents,
   context: SessionContext,
   role: SessionInit['role'],
   keys: SessionInit['keys'],
@@ -282,7 +287,7 @@ function sessionOf(
     role,
     layers,
     secret: secretOf(keys),
-    isMutual: isAnnounced(secret, sid),
+    isMutual: hasEncodingMarker(secret, sid),
   })
   const init = {
     context,
@@ -292,19 +297,19 @@ function sessionOf(
     renewAfter,
     lifetime,
     peerSequence: peer.sequence,
-    form: form ?? PLAIN_FORM,
+    form: form ?? PLAIN_ENCODING,
   }
   return new Session(init, identity, clock)
 }
 
 function assertFrom({ from, conv }: OpenedMessage, peer: NodeId, expected: string): void {
-  // A refusal comes in the conversation of what it refuses.
+  // A rejection arrives in the conversation of the rejected message.
   if (from === peer && (conv === `${expected}${ACCEPT}` || conv === `${expected}${OPEN}`)) return
   throw new AskeeError('session/accept', `expected an answer of ${peer} in ${expected}`)
 }
 
-/** With what is needed to answer it encrypted. */
-function told(error: AskeeError, { from, mid, conv, typ }: OpenedMessage): AskeeError {
+/** Adds the sender to an error, so that an encrypted reply can be sent. */
+function withSender(error: AskeeError, { from, mid, conv, typ }: OpenedMessage): AskeeError {
   return new AskeeError(
     error.code,
     error.message,

@@ -1,26 +1,32 @@
 import { AskeeError } from '@askee/core'
 
 /**
- * Takes every sequence once (after RFC 4303, 3.4.3). What is further behind the newest than the window is refused as
- * overtaken, whether it came before or not; a window of 0 wants strict order.
+ * A sliding anti-replay window, after RFC 4303, 3.4.3. It accepts each sequence once and rejects everything behind
+ * the window. A size of 0 enforces strict order.
  */
 export class ReplayWindow {
   readonly #size: number
   readonly #seen: Uint8Array
   #top = 0
 
-  /** @param size messages that may overtake one; at most 65,536 */
+  /**
+   * Creates an empty window.
+   * @param size how far a message may lag behind the newest; at most 65,536
+   */
   constructor(size: number) {
     this.#size = size
     this.#seen = new Uint8Array(size + 1)
   }
 
-  /** The newest sequence taken. */
+  /** The highest accepted sequence. */
   get top(): number {
     return this.#top
   }
 
-  /** @throws AskeeError `session/replay`, `session/reordered` */
+  /**
+   * Marks a sequence as received.
+   * @throws AskeeError `session/replay`, `session/reordered`
+   */
   claim(seq: number): void {
     if (seq < 1) throw new AskeeError('session/reordered', 'sequences begin with 1')
     const slots = this.#size + 1

@@ -15,7 +15,7 @@ import type { Direction } from './frame.ts'
 /** One AEAD key and the constant part of its nonces (as TLS 1.3 does it, RFC 8446, 5.3). */
 export interface LayerKey {
   readonly cipher: 'aes-256-gcm' | 'chacha20-poly1305'
-  /** As node holds it: made of bytes for every message it would cost three times what the sealing costs. */
+  /** A KeyObject, because creating one from bytes for each message would cost three times as much as the encryption. */
   readonly key: KeyObject
   readonly iv: Uint8Array
 }
@@ -23,31 +23,31 @@ export interface LayerKey {
 /** Keys of one direction, the outer layer first. */
 export type DirectionKeys = readonly LayerKey[]
 
-/** What both sides must have meant alike for their keys to be equal. */
+/** The inputs to key derivation on which both sides must agree. */
 export interface SessionContext {
   readonly sid: string
   readonly conv: string
   readonly layers: Layers
   readonly initiator: NodeId
   readonly responder: NodeId
-  /** The sealing keys that the opening envelopes were sealed to. */
+  /** The IDs of the sealing keys that the handshake envelopes were encrypted to. */
   readonly initiatorKid: string
   readonly responderKid: string
-  /** SHA-256 over the digests of both envelopes, as they travelled. */
+  /** SHA-256 over the digests of both handshake envelopes. */
   readonly handshake: Uint8Array
 }
 
-/** Fresh keys of one side for one session: what is stolen later opens nothing of it. */
-export interface Share {
+/** One side's ephemeral keys for one session, which give forward secrecy. */
+export interface EphemeralKeys {
   readonly publicKey: Uint8Array
-  /** Of the second layer's curve; only in two layers. */
+  /** The P-256 public key of the second layer; null with one layer. */
   readonly innerKey: Uint8Array | null
   readonly privateKey: KeyObject
   readonly innerPrivate: KeyObject | null
 }
 
-/** What one side told the other inside its envelope. */
-export interface TheirShare {
+/** The peer's key shares and secret from its handshake envelope. */
+export interface PeerKeyShare {
   readonly share: Uint8Array
   readonly innerShare: Uint8Array | null
   readonly secret: Uint8Array
@@ -59,7 +59,7 @@ const SECRET_DOMAIN = 'askee/session-secret/1'
 const KEY_BYTES = 32
 const IV_BYTES = 12
 
-export function makeShare(layers: Layers): Share {
+export function createEphemeralKeys(layers: Layers): EphemeralKeys {
   const outer = generateKeyPairSync('x25519')
   const spki = outer.publicKey.export({ format: 'der', type: 'spki' })
   const publicKey = Uint8Array.from(spki.subarray(X25519_SPKI.byteLength))
@@ -85,15 +85,16 @@ export function digest(bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * The keys of both directions: HKDF-SHA-256 over the fresh Diffie-Hellman secret and the secrets that travelled sealed, with
- * both envelopes as salt and everything of the context as info. The second layer takes another curve and cipher.
- * @param secrets of the initiator, then of the responder
- * @throws AskeeError `session/share` when a share is no point of its curve
+ * Derives the keys of both directions with HKDF-SHA-256 from the ephemeral Diffie-Hellman secret and both handshake
+ * secrets. The handshake digest is the salt and the context is the info. The second layer uses another curve and
+ * cipher.
+ * @param secrets the initiator's, then the responder's
+ * @throws AskeeError `session/share` if a share is not a point on its curve
  */
 export function deriveKeys(
   context: SessionContext,
-  own: Share,
-  theirs: TheirShare,
+  own: EphemeralKeys,
+  theirs: PeerKeyShare,
   secrets: readonly [Uint8Array, Uint8Array],
 ): Readonly<Record<Direction, DirectionKeys>> {
   const agreed: { cipher: LayerKey['cipher']; dh: Uint8Array }[] = [
@@ -118,7 +119,7 @@ export function deriveKeys(
   return { 0: keysOf(0), 1: keysOf(1) }
 }
 
-/** A secret of both sides that nothing is sealed with, for what lives as long as the session. */
+/** Exports a shared secret of the session that is never used for encryption. */
 export function secretOf(keys: Readonly<Record<Direction, DirectionKeys>>): Uint8Array {
   const known = [...keys[0], ...keys[1]].map(({ key }) => key.export())
   return new Uint8Array(hkdfSync('sha256', concat(...known), '', SECRET_DOMAIN, KEY_BYTES))

@@ -21,9 +21,9 @@ import { FRAME_OVERHEAD_BYTES, type Sessions } from './sessions.ts'
 const DEFAULT_TIMEOUT = 10_000
 const DEFAULT_RESPONSE_BYTES = 1024 * 1024
 const MAX_REFUSAL_BYTES = 256
-/** The request was carried out, and its answer could not be sealed any more. */
+/** The request was handled, but the session ended before the response could be encrypted. */
 const ANSWER_LOST = 'session/answer-lost'
-/** Refusals that mean that the other side has the session no more, or not with these keys. All others are of one message. */
+/** Error codes that mean that the peer no longer has this session. All others concern a single message. */
 const SESSION_GONE =
   /^session\/(?:unknown|wrong-peer|ended|unreadable|unsigned|unusual|checkpoint-[a-z]+|answer-lost)$/
 
@@ -31,7 +31,7 @@ const REQUESTS = [FRAME_KINDS.request]
 const ANSWERS = [FRAME_KINDS.answer, FRAME_KINDS.refusal]
 
 const refusalSchema = z.strictObject({
-  /** `handler`: the request was read and refused; `session`: it was not read. */
+  /** `handler`: the request was decrypted and rejected. `session`: it never reached the handler. */
   origin: z.enum(['handler', 'session']),
   code: z.string().refine(isErrorCode),
 })
@@ -44,16 +44,15 @@ export interface SealedMeshComponents {
 }
 
 export interface SealedMeshInit {
-  /** The conversation that these protocols are. */
+  /** The conversation name for these protocols. */
   readonly conv: string
   readonly protocols: readonly ProtocolName[]
 }
 
 /**
- * A mesh on which the requests of some protocols, their answers and their refusals travel in sessions: sealed from end to
- * end. Never in clear: where no session can be opened a request fails as `mesh/unreachable`, with the
- * reason as `details.code`, as if the peer could not be reached; whoever sends again then tries again. Everything else
- * passes through.
+ * Wraps a mesh so that requests, responses and errors of the given protocols are end-to-end encrypted in sessions.
+ * It never falls back to plaintext: without a session a request fails as `mesh/unreachable`, with the reason in
+ * `details.code`. All other calls pass through.
  */
 export function sealedMesh(components: SealedMeshComponents, { conv, protocols }: SealedMeshInit): Mesh {
   const { mesh } = components
@@ -72,7 +71,11 @@ export function sealedMesh(components: SealedMeshComponents, { conv, protocols }
         : mesh.request(to, protocol, body, options),
     handle: (protocol, limits, handler) =>
       sealed.has(protocol)
-        ? mesh.handle(protocol, roomFor(limits), sealedHandler(components, conv, protocol, limits, handler))
+        ? mesh.handle(
+            protocol,
+            withFrameOverhead(limits),
+            sealedHandler(components, conv, protocol, limits, handler),
+          )
         : mesh.handle(protocol, limits, handler),
     publish: (topic, body) => mesh.publish(topic, body),
     subscribe: (topic, listener) => mesh.subscribe(topic, listener),
@@ -85,7 +88,7 @@ export function sealedMesh(components: SealedMeshComponents, { conv, protocols }
   }
 }
 
-function roomFor(limits: ProtocolLimits): ProtocolLimits {
+function withFrameOverhead(limits: ProtocolLimits): ProtocolLimits {
   return {
     ...limits,
     maxRequestBytes: limits.maxRequestBytes + FRAME_OVERHEAD_BYTES,
@@ -93,8 +96,8 @@ function roomFor(limits: ProtocolLimits): ProtocolLimits {
   }
 }
 
-/** A request that the other side did not read, so that it may be sent once more in a new session. */
-class Unread extends Error {
+/** The peer did not process the request, so it is safe to retry once. */
+class UnprocessedRequest extends Error {
   readonly code: string
   constructor(code: string) {
     super(code)
@@ -129,11 +132,11 @@ async function requestSealed(
     try {
       return await send()
     } catch (error) {
-      if (!(error instanceof Unread)) throw error
+      if (!(error instanceof UnprocessedRequest)) throw error
       return await send()
     }
   } catch (error) {
-    if (error instanceof Unread) throw unreachable(to, error.code, error)
+    if (error instanceof UnprocessedRequest) throw unreachable(to, error.code, error)
     throw error
   } finally {
     cancel()
@@ -154,7 +157,7 @@ async function sessionWith(
     const isPassed =
       signal.aborted || code === undefined || (code.startsWith('mesh/') && code !== 'mesh/refused')
     if (isPassed) throw error
-    throw unreachable(to, toldCode(error) ?? code, error)
+    throw unreachable(to, peerCode(error) ?? code, error)
   }
 }
 
@@ -175,18 +178,18 @@ async function ask(
     })
   } catch (error) {
     if (errorCode(error) !== 'mesh/refused') throw error
-    const code = toldCode(error) ?? 'mesh/refused'
+    const code = peerCode(error) ?? 'mesh/refused'
     if (SESSION_GONE.test(code)) sessions.forget(session, 'refused')
     if (code === ANSWER_LOST) throw unreachable(session.peer, code, error)
-    // Handlers answer inside the session, so this was said before anything was read.
-    throw new Unread(code)
+    // Handlers respond inside the session, so a plaintext error means that the request was not processed.
+    throw new UnprocessedRequest(code)
   }
   const answer = answerOf(session, received, protocol, seq)
   if (answer.kind === FRAME_KINDS.refusal) {
     const { origin, code } = refusalIn(session, answer.body)
-    // Said in the session, so it lives on there as here.
-    if (origin === 'session') throw new Unread(code)
-    // The one code of the mesh that is said inside; any other would be this node's own word in the peer's mouth.
+    // The error came inside the session, so the session is still valid on both sides.
+    if (origin === 'session') throw new UnprocessedRequest(code)
+    // Pass on only this mesh code. Any other would let the peer impersonate a local error.
     if (code === 'mesh/too-large') throw new AskeeError(code, `${session.peer} refused ${protocol}`)
     throw new AskeeError('mesh/refused', `${session.peer} refused ${protocol}: ${code}`, { code })
   }
@@ -199,7 +202,7 @@ async function ask(
   return answer.body
 }
 
-/** What the other side answered to the message `seq`. Whether it was carried out is not known when that does not open. */
+/** Decrypts the response to request `seq`. If that fails, it is unknown whether the request was processed. */
 function answerOf(session: Session, received: Uint8Array, protocol: ProtocolName, seq: number): OpenedFrame {
   try {
     const frame = parseFrame(received)
@@ -219,7 +222,7 @@ function refusalIn({ peer }: Session, body: Uint8Array): z.output<typeof refusal
   }
 }
 
-/** A session may end between being found and being used. */
+/** The session may have ended since it was looked up. */
 function sealedOrUnread(
   session: Session,
   protocol: ProtocolName,
@@ -228,7 +231,7 @@ function sealedOrUnread(
   try {
     return session.seal(FRAME_KINDS.request, protocol, body)
   } catch (error) {
-    throw error instanceof AskeeError ? new Unread(error.code) : error
+    throw error instanceof AskeeError ? new UnprocessedRequest(error.code) : error
   }
 }
 
@@ -259,7 +262,7 @@ function sealedHandler(
     try {
       question = session.accept(frame, content, { typ: protocol, kinds: REQUESTS }).body
     } catch (error) {
-      // One that ended the session has nothing left to be told with.
+      // If the error ended the session, no encrypted reply is possible.
       if (!(error instanceof AskeeError) || session.ended !== undefined) throw error
       return refuse('session', error.code)
     }
@@ -275,8 +278,8 @@ function sealedHandler(
   }
 }
 
-/** The peer's own reason. */
-function toldCode(error: unknown): string | undefined {
+/** The error code that the peer sent. */
+function peerCode(error: unknown): string | undefined {
   const { code } = (error as AskeeError<string, { code?: unknown }>).details
   return typeof code === 'string' && isErrorCode(code) ? code : undefined
 }

@@ -13,7 +13,7 @@ import type { Layers } from '../sealing/sealer.ts'
 import { type CoveredMessages, leafOf, rootOf, signCheckpoint, verifyCheckpoint } from './checkpoint.ts'
 import { openLayers, sealingBytes, sealLayers } from './cipher.ts'
 import type { FrameContent } from './content.ts'
-import { type MessageForm, PLAIN_FORM } from './form.ts'
+import { type MessageEncoding, PLAIN_ENCODING } from './encoding.ts'
 import {
   type Direction,
   encodeFrameHeader,
@@ -22,11 +22,11 @@ import {
   type FrameKind,
   joinFrame,
 } from './frame.ts'
-import { ReceivedLedger, SentLedger, type Weight } from './ledgers.ts'
+import { type CheckpointRole, ReceivedLedger, SentLedger } from './ledgers.ts'
 import { ReplayWindow } from './replay-window.ts'
 import type { DirectionKeys, SessionContext } from './schedule.ts'
 
-/** What a message may be refused for. */
+/** Reasons for rejecting a session message. */
 export type SessionErrorCode =
   | 'session/malformed'
   | 'session/cut'
@@ -52,23 +52,23 @@ export type SessionErrorCode =
   | 'session/checkpoint-gap'
   | 'session/checkpoint-mismatch'
 
-/** Messages of one direction after which its keys are not used any more; far below the bounds of AES-GCM. */
+/** Maximum number of messages per direction and key, far below the limits of AES-GCM. */
 const MAX_MESSAGES = 2 ** 20
 
 export interface SessionInit {
   readonly context: SessionContext
   readonly role: 'initiator' | 'responder'
   readonly keys: Readonly<Record<Direction, DirectionKeys>>
-  /** Of the peer's sealing key: a revocation names all up to a sequence. */
+  /** The sequence of the peer's sealing key, for matching revocations. */
   readonly peerSequence: number
-  /** Messages that may overtake one. 0: strict order. */
+  /** The reordering window in messages; 0 enforces strict order. */
   readonly window: number
-  /** At this age a new session should be opened; this one still carries what is under way. */
+  /** The age at which a replacement should be opened. This session still carries messages in flight. */
   readonly renewAfter: Milliseconds
-  /** From this age on it opens and seals nothing, whether there is a new one or not. */
+  /** The age at which the session ends, even without a replacement. */
   readonly lifetime: Milliseconds
-  /** How messages are written; default: plainly. */
-  readonly form?: MessageForm
+  /** The message encoding. Default: plain. */
+  readonly form?: MessageEncoding
 }
 
 export interface OpenedFrame {
@@ -78,16 +78,16 @@ export interface OpenedFrame {
   readonly body: Uint8Array
 }
 
-/** What a message must be to be taken. */
+/** The type and kinds of message that the receiver accepts. */
 export interface Expected {
   readonly typ: string
   readonly kinds: readonly FrameKind[]
 }
 
 /**
- * A conversation of two nodes under keys that both agreed on. Everything is authenticated by those keys at once; what was
- * said in a minute each side signs with its identity key as well, so that whoever stole the keys of the session alone is
- * found out, and the session ends.
+ * One side of an encrypted session. The session keys authenticate each message immediately. Within a minute the
+ * sender also signs its messages with its identity key, which exposes a thief of the session keys and ends the
+ * session.
  */
 export class Session {
   readonly context: SessionContext
@@ -98,7 +98,7 @@ export class Session {
   readonly #clock: Clock
   readonly #sent = new SentLedger()
   readonly #received = new ReceivedLedger()
-  readonly #form: MessageForm
+  readonly #form: MessageEncoding
   readonly #window: ReplayWindow
   readonly #began: { readonly wall: Timestamp; readonly monotonic: Milliseconds }
   #seq = 0
@@ -112,7 +112,7 @@ export class Session {
     this.#init = init
     this.#identity = identity
     this.#clock = clock
-    this.#form = init.form ?? PLAIN_FORM
+    this.#form = init.form ?? PLAIN_ENCODING
     this.#window = new ReplayWindow(init.window)
     this.#usedAt = clock.monotonic()
     this.#began = { wall: clock.now(), monotonic: this.#usedAt }
@@ -122,7 +122,7 @@ export class Session {
     return this.#init.peerSequence
   }
 
-  /** The own sealing key that its opening envelope was sealed to. */
+  /** The ID of this node's sealing key that was used in the handshake. */
   get ownKid(): string {
     return this.role === 'initiator' ? this.context.initiatorKid : this.context.responderKid
   }
@@ -131,13 +131,13 @@ export class Session {
     return this.context.layers
   }
 
-  /** Why it is over, or undefined. */
+  /** Why the session ended, or undefined while it is open. */
   get ended(): string | undefined {
     if (this.#age >= this.#init.lifetime) this.#ended ??= 'too-old'
     return this.#ended
   }
 
-  /** For how long nothing was sent or received. */
+  /** The time since the last message in either direction. */
   get idle(): Milliseconds {
     return this.#clock.monotonic() - this.#usedAt
   }
@@ -147,25 +147,25 @@ export class Session {
     return this.#age >= renewAfter || this.#seq >= MAX_MESSAGES / 2
   }
 
-  /** Whether a checkpoint of either side is due, and nothing under way would carry it. */
+  /** Whether a checkpoint of either side is due and needs a message of its own. */
   get wantsFlush(): boolean {
     const at = this.#clock.monotonic()
     return this.#sent.isUnacknowledged(at) || this.#received.isDue(at)
   }
 
-  /** Whether something was said in the other side's name that it does not sign. */
+  /** Whether the peer has failed to sign received messages in time, which suggests stolen session keys. */
   get isUnsigned(): boolean {
     return this.#received.isOverdue(this.#clock.monotonic())
   }
 
-  /** Nothing is opened or sealed from now on. */
+  /** Ends the session permanently. */
   end(why: string): void {
     this.#ended ??= why
   }
 
   /**
-   * Seals a message, with a checkpoint when one is due.
-   * @param re of an answer: the sequence of its request
+   * Encrypts a message, attaching a checkpoint if one is due.
+   * @param re for a response, the sequence of its request
    * @throws AskeeError `session/ended`, `session/unacknowledged`
    */
   seal(
@@ -174,7 +174,7 @@ export class Session {
     body: Uint8Array,
     re = 0,
   ): { readonly seq: number; readonly bytes: Uint8Array } {
-    this.#assertLives()
+    this.#assertOpen()
     if (this.#sent.isWorn || this.#seq >= MAX_MESSAGES) {
       this.end('unacknowledged')
       throw new AskeeError(
@@ -183,7 +183,7 @@ export class Session {
       )
     }
     const at = this.#clock.monotonic()
-    const weight = weightOf(kind)
+    const weight = checkpointRoleOf(kind)
     const checkpoint = weight === 'carries' || this.#sent.isDue(at) ? this.#checkpoint() : undefined
     const keys = this.#init.keys[this.#direction]
     const seq = this.#seq + 1
@@ -209,11 +209,11 @@ export class Session {
   }
 
   /**
-   * What is sealed in a frame. What this throws is of nobody that is known: answer with a bare code at most.
+   * Decrypts a frame. On failure the sender is unauthenticated, so reply with at most a bare code.
    * @throws AskeeError `session/ended`, `session/direction`, `session/unreadable`
    */
   decrypt(frame: Frame): Uint8Array {
-    this.#assertLives()
+    this.#assertOpen()
     if (frame.direction === this.#direction) {
       throw new AskeeError('session/direction', 'wrong direction: this side sent it')
     }
@@ -221,21 +221,21 @@ export class Session {
   }
 
   /**
-   * Takes a decrypted message, once. What this throws may be told to the other side.
-   * @throws AskeeError with a SessionErrorCode; checkpoints that do not hold end the session
+   * Validates a decrypted message and rejects replays. Its errors may be sent to the peer.
+   * @throws AskeeError with a SessionErrorCode. An invalid checkpoint also ends the session
    */
   accept(frame: Frame, content: Uint8Array, { typ, kinds }: Expected): OpenedFrame {
     this.#window.claim(frame.seq)
     this.#checkTime(frame)
     const message = this.#read(frame, content)
     const { kind, seq, re } = frame
-    // One that only carries a checkpoint is never overdue: it must not pass for a request.
+    // A checkpoint-only frame never becomes overdue, so it must not be accepted as a request.
     if (!kinds.includes(kind)) throw new AskeeError('session/kind', `kind ${kind} is not accepted here`)
     this.#sent.acknowledge(frame.acked)
     const at = this.#clock.monotonic()
-    this.#orEnd(() => {
+    this.#endOnFailure(() => {
       this.#cover(message.checkpoint, seq)
-      this.#received.add(seq, leafOf(frame.bytes), at, weightOf(kind))
+      this.#received.add(seq, leafOf(frame.bytes), at, checkpointRoleOf(kind))
     })
     this.#usedAt = at
     if (message.typ !== typ) throw new AskeeError('session/type', `expected ${typ}, received ${message.typ}`)
@@ -247,15 +247,15 @@ export class Session {
   }
 
   /**
-   * By the clock that says more: one can be set back, the other stands still while the machine sleeps, and neither makes
-   * stolen keys good for longer.
+   * The larger of the wall-clock and monotonic ages, so that neither setting the clock back nor suspending extends
+   * the session.
    */
   get #age(): Milliseconds {
     const { wall, monotonic } = this.#began
     return Math.max(this.#clock.monotonic() - monotonic, this.#clock.now() - wall)
   }
 
-  #assertLives(): void {
+  #assertOpen(): void {
     if (this.ended === undefined) return
     throw new AskeeError('session/ended', `the session is over (${this.#ended}); open it again`)
   }
@@ -317,13 +317,13 @@ export class Session {
       throw new AskeeError('session/checkpoint-other', 'the checkpoint belongs to another conversation')
     }
     if (checkpoint.last >= carriedBy) {
-      // What is vouched for must be remembered until it comes: nobody may vouch for what was not said.
+      // Leaves are stored until their messages arrive, so a checkpoint must not cover messages that were never sent.
       throw new AskeeError('session/checkpoint-ahead', 'the checkpoint covers messages that come after it')
     }
     this.#received.cover(checkpoint, covered, this.#window.top - this.#init.window)
   }
 
-  #orEnd(check: () => void): void {
+  #endOnFailure(check: () => void): void {
     try {
       check()
     } catch (error) {
@@ -333,6 +333,6 @@ export class Session {
   }
 }
 
-function weightOf(kind: FrameKind): Weight {
+function checkpointRoleOf(kind: FrameKind): CheckpointRole {
   return kind === FRAME_KINDS.flush || kind === FRAME_KINDS.flushed ? 'carries' : 'waits'
 }

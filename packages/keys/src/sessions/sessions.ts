@@ -15,24 +15,25 @@ import type { KeyUse } from '../hierarchy/uses.ts'
 import { FRAME_KINDS, parseFrame } from './frame.ts'
 import {
   acceptSession,
+  type HandshakeComponents,
   MAX_OPENING_BYTES,
-  type OpeningComponents,
   openSession,
   SESSION_OPEN_PROTOCOL,
 } from './opening.ts'
 import type { Session } from './session.ts'
 import { SESSION_LIMITS, type SessionLimits, SessionTable } from './table.ts'
 
-/** Carries checkpoints where nothing else is said: from who opened the session, with those of the other side as answer. */
+/** Exchanges checkpoints on an idle session: the initiator sends its own, and the response carries the responder's. */
 export const SESSION_CHECKPOINT_PROTOCOL: ProtocolName = '/askee/session/checkpoint/1'
 
-/** More than any frame without a body: header, tags, names, a checkpoint and its leaves. */
+/** Upper bound for a frame without its body: header, tags, type, and a checkpoint with its leaves. */
 export const FRAME_OVERHEAD_BYTES = 10_240
 
 const OPEN_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_OPENING_BYTES,
   maxResponseBytes: MAX_OPENING_BYTES,
-  // Four public-key operations each. One an hour and conversation is usual; after a restart some at once.
+  // Each handshake costs four public-key operations. One per hour and conversation is typical, with a burst after a
+  // restart.
   ratePerSecond: 1,
   burst: 20,
   concurrency: 4,
@@ -45,27 +46,33 @@ const CHECKPOINT_LIMITS: ProtocolLimits = {
   concurrency: 4,
 }
 const SWEEP_PERIOD: Milliseconds = 10_000
-/** From one attempt to renew a session to the next. */
+/** Minimum interval between attempts to renew a session. */
 const RENEW_RETRY: Milliseconds = 60_000
 const FLUSH = { typ: SESSION_CHECKPOINT_PROTOCOL, kinds: [FRAME_KINDS.flush] }
 const FLUSHED = { typ: SESSION_CHECKPOINT_PROTOCOL, kinds: [FRAME_KINDS.flushed] }
-/** Of a round trip of an opening. Whoever waits for it has a deadline of their own. */
+/** Timeout of a handshake round trip. Callers have their own deadlines. */
 const OPEN_TIMEOUT: Milliseconds = 30_000
 
 export interface ConversationRules {
-  /** 1 to 50 of a–z, 0–9, dot, slash and hyphen. Critical where the rules of paranoid mode name its beginning. */
+  /**
+   * 1 to 50 characters of a–z, 0–9, dot, slash and hyphen. `ParanoidRules.critical` decides whether it continues in
+   * paranoid mode.
+   */
   readonly conv: string
-  /** Messages that may overtake one. 0: strict order, for conversations in which order has a meaning. */
+  /** The reordering window in messages. Use 0 for conversations that need strict order. */
   readonly window: number
 }
 
 export interface SessionsComponents
-  extends Omit<OpeningComponents, 'windowOf' | 'ages' | 'keyRing' | 'peerKeys'> {
+  extends Omit<HandshakeComponents, 'windowOf' | 'ages' | 'keyRing' | 'peerKeys'> {
   readonly keyRing: Pick<KeyRing, 'keys' | 'onDead'>
   readonly peerKeys: Pick<PeerKeys, 'current' | 'onVoid'>
   readonly timers: Timers
   readonly logger: Logger
-  /** Whether this node has business with a peer: its sessions come before those of strangers. Cheap. Default: with nobody. */
+  /**
+   * Whether this node has a relationship with the peer, whose sessions then take priority. It must be cheap.
+   * Default: no peer is known.
+   */
   readonly isKnown?: (peer: NodeId) => boolean
 }
 
@@ -74,35 +81,35 @@ export interface SessionsInit {
   readonly limits?: Partial<SessionLimits>
 }
 
-/** The sessions of a node. */
+/** Opens, accepts, renews and ends a node's sessions. */
 export interface Sessions extends Startable {
   /**
-   * The session to send with; opened when there is none. While one is renewed the old one serves.
-   * @throws AskeeError `session/refused`, and what sealing, opening and the mesh throw
+   * Returns the session for sending to a peer, opening one if needed. During a renewal it returns the old one.
+   * @throws AskeeError `session/refused`, and errors of the envelope layer and the mesh
    */
   to(peer: NodeId, conv: string, signal?: AbortSignal): Promise<Session>
   /**
-   * The session of a frame that came from a peer.
+   * Looks up the session of a received frame.
    * @throws AskeeError `session/unknown`, `session/wrong-peer`
    */
   find(sid: string, from: NodeId): Session
-  /** The other side knows nothing of it. */
+  /** Removes a session that the peer no longer has. */
   forget(session: Session, why: string): void
-  /** Ends all of which the node may not say more in the mode that it is in. */
+  /** Ends all sessions, for example when the node's mode changes. */
   endAll(why: string): void
-  /** Sessions there are now. */
+  /** The number of open sessions. */
   readonly size: number
 }
 
 export function createSessions(components: SessionsComponents, init: SessionsInit): Sessions {
-  return new KeptSessions(components, init)
+  return new SessionManager(components, init)
 }
 
-class KeptSessions implements Sessions {
+class SessionManager implements Sessions {
   readonly #components: SessionsComponents
-  readonly #opening: OpeningComponents
+  readonly #opening: HandshakeComponents
   readonly #table: SessionTable
-  /** One opening at a time for each peer and conversation. */
+  /** Handshakes in progress, at most one per peer and conversation. */
   readonly #pending = new Map<string, Promise<Session>>()
   readonly #renewAfter = new WeakMap<Session, Milliseconds>()
   readonly #cancels: (() => void)[] = []
@@ -183,7 +190,7 @@ class KeptSessions implements Sessions {
     this.#table.endWhere(() => why)
   }
 
-  /** In the background, and not with every message when it does not succeed. */
+  /** Renews a session in the background if it is due, with a delay between failed attempts. */
   #renew(session: Session): void {
     const { clock } = this.#components
     const { peer, context } = session
@@ -207,7 +214,7 @@ class KeptSessions implements Sessions {
     return opening
   }
 
-  /** What was opened before the mode changed is not kept. */
+  /** Stores a session, unless paranoid mode began during its single-layer handshake. */
   #add(session: Session): void {
     if (this.#components.conversations().mode() === 'paranoid' && session.layers === 'single') {
       throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
@@ -242,7 +249,7 @@ class KeptSessions implements Sessions {
     return session.seal(FRAME_KINDS.flushed, SESSION_CHECKPOINT_PROTOCOL, new Uint8Array(0), seq).bytes
   }
 
-  /** Keys that are where they should be give no such end: somebody may have them who has not the peer's identity. */
+  /** Warns if a session ended in a way that suggests stolen session keys. */
   #warn({ peer, context, ended }: Session): void {
     if (ended?.startsWith('session/') !== true) return
     this.#components.logger.warn(
@@ -256,7 +263,7 @@ class KeptSessions implements Sessions {
   }
 }
 
-/** Whether the session needs keys of a use besides those for sealing. */
+/** Whether the session depends on keys of this use for its second layer. */
 function isInner(use: KeyUse, { layers }: Session): boolean {
   return use === 'sealing-inner' && layers === 'double'
 }

@@ -3,13 +3,13 @@ import type { SessionAges } from './opening.ts'
 import type { Session } from './session.ts'
 
 export interface SessionLimits extends SessionAges {
-  /** Sessions that one peer may have opened here at once; the oldest makes room. */
+  /** Maximum number of sessions that one peer may open. Its oldest is evicted. */
   readonly acceptedPerPeer: number
-  /** Of all peers together, opened or accepted. */
+  /** Maximum number of sessions in total. */
   readonly sessions: number
-  /** What was not used for so long makes room for a new one when all places are taken. */
+  /** A session that was idle this long may be evicted when the table is full. */
   readonly spareAfter: Milliseconds
-  /** What was not used for so long ends. */
+  /** A session that was idle this long ends. */
   readonly idleAfter: Milliseconds
 }
 
@@ -23,25 +23,28 @@ export const SESSION_LIMITS: SessionLimits = {
 }
 
 /**
- * By who opened it: a stranger, a peer with whom this node has business, or this node. Names cost nothing, so strangers
- * together have a quarter of the places, and with the known ones three quarters.
+ * Priorities by initiator: an unknown peer, a known peer, or this node. Identities are free, so unknown peers share
+ * a quarter of the slots, and all peers together three quarters.
  */
 const RANKS = { stranger: 0, known: 1, own: 2 } as const
 type Rank = (typeof RANKS)[keyof typeof RANKS]
-/** The part of all places that sessions of this rank and those below it may have. */
+/** The fraction of slots for sessions of each rank and below. */
 const SHARES: Readonly<Record<Rank, number>> = { 0: 1 / 4, 1: 3 / 4, 2: 1 }
 const ALL_RANKS: readonly Rank[] = Object.values(RANKS)
 
-/** The sessions there are, within their limits. */
+/** The table of open sessions, with limits and eviction. */
 export class SessionTable {
   readonly #limits: SessionLimits
   readonly #isKnown: (peer: NodeId) => boolean
   readonly #bySid = new Map<string, Session>()
   readonly #accepted = new Map<NodeId, Session[]>()
-  /** The one to send with, by peer and conversation. */
+  /** The session for sending, by peer and conversation. */
   readonly #current = new Map<string, Session>()
 
-  /** @param isKnown whether this node has business with a peer; asked of every session when places are short */
+  /**
+   * Creates an empty table.
+   * @param isKnown whether this node has a relationship with a peer; called for every session when slots are scarce
+   */
   constructor(limits: SessionLimits, isKnown: (peer: NodeId) => boolean = () => false) {
     this.#limits = limits
     this.#isKnown = isKnown
@@ -51,18 +54,21 @@ export class SessionTable {
     return this.#bySid.size
   }
 
-  /** @throws AskeeError `session/limit`, `session/hello` */
+  /**
+   * Adds a session, evicting another if necessary.
+   * @throws AskeeError `session/limit`, `session/hello`
+   */
   add(session: Session): void {
     const { sid, conv } = session.context
     if (this.#bySid.has(sid)) throw new AskeeError('session/hello', 'this session already exists')
     if (session.role === 'responder') {
       const own = this.#accepted.get(session.peer) ?? []
       if (own.length >= this.#limits.acceptedPerPeer) this.remove(own[0] as Session, 'too-many')
-      this.#makeRoom(session)
+      this.#ensureCapacity(session)
       this.#accepted.set(session.peer, [...(this.#accepted.get(session.peer) ?? []), session])
     } else {
-      this.#makeRoom(session)
-      // The one before stays, for what is under way.
+      this.#ensureCapacity(session)
+      // The previous session stays for messages in flight.
       this.#current.set(nameOf(session.peer, conv), session)
     }
     this.#bySid.set(sid, session)
@@ -93,7 +99,7 @@ export class SessionTable {
     if (this.#current.get(name) === session) this.#current.delete(name)
   }
 
-  /** Ends those for which `why` gives a reason, and says which. */
+  /** Ends the sessions for which `why` returns a reason, and returns them. */
   endWhere(why: (session: Session) => string | undefined): readonly Session[] {
     return this.all().filter((session) => {
       const reason = why(session)
@@ -102,7 +108,7 @@ export class SessionTable {
     })
   }
 
-  /** Ends what nobody uses, and what its peer does not sign. */
+  /** Removes sessions that have ended, are idle, or lack the peer's checkpoint. */
   sweep(): readonly Session[] {
     const { idleAfter } = this.#limits
     return this.endWhere((session) => {
@@ -112,22 +118,22 @@ export class SessionTable {
     })
   }
 
-  /** In each part of the places that the newcomer shares: strangers have one of their own inside that of all others. */
-  #makeRoom(newcomer: Session): void {
+  /** Frees a slot in every quota that applies to the new session. The quotas are nested by rank. */
+  #ensureCapacity(newcomer: Session): void {
     const rank = this.#rankOf(newcomer)
-    for (const shared of ALL_RANKS) if (shared >= rank) this.#makeRoomAmong(shared, rank)
+    for (const shared of ALL_RANKS) if (shared >= rank) this.#evictWithin(shared, rank)
   }
 
   /**
-   * Ends a session of those up to `shared` when their places are taken: the longest idle of strangers for who is none, else
-   * one of no higher rank that is spare. Those in use are not ended for their like: whoever makes many names could end all
-   * others' conversations.
+   * Evicts a session of rank `shared` or below if that quota is full: an unknown peer's for a higher rank, otherwise
+   * an idle one of no higher rank. An active session is never evicted for one of equal rank, or many identities
+   * could end everyone else's.
    */
-  #makeRoomAmong(shared: Rank, rank: Rank): void {
-    const places = Math.max(1, Math.floor(this.#limits.sessions * SHARES[shared]))
-    if (this.size < places) return
+  #evictWithin(shared: Rank, rank: Rank): void {
+    const slots = Math.max(1, Math.floor(this.#limits.sessions * SHARES[shared]))
+    if (this.size < slots) return
     const among = this.all().filter((session) => this.#rankOf(session) <= shared)
-    if (among.length < places) return
+    if (among.length < slots) return
     const spare = among.filter((session) => {
       const held = this.#rankOf(session)
       const isBelow = held === RANKS.stranger && rank > RANKS.stranger

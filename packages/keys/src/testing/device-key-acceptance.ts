@@ -2,9 +2,9 @@ import { bytesEqual, errorCode, utf8 } from '@askee/core'
 import type { TestFunctions } from '@askee/core/testing'
 import { type DeviceKey, MAX_SECRET_BYTES } from '../device-key/device-key.ts'
 
-/** Where the keys of one provider live while it is tested. */
+/** Supplies the device keys of the provider under test. */
 export interface DeviceKeyTestHome {
-  /** The device key of that name: the same one every time, and another one for every other name. */
+  /** Opens the named device key. The same name always gives the same key, and different names give different keys. */
   open(name: string): Promise<DeviceKey>
 }
 
@@ -21,9 +21,9 @@ async function codeOf(promise: Promise<unknown>): Promise<string | undefined> {
 }
 
 /**
- * What every provider of the device key must do.
+ * The contract test suite for device key providers.
  * @param test vitest's functions
- * @param home called once for the suite
+ * @param makeHome called once for the suite
  */
 export function deviceKeyAcceptance(
   test: TestFunctions,
@@ -40,7 +40,7 @@ export function deviceKeyAcceptance(
     })
     afterAll(() => key?.close())
 
-    it(`KEY-2 ${provider}: gives back what was wrapped, from 1 byte to ${MAX_SECRET_BYTES}`, async () => {
+    it(`KEY-2 ${provider}: round-trips secrets of 1 to ${MAX_SECRET_BYTES} bytes`, async () => {
       expect(key.provider).toBe(provider)
       for (const size of [1, 16, 32, 33, 4096, MAX_SECRET_BYTES]) {
         const secret = new Uint8Array(size).fill(size & 0xff)
@@ -52,14 +52,14 @@ export function deviceKeyAcceptance(
       expect(await codeOf(key.wrap(tooLarge, CONTEXT))).toBe('keys/secret-size')
     })
 
-    it(`KEY-2 ${provider}: never wraps to the same bytes twice, nor shows the secret in them`, async () => {
+    it(`KEY-2 ${provider}: randomizes its output and hides the secret`, async () => {
       const secret = utf8('a secret that would be seen at once')
       const [a, b] = [await key.wrap(secret, CONTEXT), await key.wrap(secret, CONTEXT)]
       expect(bytesEqual(a, b)).toBe(false)
       expect(Buffer.from(a).includes(Buffer.from(secret))).toBe(false)
     })
 
-    it(`KEY-2 ${provider}: is the same key when opened again, and another one under another name`, async () => {
+    it(`KEY-2 ${provider}: reopens the same key by name, and another key for another name`, async () => {
       const wrapped = await key.wrap(SECRET, CONTEXT)
       const again = await home.open('one')
       expect(await again.unwrap(wrapped, CONTEXT)).toEqual(SECRET)
@@ -80,7 +80,7 @@ export function deviceKeyAcceptance(
     it(`KEY-2 ${provider}: refuses a secret that was relabelled for another context`, async () => {
       const [from, to] = [await key.wrap(SECRET, CONTEXT), await key.wrap(SECRET, 'test/purpose/2')]
       const relabelled = Uint8Array.from(from)
-      // The context's id stands in the clear, after version and key id.
+      // The context ID is in plaintext, after the version and key ID.
       relabelled.set(to.subarray(9, 17), 9)
       expect(await codeOf(key.unwrap(relabelled, 'test/purpose/2'))).toBe('keys/unwrap-refused')
       expect(await codeOf(key.unwrap(relabelled, CONTEXT))).toBe('keys/wrong-context')
@@ -95,7 +95,7 @@ export function deviceKeyAcceptance(
         const code = (await codeOf(key.unwrap(flipped, CONTEXT))) as string
         codes.set(code, (codes.get(code) ?? 0) + 1)
       }
-      // Version, key id, context id; the rest is the tag's to find.
+      // Version, key ID and context ID have their own codes; the tag detects the rest.
       const body = (12 + SECRET.byteLength + 16) * 8
       expect(Object.fromEntries(codes)).toEqual({
         'keys/wrapped-format': 8,
@@ -105,7 +105,7 @@ export function deviceKeyAcceptance(
       })
     })
 
-    it(`STO-1 ${provider}: refuses every truncation, and bytes that follow`, async () => {
+    it(`STO-1 ${provider}: refuses every truncation and trailing bytes`, async () => {
       const wrapped = await key.wrap(SECRET, CONTEXT)
       for (let length = 0; length < wrapped.byteLength; length++) {
         const code = await codeOf(key.unwrap(wrapped.subarray(0, length), CONTEXT))
@@ -117,7 +117,7 @@ export function deviceKeyAcceptance(
       expect(await codeOf(key.unwrap(new Uint8Array(1 << 20).fill(1), CONTEXT))).toBe('keys/wrapped-format')
     })
 
-    it(`KEY-2 ${provider}: does nothing once closed, and closes twice`, async () => {
+    it(`KEY-2 ${provider}: fails after closing, and can be closed twice`, async () => {
       const closing = await home.open('one')
       const wrapped = await closing.wrap(SECRET, CONTEXT)
       await closing.close()
@@ -126,7 +126,7 @@ export function deviceKeyAcceptance(
       expect(await codeOf(closing.unwrap(wrapped, CONTEXT))).toBe('keys/closed')
     })
 
-    it(`KEY-2 ${provider}: answers many at once, each its own`, async () => {
+    it(`KEY-2 ${provider}: handles concurrent calls correctly`, async () => {
       const secrets = Array.from({ length: 40 }, (_, i) => new Uint8Array(16 + i).fill(i + 1))
       const wrapped = await Promise.all(secrets.map((secret, i) => key.wrap(secret, `many/${i}`)))
       const again = await Promise.all(wrapped.map((bytes, i) => key.unwrap(bytes, `many/${i}`)))

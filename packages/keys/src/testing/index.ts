@@ -1,2 +1,2 @@
-/** The suites that adapters of this package's ports must pass. */
+/** Contract test suites for adapters of this package's ports. */
 export { type DeviceKeyTestHome, deviceKeyAcceptance } from './device-key-acceptance.ts'

@@ -1,4 +1,4 @@
-/** Replaces one secret again and again, and says each number once it is kept; the test kills it. */
+/** Replaces one secret in a loop and prints each number once it is stored, until the test kills it. */
 import { systemRandom } from '@askee/core'
 import { openKeyStore, openSoftwareDeviceKey } from '../../src/index.ts'
 

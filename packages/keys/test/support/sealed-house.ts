@@ -10,7 +10,7 @@ afterEach(async () => {
   for (const node of nodes.splice(0)) await node.stop()
 })
 
-/** A clock that is set wrong by so much. */
+/** A clock that is off by `by` milliseconds. */
 export function offset(time: VirtualTime, by: number): VirtualTime {
   return decorate(time, { now: () => time.now() + by })
 }
@@ -39,7 +39,7 @@ export function house(): House {
   }
 }
 
-/** Answers with what it heard, and tells what it heard. */
+/** Registers an echo handler and returns the list of received texts. */
 export function echo(node: SessionNode): string[] {
   const heard: string[] = []
   node.sealed.handle(TALK, LIMITS, async ({ body }) => {
@@ -66,7 +66,7 @@ export async function failure(promise: Promise<unknown>): Promise<{ code: string
   )
 }
 
-/** Everything that leaves a node and comes back to it, as text. */
+/** Records all requests and responses of a node as text. */
 export function tapped(seen: string[]): (mesh: Mesh) => Mesh {
   const note = (bytes: Uint8Array): void => void seen.push(Buffer.from(bytes).toString('latin1'))
   return (mesh) =>
@@ -83,7 +83,7 @@ export function tapped(seen: string[]): (mesh: Mesh) => Mesh {
     })
 }
 
-/** What the next requests meet on the wire instead of the peer. */
+/** Lets a test intercept the next request in place of the peer. */
 export function meddler(): { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } {
   const one: { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } = {
     wrap: (mesh) =>

@@ -18,12 +18,12 @@ export function secretServiceMissing(): string | undefined {
   return undefined
 }
 
-/** A bus that starts no service by itself: the system's would start another keychain, which nobody unlocked. */
+/** A bus without service activation, which would otherwise start another, locked keychain. */
 const BUS = `<busconfig><type>session</type><listen>unix:tmpdir=/tmp</listen><policy context="default">
   <allow send_destination="*" eavesdrop="true"/><allow eavesdrop="true"/><allow own="*"/>
 </policy></busconfig>`
 
-/** A bus and an unlocked keychain of this test file's own; the person's is not touched. */
+/** Starts a private bus with an unlocked keychain, leaving the user's own untouched. */
 export async function startSecretService(): Promise<() => void> {
   const home = mkdtempSync(join(tmpdir(), 'askee-keychain-'))
   const config = join(home, 'bus.conf')

@@ -19,7 +19,7 @@ export const MINUTE = 60_000
 export const START = 1_700_000_000_000
 export const TYPE = 'text/1'
 
-/** What comes with a protocol: the requests to who accepted the session, answers to who opened it. */
+/** Opens a frame, expecting a request at the responder and a response at the initiator. */
 export function open(session: Session, bytes: Uint8Array): OpenedFrame {
   const kinds = session.role === 'responder' ? [FRAME_KINDS.request] : [FRAME_KINDS.answer]
   return take(session, bytes, kinds)
@@ -30,7 +30,7 @@ export function take(session: Session, bytes: Uint8Array, kinds: readonly FrameK
   return session.accept(frame, session.decrypt(frame), { typ: TYPE, kinds })
 }
 
-/** A checkpoint each way, as nodes send them where nothing else is said. */
+/** Exchanges checkpoints in both directions, as idle nodes do. */
 export function flush({ a, b }: Pick<SessionPair, 'a' | 'b'>): void {
   const { seq } = take(b, a.seal(FRAME_KINDS.flush, TYPE, utf8('')).bytes, [FRAME_KINDS.flush])
   take(a, b.seal(FRAME_KINDS.flushed, TYPE, utf8(''), seq).bytes, [FRAME_KINDS.flushed])
@@ -49,14 +49,14 @@ export function codeOf(work: () => unknown): string {
   }
 }
 
-/** The frame with another header, its sealed part as it was. */
+/** The frame with a modified header and its original ciphertext. */
 export function altered(bytes: Uint8Array, change: Partial<FrameHeader>): Uint8Array {
   const { sealedBytes, ...header } = readFrameHeader(bytes)
   const encoded = encodeFrameHeader({ ...header, ...change }, sealedBytes)
   return joinFrame(encoded, [bytes.subarray(FRAME_HEADER_BYTES)])
 }
 
-/** A frame as Alice could make it if she were hostile: with the keys of the session, and whatever header and content. */
+/** A frame that a malicious Alice could create with the session keys, with any header and content. */
 export function forged(
   { a, keys }: SessionPair,
   change: Partial<FrameHeader>,

@@ -15,8 +15,6 @@ import {
 } from '@askee/core'
 import { afterAll, beforeAll } from 'vitest'
 import {
-  type ChooseForm,
-  type Conversations,
   createIdentity,
   createKeyExchange,
   createKeyRing,
@@ -24,14 +22,16 @@ import {
   createPeerKeys,
   createSealer,
   createSessions,
+  type EncodingSelector,
   type Identity,
   type KeyExchange,
   type KeyRing,
   keyTopics,
-  openConversations,
   openKeyStore,
+  openSecureMessaging,
   openSoftwareDeviceKey,
   type PeerKeys,
+  type SecureMessaging,
   type Sessions,
   type SessionsInit,
   sealedMesh,
@@ -39,7 +39,7 @@ import {
 
 let folder = ''
 
-/** To be called at the top of each test file: keys of its nodes are on disk until its end. */
+/** Call at the top of each test file. It stores the nodes' keys on disk until the file ends. */
 export function keepNodes(): void {
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'askee-sessions-'))
@@ -59,14 +59,14 @@ export const LIMITS = {
 export interface SessionNode {
   readonly id: NodeId
   readonly identity: Identity
-  /** What others put on the wire is seen here. */
+  /** The underlying mesh, which carries the encrypted traffic. */
   readonly mesh: Mesh
   readonly sealed: Mesh
   readonly ring: KeyRing
   readonly exchange: KeyExchange
   readonly peerKeys: PeerKeys
   readonly sessions: Sessions
-  readonly conversations: Conversations
+  readonly conversations: SecureMessaging
   stop(): Promise<void>
 }
 
@@ -76,12 +76,12 @@ export interface SessionNodeInit {
   readonly owner?: Identity
   readonly logger?: Logger
   readonly isKnown?: (peer: NodeId) => boolean
-  readonly formOf?: (self: NodeId) => ChooseForm
-  /** Between the sealing and the wire. */
+  readonly formOf?: (self: NodeId) => EncodingSelector
+  /** Wraps the mesh below the encryption layer. */
   wrap?(mesh: Mesh): Mesh
 }
 
-/** A node with all that sealed conversations need, over any mesh. */
+/** A node with everything that encrypted sessions need, on any mesh. */
 export async function sessionNode(
   parts: Clock & Timers,
   makeMesh: (identity: Identity, topics: ReadonlyMap<TopicName, TopicRules>) => Mesh,
@@ -136,7 +136,7 @@ export async function sessionNode(
   await mesh.start()
   await exchange.start()
   await ring.start()
-  const conversations = await openConversations(
+  const conversations = await openSecureMessaging(
     { sealer, opener, keyRing: ring, store, clock, onFreeze: () => sessions.endAll('mode') },
     { self: identity.id, enterBy: [(owner ?? identity).id], leaveBy: [(owner ?? identity).id], critical },
   )

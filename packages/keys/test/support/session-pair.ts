@@ -1,15 +1,15 @@
 import { type Clock, systemRandom as random } from '@askee/core'
 import { createIdentity, type Identity, kidOf } from '../../src/index.ts'
 import type { Layers } from '../../src/sealing/sealer.ts'
-import { type MessageForm, PLAIN_FORM } from '../../src/sessions/form.ts'
+import { type MessageEncoding, PLAIN_ENCODING } from '../../src/sessions/encoding.ts'
 import type { Direction } from '../../src/sessions/frame.ts'
-import { makeOpening, makeSid } from '../../src/sessions/handshake.ts'
+import { createHandshakeSecrets, makeSid } from '../../src/sessions/handshake.ts'
 import {
   type DirectionKeys,
   deriveKeys,
   handshakeOf,
+  type PeerKeyShare,
   type SessionContext,
-  type TheirShare,
 } from '../../src/sessions/schedule.ts'
 import { Session } from '../../src/sessions/session.ts'
 
@@ -18,15 +18,15 @@ const HOUR = 3_600_000
 export interface SessionPair {
   readonly alice: Identity
   readonly bob: Identity
-  /** Alice's side; she opened it. */
+  /** Alice's side, the initiator. */
   readonly a: Session
-  /** Bob's side. */
+  /** Bob's side, the responder. */
   readonly b: Session
-  /** What only the two know. */
+  /** The session keys. */
   readonly keys: Readonly<Record<Direction, DirectionKeys>>
 }
 
-/** Both sides of a session that is open, without the envelopes that open it. */
+/** Both sides of an open session, created without a handshake. */
 export function sessionPair(
   clock: Clock,
   options: {
@@ -35,12 +35,12 @@ export function sessionPair(
     conv?: string
     alice?: Identity
     bob?: Identity
-    forms?: readonly [MessageForm, MessageForm]
+    forms?: readonly [MessageEncoding, MessageEncoding]
   } = {},
 ): SessionPair {
-  const { layers = 'single', window = 0, conv = 'talk', forms = [PLAIN_FORM, PLAIN_FORM] } = options
+  const { layers = 'single', window = 0, conv = 'talk', forms = [PLAIN_ENCODING, PLAIN_ENCODING] } = options
   const [alice, bob] = [options.alice ?? createIdentity(random), options.bob ?? createIdentity(random)]
-  const [own, theirs] = [makeOpening(layers, random), makeOpening(layers, random)]
+  const [own, theirs] = [createHandshakeSecrets(layers, random), createHandshakeSecrets(layers, random)]
   const context: SessionContext = {
     sid: makeSid(random),
     conv,
@@ -51,7 +51,7 @@ export function sessionPair(
     responderKid: kidOf('sealing', bob.publicKey),
     handshake: handshakeOf(random.bytes(100), random.bytes(100)),
   }
-  const told = ({ share, secret }: typeof own): TheirShare => ({
+  const told = ({ share, secret }: typeof own): PeerKeyShare => ({
     share: share.publicKey,
     innerShare: share.innerKey,
     secret,

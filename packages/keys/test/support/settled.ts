@@ -1,7 +1,7 @@
 import { eventually } from '@askee/core/testing'
 import { type KeyRing, ROTATION_POLICIES } from '../../src/index.ts'
 
-/** Virtual time does not wait for the disk: resolves when the ring has done all that was due until now. */
+/** Resolves when the key ring has finished all work due by `now`. Virtual time does not wait for the disk. */
 export function settled(ring: KeyRing, now: number): Promise<void> {
   return eventually(() => {
     const keys = ring.keys()

@@ -34,7 +34,7 @@ function find(): typeof softHsm {
   return { module }
 }
 
-/** A token of this test file's own. The environment names it before the library is loaded. */
+/** Creates a private token for this test file. It must run before the library is loaded, which reads the environment. */
 export function initialiseToken(): () => void {
   const directory = mkdtempSync(join(tmpdir(), 'askee-hsm-'))
   mkdirSync(join(directory, 'tokens'))

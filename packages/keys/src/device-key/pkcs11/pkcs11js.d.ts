@@ -1,7 +1,4 @@
-/**
- * What we use of pkcs11js. Declared here, because the package is optional: where it could not be compiled it is not
- * there, and types must hold all the same.
- */
+/** The part of pkcs11js that Askee uses. The package is optional, and type checking must work without it. */
 declare module 'pkcs11js' {
   type Handle = Buffer
   interface Attribute {

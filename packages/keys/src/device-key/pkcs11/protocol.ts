@@ -1,10 +1,10 @@
-/** Which key may be opened: one that is there (`held`), one that is not and is made (`new`), or whichever of them. */
+/** Whether the key must already exist (`held`), must be created (`new`), or is created only if missing (`either`). */
 export type WantedKey = 'held' | 'new' | 'either'
 
-/** What the thread that talks to the token is asked, and what it answers. Bytes are copied, never shared. */
+/** Requests to the token's worker thread. Bytes are copied, never shared. */
 export type TokenCall =
   | { readonly op: 'open'; readonly module: string; readonly tokenLabel: string; readonly pin: string }
-  /** A non-extractable AES-256 key; made with `newId` when there is none. Answers its id. */
+  /** Returns the ID of a non-extractable AES-256 key, creating it with `newId` if missing. */
   | { readonly op: 'aes-key'; readonly label: string; readonly newId: Uint8Array }
   | {
       readonly op: 'encrypt' | 'decrypt'
@@ -13,9 +13,9 @@ export type TokenCall =
       readonly associated: Uint8Array
       readonly data: Uint8Array
     }
-  /** A non-extractable P-256 key, made with `newId` when there is none. Answers the public point, 65 bytes. */
+  /** Returns the 65-byte public point of a non-extractable P-256 key, creating it with `newId` if missing. */
   | { readonly op: 'ec-key'; readonly label: string; readonly wanted: WantedKey; readonly newId: Uint8Array }
-  /** ECDSA over a SHA-256 digest. Answers r‖s, 64 bytes. */
+  /** Signs a SHA-256 digest with ECDSA and returns r‖s, 64 bytes. */
   | { readonly op: 'sign'; readonly label: string; readonly digest: Uint8Array }
   | { readonly op: 'destroy'; readonly label: string }
   | { readonly op: 'close' }

@@ -2,13 +2,13 @@ import { createRequire } from 'node:module'
 import type { Handle, PKCS11 } from 'pkcs11js'
 import type { TokenCall } from './protocol.ts'
 
-// Its constants are set at run time, so that they cannot be imported by name.
+// Its constants are defined at run time, so they cannot be imported by name.
 const pkcs11js: typeof import('pkcs11js') = createRequire(import.meta.url)('pkcs11js')
 
 /** prime256v1 as an object identifier in DER. */
 const P256 = Buffer.from('06082a8648ce3d030107', 'hex')
 const TAG_BITS = 128
-/** Room that a token wants beside the data: block, tag. */
+/** Extra output buffer space for a block and a tag. */
 const SLACK_BYTES = 64
 const SIGNATURE_BYTES = 64
 /** `04 41` (OCTET STRING of 65 bytes) that PKCS#11 puts before a point. */
@@ -16,7 +16,7 @@ const POINT_PREFIX = Buffer.from('0441', 'hex')
 
 type Call<Op extends TokenCall['op']> = Extract<TokenCall, { op: Op }>
 
-/** A refusal with a code of this package; the thread's boundary carries it as plain data. */
+/** An error with one of this package's codes, which crosses the thread boundary as plain data. */
 export class TokenError extends Error {
   readonly code: string
   constructor(code: string, text: string) {
@@ -25,7 +25,7 @@ export class TokenError extends Error {
   }
 }
 
-/** One session with one token, on the thread that owns it: every call blocks. */
+/** A PKCS#11 session. Every call blocks, so it runs on a worker thread. */
 export class TokenSession {
   readonly #lib: PKCS11
   readonly #session: Handle
@@ -38,7 +38,7 @@ export class TokenSession {
     try {
       this.#lib.C_Login(this.#session, pkcs11js.CKU_USER, init.pin)
     } catch (error) {
-      // A login holds for the whole process, so a second session finds it done.
+      // A login applies to the whole process, so a second session is already logged in.
       if (nameOf(error) !== 'CKR_USER_ALREADY_LOGGED_IN') {
         this.#lib.C_CloseSession(this.#session)
         throw error
@@ -46,7 +46,7 @@ export class TokenSession {
     }
   }
 
-  /** The id of the AES key, made when there is none. */
+  /** Returns the ID of the AES key, creating the key if missing. */
   aesKey({ label, newId }: Call<'aes-key'>): Uint8Array {
     let key = this.#find(pkcs11js.CKO_SECRET_KEY, label)
     key ??= this.#lib.C_GenerateKey(this.#session, { mechanism: pkcs11js.CKM_AES_KEY_GEN }, [
@@ -137,7 +137,7 @@ export class TokenSession {
     this.#keys.clear()
   }
 
-  /** Ends the session, not the library: another session of this process may use it. */
+  /** Closes the session but does not finalize the library, which other sessions in this process may use. */
   close(): void {
     this.#lib.C_CloseSession(this.#session)
   }
@@ -187,7 +187,7 @@ export class TokenSession {
   }
 }
 
-/** Never leaves the token, not even wrapped. */
+/** Attributes that keep a key from leaving the token, even in wrapped form. */
 const hidden = [
   { type: pkcs11js.CKA_PRIVATE, value: true },
   { type: pkcs11js.CKA_SENSITIVE, value: true },

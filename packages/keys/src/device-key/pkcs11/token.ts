@@ -6,11 +6,11 @@ export interface TokenInit {
   /** Path of the PKCS#11 library, e.g. `/usr/lib/softhsm/libsofthsm2.so`. */
   readonly module: string
   readonly tokenLabel: string
-  /** Asked once, when the token is opened. */
+  /** Called once, when the token is opened. */
   readonly pin: () => Promise<string>
 }
 
-/** A token and the thread that talks to it. Calls are answered in order. */
+/** A PKCS#11 token behind a worker thread. Calls complete in order. */
 export interface Token {
   call(call: TokenCall): Promise<Uint8Array>
   close(): Promise<void>
@@ -39,7 +39,7 @@ interface Waiting {
 
 function startThread(): Token {
   const worker = new Worker(new URL('./worker.ts', import.meta.url))
-  // An idle token keeps no process alive; a question under way does.
+  // Only a pending call keeps the process alive.
   worker.unref()
   const waiting = new Map<number, Waiting>()
   let next = 0

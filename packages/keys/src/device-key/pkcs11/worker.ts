@@ -1,4 +1,4 @@
-/** The thread of a token: PKCS#11 calls block, some for seconds, so none may run on the agent's thread. */
+/** The worker thread of a token. PKCS#11 calls block, some for seconds, so they must not run on the main thread. */
 import { parentPort } from 'node:worker_threads'
 import type { TokenAnswer, TokenCall, TokenRequest } from './protocol.ts'
 import { nameOf, TokenError, TokenSession } from './session.ts'

@@ -7,15 +7,15 @@ import { afterAll, describe, expect, it } from 'vitest'
 import {
   createIdentity,
   createPeerKeys,
-  createVoidBook,
-  createVoidMemory,
+  createRevocationPublisher,
+  createRevokedIdentityStore,
   type KeyStore,
   openKeyStore,
   openSoftwareDeviceKey,
   signAdoption,
-  signIdentityVoid,
+  signIdentityRevocation,
   signKeyRevocation,
-  verifyIdentityVoid,
+  verifyIdentityRevocation,
 } from '../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-voids-'))
@@ -23,12 +23,12 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 const HOUR = 3_600_000
 const NOW = 1_790_000_000_000
-/** Longer than the memory of voids waits between two writes. */
+/** Longer than the minimum interval between writes of revoked identities. */
 const PAUSE = 11_000
 const root = createIdentity(random)
 
 let homes = 0
-/** A store that takes nothing while the disk is full. */
+/** A store whose writes fail while the disk is full. */
 function onDisk(store: KeyStore, disk: { readonly isFull: boolean }): KeyStore {
   return {
     ...store,
@@ -45,12 +45,12 @@ async function newStore(): Promise<KeyStore> {
   return openKeyStore({ directory: name, deviceKey, random })
 }
 
-/** A void of somebody new, by a root of its own or the one given. */
-function newVoid(by = root, at = NOW): { readonly node: NodeId; readonly document: Uint8Array } {
+/** A revocation of a new node, by the given root. */
+function newRevocation(by = root, at = NOW): { readonly node: NodeId; readonly document: Uint8Array } {
   const lost = createIdentity(random)
   return {
     node: lost.id,
-    document: signIdentityVoid(by, signAdoption(lost, by.id, at), { at, reason: 'lost' }),
+    document: signIdentityRevocation(by, signAdoption(lost, by.id, at), { at, reason: 'lost' }),
   }
 }
 
@@ -63,10 +63,10 @@ const refusal = (work: () => unknown): string => {
   }
 }
 
-describe('void identities', () => {
+describe('revoked identities', () => {
   const open = async (store: KeyStore, time: VirtualTime, isKnown: (id: NodeId) => boolean = () => false) => {
     const peerKeys = createPeerKeys(time, 100, isKnown)
-    const memory = createVoidMemory({ store, peerKeys, timers: time, logger: silentLogger })
+    const memory = createRevokedIdentityStore({ store, peerKeys, timers: time, logger: silentLogger })
     await memory.start()
     return {
       peerKeys,
@@ -75,12 +75,12 @@ describe('void identities', () => {
     }
   }
 
-  it('KEY-1 of strangers, however many, displace none of a known node, of the own root or told here', async () => {
+  it('KEY-1 never evicts known, same-root or locally issued revocations for those of unknown peers', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const [requester, ownRoot] = [createIdentity(random), createIdentity(random)]
     const first = await open(store, time, (id) => id === requester.id || id === ownRoot.id)
-    const [owned, told, stranger] = [newVoid(ownRoot), newVoid(), newVoid()]
+    const [owned, told, stranger] = [newRevocation(ownRoot), newRevocation(), newRevocation()]
     const ended = {
       use: 'signing',
       sequence: 0,
@@ -93,12 +93,12 @@ describe('void identities', () => {
     first.peerKeys.acceptVoid(owned.document)
     first.peerKeys.acceptVoid(told.document, 'person')
     first.peerKeys.acceptVoid(stranger.document)
-    for (let i = 0; i < 101; i++) first.peerKeys.acceptVoid(newVoid().document)
+    for (let i = 0; i < 101; i++) first.peerKeys.acceptVoid(newRevocation().document)
     const mine = [requester.id, owned.node, told.node]
     expect(mine.map(first.isVoid)).toEqual([true, true, true])
     expect(first.isVoid(stranger.node)).toBe(false)
     await first.memory.stop()
-    // Also when nobody is known any more.
+    // This holds even when no peer is known any more.
     const again = await open(store, time)
     expect(mine.map(again.isVoid)).toEqual([true, true, true])
     expect(again.peerKeys.voids.list('known')).toHaveLength(3)
@@ -106,47 +106,47 @@ describe('void identities', () => {
     await again.memory.stop()
   })
 
-  it('KEY-1 of nodes that this one had to do with, however many, displace none that was told here', async () => {
+  it('KEY-1 never evicts locally issued revocations for those of known peers', async () => {
     const { peerKeys } = await open(await newStore(), new VirtualTime(NOW), () => true)
-    const [strange, told] = [newVoid(), newVoid()]
+    const [strange, told] = [newRevocation(), newRevocation()]
     const flood = (name: string): void =>
       peerKeys.recallVoid(Array.from({ length: 1001 }, (_, i) => `${name} ${i}` as NodeId))
     const isVoid = (node: NodeId): boolean => peerKeys.voids.has(node)
     peerKeys.recallVoid([strange.node], 'strangers')
-    // Told of one that was heard of before, too.
+    // A revocation that was first received from the mesh can be issued locally too.
     for (const { document } of [strange, told]) peerKeys.acceptVoid(document, 'person')
     flood('worker')
     expect([strange.node, told.node].map(isVoid)).toEqual([true, true])
-    // The last 32, as in the book; what was told before those has its turn among the others.
-    for (let i = 0; i < 30; i++) peerKeys.acceptVoid(newVoid().document, 'person')
+    // Only the last 32 local ones are protected; earlier ones are evicted like any other.
+    for (let i = 0; i < 30; i++) peerKeys.acceptVoid(newRevocation().document, 'person')
     peerKeys.acceptVoid(strange.document, 'person')
-    peerKeys.acceptVoid(newVoid().document, 'person')
+    peerKeys.acceptVoid(newRevocation().document, 'person')
     flood('other')
     expect([strange.node, told.node].map(isVoid)).toEqual([true, false])
     expect(peerKeys.voids.list('known')).toHaveLength(1000)
   })
 
-  it('STO-2 are on disk at once, whenever the process is killed; a flood of strangers costs a write in ten seconds', async () => {
+  it('STO-2 stores revocations at once, but writes only every ten seconds during a flood', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const writes: string[] = []
     const counted: KeyStore = {
       ...store,
       replace: async (name, bytes) => {
-        // Before others find it: a file is there sooner than it is said to be.
+        // Count the write first, because the file is visible before the call resolves.
         writes.push(name)
         await store.replace(name, bytes)
       },
     }
     const friend = createIdentity(random)
     const { peerKeys } = await open(counted, time, (id) => id === friend.id)
-    const [one, two, known] = [newVoid(), newVoid(), newVoid(friend)]
-    /** What another process finds: nothing is stopped, and no time passes. */
+    const [one, two, known] = [newRevocation(), newRevocation(), newRevocation(friend)]
+    /** What a new process would read, without stopping this one or advancing time. */
     const found = async () => (await open(store, time)).isVoid
 
     peerKeys.acceptVoid(one.document)
     await eventually(async () => (await found())(one.node))
-    for (let i = 0; i < 20; i++) peerKeys.acceptVoid(newVoid().document)
+    for (let i = 0; i < 20; i++) peerKeys.acceptVoid(newRevocation().document)
     peerKeys.acceptVoid(two.document)
     peerKeys.acceptVoid(known.document)
     await eventually(async () => (await found())(known.node))
@@ -156,14 +156,14 @@ describe('void identities', () => {
     expect(writes).toEqual(['void-nodes', 'void-known', 'void-nodes'])
   })
 
-  it('STO-2 are written when the disk has room again', async () => {
+  it('STO-2 stores revocations once the disk has space again', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const disk = { isFull: true }
     const full = onDisk(store, disk)
     const friend = createIdentity(random)
     const { peerKeys, memory } = await open(full, time, (id) => id === friend.id)
-    const { node, document } = newVoid(friend)
+    const { node, document } = newRevocation(friend)
     peerKeys.acceptVoid(document)
     await time.advance(PAUSE)
     disk.isFull = false
@@ -172,23 +172,23 @@ describe('void identities', () => {
     await memory.stop()
   })
 
-  it('STO-2 of strangers that turned out to be known are on disk as such before they leave the others', async () => {
+  it('STO-2 stores a promoted identity as known before removing it from the unknown tier', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const before = await open(store, time)
-    const { node, document } = newVoid()
+    const { node, document } = newRevocation()
     before.peerKeys.acceptVoid(document)
     await before.memory.stop()
     const now = await open(store, time, (id) => id === node)
     expect(now.peerKeys.voids.tierOf(node)).toBe('known')
-    now.peerKeys.acceptVoid(newVoid().document)
+    now.peerKeys.acceptVoid(newRevocation().document)
     await now.memory.stop()
     expect((await open(store, time)).isVoid(node)).toBe(true)
   })
 })
 
-describe('void identities where there is no room for more known ones', () => {
-  it('STO-2 move up from the strangers on disk too, and leave their file only when that is written', async () => {
+describe('revoked identities when the known tier is full', () => {
+  it('STO-2 removes a promoted identity from the unknown tier on disk only after the known tier is written', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const known = new Set<NodeId>()
@@ -202,26 +202,26 @@ describe('void identities where there is no room for more known ones', () => {
     }
     const open = async (to: KeyStore) => {
       const peerKeys = createPeerKeys(time, 100, (id) => known.has(id))
-      const memory = createVoidMemory({ store: to, peerKeys, timers: time, logger: silentLogger })
+      const memory = createRevokedIdentityStore({ store: to, peerKeys, timers: time, logger: silentLogger })
       await memory.start()
       return { peerKeys, memory }
     }
     const before = await open(full)
     for (let i = 0; i < 1000; i++) known.add(createIdentity(random).id)
     before.peerKeys.recallVoid(known, 'known')
-    const moved = newVoid()
+    const moved = newRevocation()
     before.peerKeys.acceptVoid(moved.document)
     await before.memory.stop()
 
     const { peerKeys, memory } = await open(full)
     expect(peerKeys.voids.list('known')).toHaveLength(1000)
     isFull = true
-    peerKeys.acceptVoid(newVoid().document)
+    peerKeys.acceptVoid(newRevocation().document)
     peerKeys.acceptVoid(moved.document, 'person')
-    peerKeys.acceptVoid(newVoid().document)
+    peerKeys.acceptVoid(newRevocation().document)
     expect(peerKeys.voids.tierOf(moved.node)).toBe('known')
     await time.advance(PAUSE)
-    // What another process finds, as after a crash.
+    // What a new process would read after a crash.
     expect((await open(store)).peerKeys.voids.tierOf(moved.node)).toBe('strangers')
     isFull = false
     await memory.stop()
@@ -229,15 +229,15 @@ describe('void identities where there is no room for more known ones', () => {
   })
 })
 
-describe('a book of voids', () => {
+describe('identity revocation publisher', () => {
   const open = async (store: KeyStore, time: VirtualTime, log = { isFull: false }) => {
     const told: NodeId[] = []
     const acts: AuditEvent[] = []
     const peerKeys = createPeerKeys(time)
-    const book = createVoidBook({
+    const book = createRevocationPublisher({
       store,
       peerKeys,
-      announcer: { announce: async (_, document) => void told.push(verifyIdentityVoid(document).node) },
+      announcer: { announce: async (_, document) => void told.push(verifyIdentityRevocation(document).node) },
       audit: {
         append: async (act) => {
           if (log.isFull) throw new Error('no space left')
@@ -252,11 +252,11 @@ describe('a book of voids', () => {
     return { book, peerKeys, told, acts }
   }
 
-  it('KEY-1 tells each of them once an hour, no faster than the mesh takes them, and after short runs too', async () => {
+  it('KEY-1 rebroadcasts each revocation hourly within the topic rate limit, also in short runs', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const first = await open(store, time)
-    const voids = Array.from({ length: 33 }, () => newVoid())
+    const voids = Array.from({ length: 33 }, () => newRevocation())
     for (const { document } of voids) await first.book.publish(document)
     await first.book.stop()
     const kept = new Set(voids.slice(1).map(({ node }) => node))
@@ -281,11 +281,11 @@ describe('a book of voids', () => {
     expect(told).toEqual(kept)
   })
 
-  it('KEY-1 holds each of them as void after a restart, whatever came before that was known', async () => {
+  it('KEY-1 reapplies every stored revocation after a restart, whatever was loaded before', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const first = await open(store, time)
-    const { node, document } = newVoid()
+    const { node, document } = newRevocation()
     await first.book.publish(document)
     await first.book.stop()
     const { book, peerKeys } = await open(store, time)
@@ -297,16 +297,16 @@ describe('a book of voids', () => {
     await book.stop()
   })
 
-  it('KEY-1 has one place for a node, however often it is declared void', async () => {
+  it('KEY-1 keeps one entry per node, however often it is revoked', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const { book } = await open(store, time)
     const lost = createIdentity(random)
     const adoption = signAdoption(lost, root.id, NOW)
-    const first = newVoid()
+    const first = newRevocation()
     await book.publish(first.document)
     for (let i = 0; i < 40; i++) {
-      await book.publish(signIdentityVoid(root, adoption, { at: NOW - i, reason: 'lost' }))
+      await book.publish(signIdentityRevocation(root, adoption, { at: NOW - i, reason: 'lost' }))
     }
     await book.stop()
     const again = await open(store, time)
@@ -314,14 +314,14 @@ describe('a book of voids', () => {
     await again.book.stop()
   })
 
-  it('STO-2 tells of a void that a full disk did not take, and acknowledges it only once it is written', async () => {
+  it('STO-2 announces a revocation on a full disk, but confirms it only once it is stored', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const disk = { isFull: true }
     const full = onDisk(store, disk)
     const log = { isFull: false }
     const { book, peerKeys, told, acts } = await open(full, time, log)
-    const [first, second] = [newVoid(), newVoid()]
+    const [first, second] = [newRevocation(), newRevocation()]
     await expect(book.publish(first.document)).rejects.toMatchObject({
       code: 'keys/not-written',
       message: expect.stringMatching(/is void here and the mesh was told.*no space left.*Free some/),
@@ -329,7 +329,7 @@ describe('a book of voids', () => {
     })
     expect(told).toEqual([first.node])
     expect(refusal(() => peerKeys.assertIdentity(first.node))).toBe('keys/identity-revoked')
-    // Not said to be kept when it is given again, either.
+    // Publishing it again also fails.
     await expect(book.publish(first.document)).rejects.toThrow('space')
     disk.isFull = false
     await book.publish(first.document)
@@ -339,7 +339,7 @@ describe('a book of voids', () => {
     log.isFull = true
     const written = () => acts.map(({ action, content }) => [action, content.node])
     expect(written()).toEqual([['key.identity-voided', first.node]])
-    // Nobody asks again.
+    // The write is retried automatically.
     await time.advance(HOUR)
     expect(acts).toHaveLength(1)
     log.isFull = false
@@ -354,10 +354,10 @@ describe('a book of voids', () => {
     await again.book.stop()
   })
 
-  it('KEY-1 tells one void once an hour', async () => {
+  it('KEY-1 rebroadcasts a single revocation once an hour', async () => {
     const time = new VirtualTime(NOW)
     const { book, told } = await open(await newStore(), time)
-    const { node, document } = newVoid()
+    const { node, document } = newRevocation()
     await book.publish(document)
     expect(told).toEqual([node])
     await time.advance(HOUR)
@@ -365,10 +365,10 @@ describe('a book of voids', () => {
     await book.stop()
   })
 
-  it('KEY-1 holds and tells what it took before the clock was set back; who hears of it then takes it when it is right', async () => {
+  it('KEY-1 keeps and rebroadcasts revocations after the clock is set back, and peers accept them once it is correct', async () => {
     const store = await newStore()
     const first = await open(store, new VirtualTime(NOW))
-    const { node, document } = newVoid()
+    const { node, document } = newRevocation()
     await first.book.publish(document)
     await first.book.stop()
 
@@ -377,8 +377,8 @@ describe('a book of voids', () => {
     expect(refusal(() => peerKeys.assertIdentity(node))).toBe('keys/identity-revoked')
     await behind.advance(HOUR)
     expect(told).toContain(node)
-    // One that comes only now is of the future as far as this node knows; nothing else is hurt by it.
-    const other = newVoid()
+    // A new one is now future-dated and rejected, without affecting the others.
+    const other = newRevocation()
     expect(refusal(() => peerKeys.acceptVoid(other.document))).toBe('keys/revocation-forged')
     await expect(book.publish(other.document)).rejects.toThrow('clock')
     expect(refusal(() => peerKeys.assertIdentity(other.node))).toBe('none')

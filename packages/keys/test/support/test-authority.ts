@@ -15,14 +15,14 @@ import {
   issueRoot,
   openSoftwareSigner,
   requestCertificate,
-  type Trust,
+  type TrustAnchors,
 } from '../../src/authority/index.ts'
 import { type Identity, type KeyStore, openKeyStore, openSoftwareDeviceKey } from '../../src/index.ts'
 
 let store: KeyStore
 
-/** To be called at the top of each test file: keys of its signers are on disk until its end. */
-export function keepSigners(): void {
+/** Call at the top of each test file. It stores the signers' keys on disk until the file ends. */
+export function useSignerStore(): void {
   const folder = mkdtempSync(join(tmpdir(), 'askee-authority-'))
   beforeAll(async () => {
     const deviceKey = await openSoftwareDeviceKey({ path: join(folder, 'device.key'), random })
@@ -32,13 +32,13 @@ export function keepSigners(): void {
 }
 
 let signers = 0
-/** A signer that nobody else has. */
+/** Creates a signer with a new key. */
 export function newSigner(): Promise<CertificateSigner> {
   return openSoftwareSigner(store, `signer-${signers++}`)
 }
 
-/** A root, an intermediate, and what they keep. */
-export interface House {
+/** A test certificate authority: a root, an intermediate and their stored states. */
+export interface TestAuthority {
   readonly clock: VirtualTime
   readonly rootSigner: CertificateSigner
   readonly signer: CertificateSigner
@@ -47,12 +47,15 @@ export interface House {
   readonly rootAuthority: Authority
   readonly authority: Authority
   readonly kept: AuthorityState[]
-  trust(): Promise<Trust>
+  trust(): Promise<TrustAnchors>
   issue(node: Identity, capabilities?: Capability[], hours?: number): Promise<Certificate>
 }
 
-/** A whole house of certificates; `rootSigner` may be in a token. */
-export async function house(rootSigner?: CertificateSigner, start = Date.now()): Promise<House> {
+/** Creates a test certificate authority. `rootSigner` may be in a token. */
+export async function testAuthority(
+  rootSigner?: CertificateSigner,
+  start = Date.now(),
+): Promise<TestAuthority> {
   const clock = new VirtualTime(start)
   const parts = { clock, random }
   const top = rootSigner ?? (await newSigner())

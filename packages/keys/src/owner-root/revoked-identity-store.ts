@@ -3,50 +3,55 @@ import { z } from 'zod'
 import type { PeerKeys } from '../hierarchy/peer-keys.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { nodeIdFromPublicKey, publicKeyFromNodeId } from '../node-id.ts'
-import { MAX_KNOWN_VOIDS } from './void-set.ts'
+import { MAX_KNOWN_REVOKED } from './revoked-identity-set.ts'
 
-export interface VoidMemoryComponents {
+export interface RevokedIdentityStoreComponents {
   readonly store: KeyStore
   readonly peerKeys: PeerKeys
   readonly timers: Timers
   readonly logger: Logger
 }
 
-/** Names in the key store. */
-export const VOID_MEMORY = { known: 'void-known', strangers: 'void-nodes' } as const
-/** The newest ones: what a secret of the key store holds (64 KiB) at 60 bytes each. */
+/** The key store names of the revoked identities, by tier. */
+export const REVOKED_IDENTITY_SECRETS = { known: 'void-known', strangers: 'void-nodes' } as const
+/** The newest revoked unknown peers that fit in one secret of 64 KiB, at 60 bytes each. */
 const MAX_STRANGERS = 1000
 const MAX_BYTES = 65_536
-/** A flood of strangers costs one write in this time. */
+/** Minimum interval between writes during a flood of revocations by unknown peers. */
 const WRITE_PAUSE = 10_000
 const strangersSchema = z.strictObject({
   v: z.literal(1),
   nodes: z.array(z.string().max(64)).max(MAX_STRANGERS),
 })
-/** As keys, which take half of the room: a backup holds them. */
+/** Stored as public keys, at half the size of IDs, because backups include them. */
 const knownSchema = z.strictObject({
   v: z.literal(1),
-  keys: z.array(z.instanceof(Uint8Array)).max(MAX_KNOWN_VOIDS),
+  keys: z.array(z.instanceof(Uint8Array)).max(MAX_KNOWN_REVOKED),
 })
 
 /**
- * Remembers over a restart which identities were declared void, by themselves or by an owner root: a thief would otherwise
- * be believed until somebody tells it again. Those of known nodes are written at once, and of strangers the first; the others
- * of a flood within ten seconds. Starts before anything that hears of keys.
+ * Persists revoked identities across restarts; otherwise a thief would be trusted until the next rebroadcast.
+ * Revocations of known nodes are written at once, and floods of others within ten seconds. Start it before anything
+ * that receives key documents.
  */
-export function createVoidMemory({ store, peerKeys, timers, logger }: VoidMemoryComponents): Startable {
+export function createRevokedIdentityStore({
+  store,
+  peerKeys,
+  timers,
+  logger,
+}: RevokedIdentityStoreComponents): Startable {
   let areStrangersNew = false
   let knownWritten = ''
   let unsubscribe = (): void => {}
   let cancel: (() => void) | undefined
-  let lane: Promise<unknown> = Promise.resolve()
+  let queue: Promise<unknown> = Promise.resolve()
 
   const known = (): string => peerKeys.voids.list('known').join(' ')
   const writeKnown = async (): Promise<void> => {
     const next = known()
     if (next === knownWritten) return
     const keys = peerKeys.voids.list('known').map((node) => publicKeyFromNodeId(node))
-    await store.replace(VOID_MEMORY.known, encode({ v: 1, keys }))
+    await store.replace(REVOKED_IDENTITY_SECRETS.known, encode({ v: 1, keys }))
     knownWritten = next
   }
   const writeAll = async (): Promise<void> => {
@@ -54,16 +59,16 @@ export function createVoidMemory({ store, peerKeys, timers, logger }: VoidMemory
     areStrangersNew = false
     const nodes = peerKeys.voids.list('strangers').slice(-MAX_STRANGERS)
     try {
-      // First: one that moved up from the strangers must stand there before it leaves their file.
+      // Write this first: a node promoted from the unknown tier must be stored here before it leaves that file.
       await writeKnown()
-      if (areNew) await store.replace(VOID_MEMORY.strangers, encode({ v: 1, nodes }))
+      if (areNew) await store.replace(REVOKED_IDENTITY_SECRETS.strangers, encode({ v: 1, nodes }))
     } catch (error) {
       areStrangersNew ||= areNew
       throw error
     }
   }
-  const inTurn = (work: () => Promise<void>): void => {
-    lane = lane.then(work).catch((error: unknown) => {
+  const enqueue = (work: () => Promise<void>): void => {
+    queue = queue.then(work).catch((error: unknown) => {
       logger.warn({ error: errorText(error) }, 'void identities could not be written to disk')
       pause()
     })
@@ -76,24 +81,24 @@ export function createVoidMemory({ store, peerKeys, timers, logger }: VoidMemory
   }
   const flush = (): void => {
     if (!areStrangersNew && known() === knownWritten) return
-    inTurn(writeAll)
+    enqueue(writeAll)
     pause()
   }
   return {
     async start() {
-      const written = await store.read(VOID_MEMORY.known)
+      const written = await store.read(REVOKED_IDENTITY_SECRETS.known)
       if (written !== undefined) {
         const { keys } = decode(written, knownSchema, MAX_BYTES)
         peerKeys.recallVoid(keys.map(nodeIdFromPublicKey), 'known')
         knownWritten = known()
       }
-      const strangers = await store.read(VOID_MEMORY.strangers)
+      const strangers = await store.read(REVOKED_IDENTITY_SECRETS.strangers)
       if (strangers !== undefined) {
         peerKeys.recallVoid(decode(strangers, strangersSchema, MAX_BYTES).nodes as NodeId[])
       }
       unsubscribe = peerKeys.onVoid((node, use) => {
         const tier = use === 'signing' ? peerKeys.voids.tierOf(node) : undefined
-        if (tier === 'known') inTurn(writeKnown)
+        if (tier === 'known') enqueue(writeKnown)
         if (tier !== 'strangers') return
         areStrangersNew = true
         if (cancel === undefined) flush()
@@ -101,8 +106,8 @@ export function createVoidMemory({ store, peerKeys, timers, logger }: VoidMemory
     },
     async stop() {
       unsubscribe()
-      inTurn(writeAll)
-      await lane
+      enqueue(writeAll)
+      await queue
       cancel?.()
       cancel = undefined
     },

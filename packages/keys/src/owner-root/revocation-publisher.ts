@@ -1,0 +1,162 @@
+import {
+  AskeeError,
+  type AuditSink,
+  decode,
+  encode,
+  errorText,
+  type Logger,
+  type NodeId,
+  type Random,
+  type Startable,
+  type Timers,
+} from '@askee/core'
+import { z } from 'zod'
+import type { KeyAnnouncer } from '../hierarchy/key-ring.ts'
+import type { PeerKeys } from '../hierarchy/peer-keys.ts'
+import type { KeyStore } from '../key-store/index.ts'
+import {
+  type IdentityRevocation,
+  MAX_IDENTITY_REVOCATION_BYTES,
+  verifyIdentityRevocation,
+} from './documents.ts'
+import { MAX_LOCAL_REVOCATIONS } from './revoked-identity-set.ts'
+
+export interface RevocationPublisherComponents {
+  readonly store: KeyStore
+  readonly peerKeys: PeerKeys
+  readonly announcer: KeyAnnouncer
+  /** Receives one event for each revocation, once it is stored. */
+  readonly audit?: AuditSink
+  readonly timers: Timers
+  readonly random: Random
+  readonly logger: Logger
+}
+
+/**
+ * Stores and rebroadcasts the identity revocations that the local user issued with an owner root, which the lost
+ * node cannot do itself.
+ */
+export interface RevocationPublisher extends Startable {
+  /**
+   * Applies, announces and stores a revocation. It resolves when the revocation and its audit event are on disk.
+   * @throws AskeeError `keys/not-written` if it took effect but could not be stored, which is retried;
+   * `keys/not-adopted`, `keys/revocation-forged`, `codec/*`, `signature/*`
+   */
+  publish(document: Uint8Array): Promise<IdentityRevocation>
+}
+
+/** The key store name of the published revocations. */
+export const PUBLISHED_REVOCATIONS_SECRET = 'identity-voids'
+/** Each revocation is rebroadcast once per interval, like those of a node's own keys. */
+const REBROADCAST_INTERVAL = 3_600_000
+/**
+ * Revocations announced at startup. The topic allows an author a burst of 20, of which the node's own keys need
+ * eight.
+ */
+const INITIAL_ANNOUNCEMENTS = 8
+const SIGNATURE_BYTES = 256
+const keptSchema = z.array(z.instanceof(Uint8Array)).max(MAX_LOCAL_REVOCATIONS)
+
+interface Kept {
+  readonly node: NodeId
+  readonly document: Uint8Array
+}
+
+/** Keeps one revocation per node, in the same order and number as `PeerKeys` keeps locally issued ones. */
+function withNewest(kept: readonly Kept[], node: NodeId, document: Uint8Array): readonly Kept[] {
+  return [...kept.filter((one) => one.node !== node), { node, document }].slice(-MAX_LOCAL_REVOCATIONS)
+}
+
+export function createRevocationPublisher(components: RevocationPublisherComponents): RevocationPublisher {
+  const { store, peerKeys, announcer, audit, timers, random, logger } = components
+  let kept: readonly Kept[] = []
+  let cancel = (): void => {}
+  let queue: Promise<unknown> = Promise.resolve()
+
+  const announce = (document: Uint8Array): void => {
+    announcer.announce('void', document).catch((error: unknown) => {
+      logger.warn({ error: errorText(error) }, 'a void identity could not be announced')
+    })
+  }
+  // Each revocation has a slot in the interval. Starting at a random slot means that short-lived agents announce all
+  // of them eventually.
+  let slot = 0
+  const announceNext = (): 'told' | 'none' => {
+    const next = kept[slot]
+    slot = (slot + 1) % MAX_LOCAL_REVOCATIONS
+    if (next === undefined) return 'none'
+    announce(next.document)
+    return 'told'
+  }
+  // The last stored list. A revocation that could not be stored still applies, and the write is retried.
+  let written = kept
+  const unaudited = new Map<NodeId, IdentityRevocation>()
+  const write = async (): Promise<void> => {
+    if (written !== kept) {
+      const next = kept
+      await store.replace(PUBLISHED_REVOCATIONS_SECRET, encode(next.map(({ document }) => document)))
+      written = next
+    }
+    for (const { node, root, reason } of unaudited.values()) {
+      const content = { node, root, reason }
+      await audit?.append({ action: 'key.identity-voided', subject: 'system', outcome: 'done', content })
+      unaudited.delete(node)
+    }
+  }
+  const enqueue = <T>(work: () => Promise<T>): Promise<T> => {
+    const turn = queue.then(work)
+    queue = turn.catch(() => undefined)
+    return turn
+  }
+  return {
+    async start() {
+      const bytes = await store.read(PUBLISHED_REVOCATIONS_SECRET)
+      const maxBytes = MAX_LOCAL_REVOCATIONS * (MAX_IDENTITY_REVOCATION_BYTES + SIGNATURE_BYTES)
+      for (const document of bytes === undefined ? [] : decode(bytes, keptSchema, maxBytes)) {
+        kept = withNewest(kept, verifyIdentityRevocation(document).node, document)
+      }
+      written = kept
+      // They were validated on arrival. Skip the time check, so that a clock set back neither blocks startup nor
+      // undoes them.
+      peerKeys.recallVoid(
+        kept.map(({ node }) => node),
+        'told',
+      )
+      slot = (random.bytes(1)[0] as number) % MAX_LOCAL_REVOCATIONS
+      for (let told = 0, at = 0; told < INITIAL_ANNOUNCEMENTS && at < MAX_LOCAL_REVOCATIONS; at += 1) {
+        if (announceNext() === 'told') told += 1
+      }
+      cancel = timers.every(REBROADCAST_INTERVAL / MAX_LOCAL_REVOCATIONS, () => {
+        announceNext()
+        enqueue(write).catch((error: unknown) => {
+          logger.warn({ error: errorText(error) }, 'a void identity could not be written to disk')
+        })
+      })
+    },
+    async stop() {
+      cancel()
+      await queue
+    },
+    publish: (document) =>
+      enqueue(async () => {
+        const found = verifyIdentityRevocation(document)
+        peerKeys.acceptVoid(document, 'person')
+        announce(document)
+        kept = withNewest(kept, found.node, document)
+        unaudited.set(found.node, found)
+        await write().catch((cause: unknown) => {
+          throw notWritten(found.node, cause)
+        })
+        return found
+      }),
+  }
+}
+
+function notWritten(node: NodeId, cause: unknown): AskeeError {
+  return new AskeeError(
+    'keys/not-written',
+    `${node} is void here and the mesh was told. Saving this to disk failed: ${errorText(cause)}. Free some disk space. The agent retries every few minutes while it runs. Publish it again to see whether it was saved.`,
+    { node },
+    { cause },
+  )
+}

@@ -1,0 +1,46 @@
+import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
+import type { Layers } from '../sealing/sealer.ts'
+import { encodeContent, type FrameContent, readContent } from './content.ts'
+import type { FrameKind } from './frame.ts'
+
+/** The header fields of a frame that an encoding may use. */
+export interface FrameMetadata {
+  readonly kind: FrameKind
+  readonly seq: number
+  readonly ts: Timestamp
+  readonly checkpoint: boolean
+}
+
+/** How the plaintext of a session's frames is encoded and decoded. */
+export interface MessageEncoding {
+  write(content: FrameContent, place: FrameMetadata): Uint8Array
+  /**
+   * Decodes a message that has passed the replay check. `session/unusual` ends the session.
+   * @throws AskeeError `session/malformed`, `session/unusual`
+   */
+  read(place: FrameMetadata, content: Uint8Array): FrameContent
+  /** The age at which the session should be renewed. */
+  readonly renewAfter: Milliseconds
+}
+
+/** The properties of a new session from which its encoding is chosen. */
+export interface EncodingContext {
+  readonly peer: NodeId
+  readonly conv: string
+  readonly role: 'initiator' | 'responder'
+  readonly layers: Layers
+  /** A secret that only the two sides share, used for nothing else. */
+  readonly secret: Uint8Array
+  /** Whether the peer also chooses encodings. Older agents do not. */
+  readonly isMutual: boolean
+}
+
+/** Chooses the encoding of each session. If both sides have a selector, they must reach the same choice. */
+export type EncodingSelector = (session: EncodingContext) => MessageEncoding
+
+/** The default encoding, which every agent supports. */
+export const PLAIN_ENCODING: MessageEncoding = {
+  write: (content) => encodeContent(content),
+  read: readContent,
+  renewAfter: Number.POSITIVE_INFINITY,
+}
