@@ -1,7 +1,8 @@
-/** @deprecated Use {@link InvitationsState}. */
+// biome-ignore-all assist/source/organizeImports: merging the exports would detach their comments
 
 /** @deprecated Use {@link unicodeDomain}. */
 export { unicodeDomain as ownLetters } from './domains/name.ts'
+/** @deprecated Use {@link InvitationsState}. */
 export type { InvitationsState as RememberedInvitations } from './invitations.ts'
 /** @deprecated Use {@link invitationsStateSchema}. */
 export { invitationsStateSchema as rememberedSchema } from './invitations.ts'

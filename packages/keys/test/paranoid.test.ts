@@ -152,7 +152,9 @@ describe('paranoid mode', () => {
     expect(activeKid(bob)).not.toBe(before)
     expect(await codeOf(bob.messaging.open(old)), 'the keys of before open nothing').toBe('keys/key-revoked')
 
-    const single = await bob.messaging.open(await alice.messaging.seal(critical)).catch((error: unknown) => error)
+    const single = await bob.messaging
+      .open(await alice.messaging.seal(critical))
+      .catch((error: unknown) => error)
     expect(errorCode(single)).toBe('paranoid/single-layer')
     const reply = (await sealErrorReply(bob.sealer, single)) as Uint8Array
     expect(parseErrorReply(await alice.messaging.open(reply))?.code).toBe('paranoid/single-layer')
@@ -192,7 +194,9 @@ describe('paranoid mode', () => {
     const [alice, bob] = await nodes(ahead)
     let now = ahead.now()
     const sign = (action: ParanoidAlert['action']) =>
-      bob.messaging.alert(signAlert(bob.owner, alert(bob, action, now, { sequence: bob.messaging.nextAlert() })))
+      bob.messaging.alert(
+        signAlert(bob.owner, alert(bob, action, now, { sequence: bob.messaging.nextAlert() })),
+      )
     expect(bob.messaging.nextAlert()).toBe(now)
     await sign('enter')
     // Set the clock back by a year.
@@ -230,9 +234,9 @@ describe('paranoid mode', () => {
     const kid = activeKid(bob)
     const { emergency } = bob.ring
     bob.ring.emergency = () => Promise.reject(new Error('the process ends here'))
-    expect(await codeOf(bob.messaging.alert(signAlert(bob.owner, alert(bob, 'enter', time.now()))))).toContain(
-      'ends here',
-    )
+    expect(
+      await codeOf(bob.messaging.alert(signAlert(bob.owner, alert(bob, 'enter', time.now())))),
+    ).toContain('ends here')
     expect([bob.messaging.mode(), activeKid(bob)]).toEqual(['paranoid', kid])
     bob.ring.emergency = emergency
     await bob.reopen()

@@ -1,32 +1,29 @@
-/** @deprecated Use {@link BackupTarget}. */
+// biome-ignore-all assist/source/organizeImports: merging the exports would detach their comments
 
 /** @deprecated Use {@link BackupHost}. */
+export type { BackupHost as Keeper } from './backup-host.ts'
 /** @deprecated Use {@link BackupHostErrorCode}. */
+export type { BackupHostErrorCode as KeeperErrorCode } from './backup-host.ts'
 /** @deprecated Use {@link HostedUsage}. */
-export type {
-  BackupHost as Keeper,
-  BackupHostErrorCode as KeeperErrorCode,
-  HostedUsage as Kept,
-} from './backup-host.ts'
+export type { HostedUsage as Kept } from './backup-host.ts'
 /** @deprecated Use {@link createBackupHost}. */
 export { createBackupHost as createKeeper } from './backup-host.ts'
 /** @deprecated Use {@link StandbyHeartbeat}. */
 export type { StandbyHeartbeat as Presence } from './control-records.ts'
-/** @deprecated Use {@link readLeaseRecord}. */
-/** @deprecated Use {@link writeLeaseRecord}. */
-/** @deprecated Use {@link writeDismissal}. */
-/** @deprecated Use {@link writeHeartbeat}. */
 /** @deprecated Use {@link readHeartbeat}. */
-export {
-  readHeartbeat as findPresence,
-  readLeaseRecord as findWord,
-  writeDismissal as leaveDismissal,
-  writeHeartbeat as leavePresence,
-  writeLeaseRecord as leaveWord,
-} from './control-records.ts'
-/** @deprecated Use {@link awaitLeaseExpiry}. */
+export { readHeartbeat as findPresence } from './control-records.ts'
+/** @deprecated Use {@link readLeaseRecord}. */
+export { readLeaseRecord as findWord } from './control-records.ts'
+/** @deprecated Use {@link writeDismissal}. */
+export { writeDismissal as leaveDismissal } from './control-records.ts'
+/** @deprecated Use {@link writeHeartbeat}. */
+export { writeHeartbeat as leavePresence } from './control-records.ts'
+/** @deprecated Use {@link writeLeaseRecord}. */
+export { writeLeaseRecord as leaveWord } from './control-records.ts'
 /** @deprecated Use {@link acquireLease}. */
-export { acquireLease as becomeNode, awaitLeaseExpiry as awaitSilence } from './election.ts'
+export { acquireLease as becomeNode } from './election.ts'
+/** @deprecated Use {@link awaitLeaseExpiry}. */
+export { awaitLeaseExpiry as awaitSilence } from './election.ts'
 /** @deprecated Use {@link folderTarget}. */
 export { folderTarget as folderPlace } from './folder-target.ts'
 /** @deprecated Use {@link BackupEntry}. */
@@ -37,16 +34,19 @@ export type { LeaseTerms as Terms } from './lease.ts'
 export { renewedLeaseExpiry as prolonged } from './lease.ts'
 /** @deprecated Use {@link PeerTargetComponents}. */
 export type { PeerTargetComponents as PeerPlaceComponents } from './peer-target.ts'
-/** @deprecated Use {@link peerTarget}. */
 /** @deprecated Use {@link nodeOfTarget}. */
-export { nodeOfTarget as nodeOfPlace, peerTarget as peerPlace } from './peer-target.ts'
+export { nodeOfTarget as nodeOfPlace } from './peer-target.ts'
+/** @deprecated Use {@link peerTarget}. */
+export { peerTarget as peerPlace } from './peer-target.ts'
 /** @deprecated Use {@link FoundBackup}. */
 export type { FoundBackup as Found } from './read.ts'
 /** @deprecated Use {@link findNewestBackup}. */
 export { findNewestBackup as findNewest } from './read.ts'
+/** @deprecated Use {@link BackupTarget}. */
 export type { BackupTarget as Place } from './target.ts'
 /** @deprecated Use {@link BackupSource}. */
+export type { BackupSource as Source } from './write.ts'
 /** @deprecated Use {@link BackupStats}. */
-export type { BackupSource as Source, BackupStats as Written } from './write.ts'
+export type { BackupStats as Written } from './write.ts'
 /** @deprecated Use {@link assertNotSuperseded}. */
 export { assertNotSuperseded as checkMachine } from './write.ts'

@@ -1,9 +1,10 @@
-/** @deprecated Use {@link advanceGeneration}. */
+// biome-ignore-all assist/source/organizeImports: merging the exports would detach their comments
 
 /** @deprecated Use {@link listPurges}. */
 export { listPurges as purges } from './append-only.ts'
 /** @deprecated Use {@link splitStream}. */
 export { splitStream as cut } from './blocks/pieces.ts'
+/** @deprecated Use {@link advanceGeneration}. */
 export { advanceGeneration as advance } from './database.ts'
 /** @deprecated Use {@link DeferredSync}. */
 export type { DeferredSync as LateLog } from './deferred-sync.ts'

@@ -1,6 +1,8 @@
-/** @deprecated Use {@link TrustAnchors}. */
+// biome-ignore-all assist/source/organizeImports: merging the exports would detach their comments
 
 /** @deprecated Use {@link LIST_LIFETIME}. */
+export { LIST_LIFETIME as LIST_LIFE } from './names.ts'
 /** @deprecated Use {@link NODE_REVOCATION_RETENTION}. */
-export { LIST_LIFETIME as LIST_LIFE, NODE_REVOCATION_RETENTION as NODE_REVOCATION_LIFE } from './names.ts'
+export { NODE_REVOCATION_RETENTION as NODE_REVOCATION_LIFE } from './names.ts'
+/** @deprecated Use {@link TrustAnchors}. */
 export type { TrustAnchors as Trust } from './verify.ts'
