@@ -17,7 +17,7 @@ import { readPrivateFile, readSecretFile, unlockWithPassphraseFile } from './sec
 
 export { readSecretFile, unlockWithPassphraseFile }
 
-/** Where the key lives that locks all others. */
+/** The provider of the device key, which wraps all other keys. */
 export type DeviceKeyChoice =
   | { readonly provider: 'software' }
   | { readonly provider: 'keychain' }
@@ -33,18 +33,19 @@ export type DeviceKeyChoice =
       readonly token: string
       readonly pinFile: string
     }
-  /** Nowhere but in this process: what it locks cannot be opened after it. */
+  /** A key that exists only in this process, so its data is unreadable afterwards. */
   | { readonly provider: 'memory'; readonly key: Uint8Array }
 
-/** Where its file stands, if it has one, and what it locks. */
+/** The paths of the device key's files and of the secrets that it wraps. */
 export type DeviceKeyPaths = Pick<AgentPaths, 'directory' | 'deviceKey' | 'passphraseKey' | 'secrets'>
 
-/** Names of what was being written when a process died; a hard link to the key itself when it died late. */
+/** Temporary files left by a crash. After a late crash one is a hard link to the key itself. */
 const PARTIAL = /^device\.(?:key|passphrase)\.[0-9a-f]+\.partial$/
 
 /**
- * Opens the device key, or makes it. The caller has the data directory for itself (`lockDirectory`).
- * @throws AskeeError `keys/*`, `agent/secret-file`, `agent/keys-missing` when its file is gone and what it wrapped is there
+ * Opens or creates the device key. The caller must hold the directory lock (`lockDirectory`).
+ * @throws AskeeError `keys/*`, `agent/secret-file`, `agent/keys-missing` if the key's file is gone but its secrets
+ * exist
  */
 export async function openDeviceKey(
   choice: DeviceKeyChoice,
@@ -124,7 +125,7 @@ export async function changeDevicePassphrase(init: {
 }
 
 /**
- * Whether the agent could open it again by itself.
+ * Checks that the passphrase or PIN file is still readable, so that the agent could restart unattended.
  * @throws AskeeError `agent/secret-file`
  */
 export async function assertOpensAgain(choice: DeviceKeyChoice): Promise<void> {
@@ -133,8 +134,8 @@ export async function assertOpensAgain(choice: DeviceKeyChoice): Promise<void> {
 }
 
 /**
- * The entry of a data directory in the keychain: by its one real path. Earlier versions took the path as it was typed; what
- * they filed is looked for where there are secrets that it may have wrapped.
+ * The keychain account of a data directory, which is its real path. Earlier versions used the path as typed, so
+ * those spellings are tried too if the directory has secrets.
  */
 export async function keychainAccounts(
   paths: Pick<DeviceKeyPaths, 'directory' | 'secrets'>,
@@ -145,7 +146,7 @@ export async function keychainAccounts(
   return { account, formerAccounts: (await holdsSecrets(paths)) ? [...former] : [] }
 }
 
-/** Only unlinked: overwriting a hard link would overwrite the key. */
+/** Deletes temporary files without overwriting them, because one may be a hard link to the key. */
 async function sweepPartials({ deviceKey }: DeviceKeyPaths): Promise<void> {
   const keys = dirname(deviceKey)
   if (!existsSync(keys)) return
@@ -156,7 +157,7 @@ async function holdsSecrets({ secrets }: Pick<DeviceKeyPaths, 'secrets'>): Promi
   return existsSync(secrets) && (await readdir(secrets)).some((name) => name.endsWith('.secret'))
 }
 
-/** A new device key would open nothing, and stand in the way of the old one. */
+/** Refuses to create a new device key beside existing secrets, which it could not decrypt. */
 async function assertNotLost(path: string, paths: DeviceKeyPaths): Promise<void> {
   if (existsSync(path) || !(await holdsSecrets(paths))) return
   if (existsSync(paths.passphraseKey)) {

@@ -5,13 +5,13 @@ import { type DeviceKey, type KeyStore, openKeyStore } from '@askee/keys'
 import type { FolderRecord, Generations } from '@askee/store'
 import type { AgentPaths } from './paths.ts'
 
-/** Of the folder in the file of generations; below the data directory. */
+/** The folder's name in the generations file, relative to the data directory. */
 const FOLDER = 'keys/secrets'
 const SUFFIX = '.secret'
-/** Secret that tells this making of the folder from every other; a restore of the keys makes a new one. */
+/** The secret that identifies this incarnation of the folder. Restoring the keys creates a new one. */
 const EPOCH = 'epoch'
 const EPOCH_BYTES = 16
-/** Name of a key that rotates: a folder that was just made has none. */
+/** Matches the name of a rotating key. A newly created folder has none. */
 const ROTATING = /\.[0-9a-f]{32}$/
 
 export interface KeyFilesComponents {
@@ -20,25 +20,28 @@ export interface KeyFilesComponents {
   readonly generations: Generations
 }
 
-/** The wrapped secrets of a data directory, and what the file of generations says of them. */
+/** Rollback detection for the wrapped secrets of a data directory. */
 export interface KeyFiles {
-  /** Files that are not the newest. */
+  /** The files that were rolled back, removed or resurrected. */
   older(): Promise<readonly string[]>
   /**
-   * The secrets, each the newest; every change is written down from then on.
-   * @throws AskeeError `store/rolled-back` naming the file that is not; where one does not even open, what opening it throws
+   * Opens the key store and records every later change.
+   * @throws AskeeError `store/rolled-back` for a file that is not current, or the decryption error if it is damaged
    */
   open(): Promise<KeyStore>
-  /** Takes what stands there at the next opening: for the owner's command alone. */
+  /** Accepts the current files at the next open. Only for the user's explicit command. */
   forget(): void
 }
 
-/** Marks a key store that was made anew, so that its files are not taken for older ones. */
+/** Gives a new key store its epoch, so that its files are not mistaken for a rollback. */
 export async function beginKeyFiles(store: KeyStore): Promise<void> {
   await store.secret(EPOCH, EPOCH_BYTES)
 }
 
-/** @param store of the same folder */
+/**
+ * Sets up rollback detection.
+ * @param store a key store on the same folder
+ */
 export async function keyFiles(
   { deviceKey, random, generations }: KeyFilesComponents,
   { secrets }: Pick<AgentPaths, 'secrets'>,
@@ -50,7 +53,7 @@ export async function keyFiles(
   const record: FolderRecord = generations.folder(FOLDER, epoch === undefined ? '' : toHex(epoch))
   const older = (found: ReadonlyMap<string, Uint8Array>): readonly string[] => {
     if (record.known() !== 'another') return record.differing(found)
-    // One that a restore just made holds no key that rotates; with one it is that of another time.
+    // A freshly restored folder has no rotating keys, so one that does is an old copy.
     return epoch === undefined
       ? [`${EPOCH}${SUFFIX}`]
       : [...found.keys()].filter((file) => ROTATING.test(nameOf(file)))
@@ -59,7 +62,7 @@ export async function keyFiles(
     older: async () => older(await readAll(secrets)),
     async open() {
       const found = await readAll(secrets)
-      // A flipped bit is not an older copy, and has a name of its own.
+      // Decrypt first, so that damage is reported as such and not as a rollback.
       for (const file of older(found)) if (found.has(file)) await store.read(nameOf(file))
       const [first] = record.known() === 'another' ? older(found) : []
       if (first !== undefined) throw ofAnotherTime(secrets, first)

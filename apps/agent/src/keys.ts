@@ -33,7 +33,7 @@ import { recordKeyActs } from './key-acts.ts'
 
 export interface NodeKeysComponents {
   readonly identity: Identity
-  /** Id of the person's key. */
+  /** The ID of the user's key. */
   readonly owner: NodeId
   readonly store: KeyStore
   readonly mesh: Mesh
@@ -43,39 +43,51 @@ export interface NodeKeysComponents {
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
-  /** Whether this node has business with a peer, which then comes before strangers; asked once it runs. */
+  /** Whether this node has a relationship with the peer, which gives its sessions priority. Called only after start. */
   readonly isKnown: (peer: NodeId) => boolean
-  /** Whether the owner let a peer in, or a root is the owner's: that they are void is not forgotten for others. */
+  /**
+   * Whether the user admitted this peer or owns this root. Its revocation is then never evicted for those of unknown
+   * peers.
+   */
   readonly isAdmitted: (id: NodeId) => boolean
-  /** How messages of a session are written; default: plainly. */
+  /** Chooses the message encoding of each session. Default: plain. */
   readonly formOf?: ChooseForm | undefined
 }
 
-/** This node's own keys and what it knows of others'. */
+/** This node's own keys and its cache of peers' keys. */
 export interface NodeKeys extends Startable {
-  /** What is said under these keys. */
+  /** The encrypted sessions that use these keys. */
   readonly conversations: NodeConversations
   keys(): ReturnType<KeyRing['keys']>
-  /** New keys now; the old ones open what is under way for their grace. Written into the audit log. */
+  /** Rotates the keys now and records it in the audit log. The old ones still decrypt during their grace period. */
   rotate(uses?: readonly ChainUse[]): Promise<void>
   /**
-   * Voids every key of the uses (default: all), makes new ones and tells the mesh.
-   * @param reason for the audit log alone; others hear that the keys are compromised
+   * Revokes and replaces every key of the uses (default: all), and announces it.
+   * @param reason recorded only in the audit log; peers see `compromised`
    */
   emergency(reason: string, uses?: readonly ChainUse[]): Promise<void>
-  /** Identities declared void by an owner root; started and stopped by its owner, after these. */
+  /** Publishes identity revocations by an owner root. The caller starts and stops it separately. */
   readonly voids: VoidBook
-  /** The active key that signs for a use. @throws AskeeError `keys/unknown-key` */
+  /**
+   * The active signing key for a use.
+   * @throws AskeeError `keys/unknown-key`
+   */
   signer(use: SigningUse): Promise<Identity>
-  /** Calls back when another node's keys of a use are void. */
+  /** Subscribes to revocations of peers' keys. */
   onVoid: PeerKeys['onVoid']
-  /** What this node would seal to now, without asking anybody. @throws AskeeError as `PeerKeys.current` */
+  /**
+   * A peer's current key from the cache, without any request.
+   * @throws AskeeError as `PeerKeys.current`
+   */
   known(node: NodeId, use: ChainUse): KeyBundle
-  /** Asks a node for its keys. @throws AskeeError a MeshErrorCode when it cannot be asked */
+  /**
+   * Fetches a peer's keys.
+   * @throws AskeeError with a MeshErrorCode if it is unreachable
+   */
   ask(node: NodeId, signal?: AbortSignal): Promise<void>
 }
 
-/** The ring and its exchange, as one part: the exchange listens before the ring tells, and until after it stopped. */
+/** Wires the key ring to the key exchange, which starts before the ring and stops after it. */
 export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
   const { mesh, clock, logger, audit } = components
   const peerKeys = createPeerKeys(clock, undefined, components.isAdmitted)
@@ -111,7 +123,7 @@ export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
       const told = { uses: uses.join(' '), reason }
       const writeDown = (outcome: 'done' | 'failed') =>
         audit.append({ action: 'key.emergency', subject: 'system', outcome, content: told })
-      // The keys first: a log that cannot be written must not keep a stolen key alive.
+      // Revoke first, so that a failing audit log cannot keep a stolen key valid.
       try {
         await acts.during('emergency', () => ring.emergency('compromised', uses))
       } catch (error) {

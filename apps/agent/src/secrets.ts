@@ -7,51 +7,60 @@ import { keyFiles } from './key-files.ts'
 import type { AgentPaths } from './paths.ts'
 import { openVaultKey, type VaultKey } from './vault-key.ts'
 
-/** What opens everything else in the data directory. */
+/** The unlocked keys of a data directory. */
 export interface Secrets {
   readonly deviceKey: DeviceKey
   readonly keyStore: KeyStore
-  /** The node in the mesh. */
+  /** The node's identity in the mesh. */
   readonly node: Identity
-  /** The person whose machine it is. */
+  /** The identity of the machine's user. */
   readonly owner: Identity
-  /** Authenticates compiled modules; only this agent's wardens ever get it. */
+  /** Authenticates cached compiled modules. Only this agent's wardens receive it. */
   readonly compiledKey: Uint8Array
-  /** Hides in the audit log's index whom an act concerns. */
+  /** Pseudonymizes the subjects in the audit log's index. */
   readonly subjectKey: Uint8Array
   /** Wraps the keys of the audit log's vault. */
   readonly vaultKey: VaultKey
-  /** For every database and the block store. */
+  /** The store key and rollback record for all databases and the block store. */
   readonly sealing: Sealing & { readonly generations: Generations }
-  /** Files of secrets that are not the newest; empty unless they were to be reported. Then no change of a secret is written down. */
+  /**
+   * Key files that were rolled back; empty unless `olderKeys` is `report`. If there are any, changes to secrets are
+   * not recorded.
+   */
   readonly olderKeys: readonly string[]
-  /** Takes them at the next start. */
+  /** Accepts the rolled-back key files at the next start. */
   readonly takeOlderKeys: () => void
 }
 
 const KEY_BYTES = 32
-/** Made before the first database: where one was opened, new ones in their place would be another node's. */
+/**
+ * Secrets that are created before the first database. If one is missing later, recreating it would make this another
+ * node.
+ */
 const FIRST = ['node', 'owner', 'audit-subjects'] as const
 
 export interface SecretsInit {
   /**
-   * What to do when the file of generations is gone and the keys are there, so that nothing says which databases there were.
-   * `make` is for an owner who put databases back: then it is written with the first of them. Default: `refuse`.
+   * What to do if keys exist but the generations file is missing. `make` is for a user who restored the databases:
+   * it is then written with the first of them. Default: `refuse`.
    */
   readonly lostGenerations?: 'refuse' | 'make'
-  /** What to do when secrets are not the newest: `report` opens them, for an owner who is asked what to do. Default: `refuse`. */
+  /**
+   * What to do if key files were rolled back. `report` opens them anyway, so that the user can be asked. Default:
+   * `refuse`.
+   */
   readonly olderKeys?: 'refuse' | 'report'
 }
 
 /**
- * Unlocks the secrets of a data directory, or makes them: all of them, for a directory that has no data yet. Seeds that an
- * earlier version kept in clear are taken over once, where no database was ever opened.
+ * Unlocks the secrets of a data directory, or creates them all if it is new. Plaintext seeds of an earlier version
+ * are migrated once, if no database was ever opened.
  *
- * What tells an emptied directory from a fresh one: the file of generations is written before the first secret, and every
- * database is in it before it is made, and every secret before it is written. Whoever deletes all of it, secrets too, has another node and owner.
- * @throws AskeeError `keys/*`, `store/wrong-key`, `store/damaged`, `agent/secret-file`, `agent/keys-missing` when there is data
- * and not every key of it, `agent/generations-missing` when there are keys and nothing says which databases there were, `store/rolled-back` when a
- * secret is older than the newest, gone, or back
+ * A wiped directory differs from a new one because the generations file is written before the first secret, and
+ * records each database and secret before it is created. Deleting everything gives a new node and owner.
+ * @throws AskeeError `keys/*`, `store/wrong-key`, `store/damaged`, `agent/secret-file`, `agent/keys-missing` if data
+ * exists without its keys, `agent/generations-missing` if keys exist without that file, `store/rolled-back` if a
+ * secret is outdated, missing or resurrected
  */
 export async function openSecrets(
   choice: DeviceKeyChoice,
@@ -62,7 +71,7 @@ export async function openSecrets(
   return openSecretsWith(await openDeviceKey(choice, paths, random), paths, random, init)
 }
 
-/** With a device key that is open; it is closed when this throws, and the caller's to close when it does not. */
+/** Like `openSecrets`, with an open device key. It closes the key on failure; otherwise the caller must. */
 export async function openSecretsWith(
   deviceKey: DeviceKey,
   paths: AgentPaths,
@@ -90,13 +99,13 @@ async function openWith(
   if (!existsSync(paths.storeKey) && (!isNew || held.length > 0)) throw keysMissing(paths, ['store'])
   const key = await openStoreKey({ deviceKey, random }, { path: paths.storeKey })
   const generations = openGenerations({ random }, { path: paths.generations, key })
-  // An owner who is asked first has it written only with the answer.
+  // With `make`, the file is written only after the user confirms.
   if (isNew && lostGenerations === 'refuse') generations.persist()
   if (generations.names().length > 0 || (isNew && held.length > 0)) {
     const missing = FIRST.filter((name) => !held.includes(name))
     if (missing.length > 0) throw keysMissing(paths, missing)
   }
-  // Nothing is written before an owner who is asked has answered.
+  // Write nothing before the user has confirmed.
   const files =
     isNew && lostGenerations === 'make'
       ? undefined

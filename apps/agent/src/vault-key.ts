@@ -4,13 +4,16 @@ import type { KeyWrapping } from '@askee/store'
 
 export interface VaultKey {
   readonly wrapping: KeyWrapping
-  /** Whether something opened only with the device key: then the vault is to be rotated, or a backup would not open it. */
+  /**
+   * Whether a key needed the device key to unwrap. The vault must then be rotated, or it could not be restored from
+   * a backup.
+   */
   isOutdated(): boolean
 }
 
 /**
- * What wraps the keys of the vault: a secret that a backup holds. Vaults of before, wrapped by the device key itself, open
- * with that.
+ * The vault's wrapping key, which is a secret that backups include. Older vaults, wrapped by the device key, still
+ * open.
  * @param secret wiped by the call
  */
 export function openVaultKey(deviceKey: DeviceKey, secret: Uint8Array, random: Random): VaultKey {

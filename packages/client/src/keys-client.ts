@@ -18,31 +18,31 @@ import {
   voidedSchema,
 } from './keys-schema.ts'
 
-/** The part of the control API that is about keys. No secret passes but the passphrase of a backup. */
+/** The key routes of the control API. They transmit no plaintext secret except a backup's passphrase. */
 export interface KeysClient {
   keys(): Promise<KeysView>
   /**
-   * The keys of another node.
-   * @param how `known`: what was heard so far; `ask`: the node is asked first
+   * Returns a peer's keys.
+   * @param how `known` reads the cache; `ask` fetches them from the peer first
    */
   peerKeys(node: string, how: 'known' | 'ask'): Promise<PeerKeysView>
-  /** New keys now, for all uses or those named; the old ones stay in grace. */
+  /** Rotates the keys of all or the given uses. The old keys enter their grace period. */
   rotateKeys(request: RotateKeysRequest): Promise<KeysView>
-  /** Voids the keys at once and tells the mesh. */
+  /** Revokes and replaces keys immediately, and announces it. */
   keyEmergency(request: KeyEmergencyRequest): Promise<KeysView>
-  /** Whether only critical conversations go on here, in two layers. */
+  /** Returns whether the node is in paranoid mode. */
   mode(): Promise<ParanoidView>
-  /** Enters that mode, which voids all keys of before, or leaves it. */
+  /** Enters or leaves paranoid mode. Entering revokes all rotating keys. */
   paranoid(request: ParanoidRequest): Promise<ParanoidView>
-  /** This node's word that the root may declare it void, for ever. */
+  /** Returns this node's signed, permanent authorization for the root to revoke it. */
   adoptRoot(root: string): Promise<Uint8Array>
-  /** Keeps what node and root said of each other. */
+  /** Stores the root's certificate and this node's adoption. */
   keepRoot(tie: { certificate: Uint8Array; adoption: Uint8Array }): Promise<RootTieView>
-  /** Tells the mesh that a node is void, by a document that its root signed. */
+  /** Publishes an identity revocation that an owner root signed. */
   publishVoid(document: Uint8Array): Promise<VoidedView>
-  /** Asks an authority in this node's name, for `askee authority issue`. Good for five minutes. */
+  /** Returns a signed request for `askee authority issue`, valid for five minutes. */
   certificateRequest(request: CertificateRequest): Promise<Uint8Array>
-  /** What lasts of this node's secrets, in one file that only the passphrase opens. */
+  /** Returns the node's long-lived secrets, encrypted with the passphrase. */
   backUpKeys(passphrase: string): Promise<Uint8Array>
 }
 

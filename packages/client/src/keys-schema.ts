@@ -1,7 +1,7 @@
 import { z } from 'zod'
 
 const chainUse = z.enum(['sealing', 'sealing-inner', 'audit', 'status'])
-/** Uses whose keys follow each other. */
+/** The uses whose keys rotate. */
 export const KEY_CHAIN_USES = chainUse.options
 export type KeyChainUse = z.output<typeof chainUse>
 
@@ -13,7 +13,7 @@ export type RotateKeysRequest = z.input<typeof rotateKeysSchema>
 export const keyEmergencySchema = z.strictObject({ uses, reason: z.string().min(1).max(500) })
 export type KeyEmergencyRequest = z.input<typeof keyEmergencySchema>
 
-/** Two layers and critical conversations only, or all as usual. The agent signs it with the person's key. */
+/** A request to switch paranoid mode. The agent signs the alert with the user's key. */
 export const paranoidRequestSchema = z.strictObject({
   action: z.enum(['enter', 'leave']),
   reason: z.string().min(1).max(200),
@@ -25,7 +25,7 @@ export type ParanoidView = z.output<typeof paranoidSchema>
 export const keyBackupSchema = z.strictObject({ passphrase: z.string().max(4096) })
 
 const capability = z.enum(['request', 'compute', 'relay', 'witness', 'standby', 'operate'])
-/** What a certificate may allow a node. */
+/** The permissions that a certificate can grant to a node. */
 export const NODE_CAPABILITIES = capability.options
 export type NodeCapability = z.output<typeof capability>
 
@@ -37,7 +37,7 @@ export type CertificateRequest = z.input<typeof certificateRequestSchema>
 
 export const deviceKeySchema = z.object({
   provider: z.string(),
-  /** What it protects from, and what not. */
+  /** A description of what the provider protects against. */
   protects: z.string(),
 })
 
@@ -47,7 +47,7 @@ export const keepRootSchema = z.strictObject({ certificate: document, adoption: 
 export const voidSchema = z.strictObject({ document })
 
 export const rootTieSchema = z.object({
-  /** Id of the owner's root. */
+  /** The ID of the owner root. */
   root: z.string(),
   /** Milliseconds since 1970. */
   certifiedAt: z.number(),
@@ -84,7 +84,7 @@ export type KeysView = z.output<typeof keysSchema>
 
 export const peerKeysSchema = z.object({
   node: z.string(),
-  /** For each use the key that would be used now, or the code of why there is none. */
+  /** For each use, the current key or the error code that explains its absence. */
   keys: z.array(
     z.object({
       use: chainUse,

@@ -1,24 +1,39 @@
 import type { Call } from './consent-client.ts'
 import { type RecoveryView, recoveryKeySchema, recoverySchema } from './recovery-schema.ts'
 
-/** The part of the control API that is about backups. */
+/** The backup routes of the control API. */
 export interface RecoveryClient {
   recovery(): Promise<RecoveryView>
-  /** What opens the backups. Whoever has it has all that this node has. */
+  /** Returns the recovery key, which gives access to all of this node's data. */
   recoveryKey(): Promise<string>
-  /** Backs up to this place now, and from then on by itself. @throws AskeeError `recovery/place` */
+  /**
+   * Adds a backup target and backs up to it now.
+   * @throws AskeeError `recovery/place`
+   */
   useBackupPlace(place: string): Promise<RecoveryView>
-  /** Backs up to it no more. What is there stays. @throws AskeeError `recovery/unknown-place` */
+  /**
+   * Removes a backup target, leaving its existing backups.
+   * @throws AskeeError `recovery/unknown-place`
+   */
   forgetBackupPlace(place: string): Promise<RecoveryView>
-  /** Resolves when every place has had its turn. */
+  /** Backs up to every target, and resolves when all have been attempted. */
   backUp(): Promise<RecoveryView>
-  /** Tries from every place whether the node can be brought back, on a copy. */
+  /** Tests a restore from every target on a temporary copy. */
   drill(): Promise<RecoveryView>
-  /** Keeps backups of another node, so many bytes at most; with 0 erases them. @throws AskeeError `recovery/unknown-node` */
+  /**
+   * Hosts another node's backups within `maxBytes` of disk space. 0 deletes them.
+   * @throws AskeeError `recovery/unknown-node`
+   */
   keepFor(node: string, maxBytes: number): Promise<RecoveryView>
-  /** Has a standby take the node over when this machine did not reach most of the places for so long. @throws AskeeError `recovery/place` */
+  /**
+   * Enables failover: a standby takes over if this machine cannot reach a majority of the targets for `leaseMs`.
+   * @throws AskeeError `recovery/place`
+   */
   appointStandby(leaseMs: number): Promise<RecoveryView>
-  /** @throws AskeeError `recovery/no-standby`, `recovery/place` */
+  /**
+   * Ends the standby appointment.
+   * @throws AskeeError `recovery/no-standby`, `recovery/place`
+   */
   dismissStandby(): Promise<RecoveryView>
 }
 

@@ -1,62 +1,62 @@
 import { z } from 'zod'
 
-/** Messages of the control API about backups. */
+/** The name of a backup target. */
 
 const place = z.string().min(1).max(4096)
 
 export const backupPlaceSchema = z.strictObject({
-  /** The absolute path of a folder on another disk, or a node that agreed to keep them: its id, or an address that ends with it. */
+  /** The absolute path of a folder, or the ID or address of a node that hosts backups. */
   place,
 })
 
 export const keepForSchema = z.strictObject({
   node: z.string().max(64),
-  /** 0 erases what is kept. */
+  /** The quota in bytes. 0 deletes the hosted backups. */
   maxBytes: z.number().int().min(0),
 })
 
 export const standbySchema = z.strictObject({ leaseMs: z.number().min(1000).max(3_600_000) })
 
 export const recoverySchema = z.object({
-  /** What this machine keeps for other nodes. */
+  /** The backups that this machine hosts for other nodes. */
   keeps: z.array(z.object({ node: z.string(), bytes: z.number(), maxBytes: z.number() })),
-  /** Where this node's backups are kept; empty when there are none. */
+  /** This node's backup targets. */
   places: z.array(
     z.object({
       place: z.string(),
-      /** The newest backup that is there; null before the first. */
+      /** The newest backup on the target, or null if there is none yet. */
       last: z
         .object({
           at: z.number(),
-          /** All that it holds. */
+          /** Total size of the backup. */
           bytes: z.number(),
-          /** What had to be sent for it. */
+          /** Bytes that were uploaded for it. */
           sent: z.number(),
         })
         .nullable(),
-      /** Why the last attempt failed, in words; null when it did not. */
+      /** Why the last attempt failed, or null if it succeeded. */
       problem: z.string().nullable(),
-      /** The last try to bring the node back from there, on a copy; null before the first. */
+      /** The last restore drill, or null if there was none yet. */
       drill: z.object({ at: z.number(), problem: z.string().nullable() }).nullable(),
     }),
   ),
-  /** What somebody has to do something about, in words. */
+  /** Messages about problems that need the user's action. */
   alarms: z.array(z.string()),
-  /** The machine that takes this node over by itself; null when none was appointed. */
+  /** The failover settings, or null if no standby is appointed. */
   standby: z
     .object({
-      /** Where both machines leave word. */
+      /** The backup targets that hold the lease records. */
       places: z.array(z.string()),
-      /** So long this machine may fail to reach most of them before it does nothing more. */
+      /** How long this machine may fail to reach a majority of them before it stops all activity. */
       leaseMs: z.number(),
-      /** Null before the first time. */
+      /** The standby's last heartbeat, or null if there was none yet. */
       seen: z.object({ name: z.string(), at: z.number() }).nullable(),
     })
     .nullable()
-    // An agent of an earlier version has none.
+    // Older agents omit this field.
     .default(null),
 })
 export type RecoveryView = z.output<typeof recoverySchema>
 
-/** What opens the backups, as it is written on paper. */
+/** The recovery key in its paper format. */
 export const recoveryKeySchema = z.object({ key: z.string() })

@@ -21,11 +21,11 @@ export interface KeyRouteParts extends ParanoidRouteParts {
   readonly deviceKey: DeviceKey
   readonly clock: Clock
   readonly ownerRoot: OwnerRoot
-  /** The lasting secrets behind a passphrase. */
+  /** Returns the long-lived secrets, encrypted with a passphrase. */
   readonly backUp: (passphrase: string) => Promise<Uint8Array>
 }
 
-/** What each provider protects from; said wherever the provider is named. */
+/** What each provider protects against. It is shown wherever the provider is named. */
 const PROTECTS: Readonly<Record<DeviceKey['provider'], string>> = {
   software: 'a file beside the data: protects only copies of the disk without that file',
   keychain: 'in the keychain of the operating system: protects while you are not logged in',
@@ -37,7 +37,7 @@ export function deviceKeyView({ provider }: Pick<DeviceKey, 'provider'>): KeysVi
   return { provider, protects: PROTECTS[provider] }
 }
 
-/** This node's keys: see, change and void them; and what is known of others'. */
+/** Routes that list, rotate and revoke this node's keys, and show the known keys of peers. */
 export function keyRoutes(server: FastifyInstance, parts: KeyRouteParts): void {
   const { identity, nodeKeys } = parts
   const view = async (): Promise<KeysView> => ({
@@ -81,7 +81,7 @@ export function keyRoutes(server: FastifyInstance, parts: KeyRouteParts): void {
   })
 
   server.post('/v1/keys/certificate', async ({ body }) => {
-    // Loaded by those who ask: most nodes have no authority.
+    // Loaded on demand, because most nodes use no certificate authority.
     const { requestCertificate } = await import('@askee/keys/authority')
     const now = parts.clock.now()
     const request = requestCertificate(identity, { ...parse(body, certificateRequestSchema), now })
@@ -93,7 +93,7 @@ export function keyRoutes(server: FastifyInstance, parts: KeyRouteParts): void {
   const howSchema = z.object({ how: z.enum(['known', 'ask']).default('known') })
   server.get<{ Params: { node: string } }>('/v1/keys/peers/:node', async ({ params, query }) => {
     const node = params.node as NodeId
-    // Refuses what is no node id.
+    // Throws for an invalid node ID.
     publicKeyFromNodeId(node)
     if (parse(query, howSchema).how === 'ask') await nodeKeys.ask(node)
     return peerView(nodeKeys, node)

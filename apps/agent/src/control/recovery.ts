@@ -9,7 +9,7 @@ export interface RecoveryRouteParts {
   readonly keeping: Keeping
 }
 
-/** Copies of this agent's data at other places, and those that it keeps for others. The way back needs no agent: `askee recovery restore`. */
+/** Routes for this agent's backups and for those that it hosts. Restoring needs no agent: `askee recovery restore`. */
 export function recoveryRoutes(server: FastifyInstance, { backups, keeping }: RecoveryRouteParts): void {
   const view = (): RecoveryView => ({ ...backups.view(), keeps: keeping.list() })
   server.get('/v1/recovery', async () => view())

@@ -3,10 +3,10 @@ import { type Milliseconds, shellWord, type Timestamp } from '@askee/core'
 import type { KeptBackups } from './kept.ts'
 
 const DAY: Milliseconds = 86_400_000
-/** A disk that is not there for a weekend is no alarm. */
+/** Long enough that a disk unplugged for a weekend raises no alarm. */
 const LATE: Milliseconds = 3 * DAY
 
-/** What a person has to do something about before the next disk is lost, place by place. */
+/** Alarms for backup targets that failed a restore drill or have no recent backup. */
 export function backupAlarms({ places }: Pick<KeptBackups, 'places'>, now: Timestamp): string[] {
   return places.flatMap(({ place, since, last, problem, drill }) => {
     if (drill !== null && drill.problem !== null) {
@@ -18,10 +18,10 @@ export function backupAlarms({ places }: Pick<KeptBackups, 'places'>, now: Times
   })
 }
 
-/** A standby leaves word every five minutes. */
+/** How long a standby may be silent before an alarm. It sends a heartbeat every five minutes. */
 const AWAY: Milliseconds = 3_600_000
 
-/** What a person has to do something about before the machine is lost that a standby was appointed for. */
+/** Alarms for an appointed standby that has not been seen recently. */
 export function standbyAlarms(standby: RecoveryView['standby'], now: Timestamp): string[] {
   if (standby === null) return []
   const { seen } = standby

@@ -1,4 +1,4 @@
-/** Body of the thread that drill.ts starts: one restore on a copy, one report. */
+/** The worker thread of drill.ts: it restores one temporary copy and reports the result. */
 import { rmSync } from 'node:fs'
 import { parentPort, workerData } from 'node:worker_threads'
 import { errorCode, errorText, systemRandom } from '@askee/core'
@@ -22,14 +22,14 @@ const report = async (): Promise<DrillReport> => {
   })
   try {
     found = await findNewest(visited.places, sealing)
-    // The copy holds all keys: a key beside it would open them for whoever reads this disk.
+    // The copy contains all keys, so its device key must not be written to disk beside it.
     const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
     const init = { dataDirectory, deviceKey, key, places: [place] }
     await restoreFrom(found, init, 'read')
     return answered(null)
   } catch (error) {
     const isDamaged = ['recovery/damaged', 'recovery/nothing'].includes(errorCode(error) ?? '')
-    // All of it, so that all is sent again.
+    // Find all damaged pieces, so that the next backup uploads them again.
     const damaged = isDamaged ? await damageOf(visited.places[0] as Place) : []
     if (damaged.length === 0) return answered(errorText(error))
     return answered(`${place} lost or changed ${damaged.length} of the pieces`, damaged)
@@ -38,7 +38,7 @@ const report = async (): Promise<DrillReport> => {
   }
 }
 
-/** None where nobody can say: the next backup writes anew what tells them. */
+/** Returns none if the table of contents is unreadable; the next backup writes a new one. */
 const damageOf = (from: Place): Promise<readonly string[]> => findDamage(from, sealing).catch(() => [])
 
 rmSync(dataDirectory, { recursive: true, force: true })

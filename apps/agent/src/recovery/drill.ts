@@ -2,28 +2,28 @@ import { Worker } from 'node:worker_threads'
 import { AskeeError, errorText } from '@askee/core'
 import type { Identity } from '@askee/keys'
 
-/** What the thread is started with. */
+/** The input of the drill's worker thread. */
 export interface DrillTask {
   readonly seed: Uint8Array
   readonly place: string
-  /** Made for it, and removed by it. */
+  /** A temporary data directory, which the thread creates and removes. */
   readonly directory: string
 }
 
-/** What came of a restore on a copy. */
+/** The result of a restore drill. */
 export interface DrillReport {
-  /** When the backup was made that was tried; null when none could be found. */
+  /** The time of the tested backup, or null if none was found. */
   readonly backup: number | null
-  /** Why the node cannot be brought back from there, in words; null when it can. */
+  /** Why the restore failed, or null if it succeeded. */
   readonly problem: string | null
-  /** Pieces that the place does not give back. */
+  /** Names of missing or damaged pieces. */
   readonly damaged: readonly string[]
 }
 
 /**
- * Brings the node back from one place into a folder beside its data, as another machine would, and removes it again. In a thread of its own:
- * databases are checked whole.
- * @param signal ends it
+ * Restores the node from one backup target into a temporary folder, and deletes it again. It runs in a worker
+ * thread, because whole databases are verified.
+ * @param signal aborts the drill
  */
 export async function drill(
   { key, ...task }: Omit<DrillTask, 'seed'> & { readonly key: Identity },

@@ -8,19 +8,19 @@ export const MAX_PLACES = 16
 const time = z.number().min(0)
 const placeSchema = z.strictObject({
   place: z.string().max(4096),
-  /** When it was named. */
+  /** When the target was added. */
   since: time,
-  /** The newest backup there that is known here. */
+  /** The last known backup on the target. */
   last: z.strictObject({ at: time, bytes: z.number(), sent: z.number() }).nullable(),
   /** Why the last attempt failed. */
   problem: z.string().nullable(),
-  /** The last try to restore from there. */
+  /** The last restore drill from the target. */
   drill: z.strictObject({ at: time, problem: z.string().nullable() }).nullable(),
 })
 const keptSchema = z.strictObject({
-  /** This data directory, among those that the node had. */
+  /** Identifies this data directory among all that the node has had. */
   machine: z.strictObject({ id: z.string().max(64), since: time }),
-  /** When the node was brought back elsewhere: then it lives there. */
+  /** When the node was restored on another machine, which runs it since. */
   superseded: time.nullable(),
   places: z.array(placeSchema).max(MAX_PLACES),
 })
@@ -28,14 +28,17 @@ const keptSchema = z.strictObject({
 export type KeptPlace = z.output<typeof placeSchema>
 export type KeptBackups = z.output<typeof keptSchema>
 
-/** What this machine knows of its backups. */
+/** The state file of this machine's backups. */
 export function keptFile(
   base: Pick<AgentBase, 'paths' | 'secrets' | 'random' | 'logger'>,
 ): Remembered<KeptBackups> {
   return rememberedFile(base, 'backups', keptSchema)
 }
 
-/** @param since when the data directory was made, or made again */
+/**
+ * The initial backup state.
+ * @param since when the data directory was created or restored
+ */
 export function noBackups(random: Random, since: Timestamp): KeptBackups {
   return { machine: { id: toHex(random.bytes(16)), since }, superseded: null, places: [] }
 }
@@ -44,7 +47,7 @@ export function newPlace(place: string, since: Timestamp): KeptPlace {
   return { place, since, last: null, problem: null, drill: null }
 }
 
-/** What an agent does that has a standby and does not know whether that took over. */
+/** The error of an agent that is waiting to learn whether its standby has taken over. */
 export function waiting(directory: string): AskeeError {
   return new AskeeError(
     'agent/waits',
@@ -53,7 +56,7 @@ export function waiting(directory: string): AskeeError {
   )
 }
 
-/** The reason why an agent ends whose node lives elsewhere. */
+/** The error of an agent whose node was restored on another machine. */
 export function superseded(directory: string, since: Timestamp): AskeeError {
   return new AskeeError(
     'agent/superseded',

@@ -1,2 +1,5 @@
-/** Name of the secret that opens the backups of this node. A copy of it is with the person, on paper or in shares. */
+/**
+ * The key store name of the recovery key, which decrypts this node's backups. The user keeps a copy on paper or in
+ * shares.
+ */
 export const RECOVERY_KEY = 'recovery'

@@ -8,7 +8,7 @@ import { createBlockStore } from '@askee/store'
 import { systemEnvironment } from '../environment.ts'
 
 /**
- * What a person named as a place: a peer by its id or address, or a folder by its whole path.
+ * Opens a backup target from a peer's ID or address, or from an absolute folder path.
  * @throws AskeeError `recovery/place`
  */
 export function placeOf(
@@ -22,15 +22,19 @@ export function placeOf(
   throw new AskeeError('recovery/place', `expected the path of a folder, or a node, received ${name}`)
 }
 
-/** Places for who has no agent yet: peers are visited under a name of this moment. */
+/** Backup targets opened without an agent. Peers are contacted under a temporary identity. */
 export interface VisitedPlaces {
   readonly places: readonly Place[]
   close(): Promise<void>
 }
 
-/** @param names as `placeOf` takes them. @throws AskeeError `recovery/place` */
+/**
+ * Opens backup targets without an agent.
+ * @param names as for `placeOf`
+ * @throws AskeeError `recovery/place`
+ */
 export async function visitPlaces(names: readonly string[], key: Identity): Promise<VisitedPlaces> {
-  // The mesh wants a store, and nothing comes into it.
+  // The mesh requires a block store, which stays empty.
   const directory = await mkdtemp(join(tmpdir(), 'askee-visit-'))
   const components = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
   const mesh = systemEnvironment.createMesh(

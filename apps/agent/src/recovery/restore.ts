@@ -34,36 +34,36 @@ import { visitPlaces } from './places.ts'
 import { databasePaths, KEYS, type Part } from './sources.ts'
 import { tenureFile } from './tenure-file.ts'
 
-/** For which nodes this one keeps backups: a person's word, which may have been taken back after the backup. */
+/** The list of nodes whose backups this one hosts. It is not restored, because the user may have withdrawn it since. */
 const KEPT_FOR = `remembered/${KEEPING}.sealed`
 
 export interface RestoreAllInit {
-  /** Empty, or not there. */
+  /** Must be empty or missing. */
   readonly dataDirectory: string
-  /** Where the new device key lives; it need not be the kind that the old one was. */
+  /** The provider of the new device key, which may differ from the old one. */
   readonly deviceKey: DeviceKeyChoice
-  /** What opens the backups. */
+  /** The recovery key. */
   readonly key: Identity
-  /** Folders, nodes, or addresses of nodes. */
+  /** Backup targets: folders, node IDs or addresses. */
   readonly places: readonly string[]
-  /** What the node agreed on with the standby that this machine is. */
+  /** Set if this machine is a standby that is taking over. */
   readonly appointment?: Appointment
 }
 
 export interface RestoredAll {
   readonly node: NodeId
-  /** When the backup was made: what was done after it is lost. */
+  /** The time of the backup. Later changes are lost. */
   readonly at: Timestamp
-  /** Consents that wait for the person's word, for one of them may have been revoked since. */
+  /** Consents that the user must resume, because any of them may have been revoked after the backup. */
   readonly suspended: AcceptedState['suspended']
-  /** What was wrong with the places, in words. */
+  /** Messages about problems with the backup targets. */
   readonly problems: readonly string[]
 }
 
 /**
- * Makes the data directory of a lost machine again from the newest backup; all of it is there when it resolves, or nothing.
- * @throws AskeeError `agent/restore-occupied`, `recovery/alive`, `recovery/nothing`, `recovery/damaged`, `store/in-use`, and what opening the device
- * key throws
+ * Recreates a lost data directory from the newest backup, completely or not at all.
+ * @throws AskeeError `agent/restore-occupied`, `recovery/alive`, `recovery/nothing`, `recovery/damaged`,
+ * `store/in-use`, and what opening the device key throws
  */
 export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
   await assertEmpty(init.dataDirectory)
@@ -71,7 +71,7 @@ export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
   try {
     const sealing = backupSealing(init.key, systemRandom)
     const found = await findNewest(visited.places, sealing)
-    // A standby does not need to ask: it becomes the node only when no other machine can be.
+    // A standby needs no liveness check, because the lease already excludes other machines.
     if (init.appointment !== undefined) return await restoreFrom(found, init)
     for (const place of found.places) {
       if (!(await place.seesOwner())) continue
@@ -80,8 +80,8 @@ export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
         `${found.generation.node} runs on another machine now: ${place.name} is connected to it. A node never runs on two machines. Stop that agent. If that machine is lost, try again in a few minutes.`,
       )
     }
-    // A standby must not take over from this machine: it waits for its turn, too.
-    // Who keeps backups with an older version knows nothing of standbys.
+    // Adopt the appointment, so that this machine competes for the lease with any standby. A host with an older
+    // version does not support that request.
     const appointment = await findAppointment(found.places, sealing).catch(() => undefined)
     return await restoreFrom(found, { ...init, ...(appointment && { appointment }) })
   } finally {
@@ -90,8 +90,9 @@ export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
 }
 
 /**
- * The same for a backup that was found, whether or not the node runs elsewhere.
- * @param blocks `read`, for a drill: inputs and results are only read through, for the disk may have no room for them twice
+ * Restores a given backup, without checking whether the node runs elsewhere.
+ * @param blocks `read` for a drill, which only verifies inputs and results, because a second copy may not fit on the
+ * disk
  */
 export async function restoreFrom(
   found: Found,
@@ -99,13 +100,13 @@ export async function restoreFrom(
   blocks: 'write' | 'read' = 'write',
 ): Promise<RestoredAll> {
   const { dataDirectory, key } = init
-  // No socket is opened, and a drill stands deeper than the agent's own.
+  // No socket is opened, and a drill's longer path might exceed the limit for socket paths.
   const paths = agentPaths(dataDirectory, 'control.sock')
   const sealing = backupSealing(key, systemRandom)
   const problems = new Set(found.problems)
   const read = (entry: Entry): AsyncGenerator<Uint8Array> =>
     readEntry(found, sealing, entry, (_place, _piece, { message }) => problems.add(message))
-  // Again: an agent may have been started there while the backups were looked for.
+  // Check again, because an agent may have started there during the search.
   await assertEmpty(dataDirectory)
   const release = lockDirectory(dataDirectory)
   try {
@@ -132,7 +133,7 @@ export async function restoreFrom(
     const suspended = accepted?.suspended ?? []
     return { node, at: found.generation.at, suspended, problems: [...problems] }
   } catch (error) {
-    // It was empty: half an agent must not be taken for a whole one. Refused when an agent has it now.
+    // The directory was empty, so erase the partial restore. This is refused if an agent has locked it since.
     eraseData(resolve(dataDirectory))
     throw error
   }
@@ -147,7 +148,10 @@ export async function assertEmpty(folder: string): Promise<void> {
   )
 }
 
-/** Databases take their size, and as much again while they are checked and written. A drill must leave the agent room to go on. */
+/**
+ * Requires twice the size of the databases, for checking and rewriting them, so that a drill cannot fill the agent's
+ * disk.
+ */
 function assertRoom(folder: string, found: Found): void {
   const needed = 2 * partsOf(found, 'database').reduce((sum, [, { bytes }]) => sum + bytes, 0)
   const { bavail, bsize } = statfsSync(folder)
@@ -168,11 +172,11 @@ function* partsOf({ generation }: Found, part: Part): Generator<readonly [name: 
   }
 }
 
-/** They are as they were, encrypted under the store's key. */
+/** Writes the databases and state files, which are still encrypted with the store key. */
 async function writeFiles(paths: AgentPaths, found: Found, read: Read): Promise<void> {
   const known = databasePaths(paths).map((path) => basename(path))
   for (const [name, entry] of partsOf(found, 'database')) {
-    // One of a newer version stays away.
+    // Skip databases of a newer version.
     if (known.includes(name)) await writeFile(join(paths.directory, name), read(entry))
   }
   for (const part of ['remembered', 'peers'] as const) {
@@ -193,7 +197,7 @@ async function writeFile(path: string, pieces: AsyncIterable<Uint8Array>): Promi
   }
 }
 
-/** Inputs of running campaigns, large results, and where the backups are: from now on they are this machine's. */
+/** Restores the inputs of running campaigns, large results and the list of backup targets. */
 async function writeRest(
   { deviceKey, places, appointment }: RestoreAllInit,
   paths: AgentPaths,
@@ -213,7 +217,7 @@ async function writeRest(
         },
       )
       for (const [digest, entry] of partsOf(found, part)) {
-        // An empty one was gone before it could be read: its campaign was over.
+        // An empty entry was deleted during the backup, because its campaign had ended.
         if (!isDigest(digest) || entry.bytes === 0) continue
         if (blocks === 'write') await store.receive(digest, entry.bytes, read(entry))
         else for await (const _ of read(entry));
@@ -225,7 +229,7 @@ async function writeRest(
     const before = file.read()
     const known = before === undefined || before === 'damaged' ? [] : before.places.map(({ place }) => place)
     const all = [...new Set([...places, ...known])].slice(0, MAX_PLACES)
-    // Also where the clock of the lost machine ran ahead.
+    // Later than the lost machine, even if its clock was ahead.
     const since = Math.max(systemClock.now(), found.generation.machine.since + 1)
     file.write({ ...noBackups(systemRandom, since), places: all.map((place) => newPlace(place, since)) })
   } finally {

@@ -7,50 +7,51 @@ import type { Source } from '@askee/recovery'
 import { holdStill, type StillDatabase } from '@askee/store'
 import type { AgentPaths } from '../paths.ts'
 
-/** What a backup calls its parts. */
+/** The name of the keys entry in a backup. */
 export const KEYS = 'keys'
 export const PARTS = ['database', 'remembered', 'peers', 'blocks', 'results'] as const
 export type Part = (typeof PARTS)[number]
 
-/** Read at once. */
+/** Size of each read. */
 const READ_BYTES = 1024 * 1024
 const RETRY_AFTER: Milliseconds = 200
 const ATTEMPTS = 25
 
 export interface SourcesComponents {
   readonly paths: AgentPaths
-  /** Of the store. */
+  /** The store key. */
   readonly key: Uint8Array
   readonly requester: Pick<Requester, 'needs'>
   readonly blocks: BlockStore
   readonly results: BlockStore
   readonly timers: Timers
-  /** The secrets that last, sealed. */
+  /** Returns the long-lived secrets, encrypted. */
   readonly backUpKeys: () => Promise<Uint8Array>
 }
 
-/** The data of an agent as it is at one moment, while the agent goes on. */
+/** A consistent snapshot of a running agent's data. */
 export interface HeldSources {
   readonly sources: readonly Source[]
-  /** From then on the sources give other bytes. */
+  /** Ends the snapshot, after which the sources may change. */
   release(): void
 }
 
-/** Databases of an agent, where they stand. */
+/** The paths of all databases of an agent. */
 export function databasePaths(paths: AgentPaths): string[] {
   const { audit, witness, consents, journal, ledger, trust, personality } = paths
   return [audit, witness, consents, journal, ledger, trust, personality]
 }
 
 /**
- * Holds still what only this machine has. Blocks of other people's work are left out: they are not this node's to copy.
+ * Takes a snapshot of this node's own data. Blocks of other requesters are excluded, because this node may not copy
+ * them.
  * @throws AskeeError `store/busy`
  */
 export async function holdSources(components: SourcesComponents): Promise<HeldSources> {
   const { paths, requester, blocks, results, backUpKeys } = components
   const keys = await backUpKeys()
   const databases = await holdDatabases(components)
-  // In the same turn: the journal speaks of these.
+  // No await in between, so that these match the frozen journal.
   const needed = requester.needs()
   const release = (): void => {
     for (const database of databases) database.release()
@@ -58,10 +59,10 @@ export async function holdSources(components: SourcesComponents): Promise<HeldSo
   const files = (part: Part, folder: string): Source[] =>
     existsSync(folder)
       ? readdirSync(folder)
-          // Others are being written.
+          // Other names are temporary files.
           .filter((name) => name.endsWith('.sealed'))
           .map((name) => {
-            // Small, and written anew at any time: each place gets the same.
+            // These small files may be rewritten at any time, so read them now and every target gets the same bytes.
             const bytes = new Uint8Array(readFileSync(join(folder, name)))
             return { name: `${part}/${name}`, read: () => once(bytes) }
           })
@@ -87,7 +88,7 @@ async function holdDatabases({ paths, key, timers }: SourcesComponents): Promise
     try {
       return holdStill(databasePaths(paths).filter(existsSync), key)
     } catch (error) {
-      // Somebody reads a page of a long list.
+      // A paged query is in progress.
       const isBusy = error instanceof AskeeError && error.code === 'store/busy'
       if (!isBusy || attempt === ATTEMPTS) throw error
       await timers.sleep(RETRY_AFTER)
@@ -117,7 +118,7 @@ function databaseSource(path: string): Source {
   }
 }
 
-/** One that is gone meanwhile is empty: its campaign is over. */
+/** A block that was deleted meanwhile, because its campaign ended, reads as empty. */
 function blockSource(part: Part, store: BlockStore, digest: Digest): Source {
   return {
     name: `${part}/${digest}`,

@@ -27,10 +27,10 @@ import { assertEmpty, type RestoreAllInit, type RestoredAll, restoreAll } from '
 import { awake, bootName, tenureFile } from './tenure-file.ts'
 
 export interface StandByInit extends Omit<RestoreAllInit, 'appointment'> {
-  /** How the node's person knows this machine. */
+  /** This machine's name, which is shown on the primary. */
   readonly name: string
   readonly signal: AbortSignal
-  /** Told in words of what changes. */
+  /** Receives a message whenever the status changes. */
   readonly tell: (news: string) => void
 }
 
@@ -38,8 +38,9 @@ const PRESENCE_PERIOD: Milliseconds = 300_000
 const RETRY_AFTER: Milliseconds = 10_000
 
 /**
- * Waits until the node is gone, and brings it back on this machine. It is the node when this resolves, and its agent has to start at once.
- * @throws AskeeError `agent/restore-occupied`, `recovery/place` for what is no place, and the reason of `signal`
+ * Waits until the primary is gone, then restores the node here. When this resolves it holds the lease, so the agent
+ * must start at once.
+ * @throws AskeeError `agent/restore-occupied`, `recovery/place` for an invalid target, and the reason of `signal`
  */
 export async function standBy(init: StandByInit): Promise<RestoredAll> {
   await assertEmpty(init.dataDirectory)
@@ -100,7 +101,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
       await takeOver(init, appointment, visited)
       return restored
     } catch (error) {
-      // Another machine is the node: this copy of it must not stay.
+      // This machine did not get the lease, so its copy must not remain.
       eraseData(resolve(init.dataDirectory))
       throw error
     }
@@ -110,7 +111,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
   }
 }
 
-/** Waits until nobody else can be the node, and has the agent of the data directory go on from there. */
+/** Acquires the lease and stores it for the agent of the data directory. */
 async function takeOver(
   { dataDirectory, deviceKey, key, signal }: StandByInit,
   appointment: Appointment,

@@ -20,7 +20,7 @@ function warnOnce(): (warning: string) => void {
   }
 }
 
-/** Options that say where the device key lives; the caller adds the one for its passphrase. */
+/** Adds the options that select the device key provider. The caller adds the passphrase option. */
 export function deviceKeyOptions(command: Command): Command {
   return command
     .addOption(
@@ -34,8 +34,9 @@ export function deviceKeyOptions(command: Command): Command {
 }
 
 /**
- * @param passphrase the option for the device key's passphrase, and what was given with it
- * @throws AskeeError `cli/usage` naming the option that is missing
+ * Builds the device key choice from parsed options.
+ * @param passphrase the name and value of the passphrase option
+ * @throws AskeeError `cli/usage` if a required option is missing
  */
 export function deviceKeyChoice(
   options: DeviceKeyOptions,

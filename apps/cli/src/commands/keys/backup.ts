@@ -9,7 +9,7 @@ import { readNamedFile } from '../files.ts'
 import { controlClient, defaultDataDirectory } from '../options.ts'
 import { writeNew } from './root/share-files.ts'
 
-/** Larger than any backup: a file of another kind is not read whole. */
+/** Larger than any key backup, so that a wrong file is not read completely. */
 const MAX_BACKUP_BYTES = 1024 * 1024
 
 const PASSPHRASE_OPTION = [
@@ -17,7 +17,7 @@ const PASSPHRASE_OPTION = [
   'file of mode 600 whose first line is the passphrase of the backup',
 ] as const
 
-/** `askee keys backup`: what lasts of a node's secrets, behind a passphrase. */
+/** `askee keys backup`: writes the long-lived secrets to a passphrase-protected file. */
 export function backupCommand(): Command {
   return agentOptions(new Command('backup'))
     .description('write identities and the keys of the databases into a file that only a passphrase opens')
@@ -43,7 +43,7 @@ interface RestoreOptions extends DeviceKeyOptions {
   json?: boolean
 }
 
-/** `askee keys restore`: the keys of a lost machine, on a new one. No agent runs meanwhile. */
+/** `askee keys restore`: restores the keys of a lost machine, without a running agent. */
 export function restoreCommand(): Command {
   return deviceKeyOptions(new Command('restore'))
     .description('restore the keys of a data directory from a backup; never overwrites keys')

@@ -6,7 +6,7 @@ import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
-/** `askee keys list`: this node's keys, or what it knows of another's. */
+/** `askee keys list`: shows this node's keys, or the cached keys of a peer. */
 export function listCommand(): Command {
   return agentOptions(new Command('list'))
     .description('list the keys of this node with their states, or the known keys of another node')
@@ -19,7 +19,7 @@ export function listCommand(): Command {
     })
 }
 
-/** The table of this node's keys, or one JSON value. */
+/** Prints this node's keys as a table or as JSON. */
 export function printKeys(view: KeysView, options: AgentOptions): void {
   if (options.json === true) {
     printJson(view)
@@ -68,7 +68,7 @@ function printPeer(view: PeerKeysView, options: AgentOptions): void {
   )
 }
 
-/** UTC to the second. */
+/** Formats a time in UTC, to the second. */
 function date(milliseconds: number): string {
   return `${new Date(milliseconds).toISOString().slice(0, 19)}Z`
 }

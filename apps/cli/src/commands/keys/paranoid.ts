@@ -11,7 +11,7 @@ const SAYS: Readonly<Record<ParanoidView['mode'], string>> = {
     'paranoid: only critical conversations are allowed, encrypted twice; this node neither requests nor does work',
 }
 
-/** `askee keys paranoid`: two layers and critical conversations only. */
+/** `askee keys paranoid`: shows or switches paranoid mode. */
 export function paranoidCommand(): Command {
   return agentOptions(new Command('paranoid'))
     .description(

@@ -5,7 +5,7 @@ import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
 import { controlClient, integer, listOf } from '../options.ts'
 
-/** `askee keys request`: asks a certificate authority in this node's name. */
+/** `askee keys request`: writes a certificate request for this node. */
 export function requestCommand(): Command {
   return agentOptions(new Command('request'))
     .description('write a signed request for a certificate of this node, valid for five minutes')

@@ -11,7 +11,7 @@ interface AppointOptions extends AgentOptions {
   minutes: number
 }
 
-/** `askee recovery appoint`: the other side of `standby`. */
+/** `askee recovery appoint`: enables failover on the primary. */
 export function appointCommand(): Command {
   return agentOptions(new Command('appoint'))
     .description('appoint a standby: another machine takes this node over automatically if this one fails')
@@ -38,7 +38,7 @@ interface DismissOptions extends AgentOptions {
   alone?: boolean
 }
 
-/** `askee recovery dismiss`. */
+/** `askee recovery dismiss`: ends the standby appointment. */
 export function dismissCommand(): Command {
   return agentOptions(new Command('dismiss'))
     .description('dismiss the standby, so that no other machine takes this node over')
@@ -48,7 +48,7 @@ export function dismissCommand(): Command {
       const { agentPaths } = await import('@askee/agent')
       const { alone } = agentPaths(options.data ?? defaultDataDirectory())
       writeFileSync(alone, '')
-      // An agent that waits takes it away.
+      // A waiting agent deletes the file to confirm.
       for (let tries = 0; existsSync(alone) && tries < 50; tries++) await systemTimers.sleep(200)
       if (!existsSync(alone)) return printNote('The agent continues without a standby.')
       rmSync(alone)

@@ -12,7 +12,7 @@ import {
 import { restoreCommand } from './restore.ts'
 import { standbyCommand } from './standby.ts'
 
-/** `askee recovery`: copies of all that an agent has, and the way back after a disk is lost. */
+/** `askee recovery`: backup, restore and failover. */
 export function recoveryCommand(): Command {
   const recovery = new Command('recovery').description(
     'back up everything that this agent has, and restore it after a disk is lost',

@@ -11,7 +11,7 @@ interface KeyOptions extends AgentOptions {
   threshold: number
 }
 
-/** `askee recovery key`: what opens the backups, for paper or for several keepers. */
+/** `askee recovery key`: prints the recovery key or splits it into shares. */
 export function keyCommand(): Command {
   return agentOptions(new Command('key'))
     .description('print the key that opens the backups, to be written on paper')

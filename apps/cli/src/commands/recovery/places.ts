@@ -25,7 +25,7 @@ async function targetOfAgent(name: string, client: ControlClient): Promise<strin
   return (await client.recovery()).places.some(({ place }) => place === path) ? path : dirname(path)
 }
 
-/** `askee recovery use`: a place for backups. */
+/** `askee recovery use`: adds a backup target. */
 export function useCommand(): Command {
   return agentOptions(new Command('use'))
     .description('back up to a place now, and automatically from then on')
@@ -38,7 +38,7 @@ export function useCommand(): Command {
     })
 }
 
-/** `askee recovery forget`. */
+/** `askee recovery forget`: removes a backup target. */
 export function forgetCommand(): Command {
   return agentOptions(new Command('forget'))
     .description('stop backing up to a place; existing backups stay there')
@@ -49,7 +49,7 @@ export function forgetCommand(): Command {
     })
 }
 
-/** `askee recovery status`. */
+/** `askee recovery status`: shows the state of each backup target. */
 export function statusCommand(): Command {
   return agentOptions(new Command('status'))
     .description('show where the backups are, and how new they are')
@@ -60,7 +60,7 @@ interface KeepForOptions extends AgentOptions {
   storageGb: number
 }
 
-/** `askee recovery keep-for`: the other side of `use`. */
+/** `askee recovery keep-for`: hosts another node's backups. */
 export function keepForCommand(): Command {
   return agentOptions(new Command('keep-for'))
     .description('keep backups of another node on this machine; nobody here can read them')
@@ -78,7 +78,7 @@ export function keepForCommand(): Command {
     })
 }
 
-/** The one that most machines reach: on the open internet, else over a relay, else in the same network. */
+/** The most widely reachable address: public, then relayed, then local network. */
 export function addressForOthers(
   addresses: readonly string[],
   isPrivateHost: (host: string) => boolean,
@@ -92,7 +92,7 @@ export function addressForOthers(
   return addresses.toSorted((a, b) => rank(a) - rank(b))[0]
 }
 
-/** `askee recovery drill`: whether the way back is there, before it is needed. */
+/** `askee recovery drill`: tests a restore from every target. */
 export function drillCommand(): Command {
   return agentOptions(new Command('drill'))
     .description('test a restore from every place, on a copy')
@@ -104,7 +104,7 @@ export function drillCommand(): Command {
     })
 }
 
-/** `askee recovery backup`: now, and not when it is due. */
+/** `askee recovery backup`: backs up now. */
 export function backupCommand(): Command {
   return agentOptions(new Command('backup'))
     .description('back up to every place now')
@@ -127,7 +127,7 @@ export function show(view: RecoveryView, { json }: AgentOptions): void {
       printData(asTyped(line))
 }
 
-/** What a person has to know of the backups, the places one by one. */
+/** The status lines of the backup targets, followed by alarms. */
 function placeLines({ places, alarms }: RecoveryView, now: number): string[] {
   if (places.length === 0) {
     return [

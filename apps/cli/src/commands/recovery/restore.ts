@@ -12,7 +12,7 @@ import { readShareFile } from '../keys/root/share-files.ts'
 import { defaultDataDirectory, repeated } from '../options.ts'
 import { targetToRestore } from './places.ts'
 
-/** Consents named one by one, at most. */
+/** Maximum number of suspended consents that are listed individually. */
 const SHOWN = 8
 
 interface RestoreOptions extends DeviceKeyOptions {
@@ -23,7 +23,7 @@ interface RestoreOptions extends DeviceKeyOptions {
   json?: boolean
 }
 
-/** `askee recovery restore`: the agent of a lost machine on this one. */
+/** `askee recovery restore`: restores a lost agent on this machine. */
 export function restoreCommand(): Command {
   return deviceKeyOptions(new Command('restore'))
     .description('bring back the agent of a lost machine from its newest backup')
@@ -72,7 +72,7 @@ export function restoreCommand(): Command {
     })
 }
 
-/** What only a person can decide after a restore. */
+/** The lines that tell the user which consents to resume after a restore. */
 export function suspendedLines(ids: readonly string[]): string[] {
   if (ids.length === 0) return []
   return [

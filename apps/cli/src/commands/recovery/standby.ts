@@ -16,7 +16,7 @@ interface StandbyOptions {
   keyFile: string
 }
 
-/** `askee recovery standby`: the agent of another machine on this one, once that is gone. */
+/** `askee recovery standby`: waits for the primary to fail, then takes over its node. */
 export function standbyCommand(): Command {
   return new Command('standby')
     .description('wait until the agent of another machine is gone, then take over its node')
@@ -25,7 +25,7 @@ export function standbyCommand(): Command {
     .allowUnknownOption()
     .action(async (words: string[], { keyFile }: StandbyOptions) => {
       process.umask(0o077)
-      // An address may be a place, and the value of an option too.
+      // Split at the first option, because an address can be a backup target or an option's value.
       const end = words.findIndex((word) => word.startsWith('-'))
       const places = end === -1 ? words : words.slice(0, end)
       const rest = words.slice(places.length)
@@ -36,7 +36,7 @@ export function standbyCommand(): Command {
       }
       normalizePathArguments(agent)
       const options = agent.opts<RunOptions>()
-      // A service starts this command again after it took over.
+      // A service manager reruns this command after a takeover, and then it only starts the agent.
       if (!existsSync(options.data) || readdirSync(options.data).length === 0) {
         const lifeline = options.lifeline === true ? process.stdin : undefined
         const signal = stopSignal(lifeline)

@@ -15,7 +15,7 @@ interface CreateOptions extends AgentOptions {
   print?: true
 }
 
-/** `askee keys root create`: a root that only the shares hold, and this node under it. */
+/** `askee keys root create`: creates an owner root, splits it into shares and certifies this node. */
 export function createCommand(): Command {
   return agentOptions(new Command('create'))
     .description('make the root of all your nodes, split it into shares, and put this node under it')
@@ -29,14 +29,14 @@ export function createCommand(): Command {
         throw usageError('name a folder for the shares, or give --print')
       }
       const client = controlClient(options)
-      // Before anything is made: an agent that does not answer, or a folder with other shares in it.
+      // Fail early if the agent is unreachable or the folder is not empty.
       const { node } = await client.keys()
       if (folder !== undefined) await assertEmptyFolder(folder)
       const { createOwnerRoot } = await import('@askee/keys')
       const { shares: total, threshold } = options
       const split = await createOwnerRoot({ total, threshold }, systemRandom)
       const adoption = await client.adoptRoot(split.root.id)
-      // The shares first: a root that nobody can gather again must not be kept as this node's.
+      // Write the shares first, so that the node never stores a root that cannot be recovered.
       const texts = shareTexts(split, threshold, adoption)
       const files = folder === undefined ? [] : await writeShareFiles(folder, texts)
       const root = split.root.id
@@ -57,7 +57,7 @@ export function createCommand(): Command {
     })
 }
 
-/** `askee keys root certify`: another node under the root that the shares give. */
+/** `askee keys root certify`: certifies another node with the root recovered from shares. */
 export function certifyCommand(): Command {
   return sharesOption(agentOptions(new Command('certify')))
     .description('put another node under the root; keep the resulting file with the shares')

@@ -2,7 +2,7 @@ import { Command } from 'commander'
 import { certifyCommand, createCommand } from './create.ts'
 import { publishCommand, voidCommand } from './void.ts'
 
-/** `askee keys root`: the owner's root, kept in shares. */
+/** `askee keys root`: commands for the owner root. */
 export function rootCommand(): Command {
   const root = new Command('root').description(
     'a recovery key for all your nodes, split into shares: certify nodes, and void a lost one',

@@ -5,18 +5,18 @@ import type { SplitRoot } from '@askee/keys'
 import { usageError } from '../../../exit.ts'
 import { readNamedFile } from '../../files.ts'
 
-/** What a keeper's file holds. */
+/** The contents of a share file. */
 export interface ShareFile {
-  /** As `createOwnerRoot` wrote it, or as somebody typed it. */
+  /** The share, as generated or as typed from paper. */
   readonly share: string
-  /** What nodes said of the root; no secret. */
+  /** The nodes' signed adoptions of the root, which are not secret. */
   readonly adoptions: readonly Uint8Array[]
 }
 
-/** Larger than any share with what belongs to it. */
+/** Larger than any share file. */
 const MAX_BYTES = 65_536
 
-/** What each keeper gets, with what it is for. */
+/** The text of each share file, with instructions for its holder. */
 export function shareTexts({ root, shares }: SplitRoot, threshold: number, adoption: Uint8Array): string[] {
   const total = shares.length
   return shares.map(
@@ -35,8 +35,8 @@ ${adoptionLine(adoption)}
 }
 
 /**
- * Writes a file for each keeper into a folder, which is made. Mode 0600; on disk when it resolves.
- * @throws AskeeError `cli/usage` when one is there
+ * Durably writes one file of mode 0600 per share, creating the folder.
+ * @throws AskeeError `cli/usage` if a file exists
  */
 export async function writeShareFiles(folder: string, texts: readonly string[]): Promise<string[]> {
   await mkdir(folder, { recursive: true, mode: 0o700 })
@@ -49,7 +49,10 @@ export async function writeShareFiles(folder: string, texts: readonly string[]):
   return paths
 }
 
-/** @throws AskeeError `cli/usage` when something is in the folder */
+/**
+ * Checks that a folder is empty or missing.
+ * @throws AskeeError `cli/usage` otherwise
+ */
 export async function assertEmptyFolder(folder: string): Promise<void> {
   const entries = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return []
@@ -58,12 +61,12 @@ export async function assertEmptyFolder(folder: string): Promise<void> {
   if (entries.length > 0) throw usageError(`${folder} is not empty; shares are never overwritten`)
 }
 
-/** The line that says which root a node adopted. */
+/** Formats a signed adoption as a line of a share file. */
 export function adoptionLine(adoption: Uint8Array): string {
   return `adoption ${Buffer.from(adoption).toString('base64')}`
 }
 
-/** Reads what `writeShareFiles` wrote, or a file with nothing but the characters of a share. */
+/** Reads a file from `writeShareFiles`, or one that contains only a share. */
 export async function readShareFile(path: string): Promise<ShareFile> {
   const bytes = await readNamedFile(path)
   if (bytes.byteLength > MAX_BYTES)
@@ -74,7 +77,7 @@ export async function readShareFile(path: string): Promise<ShareFile> {
   return { share: share ?? text, adoptions: adoptionsIn(text) }
 }
 
-/** What a file says that nodes adopted. */
+/** Reads the adoption lines of a file. */
 export async function readAdoptions(path: string): Promise<Uint8Array[]> {
   const bytes = await readNamedFile(path)
   if (bytes.byteLength > MAX_BYTES)
@@ -90,7 +93,7 @@ function adoptionsIn(text: string): Uint8Array[] {
 }
 
 /**
- * Writes a file of mode 0600 that was not there before; on disk when it resolves, and not there when it throws.
+ * Durably creates a new file with mode 0600, and removes it if writing fails.
  * @throws AskeeError `cli/usage`, `file/*`
  */
 export async function writeNew(path: string, content: string | Uint8Array): Promise<void> {
@@ -102,7 +105,7 @@ export async function writeNew(path: string, content: string | Uint8Array): Prom
     await file.writeFile(content)
     await file.sync()
   } catch (error) {
-    // Half a backup or share would pass for a whole one.
+    // A partial backup or share could be mistaken for a complete one.
     await unlink(path)
     throw fileError(error, path) ?? error
   } finally {

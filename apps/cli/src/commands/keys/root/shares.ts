@@ -8,7 +8,7 @@ export interface SharesOptions {
   share: string[]
 }
 
-/** `--share FILE`, once for each share. */
+/** Adds the repeatable option `--share FILE`. */
 export function sharesOption(command: Command): Command {
   return command.requiredOption(
     '--share <file>',
@@ -18,7 +18,7 @@ export function sharesOption(command: Command): Command {
 }
 
 /**
- * The root that the shares give, and what they say that nodes adopted.
+ * Recovers the root from share files, with the adoptions that they contain.
  * @throws AskeeError with a ShareErrorCode
  */
 export async function rootOf(

@@ -15,7 +15,7 @@ interface VoidOptions extends SharesOptions {
   json?: boolean
 }
 
-/** `askee keys root void`: needs no agent, so that it can be done where no network is. */
+/** `askee keys root void`: signs an identity revocation. It needs no agent, so it works offline. */
 export function voidCommand(): Command {
   return sharesOption(new Command('void'))
     .description('declare a node permanently void, for instance when its machine is lost; needs no agent')
@@ -46,7 +46,7 @@ export function voidCommand(): Command {
     })
 }
 
-/** The adoption of the node that is meant; the only one where none is named. */
+/** Selects the adoption of the named node, or the only one if none is named. */
 async function choose(
   root: NodeId,
   adoptions: readonly Uint8Array[],
@@ -69,7 +69,7 @@ async function choose(
   )
 }
 
-/** `askee keys root publish`: through any node; its agent goes on telling. */
+/** `askee keys root publish`: hands a revocation to any agent, which keeps rebroadcasting it. */
 export function publishCommand(): Command {
   return agentOptions(new Command('publish'))
     .description('tell the mesh that a node is void; this agent keeps announcing it')
