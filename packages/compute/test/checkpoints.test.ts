@@ -91,9 +91,11 @@ describe('local checkpoints', () => {
     expect(executor.requests[2]?.limits.wallTime).toBe(83 * STEP_TIME)
   })
 
-  it('WSM-5 lose nothing in a pause, and resume under a new lease', async () => {
+  it('WSM-5 lose nothing in a pause, and resume under a new lease that outlives a restart', async () => {
     const requester = await cluster.requester()
-    const { worker, executor, blocks, consent } = await volunteer(17)
+    const { worker, executor, blocks, consent } = await volunteer(17, {
+      journal: join(directory, 'ledger.db'),
+    })
     const id = await requester.submit(campaign(0))
     await expect.poll(() => executor.step).toBe(17)
     worker.admit('nothing')
@@ -101,7 +103,9 @@ describe('local checkpoints', () => {
     await worker.untilStopped([consent])
     worker.admit('all')
     await expect.poll(() => executor.starts).toEqual([0, 10, 17])
+    await worker.stop()
     executor.advanceTo(STEPS)
+    await worker.start()
     await expectRightResult(requester, id)
     expect(requester.task(id, 0).replicas).toBe(2)
     await expect.poll(() => blocks.size()).toBeLessThan(1024)

@@ -165,6 +165,14 @@ describe('a task that volunteers fail on', () => {
     expect(failureOf(driver.task())).toBeUndefined()
   })
 
+  it('CMP-4 cannot be failed by one volunteer while it is frozen on another one', () => {
+    const driver = new Driver(['honest'], { f: 0 })
+    driver.lose(driver.assign()[0] as Lease, 'frozen')
+    driver.arrive('hostile')
+    expect(driver.run(HOUR, 'fault/wall-time')).toBe(1)
+    expect(driver.task().outcome).toBeNull()
+  })
+
   it('CMP-4 reports that it exceeds the limits of small volunteers at once, and waits for a larger one before it ends', () => {
     const driver = new Driver(['a', 'b', 'c', 'd'], { f: 0 })
     expect(driver.run(4 * MINUTE, 'consent/task-memory')).toBe(4)

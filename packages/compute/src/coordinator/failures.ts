@@ -94,7 +94,7 @@ export function hasFailed({ state, now }: Context, task: TaskRecord): boolean {
     ({ id, present, accused, consentExpires }) =>
       !present && !accused && consentExpires > now && !isExhausted(id) && task.misfits?.[id] === undefined,
   )
-  if (mayReturn) return waited >= absenceGrace
+  if (mayReturn || leases.some(({ away }) => away)) return waited >= absenceGrace
   if (exhausted.length > 0 && leases.length === 0) return true
   // Another volunteer may well succeed, and waiting for one costs nothing while other tasks run.
   return waited >= misfitGrace && !hasRunningTasks(state)

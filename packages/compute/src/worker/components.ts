@@ -26,7 +26,7 @@ export interface WorkerComponents {
   readonly consents: ConsentGate
   /** Whether a task may run in a process in which another one of its consent ran; default: always. */
   readonly mayFollow?: (question: ConsentQuestion) => boolean
-  /** Called when the worker stops: lifts a freeze that is imposed from outside, so that tasks can reach a checkpoint. */
+  /** Lifts a freeze that is imposed from outside, so that tasks that are being stopped can reach a checkpoint. */
   readonly thaw?: () => void
   /** Tells of the end of consents in the same turn. */
   readonly endings: ConsentEndings

@@ -78,8 +78,9 @@ export class Computing {
       leases.step({ type: 'computed', now: clock.now(), lease: id, outputBytes, fuel })
     } catch (error) {
       if (materials.abort.signal.aborted) return
-      logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')
       const code = errorCode(error) ?? 'compute/internal'
+      if (code !== 'compute/queued')
+        logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')
       leases.step({ type: 'failed', now: clock.now(), lease: id, code })
     } finally {
       const reason = this.#active.get(materials)?.reason

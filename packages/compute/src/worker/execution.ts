@@ -25,6 +25,8 @@ export interface ExecutionComponents extends TaskRunComponents {
   readonly modules: Modules
   /** Of tasks run at once. */
   readonly slots: Budget
+  /** How long a task waits for a slot before its lease is handed back. */
+  readonly queueTimeout: Milliseconds
 }
 
 /**
@@ -56,11 +58,29 @@ export async function execute(
     if (!isProven(manifest)) return { ...result, isResumed }
     return { ...(await proven(components, task, result, manifest.resources.wallTime - spent)), isResumed }
   }
-  const result = await components.saved.exclusively(lease, () => components.slots.use(1, run, abort.signal))
+  const result = await components.saved.exclusively(lease, () => inSlot(components, task, run))
   return {
     ...(await committed(components, lease.id, permit, materials, result)),
     isResumed: result.isResumed,
   }
+}
+
+/** Waits for a slot. A long task of another requester may hold it for hours, so the lease is handed back if the requester allows that. */
+async function inSlot<T>(
+  { slots, timers, exchange, queueTimeout }: ExecutionComponents,
+  { permit, materials }: RunnableTask,
+  run: () => Promise<T>,
+): Promise<T> {
+  if (!exchange.takesProgress(permit)) return slots.use(1, run, materials.abort.signal)
+  const timeout = new AbortController()
+  const cancel = timers.after(queueTimeout, () =>
+    timeout.abort(new AskeeError('compute/queued', 'all slots are busy')),
+  )
+  const start = (): Promise<T> => {
+    cancel()
+    return run()
+  }
+  return slots.use(1, start, AbortSignal.any([materials.abort.signal, timeout.signal])).finally(cancel)
 }
 
 /**

@@ -172,6 +172,19 @@ export class SavedTasks {
     return undefined
   }
 
+  /** A new lease resumes from the task's checkpoint, so that lease is the one to continue after a restart. */
+  attach({ id, consent, ...task }: WorkerLease): void {
+    const entry = this.#entries.get(keyOf(task))
+    // Under another token the blocks count as that token's, until the next checkpoint.
+    if (entry === undefined || entry.record.lease === id || entry.record.consent !== consent) return
+    const { expires: _, lease: previous, ...record } = entry.record
+    entry.record = { ...record, lease: id }
+    this.#write((ledger) => {
+      ledger.saveTask(id, encode(entry.record))
+      ledger.forgetTask(previous)
+    })
+  }
+
   /** The lease has ended, but the task may come back under another one. */
   detach(task: Task): void {
     const entry = this.#entries.get(keyOf(task))

@@ -74,6 +74,7 @@ export class TaskRun {
     const { signal } = materials.abort
     try {
       this.#progress = await this.#load()
+      saved.attach(lease)
       for (;;) {
         signal.throwIfAborted()
         const { outcome, spent } = await this.#runSegment(onStart)
@@ -220,8 +221,10 @@ export async function supervise(
   }
   const suspend = async (): Promise<void> => {
     void execution.outcome.then(timers.after(SUSPEND_TIMEOUT, kill))
-    const { cpuTime } = await execution.usage()
-    if (cpuTime < MIN_UNSAVED || !(await requestCheckpoint(execution))) kill()
+    const { cpuTime, peakMemoryBytes } = await execution.usage()
+    // A checkpoint is a copy of the task's memory, and lack of memory may be why the task is stopped.
+    const isWorthSaving = cpuTime >= MIN_UNSAVED && 2 * peakMemoryBytes < process.availableMemory()
+    if (!isWorthSaving || !(await requestCheckpoint(execution))) kill()
   }
   const onAbort = (): void => {
     if (materials.suspension === null) kill()

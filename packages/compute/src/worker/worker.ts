@@ -39,6 +39,7 @@ import { statusOf } from './status.ts'
 
 /** Longest delay of one block response; the peer retries. */
 const SERVING_WAIT_MS = 15_000
+const THAW_PERIOD_MS = 250
 
 /** The volunteer's side of replicated computation. See Worker. */
 export function createWorker(components: WorkerComponents, init: WorkerInit = {}): Worker {
@@ -79,7 +80,7 @@ class VolunteerWorker implements Worker {
     this.#components = components
     this.#init = init
     const { slots, processors, memoryBytes, requesterReputation } = init
-    const { checkpointPeriod, checkpointFuel, progressPeriod } = init
+    const { checkpointPeriod, checkpointFuel, progressPeriod, queueTimeout } = init
     const leases = new Leases(init, (effect) => this.#carryOut(effect))
     const bandwidth = new ConsentBandwidth(components)
     const storage = new ConsentStorage(components)
@@ -119,6 +120,7 @@ class VolunteerWorker implements Worker {
       checkpointPeriod,
       checkpointFuel,
       progressPeriod,
+      queueTimeout,
       nonces: noncesOf(components.identity),
     }
     this.#computing = new Computing(execution)
@@ -199,7 +201,7 @@ class VolunteerWorker implements Worker {
     this.#abort.abort(new AskeeError('compute/stopped', 'the worker has stopped'))
     this.#computing.suspend()
     this.#executions.stand(false)
-    this.#components.thaw?.()
+    this.#thawUntilStopped(() => true)
     this.#holdings.clear(this.#abort.signal.reason)
     this.#outboxes.clear()
     this.#lastBeat = null
@@ -258,6 +260,7 @@ class VolunteerWorker implements Worker {
     const leases = endedBy(work, this.#leases.all())
     if (leases.length === 0) return
     this.#computing.suspend(new Set(leases))
+    if (work === 'nothing') this.#thawUntilStopped(() => this.#admitted === 'nothing')
     this.#leases.step({ type: 'consent-ended', now: this.#components.clock.now(), leases, code: NOT_NOW })
   }
 
@@ -323,6 +326,14 @@ class VolunteerWorker implements Worker {
   #dropped(from: NodeId, leases: readonly LeaseId[]): void {
     if (leases.length > 0)
       this.#leases.step({ type: 'dropped', now: this.#components.clock.now(), from, leases })
+  }
+
+  /** Input would freeze the tasks again before they reach their checkpoints, and keep their memory in use for longer. */
+  #thawUntilStopped(isStopping: () => boolean): void {
+    const { thaw, timers } = this.#components
+    if (thaw === undefined) return
+    thaw()
+    void this.#running.settled().then(timers.every(THAW_PERIOD_MS, () => void (isStopping() && thaw())))
   }
 
   #pruneCheckpoints(): void {
