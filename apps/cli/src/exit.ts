@@ -10,8 +10,6 @@ export const EXIT = {
   consentRequired: 5,
   notFound: 6,
   timeout: 8,
-  /** What a shell reports for a process that SIGPIPE ended. */
-  closedPipe: 141,
 } as const
 
 const BY_CODE: readonly [prefix: string, exit: number][] = [

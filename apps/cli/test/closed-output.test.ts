@@ -27,8 +27,8 @@ describe.skipIf(!existsSync('/dev/full'))('output that cannot be written', () =>
   const DISK_FULL = /^askee: cannot write to standard output: the disk is full[^\n]*\n$/
 
   // Commander writes help through process.stdout; commands write through terminal/output.ts.
-  it('CLI-1 a closed pipe ends a command silently with exit code 141', async () => {
-    expect(await ended(start(['--help'], 'closed'))).toMatchObject({ code: 141, stderr: '' })
+  it('CLI-1 a closed pipe ends a command silently with exit code 0', async () => {
+    expect(await ended(start(['--help'], 'closed'))).toMatchObject({ code: 0, stderr: '' })
   })
 
   it('CLI-1 a full disk gives one line and exit code 1', async () => {
@@ -45,7 +45,7 @@ describe.skipIf(!existsSync('/dev/full'))('output that cannot be written', () =>
     const telemetry = join(folder, 'telemetry')
     mkdirSync(telemetry)
     const args = ['monitor', 'watch', telemetry, '--json', '--state', join(folder, 'state.json')]
-    expect(await ended(start(args, 'closed'))).toMatchObject({ code: 141, stderr: '' })
+    expect(await ended(start(args, 'closed'))).toMatchObject({ code: 0, stderr: '' })
   })
 
   it('CLI-1 a full disk under an output file is reported with the path', async () => {

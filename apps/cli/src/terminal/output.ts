@@ -48,14 +48,14 @@ export function makeStdoutOptional(): void {
 
 function ignore(): void {}
 
-/** As in Unix tools, a closed pipe is silent and gives the exit code of SIGPIPE. Any other failure is an error. */
+/** A closed pipe is silent and leaves the exit code alone: the reader has what it wanted. Any other failure is an error. */
 function onStdoutError(error: NodeJS.ErrnoException): void {
   if (stdoutFailed.aborted) return
   // Node gives its child processes sockets instead of pipes, and those may also be reset.
   const isClosed = error.code === 'EPIPE' || error.code === 'ECONNRESET'
   if (!isClosed) printNote(`askee: cannot write to standard output: ${fileErrorReason(error)}`)
   process.once('exit', (code) => {
-    if (code === EXIT.ok && !isStdoutOptional) process.exitCode = isClosed ? EXIT.closedPipe : EXIT.failure
+    if (code === EXIT.ok && !isStdoutOptional && !isClosed) process.exitCode = EXIT.failure
   })
   stdoutFailure.abort(error)
 }
