@@ -15,7 +15,7 @@ afterEach(() => executor?.stop())
 
 describe('the portable executor', () => {
   it('GOV-7 kills a process that takes more memory than its share', async () => {
-    const own = await started()
+    const own = await started({})
     // 256 MiB, all of it touched, in a task that has no steps between which the runner could check.
     const fill = '(memory.fill (i32.const 0) (i32.const 1) (i32.const 268435456)) (loop $again (br $again))'
     const module = await task({ pages: [4096, 4096], body: `(func (export "run") ${fill})` })

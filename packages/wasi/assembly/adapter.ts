@@ -39,6 +39,7 @@ export {
   path_open,
 } from './files'
 export {
+  max_pages,
   memory_grow,
   memory_grow_above_stack,
   memory_size,

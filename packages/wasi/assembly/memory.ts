@@ -11,6 +11,18 @@ export let base: u32 = 0
 let pages: u32 = 0
 let used: u32 = 0
 
+/** The memory that the module declares. The linker replaces it; `let` keeps the compiler from folding it. */
+// biome-ignore lint/style/useConst: see above
+export let max_pages: u32 = 0
+
+/**
+ * Returns -1 for memory that was refused beyond the declared maximum. Below it the node has a lower limit than its campaign: the task then
+ * traps with integer-overflow, so that the failed allocation cannot become a result.
+ */
+function refused(more: u32): i32 {
+  return <u64>memory.size() + <u64>more > <u64>max_pages ? -1 : i32.div_s(i32.MIN_VALUE, -1)
+}
+
 /** Takes the first pages. Called once, before anything else in here. */
 export function openMemory(): void {
   base = memory.size() * PAGE
@@ -23,7 +35,7 @@ function reserve(bytes: u32): bool {
   const have = <u64>pages * PAGE
   if (needed < have) return true
   const more = <u32>((needed - have) / PAGE + 1)
-  if (memory.grow(more) < 0) return false
+  if (memory.grow(more) < 0) return refused(more) >= 0
   pages += more
   return true
 }
@@ -60,7 +72,7 @@ export function memory_size(): i32 {
 /** What the program has instead of memory.grow. */
 export function memory_grow(more: i32): i32 {
   const before = memory.size() - pages
-  if (memory.grow(more) < 0) return -1
+  if (memory.grow(more) < 0) return refused(more)
   if (pages == 0 || more == 0) return before
   const bytes = pages * PAGE
   const distance = <u32>more * PAGE

@@ -47,6 +47,7 @@ export async function linkAdapter(
     ended: 'ended',
     memory,
     maxPages,
+    guard: 'max_pages',
   })
   return { module, warnings: moved === undefined && hasExposedStack(program) ? [STACK_WARNING] : [] }
 }

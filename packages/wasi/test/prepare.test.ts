@@ -1,5 +1,5 @@
 import { utf8 } from '@askee/core'
-import { instrument } from '@askee/wasm'
+import { instrument, surveyModule } from '@askee/wasm'
 import { type Code, get, i32, ModuleBuilder, runInV8, type } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
 import { describeInput, type PrepareOptions, prepareTask, readOutput } from '../src/index.ts'
@@ -53,6 +53,22 @@ describe('what compilers make', () => {
     expect((await run(bytes, { stack: 'deep' })).trap).toBeNull()
     const { module } = await prepareTask(bytes, { ...MEMORY, stack: 'deep' })
     expect((await prepareTask(module, { ...MEMORY, stack: 'deep' })).module).toEqual(module)
+  })
+
+  it('WSM-2 traps when a node refuses memory that the program was prepared for, but not beyond it', async () => {
+    const growing = (pages: number) =>
+      program((builder) => {
+        builder.importFunction(WASI, 'sched_yield', [], [type.i32])
+        return [i32(pages), 0x40, 0, 0x1a]
+      })
+    // These run with four pages.
+    const prepared = { memoryBytes: 16 * 65_536 }
+    expect((await run(growing(1), prepared)).trap).toBeNull()
+    expect((await run(growing(8), prepared)).trap).toBe('integer-overflow')
+    expect((await run(growing(99), prepared)).trap).toBeNull()
+    expect((await run(growing(8))).trap).toBeNull()
+    const { module } = await prepareTask(growing(1), prepared)
+    expect(surveyModule(module).exports).toContain('memory_guard_16')
   })
 
   it('WSM-2 says what the person did and how to build it, all reasons at once', async () => {

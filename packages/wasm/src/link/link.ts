@@ -29,6 +29,11 @@ export interface LinkPlan {
   readonly memory: { readonly size: string; readonly grow: string }
   /** Pages of 64 KiB that program and library may have together. */
   readonly maxPages: number
+  /**
+   * The library's exported i32 global that is given `maxPages`. The module then exports `memory_guard_<maxPages>`, a promise to trap
+   * when it is refused memory below that (docs/protocol.md, "Long campaigns").
+   */
+  readonly guard?: string
 }
 
 const HEADER = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
@@ -68,8 +73,10 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   copied(out, SECTION.table, own)
   if (own.memory !== null && !own.memory.imported)
     out.section(SECTION.memory, new ByteWriter().u32(1).u8(1).u32(own.memory.min).u32(plan.maxPages).view())
-  joined(out, SECTION.global, own, linked)
-  writeExports(out, own, names.library(exported(linked, plan.run, EXTERNAL_FUNCTION)))
+  // A constant i32 after all others, which takes the place of `plan.guard`.
+  const limit = new ByteWriter().u8(0x7f).u8(0).u8(0x41).s64(BigInt(plan.maxPages)).u8(0x0b).view()
+  joined(out, SECTION.global, own, linked, plan.guard === undefined ? [] : [limit])
+  writeExports(out, own, names.library(exported(linked, plan.run, EXTERNAL_FUNCTION)), plan)
   if (own.start !== null)
     out.section(SECTION.start, new ByteWriter().u32(names.program(own.start.index)).view())
   if (own.elements.length > 0) out.section(SECTION.element, elementsSection(own, names.program))
@@ -131,11 +138,16 @@ function exported(module: Module, name: string, kind: number): number {
 }
 
 /** Of the program's exports only its memory is of use to a task. Programs are used to megabytes of stack. */
-function writeExports(out: ByteWriter, own: Module, run: number): void {
+function writeExports(out: ByteWriter, own: Module, run: number, plan: LinkPlan): void {
   const memory = own.exports.some(({ name }) => name === 'memory')
-  const content = new ByteWriter().u32(memory ? 3 : 2)
+  const names = [
+    'run',
+    DEEP_STACK_EXPORT,
+    ...(plan.guard === undefined ? [] : [`memory_guard_${plan.maxPages}`]),
+  ]
+  const content = new ByteWriter().u32(names.length + (memory ? 1 : 0))
   if (memory) content.name('memory').u8(2).u32(0)
-  for (const name of ['run', DEEP_STACK_EXPORT]) content.name(name).u8(EXTERNAL_FUNCTION).u32(run)
+  for (const name of names) content.name(name).u8(EXTERNAL_FUNCTION).u32(run)
   out.section(SECTION.export, content.view())
 }
 
@@ -153,9 +165,10 @@ function writeCode(out: ByteWriter, own: Module, linked: Module, names: Names, p
     memory: { size: memoryFunction(plan.memory.size), grow: memoryFunction(plan.memory.grow) },
     ending: (body) => (mayExit.has(own.importedFunctions + body) ? ended : null),
   })
+  const guard = plan.guard === undefined ? -1 : exported(linked, plan.guard, EXTERNAL_GLOBAL)
   const library = renameBodies(linked, {
     call: names.library,
-    global: (index) => length + index,
+    global: (index) => length + (index === guard ? linked.globals.length : index),
     memory: null,
     ending: () => null,
   })
@@ -168,10 +181,17 @@ function writeCode(out: ByteWriter, own: Module, linked: Module, names: Names, p
 }
 
 /** A section with the entries of both. */
-function joined(out: ByteWriter, id: number, own: Module, linked: Module): void {
+function joined(
+  out: ByteWriter,
+  id: number,
+  own: Module,
+  linked: Module,
+  more: readonly Uint8Array[] = [],
+): void {
   const raws = [own, linked].map((module) => ({ module, raw: module.raw.get(id) }))
-  const content = new ByteWriter().u32(raws.reduce((sum, { raw }) => sum + (raw?.count ?? 0), 0))
+  const content = new ByteWriter().u32(raws.reduce((sum, { raw }) => sum + (raw?.count ?? 0), more.length))
   for (const { module, raw } of raws) if (raw !== undefined) content.range(module.bytes, raw.start, raw.end)
+  for (const entry of more) content.bytes(entry)
   out.section(id, content.view())
 }
 
