@@ -49,6 +49,7 @@ interface SimulateOptions extends LimitOptions {
   faulty: Faulty
   virtual?: boolean
   hours?: number
+  taskHours?: number
   f?: number
   faults?: FaultKind[]
   workload?: string[]
@@ -100,6 +101,11 @@ export function simulateCommand(): Command {
       `with --virtual: duration in virtual hours (default: ${DEFAULT_HOURS})`,
       decimal(0.01, MAX_HOURS),
     )
+    .option(
+      '--task-hours <number>',
+      'with --virtual: tasks take this much CPU time, with checkpoints; reports the share of it that is lost',
+      decimal(0.1, 16),
+    )
     .addOption(
       new Option(
         '--scenario <name>',
@@ -131,6 +137,7 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   if (given.scenario === 'impostor') return runImpostors(given)
   if (given.virtual === true) return runVirtual(given, command)
   if (given.hours !== undefined) throw usageError('--hours needs --virtual')
+  if (given.taskHours !== undefined) throw usageError('--task-hours needs --virtual')
   const interrupted = new AbortController()
   const onSignal = (): void =>
     interrupted.abort(new AskeeError('simulate/interrupted', 'interrupted; there is no verdict'))
