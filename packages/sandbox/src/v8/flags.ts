@@ -5,6 +5,14 @@ import { RUNNER_FOLDER } from './files.ts'
 /** Folder of the runner's script, with a slash at its end. */
 export const CHILD = fileURLToPath(new URL('../../child/', import.meta.url))
 
+/** The pass makes functions several times longer, mostly with cold code, so V8's default limits would stop it from inlining them. */
+const COMPILER_FLAGS = [
+  '--experimental-wasm-branch-hinting',
+  '--wasm-inlining-max-size=3000',
+  '--wasm-inlining-min-budget=1000',
+  '--wasm-inlining-budget=20000',
+]
+
 /** Flags of Node for a runner whose script lies in `folder`; HELLO repeats them. */
 export function runnerFlags(folder: string, more: readonly string[]): string[] {
   return [
@@ -12,6 +20,7 @@ export function runnerFlags(folder: string, more: readonly string[]): string[] {
     '--disable-proto=delete',
     '--max-old-space-size=64',
     `--stack-size=${V8_STACK_KB}`,
+    ...COMPILER_FLAGS,
     '--permission',
     `--allow-fs-read=${folder}*`,
     ...more,

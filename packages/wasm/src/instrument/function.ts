@@ -4,6 +4,7 @@ import { EDIT } from './edits.ts'
 import { frameBytes, keepsFuelLocal, type PassGlobals, planScratch, type Scratch } from './layout.ts'
 import {
   canonicalize,
+  canonicalizeIfNaN,
   charge,
   chargeLength,
   checkFuel,
@@ -12,6 +13,7 @@ import {
   OP,
   settleFuel,
   trapIf,
+  UNLIKELY_IF,
   yieldPoint,
 } from './sequences.ts'
 
@@ -104,7 +106,7 @@ function emitEntry(
     trapIf(out)
     return
   }
-  out.u8(OP.if).u8(EMPTY).u8(OP.localGet).u32(scratch.stack).u8(OP.i32Const).u8(0).u8(OP.i32LtS)
+  out.bytes(UNLIKELY_IF).u8(OP.localGet).u32(scratch.stack).u8(OP.i32Const).u8(0).u8(OP.i32LtS)
   trapIf(out)
   releaseFrame(out, globals, stackBytes)
   yieldPoint(out, globals, slices, cost, place)
@@ -122,7 +124,7 @@ function emitLoopHeader(out: ByteWriter, globals: PassGlobals, cost: number, pla
     checkFuel(out, globals, place)
     return
   }
-  out.u8(OP.localGet).u32(place.local).u8(OP.i64Const).u8(0).u8(OP.i64LtS).u8(OP.if).u8(EMPTY)
+  out.u8(OP.localGet).u32(place.local).u8(OP.i64Const).u8(0).u8(OP.i64LtS).bytes(UNLIKELY_IF)
   yieldPoint(out, globals, globals.slices, cost, place)
   out.u8(OP.end)
 }
@@ -166,7 +168,9 @@ function emitEdit(
         .u8(OP.end)
       return instructionLength(body.context.bytes, tape.at(index))
     case EDIT.canonical:
-      canonicalize(out, a, scratch)
+      // Only resumable tasks have branch hints.
+      if (globals.slices === null) canonicalize(out, a, scratch)
+      else canonicalizeIfNaN(out, a, scratch)
       return 0
     case EDIT.call:
       out.u8(OP.call).u32(b)

@@ -9,6 +9,7 @@ import {
 } from '../constants.ts'
 import { type Module, SECTION } from '../module/model.ts'
 import { I64 } from '../opcodes/types.ts'
+import { branchHints } from '../resumable/branch-hints.ts'
 import { elementsSection } from './elements.ts'
 import type { AddedGlobal, Plan } from './plan.ts'
 import { OP } from './sequences.ts'
@@ -59,6 +60,7 @@ export function writeModule(
   writeElements(out, module, plan)
   if (module.dataCount !== null)
     out.section(SECTION.dataCount, new ByteWriter(8).u32(module.dataCount).view())
+  if (resumable !== null) out.section(SECTION.custom, branchHints(code, module.importedFunctions))
   const bodies = module.bodies.length + addedFunctions.length
   if (bodies > 0) {
     const count = new ByteWriter(8).u32(bodies).view()

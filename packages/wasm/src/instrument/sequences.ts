@@ -7,6 +7,7 @@ import type { PassGlobals, Scratch, Slices } from './layout.ts'
 /** Opcodes that the pass itself writes. */
 export const OP = {
   unreachable: 0x00,
+  nop: 0x01,
   block: 0x02,
   loop: 0x03,
   if: 0x04,
@@ -60,6 +61,8 @@ export const OP = {
 } as const
 
 export const EMPTY = 0x40
+/** Opens an `if` that gets a branch hint (resumable/branch-hints.ts). */
+export const UNLIKELY_IF = [OP.if, EMPTY, OP.nop]
 
 const F32_NAN = [0x43, 0x00, 0x00, 0xc0, 0x7f]
 const F64_NAN = [0x44, 0, 0, 0, 0, 0, 0, 0xf8, 0x7f]
@@ -68,7 +71,10 @@ const F32X4_NAN = [...V128, ...Array.from({ length: 4 }, () => F32_NAN.slice(1))
 const F64X2_NAN = [...V128, ...F64_NAN.slice(1), ...F64_NAN.slice(1)]
 const F32X4_EQ = [0xfd, 0x41]
 const F64X2_EQ = [0xfd, 0x47]
+const F32X4_NE = [0xfd, 0x42]
+const F64X2_NE = [0xfd, 0x48]
 const BITSELECT = [0xfd, 0x52]
+const ANY_TRUE = [0xfd, 0x53]
 
 /**
  * Replaces a NaN on the stack by the canonical one. A scalar is asked whether x ≥ x, which is false for NaN alone as x = x
@@ -83,6 +89,19 @@ export function canonicalize(out: ByteWriter, shape: number, scratch: Scratch): 
   out.u8(OP.localGet).u32(local).u8(OP.localGet).u32(local)
   if (scalar) out.u8(shape === NAN_F32 ? OP.f32Ge : OP.f64Ge).u8(OP.select)
   else out.bytes(shape === NAN_F32X4 ? F32X4_EQ : F64X2_EQ).bytes(BITSELECT)
+}
+
+/** The same result by a branch that is hinted as unlikely, which keeps the replacement off the critical path. */
+export function canonicalizeIfNaN(out: ByteWriter, shape: number, scratch: Scratch): void {
+  const scalar = shape === NAN_F32 || shape === NAN_F64
+  const local = shape === NAN_F32 ? scratch.f32 : shape === NAN_F64 ? scratch.f64 : scratch.v128
+  out.u8(OP.localTee).u32(local).u8(OP.localGet).u32(local)
+  if (scalar) out.u8(shape === NAN_F32 ? OP.f32Ge : OP.f64Ge).u8(OP.i32Eqz)
+  else out.bytes(shape === NAN_F32X4 ? F32X4_NE : F64X2_NE).bytes(ANY_TRUE)
+  out.bytes(UNLIKELY_IF)
+  if (scalar) out.bytes(shape === NAN_F32 ? F32_NAN : F64_NAN)
+  else canonicalize(out.u8(OP.localGet).u32(local), shape, scratch)
+  out.u8(OP.localSet).u32(local).u8(OP.end).u8(OP.localGet).u32(local)
 }
 
 /**

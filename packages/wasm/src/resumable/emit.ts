@@ -1,6 +1,6 @@
 import type { ByteWriter } from '../binary/writer.ts'
 import { refuse } from '../errors.ts'
-import { EMPTY, OP } from '../instrument/sequences.ts'
+import { EMPTY, OP, UNLIKELY_IF } from '../instrument/sequences.ts'
 import { fromWord, toWord, wordCount } from '../instrument/words.ts'
 import { LIMITS } from '../limits.ts'
 import { I32 } from '../opcodes/types.ts'
@@ -130,7 +130,7 @@ class Emitter {
         break
       case 'call':
         out.u8(OP.globalGet).u32(this.#context.runtime.unwinding)
-        this.#open(OP.if)
+        this.#openUnlikely()
         this.#save(action.site)
         this.#close()
         if (this.#isResume) this.#close()
@@ -149,7 +149,7 @@ class Emitter {
     for (const label of level.targets.toSorted((a, b) => b.position - a.position)) this.#open(OP.block, label)
     if (level.entries.length === 0) return
     out.u8(OP.globalGet).u32(siteGlobal)
-    this.#open(OP.if)
+    this.#openUnlikely()
     for (const { label, lastSite, site } of level.entries) {
       out.u8(OP.globalGet).u32(siteGlobal).u8(OP.i32Const).s32(lastSite).u8(OP.i32LeU)
       if (site === undefined) {
@@ -224,6 +224,11 @@ class Emitter {
     this.#out.u8(opcode).u8(blockType)
     this.#depth++
     if (label !== undefined) label.depth = this.#depth
+  }
+
+  #openUnlikely(): void {
+    this.#out.bytes(UNLIKELY_IF)
+    this.#depth++
   }
 
   #close(): void {

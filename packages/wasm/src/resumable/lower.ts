@@ -171,6 +171,7 @@ class Lowering {
         this.#call(opcode, offset, pending)
         return true
       default:
+        this.#code.u8(OP.nop)
         return true
     }
   }
