@@ -1,4 +1,4 @@
-import type { Digest } from '@askee/core'
+import type { Digest, Milliseconds } from '@askee/core'
 import type { EngineDescription, Execution, ExecutionRequest, Executor } from './executor.ts'
 
 /**
@@ -7,23 +7,24 @@ import type { EngineDescription, Execution, ExecutionRequest, Executor } from '.
  */
 const LARGE_MODULE = 512 * 1024
 
-/**
- * What V8 may need beside a task's memory: for itself, and for each byte of the module as it is run. Where a consent gives less, wasmtime has
- * still enough, for its compiler is gone when the task begins. CPython takes some 20 bytes for each.
- */
-const V8_BYTES = 64 * 1024 * 1024
-const V8_GROWTH = 24
+/** From this CPU time on a task is long. V8 runs compiled programs faster, and its slower start no longer matters. */
+const LONG_TASK: Milliseconds = 2000
+/** Until a task of a module has ended, its time limit is the only hint. This is the default limit of short tasks. */
+const SHORT_TIME_LIMIT: Milliseconds = 600_000
 
-const ON_V8 = 'large programs run in V8, with the same containment except as listed in docs/containment.md'
+const ON_V8 =
+  'large programs and long tasks run in V8, with the same containment except as listed in docs/containment.md'
 
 /**
- * Runs each task on the engine that ends it soonest: those of large modules on V8, others on wasmtime, which starts faster. It is
- * described as wasmtime, and runs on that what asks for the engine described.
+ * Runs each task on the engine that is expected to finish it sooner: V8 for large modules and long tasks, otherwise wasmtime, which
+ * starts faster. It describes itself as wasmtime, and uses that for requests that ask for the described engine.
  */
 export class SoonestExecutor implements Executor {
   readonly #wasmtime: Executor
   readonly #startV8: () => Promise<Executor | null>
-  /** Once it was needed; null where it cannot be held. */
+  /** CPU time of the last task of each module. Callers keep one copy of a module for all its tasks. */
+  readonly #lastCpuTime = new WeakMap<Uint8Array, Milliseconds>()
+  /** Started when first needed; null where V8 cannot be contained. */
   #v8: Promise<Executor | null> | undefined
 
   constructor(wasmtime: Executor, startV8: () => Promise<Executor | null>) {
@@ -47,9 +48,13 @@ export class SoonestExecutor implements Executor {
   }
 
   async execute(request: ExecutionRequest): Promise<Execution> {
-    if (!isSoonerOnV8(request)) return this.#wasmtime.execute(request)
-    this.#v8 ??= this.#startV8()
-    return ((await this.#v8) ?? this.#wasmtime).execute(request)
+    const execution = await (await this.#executorFor(request)).execute(request)
+    void execution.outcome.then(async ({ kind }) => {
+      if (kind === 'completed' && request.resumeFrom === undefined) {
+        this.#lastCpuTime.set(request.module, (await execution.usage()).cpuTime)
+      } else if (kind === 'checkpointed') this.#lastCpuTime.set(request.module, LONG_TASK)
+    })
+    return execution
   }
 
   endSeries(series: string): void {
@@ -68,10 +73,14 @@ export class SoonestExecutor implements Executor {
   mostKeptBytes(): number {
     return this.#wasmtime.mostKeptBytes?.() ?? 0
   }
-}
 
-function isSoonerOnV8({ module, limits, engine }: ExecutionRequest): boolean {
-  if (module.byteLength < LARGE_MODULE || engine === 'described') return false
-  const { memoryBytes, processBytes = Number.POSITIVE_INFINITY } = limits
-  return memoryBytes + V8_BYTES + V8_GROWTH * module.byteLength <= processBytes
+  async #executorFor({ module, limits, engine, resumeFrom }: ExecutionRequest): Promise<Executor> {
+    const last = this.#lastCpuTime.get(module)
+    const isLong =
+      resumeFrom !== undefined ||
+      (last === undefined ? limits.wallTime > SHORT_TIME_LIMIT : last >= LONG_TASK)
+    if (engine === 'described' || !(isLong || module.byteLength >= LARGE_MODULE)) return this.#wasmtime
+    this.#v8 ??= this.#startV8()
+    return (await this.#v8) ?? this.#wasmtime
+  }
 }

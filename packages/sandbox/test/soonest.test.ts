@@ -53,11 +53,15 @@ describe.skipIf('missing' in binaries)('the engine that ends a task soonest', ()
     expect(await isOnV8(await runTask(WRITE))).toBe(false)
   })
 
-  it('SBX-3 is wasmtime where its vote is to count, and where V8 has not the memory', async () => {
-    const large = await runTask(WRITE, LARGE)
-    expect(await isOnV8(large, { engine: 'described' })).toBe(false)
-    expect(await isOnV8(large, { limits: { processBytes: 72 << 20 } })).toBe(false)
-    expect(await isOnV8(large, { limits: { processBytes: 80 << 20 } })).toBe(true)
+  it('SBX-3 is V8 for a task that may run for hours, until tasks of its module turn out to be short', async () => {
+    const module = await runTask(WRITE)
+    const changes = { limits: { wallTime: 8 * 3_600_000 } }
+    expect(await isOnV8(module, changes)).toBe(true)
+    await expect.poll(() => isOnV8(module, changes)).toBe(false)
+  })
+
+  it('SBX-3 is wasmtime when the vote counts for that engine', async () => {
+    expect(await isOnV8(await runTask(WRITE, LARGE), { engine: 'described' })).toBe(false)
   })
 
   it('SBX-3 is wasmtime where V8 cannot be held', async () => {
