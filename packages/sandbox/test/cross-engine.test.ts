@@ -2,6 +2,7 @@ import { pausingAt } from '@askee/wasm'
 import { describe, expect, it } from 'vitest'
 import { type ExecutionOutcome, type Executor, locateNative } from '../src/index.ts'
 import { countdown, requestOf } from '../src/testing/index.ts'
+import { expectGeneratedSameWhenInterrupted } from './support/relay.ts'
 import { expectSameEverywhere, twoEngines } from './support/two-engines.ts'
 
 describe.skipIf('missing' in locateNative())('two engines', () => {
@@ -11,6 +12,10 @@ describe.skipIf('missing' in locateNative())('two engines', () => {
     const module = await countdown(1_000_000)
     const request = requestOf(module, { input: Uint8Array.of(60), limits: { wallTime: 200_000 } })
     await expectSameEverywhere(engines, request, 1)
+  })
+
+  it('WSM-7 generated modules with run stop at random points and resume on the other engine', async () => {
+    await expectGeneratedSameWhenInterrupted(engines, [7000, 7001, 7002, 7007])
   })
 
   it('WSM-5 the same state is the same checkpoint on both engines, byte for byte', async () => {

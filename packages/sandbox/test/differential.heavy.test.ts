@@ -6,6 +6,7 @@ import { createNativeExecutor, createPortableExecutor, type Executor, locateNati
 import { components } from './quiet-logger.ts'
 import { Census } from './support/census.ts'
 import { answersOf, disagreements, generatedModule } from './support/generated.ts'
+import { expectGeneratedSameWhenInterrupted } from './support/relay.ts'
 import { listing, Tally } from './support/tally.ts'
 import { answersOfV8, V8_COMPILERS } from './support/v8-compilers.ts'
 
@@ -19,6 +20,8 @@ const BATCH = 500
 const WIDTH = 12
 /** One of so many modules is disassembled for the table. */
 const SAMPLED = 9
+/** One module in this many is also moved between engines, which starts seven processes. */
+const INTERRUPTED = 50
 /** On a busy machine the lowest priority waits, and that is no difference. Milliseconds. */
 const START_TIMEOUT = 300_000
 const WALL_TIME = 600_000
@@ -79,6 +82,15 @@ describe.skipIf('missing' in binaries)('engines, at length', () => {
       expect(census.kinds).toBeGreaterThan(350)
       expect(tally.traps.get('null')).toBeLessThan(0.8 * done)
       expect(tally.traps.size).toBeGreaterThan(8)
+    },
+    PATIENCE,
+  )
+
+  it(
+    'WSM-7 generated modules stop at random points and resume on the other engine with the same result',
+    async () => {
+      const engines = { native: executors.get('wasmtime')!, portable: executors.get('turbofan')! }
+      await expectGeneratedSameWhenInterrupted(engines, seedsFrom(FIRST, Math.ceil(COUNT / INTERRUPTED)))
     },
     PATIENCE,
   )

@@ -24,7 +24,7 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     expect(after.frozenTime - before.frozenTime).toBeGreaterThan(500)
     await execution.thaw()
     expect(told(await execution.outcome)).toBe('fault/wall-time')
-    expect((await execution.usage()).wallTime).toBeGreaterThanOrEqual(990)
+    expect((await execution.usage()).cpuTime).toBeGreaterThanOrEqual(1000)
   })
 
   it('SBX-5 frozen and thawed many times a task gives the same result', async () => {

@@ -19,13 +19,11 @@ export function describeLimits(executor: Executor): void {
     expect(told(await outcomeOf(executor, module))).toBe('01ff null 0')
   })
 
-  it('GOV-7 ends a task that is over its wall time as a fault of this node', async () => {
+  it('GOV-7 ends a task at its limit of CPU time, and does not count the time that it is throttled', async () => {
     const module = await countedTask('(loop $again (br $again))')
-    const execution = await executor.execute(requestOf(module, { limits: { wallTime: 200 } }))
-    // To start it takes a busy machine its time too.
-    const start = performance.now()
+    const execution = await executor.execute(requestOf(module, { limits: { wallTime: 200, cpuPercent: 30 } }))
     expect(told(await execution.outcome)).toBe('fault/wall-time')
-    expect(performance.now() - start).toBeLessThan(5000)
+    expect((await execution.usage()).cpuTime).toBeGreaterThanOrEqual(200)
   })
 
   it('GOV-7 stops a flood of output at its limit', async () => {

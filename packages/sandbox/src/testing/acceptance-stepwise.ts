@@ -1,3 +1,4 @@
+import type { Fuel } from '@askee/core'
 import { pausingAt } from '@askee/wasm'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -84,6 +85,31 @@ export function describeStepwise(executor: Executor): void {
     const outcome = await outcomeOf(executor, await countdown(1), { input: Uint8Array.of(3) })
     expect(outcome).toMatchObject({ kind: 'completed', result: { trap: null } })
     expect(outcome.kind === 'completed' && outcome.result.output.byteLength).toBe(3 * 12)
+  })
+
+  it('WSM-7 stops at the end of the first step that reaches stopAt, wherever it started', async () => {
+    const module = await countdown(10)
+    const stopAt = async (fuel: bigint, resumeFrom?: Checkpoint) => {
+      const changes = { input: INPUT, stopAt: fuel as Fuel, ...(resumeFrom && { resumeFrom }) }
+      const outcome = await outcomeOf(executor, module, changes)
+      if (outcome.kind !== 'checkpointed') throw new Error(`expected a checkpoint, received ${told(outcome)}`)
+      return outcome
+    }
+    const [early, late] = [await stopAt(10_000n), await stopAt(20_000n)]
+    expect(late.fuel).toBeGreaterThanOrEqual(20_000n)
+    expect(late.fuel).toBeLessThan(20_500n)
+    expect(await stopAt(late.fuel, early.checkpoint)).toEqual(late)
+  })
+
+  it('GOV-7 ends a task whose memory grows beyond processBytes as a fault of this node', async () => {
+    const grow = '(drop (memory.grow (i32.const 100))) (i32.lt_u (memory.size) (i32.const 1200))'
+    const module = await task({ pages: [1, 2048], body: `(func (export "step") (result i32) ${grow})` })
+    const within = async (mebibytes: number) => {
+      const limits = { memoryBytes: 2048 * 65_536, processBytes: mebibytes * 2 ** 20 }
+      return told(await outcomeOf(executor, module, { limits }))
+    }
+    expect(await within(64)).toBe('fault/host-memory')
+    expect(await within(80)).toMatch(/^ null/)
   })
 
   it(

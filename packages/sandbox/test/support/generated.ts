@@ -24,7 +24,8 @@ export function generatedModule(seed: number): Uint8Array {
  * steps or a few writes exceed.
  */
 export function generatedRequest(seed: number): ExecutionRequest {
-  const { bytes } = instrument(generatedModule(seed), { abi: 'askee' })
+  // Half of the modules with `run` are converted, and unwind at almost every opportunity.
+  const { bytes } = instrument(generatedModule(seed), { checkpoints: seed % 4 === 0, sliceFuel: 200 })
   const fuel = (seed % 5 === 0 ? 1_000n : 10_000_000n) as Fuel
   const outputBytes = seed % 7 === 0 ? LITTLE_OUTPUT_BYTES : OUTPUT_BYTES
   const limits = { fuel, memoryBytes: MEMORY_BYTES, outputBytes, wallTime: 600_000 }

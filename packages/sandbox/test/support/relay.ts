@@ -1,0 +1,71 @@
+import { digestOf, type Fuel } from '@askee/core'
+import { instrument } from '@askee/wasm'
+import { generateModule, Prng } from '@askee/wasm/testing'
+import { expect } from 'vitest'
+import type { Checkpoint, ExecutionOutcome, ExecutionRequest, Executor } from '../../src/index.ts'
+import { told } from '../../src/testing/index.ts'
+import { generatedRequest } from './generated.ts'
+
+export interface Engines {
+  readonly portable: Executor
+  readonly native: Executor
+}
+
+function summary(outcome: ExecutionOutcome): string {
+  return outcome.kind === 'checkpointed' ? `${digestOf(outcome.checkpoint)} ${outcome.fuel}` : told(outcome)
+}
+
+/**
+ * Runs a task with `run` once without interruption. Then runs its resumable form on both engines, stops them at random amounts of fuel
+ * and lets each continue from the other's checkpoint. All checkpoints and results must be equal.
+ * @param source the module before the pass
+ * @returns how often the task was resumed
+ */
+export async function expectSameWhenInterrupted(
+  { portable, native }: Engines,
+  source: Uint8Array,
+  request: Omit<ExecutionRequest, 'module'>,
+  { seed, stops }: { readonly seed: number; readonly stops: number },
+): Promise<number> {
+  const whole = await (await portable.execute({ ...request, module: instrument(source).bytes })).outcome
+  if (whole.kind !== 'completed') throw new Error(`expected a result, received ${told(whole)}`)
+  const fuel = Number(whole.result.fuel)
+  const random = new Prng(seed)
+  const sliceFuel = 1 + Math.floor(fuel / (100 + random.below(900)))
+  const { bytes: module, withoutCheckpoints } = instrument(source, { checkpoints: true, sliceFuel })
+  expect(withoutCheckpoints).toBeUndefined()
+
+  const points = Array.from({ length: stops }, () => Math.floor((fuel * random.below(1000)) / 1000))
+  let checkpoints: Checkpoint[] = []
+  for (const [index, point] of [...points.sort((a, b) => a - b), undefined].entries()) {
+    const outcomes = await Promise.all(
+      [portable, native].map(async (executor, engine) => {
+        const resumeFrom = checkpoints[1 - engine]
+        const stop = point === undefined ? {} : { stopAt: BigInt(point) as Fuel }
+        return (await executor.execute({ ...request, module, ...stop, ...(resumeFrom && { resumeFrom }) }))
+          .outcome
+      }),
+    )
+    const [onV8, onWasmtime] = outcomes.map(summary)
+    expect(onWasmtime, `seed ${seed}, stop ${index}`).toBe(onV8)
+    checkpoints = outcomes.flatMap((outcome) => (outcome.kind === 'checkpointed' ? [outcome.checkpoint] : []))
+    if (checkpoints.length > 0) continue
+    expect(onV8, `seed ${seed}`).toBe(told(whole))
+    return index
+  }
+  throw new Error('expected the last run to end')
+}
+
+/** The same for generated modules. */
+export async function expectGeneratedSameWhenInterrupted(
+  engines: Engines,
+  seeds: readonly number[],
+): Promise<void> {
+  let resumed = 0
+  for (const seed of seeds) {
+    const { input, limits } = generatedRequest(seed)
+    const source = generateModule(seed, seed % 11 === 0 ? { calls: 1_000_000_000 } : {})
+    resumed += await expectSameWhenInterrupted(engines, source, { input, limits }, { seed, stops: 2 })
+  }
+  expect(resumed).toBeGreaterThan(seeds.length / 2)
+}
