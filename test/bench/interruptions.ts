@@ -18,6 +18,12 @@ const FIRST_INTERRUPTION_MS = 15_000
 /** The kill comes when the task has advanced for this share of the native CPU time. */
 const KILL_SHARE = 0.7
 
+/**
+ * On CPUs with fused multiply-add, glibc's exp and log can differ from wasi-libc's in the last bit, which changes a digit
+ * in some large trees. This setting selects glibc's portable versions.
+ */
+const WITHOUT_FMA = 'GLIBC_TUNABLES=glibc.cpu.hwcaps=-FMA,-FMA4'
+
 /** Lost CPU time, in milliseconds. */
 interface Losses {
   readonly stop: number
@@ -134,7 +140,7 @@ async function runNatively(program: BuiltProgram, job: Job): Promise<TimedRun> {
   const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   try {
     writeJobFiles(job, folder)
-    return await runTimed([program.native, ...job.args], folder)
+    return await runTimed(['env', WITHOUT_FMA, program.native, ...job.args], folder)
   } finally {
     rmSync(folder, { recursive: true })
   }
