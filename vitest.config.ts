@@ -10,7 +10,10 @@ const TASKS = [
   'packages/compute/test/{disputes,processor-share,retracing,saved-tasks}.test.ts',
 ]
 /** They put something else in a module's place (`vi.mock`), so they need modules of their own. */
-const REPLACING = ['apps/agent/test/restored.test.ts', 'packages/simulator/test/mistakes.test.ts']
+const REPLACING = [
+  'apps/agent/test/features/recovery/accept-restored.test.ts',
+  'packages/simulator/test/mistakes.test.ts',
+]
 /** What it sets outlasts a file, also where files share modules. */
 const setupFiles = 'test/seed.ts'
 const exclude = ['**/*.heavy.test.ts', '**/node_modules/**']

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type Mesh, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { decorate } from '@askee/core/testing'
 import { keyTopics, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
-import { createNodeKeys } from '../../apps/agent/src/keys.ts'
+import { createNodeKeys } from '../../apps/agent/src/features/keys/service.ts'
 import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
 
 /** Adds keys to a factory's nodes, so that requester and worker use encrypted sessions, as they do in the agent. */

@@ -37,8 +37,8 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
       'packages/network/src/mesh.ts': 'the mesh itself',
       'packages/network/src/blocks/fetching.ts': 'the mesh itself',
       'packages/keys/src/sessions/sealed-mesh.ts': 'a mesh around the mesh: whoever calls it stands here too',
-      'apps/agent/src/control/campaigns.ts': 'what the owner hands in',
-      'apps/agent/src/control/programs.ts': 'what the owner hands in',
+      'apps/agent/src/features/campaigns/routes.ts': 'what the owner hands in',
+      'apps/agent/src/features/campaigns/program-routes.ts': 'what the owner hands in',
       'apps/cli/src/commands/send-campaign.ts': 'what the owner hands in',
       'apps/cli/src/simulate/campaigns.ts': 'what the simulation hands in',
       'apps/cli/src/simulate/revoke/scenario.ts': 'what the simulation hands in',
@@ -52,9 +52,9 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
  * one of these, is a way around the owner.
  */
 const RELAYING: readonly string[] = [
-  'apps/agent/src/areas/peers.ts: relayServer: init.relay,',
-  "apps/agent/src/init.ts: readonly relay: 'on' | 'off'",
-  "apps/agent/src/init.ts: relay: 'off',",
+  'apps/agent/src/features/network/service.ts: relayServer: init.relay,',
+  "apps/agent/src/runtime/init.ts: readonly relay: 'on' | 'off'",
+  "apps/agent/src/runtime/init.ts: relay: 'off',",
   'apps/cli/src/commands/agent.ts: relay?: boolean',
   "apps/cli/src/commands/agent.ts: .option('--relay', 'help nodes behind routers reach each other: for machines with a public address')",
   "apps/cli/src/commands/agent.ts: relay: options.relay === true ? 'on' : 'off',",
@@ -119,7 +119,7 @@ describe('the gate of consent', () => {
       "  init.relay = 'on'",
     ]
     for (const code of changed) {
-      const [line = ''] = relaying([{ path: 'apps/agent/src/areas/peers.ts', code }])
+      const [line = ''] = relaying([{ path: 'apps/agent/src/features/network/service.ts', code }])
       expect(line).toContain(code.trim())
       expect(RELAYING).not.toContain(line)
     }

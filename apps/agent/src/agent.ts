@@ -3,35 +3,35 @@ import type { Mesh, NodeId, Startable } from '@askee/core'
 import { errorCode, fileError, startAll } from '@askee/core'
 import { createDomains } from '@askee/discovery'
 import { createProofExchange, createReportExchange } from '@askee/trust'
-import { createActivity, keptActivitySchema } from './areas/activity.ts'
-import { openBackups } from './areas/backups.ts'
-import { type Opened, openBase } from './areas/base.ts'
-import { openDomainWatch } from './areas/domain-watch.ts'
-import { createMembership } from './areas/fleet.ts'
-import { createGoverning } from './areas/governing.ts'
-import { openInvitations } from './areas/invitations.ts'
-import { openKeeping } from './areas/keeping.ts'
-import { openKeyWatch } from './areas/key-use.ts'
-import { createPeers } from './areas/peers.ts'
-import { openPersonality } from './areas/personality.ts'
-import { openRecords } from './areas/records.ts'
-import { openReleaseWatch } from './areas/release-watch.ts'
-import { openTenure, type Tenure } from './areas/tenure.ts'
-import { holdByTier } from './areas/tiers.ts'
-import { openTrust, PROOF_KINDS } from './areas/trust.ts'
-import { openWatch } from './areas/watch.ts'
-import { type AgentDecorators, createWork } from './areas/work.ts'
-import { backUpSecrets } from './backup.ts'
-import { createControlServer, type StopRequest } from './control/server.ts'
-import { holdDirectory, ownDataDirectory } from './data-directory.ts'
-import { assertOpensAgain } from './device-key.ts'
-import { type AgentEnvironment, systemEnvironment } from './environment.ts'
-import type { AgentInit } from './init.ts'
-import { type AgentPaths, agentPaths } from './paths.ts'
-import { rememberedFile } from './remembered.ts'
+import { openAuditService } from './features/audit/service.ts'
+import { isolateByTier } from './features/behavior/tiers.ts'
+import { type AgentDecorators, createComputeService } from './features/compute/service.ts'
+import { openDomainWatch } from './features/domains/service.ts'
+import { createFleetMembership } from './features/fleet/membership.ts'
+import { createActivity, storedActivitySchema } from './features/governor/activity.ts'
+import { createGovernorService } from './features/governor/service.ts'
+import { openInvitations } from './features/invitations/service.ts'
+import { openKeyUsageMonitor } from './features/keys/usage-monitor.ts'
+import { createNetworkService } from './features/network/service.ts'
+import { openPersonality } from './features/personality/service.ts'
+import { openBackupHosting } from './features/recovery/backup-hosting.ts'
+import { backUpSecrets } from './features/recovery/key-backup.ts'
+import { type LeaderLease, openLeaderLease } from './features/recovery/leader-lease.ts'
+import { openBackupService } from './features/recovery/service.ts'
+import { openTrust, PROOF_KINDS } from './features/trust/service.ts'
+import { openUpdateService } from './features/updates/service.ts'
+import { createControlServer, type StopRequest } from './http/server.ts'
+import { type Closable, openContext } from './runtime/context.ts'
+import { lockDataDirectory, prepareDataDirectory } from './runtime/data-directory.ts'
+import { assertCanReopen } from './runtime/device-key.ts'
+import { type AgentEnvironment, systemEnvironment } from './runtime/environment.ts'
+import type { AgentInit } from './runtime/init.ts'
+import { type AgentPaths, agentPaths } from './runtime/paths.ts'
+import { stateFile } from './runtime/state-file.ts'
+import { openStores } from './runtime/stores.ts'
 import { VERSION } from './version.ts'
 
-export type { AgentDecorators } from './areas/work.ts'
+export type { AgentDecorators } from './features/compute/service.ts'
 
 export interface Agent {
   readonly node: NodeId
@@ -61,10 +61,10 @@ export async function startAgent(
   environment: AgentEnvironment = systemEnvironment,
 ): Promise<Agent> {
   const paths = agentPaths(init.dataDirectory, init.controlSocket)
-  await ownDataDirectory(init.dataDirectory)
+  await prepareDataDirectory(init.dataDirectory)
   // Before anything is opened: two agents on one journal would destroy it.
-  const release = holdDirectory(init.dataDirectory)
-  const opened: Opened[] = []
+  const release = lockDataDirectory(init.dataDirectory)
+  const opened: Closable[] = []
   try {
     const { parts, executor, logger, ...agent } = await compose(
       environment,
@@ -72,7 +72,7 @@ export async function startAgent(
       paths,
       decorators,
       opened,
-      (tenure) => tenure.begin(signal),
+      (leaderLease) => leaderLease.begin(signal),
       signal,
     )
     const stopParts = await startAll(parts, signal)
@@ -115,7 +115,7 @@ export async function startAgent(
 export async function tryData(init: AgentInit, copy: string): Promise<void> {
   // The keychain knows the device key by the directory that the copy stands for. No socket is made, so that none can have too long a path.
   const paths = { ...agentPaths(copy, 'control.sock'), directory: init.dataDirectory }
-  const opened: Opened[] = []
+  const opened: Closable[] = []
   try {
     await compose(systemEnvironment, init, paths, {}, opened, async () => {})
   } finally {
@@ -124,7 +124,7 @@ export async function tryData(init: AgentInit, copy: string): Promise<void> {
 }
 
 /** The last opened first, each whatever becomes of the others. @throws the first error */
-async function closeAll(opened: Opened[]): Promise<void> {
+async function closeAll(opened: Closable[]): Promise<void> {
   const errors: unknown[] = []
   for (const part of opened.splice(0).reverse()) {
     try {
@@ -145,47 +145,47 @@ async function compose(
   init: AgentInit,
   paths: AgentPaths,
   decorators: AgentDecorators,
-  opened: Opened[],
-  begin: (tenure: Tenure) => Promise<void>,
+  opened: Closable[],
+  begin: (leaderLease: LeaderLease) => Promise<void>,
   signal?: AbortSignal,
 ) {
   signal?.throwIfAborted()
   const { promise: stopRequested, resolve: requestStop } = Promise.withResolvers<StopRequest>()
-  const unlocked = await openBase(environment, init, paths, opened)
-  const tenure = openTenure(unlocked, () => requestStop('restart'))
-  opened.push(tenure)
-  await begin(tenure)
-  const base = { ...unlocked, secrets: { ...unlocked.secrets, node: tenure.identity } }
+  const unlocked = await openContext(environment, init, paths, opened)
+  const leaderLease = openLeaderLease(unlocked, () => requestStop('restart'))
+  opened.push(leaderLease)
+  await begin(leaderLease)
+  const base = { ...unlocked, secrets: { ...unlocked.secrets, node: leaderLease.identity } }
   signal?.throwIfAborted()
   const { secrets, clock, random, logger } = base
-  const records = await openRecords(base)
+  const records = await openStores(base)
   const { consents, vault, revocations, blocks } = records
   const trust = openTrust(base)
   const convicting = { book: trust, kinds: PROOF_KINDS }
-  const { mesh, nodeKeys, ownerRoot, markers } = await createPeers(base, records, convicting, {
+  const { mesh, nodeKeys, ownerRoot, markers } = await createNetworkService(base, records, convicting, {
     // Asked only once the node runs, when the work is there.
     mayFetch: (peer, digest) => work.requester.mayFetch(peer, digest) || work.worker.mayFetch(peer, digest),
     paceServing: (peer, digest, bytes, signal) => work.worker.paceServing(peer, digest, bytes, signal),
     chooseRelays: (known, count, taken) => work.routes.relays(known, count, taken),
-    isKnown: (peer) => work.business.isKnown(peer),
-    isAdmitted: (peer) => work.business.isAdmitted(peer),
+    isKnown: (peer) => work.knownPeers.isKnown(peer),
+    isAdmitted: (peer) => work.knownPeers.isAdmitted(peer),
     manner: () => personality.traits(),
   })
-  tenure.reachBy(mesh)
+  leaderLease.reachBy(mesh)
   markers?.onAlarm((peer) => trust.suspect(peer))
   trust.onStopped(() => mesh.reroute())
-  const audit = await openWatch(base, records, mesh)
+  const audit = await openAuditService(base, records, mesh)
   const { watch } = audit
   const proofs = createProofExchange({ ...base, ...convicting, mesh })
   const reports = createReportExchange({ ...base, identity: secrets.node, book: trust, mesh, proofs })
   const personality = await openPersonality(base, records, mesh, {
     credit: () => work.worker.status().credit,
   })
-  const work = createWork(
+  const work = createComputeService(
     base,
     records,
     nodeKeys,
-    holdByTier(watch.gate(consents), markers, () => work.executor.describe().tier),
+    isolateByTier(watch.gate(consents), markers, () => work.executor.describe().tier),
     trust,
     proofs,
     reports,
@@ -197,7 +197,7 @@ async function compose(
   const invitations = openInvitations(base, mesh, consents)
   const domains = createDomains(base)
   const domainWatch = openDomainWatch(base, domains, consents, invitations)
-  const governing = createGoverning(base, records, work, {
+  const governorService = createGovernorService(base, records, work, {
     mesh,
     watch,
     mode: () => nodeKeys.conversations.mode(),
@@ -205,24 +205,24 @@ async function compose(
 
   const activity = createActivity({
     ...base,
-    memory: rememberedFile(base, 'activity', keptActivitySchema),
-    state: governing.state,
+    memory: stateFile(base, 'activity', storedActivitySchema),
+    state: governorService.state,
     worker,
   })
 
-  const keeping = openKeeping(base, records, mesh)
-  const membership = createMembership(base, {
+  const backupHosting = openBackupHosting(base, records, mesh)
+  const membership = createFleetMembership(base, {
     ...records,
     mesh,
     invitations,
     executor,
-    governing,
+    governorService,
     revoke: (consent, reason) => upkeep.revoke(consent, reason),
     assertMayGrant: () => watch.standing.assertGood(),
   })
-  const releases = openReleaseWatch(base)
+  const releases = openUpdateService(base)
 
-  const backups = openBackups(base, records, requester, mesh, tenure, () => requestStop('stop'))
+  const backups = openBackupService(base, records, requester, mesh, leaderLease, () => requestStop('stop'))
   const control = createControlServer(
     {
       identity: secrets.node,
@@ -244,14 +244,14 @@ async function compose(
       invitations,
       domains,
       domainWatch,
-      governing,
+      governorService,
       activity,
       backups,
-      keeping,
+      backupHosting,
       membership,
-      keyWatch: openKeyWatch(base, records.audit, () => governing.ruling.signals().input),
+      keyUsage: openKeyUsageMonitor(base, records.audit, () => governorService.rulesService.signals().input),
       releases,
-      assertStartsAgain: () => assertOpensAgain(init.deviceKey),
+      assertStartsAgain: () => assertCanReopen(init.deviceKey),
       revoke: (which, reason) => upkeep.revoke(which, reason),
       assertMayGrant: () => watch.standing.assertGood(),
       backUp: (passphrase) => backUpSecrets(secrets.keyStore, secrets.sealing.key, passphrase),
@@ -300,9 +300,9 @@ async function compose(
     upkeep,
     invitations,
     domainWatch,
-    governing,
+    governorService,
     activity,
-    keeping,
+    backupHosting,
     releases,
     backups,
     membership,

@@ -1,25 +1,25 @@
 export { hasPublicAddress, isPrivateHost } from '@askee/network'
 /** Floor 9: the node agent. `startAgent` is the composition root; the control API is how everything else talks to it. */
 export { type Agent, type AgentDecorators, startAgent, tryData } from './agent.ts'
-export { type RestoreInit, restoreBackup } from './backup.ts'
-export {
-  changeDevicePassphrase,
-  type DeviceKeyChoice,
-  readSecretFile,
-  unlockWithPassphraseFile,
-} from './device-key.ts'
-export type { AgentEnvironment } from './environment.ts'
-export { eraseData, isDataDirectory, isInUse } from './erase-data.ts'
-export { findHindrances, type Hindrance } from './hindrances.ts'
-export { type AgentInit, DEFAULT_INIT } from './init.ts'
-export { agentPaths } from './paths.ts'
-export { waiting } from './recovery/kept.ts'
-export { type RestoreAllInit, type RestoredAll, restoreAll } from './recovery/restore.ts'
-export { type StandByInit, standBy } from './recovery/stand-by.ts'
 export {
   type AcceptedState,
   acceptRestored,
   type FoundDatabase,
   type RestoredInit,
-} from './restored.ts'
+} from './features/recovery/accept-restored.ts'
+export { waiting } from './features/recovery/backup-state.ts'
+export { type RestoreInit, restoreBackup } from './features/recovery/key-backup.ts'
+export { type RestoreAllInit, type RestoredAll, restoreAll } from './features/recovery/restore.ts'
+export { type StandByInit, standBy } from './features/recovery/standby.ts'
+export {
+  changeDevicePassphrase,
+  type DeviceKeyChoice,
+  readSecretFile,
+  unlockWithPassphraseFile,
+} from './runtime/device-key.ts'
+export type { AgentEnvironment } from './runtime/environment.ts'
+export { eraseData, isDataDirectory, isInUse } from './runtime/erase-data.ts'
+export { type AgentInit, DEFAULT_INIT } from './runtime/init.ts'
+export { agentPaths } from './runtime/paths.ts'
+export { findHindrances, type Hindrance } from './runtime/preflight.ts'
 export { VERSION } from './version.ts'

@@ -7,10 +7,10 @@ import { createControlClient } from '@askee/client'
 import { silentLogger, systemRandom } from '@askee/core'
 import { openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import { type ControlServerParts, createControlServer } from '../src/control/server.ts'
+import { type ControlServerParts, createControlServer } from '../src/http/server.ts'
 import { DEFAULT_INIT, startAgent } from '../src/index.ts'
-import { agentPaths } from '../src/paths.ts'
-import { openSecrets } from '../src/secrets.ts'
+import { agentPaths } from '../src/runtime/paths.ts'
+import { openSecrets } from '../src/runtime/secrets.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-stop-'))
 afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))

@@ -1,0 +1,42 @@
+import { createExporter, createRetention, WITNESS_MIGRATIONS } from '@askee/audit'
+import { errorText, type Mesh } from '@askee/core'
+import { openDatabase } from '@askee/store'
+import type { AgentContext } from '../../runtime/context.ts'
+import type { AgentStores } from '../../runtime/stores.ts'
+import { createAuditMonitor } from './monitor.ts'
+import type { AuditParts } from './routes.ts'
+
+/** What proves what was done here: witnesses, exports, and removals that leave a proof. @throws AskeeError `store/*`, `audit/*` */
+export async function openAuditService(
+  base: AgentContext,
+  records: AgentStores,
+  mesh: Mesh,
+): Promise<AuditParts> {
+  const { paths, opened, secrets, clock, timers, random, logger } = base
+  const { audit: log, auditDatabase: database, consentsDatabase, consents, vault } = records
+  const { node: identity, owner, sealing, subjectKey } = secrets
+  const witnessDatabase = openDatabase(paths.witness, WITNESS_MIGRATIONS, sealing)
+  opened.push(witnessDatabase)
+  const watch = await createAuditMonitor({
+    log,
+    database,
+    witnessDatabase,
+    consentsDatabase,
+    consents,
+    identity,
+    owner,
+    mesh,
+    clock,
+    timers,
+    random,
+    logger,
+  })
+  const { checkpointing } = watch
+  const exporter = createExporter({ log, database, checkpointing, identity, clock, timers, logger })
+  const retention = createRetention({ log, database, vault, clock, timers }, { subjectKey })
+  // A removal that the log has written down is finished, also when a crash came in between.
+  await retention
+    .resume()
+    .catch((error: unknown) => logger.error({ error: errorText(error) }, 'a removal could not be finished'))
+  return { log, database, vault, watch, exporter, retention, timers }
+}

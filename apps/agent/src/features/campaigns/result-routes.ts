@@ -1,0 +1,156 @@
+import { Readable } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
+import type { ResultView } from '@askee/client'
+import type { Requester, TaskOverview } from '@askee/compute'
+import { AskeeError, type CampaignId, type Digest } from '@askee/core'
+import type { FastifyInstance, FastifyReply } from 'fastify'
+import { campaignView, taskView } from '../../http/views.ts'
+
+/** Larger outputs do not come along with the news of them. Bytes. */
+const INLINE_BYTES = 64 * 1024
+
+type ById = { Params: { id: string } }
+
+/** Results as streams: one output at a time is in memory, whatever a campaign has. */
+export function resultRoutes(server: FastifyInstance, { requester }: { requester: Requester }): void {
+  server.get<ById>('/v1/campaigns/:id/overview', async ({ params }, reply) =>
+    sendCampaign(reply, requester, requester.find(params.id), 'omitted'),
+  )
+
+  server.get<ById>('/v1/campaigns/:id/results', async ({ params }, reply) => {
+    const results = resultsOf(requester, requester.find(params.id), goneOf(reply))
+    return reply.type('application/x-ndjson').send(Readable.from(linesOf(results)))
+  })
+
+  server.get<{ Params: { id: string; digest: string } }>(
+    '/v1/campaigns/:id/outputs/:digest',
+    async ({ params }, reply) => {
+      const bytes = await requester.output(requester.find(params.id), params.digest as Digest)
+      if (bytes === undefined) {
+        throw new AskeeError('control/not-found', `the campaign has no output ${params.digest}`)
+      }
+      return reply
+        .type('application/octet-stream')
+        .send(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength))
+    },
+  )
+}
+
+/** Aborts when the client goes away. */
+export function goneOf(reply: FastifyReply): AbortSignal {
+  const gone = new AbortController()
+  reply.raw.once('close', () => gone.abort(new AskeeError('control/gone', 'the client went away')))
+  return gone.signal
+}
+
+/** What is decided, in order, then each task when it is, then the end. */
+async function* resultsOf(
+  requester: Requester,
+  id: CampaignId,
+  gone: AbortSignal,
+): AsyncGenerator<ResultView> {
+  // Small: outputs are read when it is their turn.
+  let decided: TaskOverview[] = []
+  let end: { readonly error?: unknown } | undefined
+  let news = Promise.withResolvers<void>()
+  const unsubscribe = requester.onEvent((event) => {
+    if (event.campaign !== id || (event.type !== 'accepted' && event.type !== 'undecidable')) return
+    decided.push(requester.task(id, Number(event.task.slice(id.length + 1))))
+    news.resolve()
+  })
+  const ended = (how: typeof end): void => {
+    end = how
+    news.resolve()
+  }
+  requester.ended(id, gone).then(
+    () => ended({}),
+    (error: unknown) => ended({ error }),
+  )
+  try {
+    const told = new Set<number>()
+    for (const task of (await requester.overview(id)).tasks) {
+      if (task.result === null && task.reason === null) continue
+      told.add(task.index)
+      yield await resultOf(requester, id, task)
+    }
+    while (decided.length > 0 || end === undefined) {
+      const next = decided
+      decided = []
+      // What was decided while the overview was made is in both.
+      for (const task of next) if (!told.has(task.index)) yield await resultOf(requester, id, task)
+      await news.promise
+      news = Promise.withResolvers()
+      if (end !== undefined) news.resolve()
+    }
+    if (end.error !== undefined) throw end.error
+    const { state = 'finished' } = requester.list().find((campaign) => campaign.id === id) ?? {}
+    if (state !== 'running') yield { type: 'over', state }
+  } finally {
+    unsubscribe()
+  }
+}
+
+async function resultOf(
+  requester: Requester,
+  id: CampaignId,
+  { index, result, reason, failure, cpuTimeMs }: TaskOverview,
+): Promise<ResultView> {
+  if (result === null)
+    return { type: 'undecidable', index, reason: reason ?? '', ...(failure && { failure }) }
+  const { trap, output: digest } = result
+  const isSmall = ((await requester.outputSize(id, digest)) ?? 0) <= INLINE_BYTES
+  const output = isSmall ? base64((await requester.output(id, digest)) ?? new Uint8Array()) : null
+  return {
+    type: 'accepted',
+    index,
+    trap,
+    digest,
+    output,
+    fuel: `${result.fuel}`,
+    ...(cpuTimeMs !== undefined && { cpuTimeMs }),
+  }
+}
+
+/** Answers with a campaign as JSON in pieces: no text is long enough for what a large one has, and making it takes a while. */
+export async function sendCampaign(
+  reply: FastifyReply,
+  requester: Requester,
+  id: CampaignId,
+  outputs: 'whole' | 'omitted' = 'whole',
+): Promise<FastifyReply> {
+  const { tasks, ...rest } = await requester.overview(id)
+  const pieces = async function* (): AsyncGenerator<string> {
+    yield `${JSON.stringify(campaignView(rest)).slice(0, -1)},"tasks":[`
+    for (const [i, task] of tasks.entries()) {
+      const view = taskView(task)
+      const output =
+        outputs === 'whole' && task.result !== null
+          ? base64((await requester.output(id, task.result.output)) ?? new Uint8Array())
+          : task.result?.output
+      yield `${i === 0 ? '' : ','}${JSON.stringify({ ...view, result: view.result && { ...view.result, output } })}`
+    }
+    yield ']}'
+  }
+  return reply.type('application/json; charset=utf-8').send(Readable.from(joined(pieces())))
+}
+
+async function* linesOf(results: AsyncIterable<ResultView>): AsyncGenerator<string> {
+  for await (const result of results) yield `${JSON.stringify(result)}\n`
+}
+
+/** Fewer and larger pieces; between two of them others have their turn. */
+async function* joined(pieces: AsyncIterable<string>): AsyncGenerator<string> {
+  let pending = ''
+  for await (const piece of pieces) {
+    pending += piece
+    if (pending.length < INLINE_BYTES) continue
+    yield pending
+    pending = ''
+    await setImmediate()
+  }
+  yield pending
+}
+
+function base64(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64')
+}

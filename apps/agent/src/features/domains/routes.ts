@@ -1,0 +1,133 @@
+import { type AnnouncementView, announceSchema, type DiscoveredView, discoverSchema } from '@askee/client'
+import { verifyConsentManifest } from '@askee/consent'
+import { AskeeError, type Clock, parse } from '@askee/core'
+import {
+  type DomainFindings,
+  type Domains,
+  type DomainWatch,
+  type Invitations,
+  isPeer,
+  ownLetters,
+  readDomain,
+  refuseInvitation,
+  signParticipation,
+  WELL_KNOWN_PATH,
+} from '@askee/discovery'
+import type { Identity } from '@askee/keys'
+import type { FastifyInstance } from 'fastify'
+import { whileAsked } from '../../http/disconnect-signal.ts'
+import { inWords } from '../invitations/routes.ts'
+
+export interface DomainRouteParts {
+  /** This node, which signs what it says of itself. */
+  readonly identity: Identity
+  readonly domains: Domains
+  readonly domainWatch: DomainWatch
+  readonly invitations: Invitations
+  readonly clock: Clock
+}
+
+type Participant = DiscoveredView['participants'][number]
+
+/** Computers found by the name of a domain, and what a domain publishes so that this one is found. */
+export function domainRoutes(server: FastifyInstance, parts: DomainRouteParts): void {
+  const { identity, domains, domainWatch, invitations, clock } = parts
+
+  server.post('/v1/domains/announce', async ({ body }): Promise<AnnouncementView> => {
+    const { domain: name, peers } = parse(body, announceSchema)
+    const domain = readDomain(name)
+    const strange = peers.find((peer) => !isPeer(peer))
+    if (strange !== undefined) {
+      throw new AskeeError(
+        'control/bad-request',
+        `${strange} is not a peer address. An address ends with the peer's id: /ip4/…/tcp/…/p2p/12D3KooW…`,
+      )
+    }
+    const invitation = invitations
+      .own()
+      .find(({ manifest }) => verifyConsentManifest(manifest).manifest.domain === domain)
+    const sign = (link: string | undefined): string =>
+      signParticipation(identity, {
+        domain,
+        capabilities: [link === undefined ? 'volunteer' : 'requester'],
+        announced: clock.now(),
+        peers,
+        invitation: link ?? null,
+      })
+    return {
+      domain,
+      node: identity.id,
+      record: { name: `_askee.${domain}`, value: sign(invitation?.code) },
+      file: { url: `https://${domain}${WELL_KNOWN_PATH}`, line: sign(invitation?.link) },
+      invitation: invitation?.id ?? null,
+    }
+  })
+
+  server.post('/v1/domains/discover', async ({ body }, reply) => {
+    const { domain } = parse(body, discoverSchema)
+    return discoveredView(await domains.discover(domain, whileAsked(reply)), clock.now())
+  })
+  server.get('/v1/domains', async () => domainWatch.list())
+  server.post('/v1/domains/watch', async ({ body }, reply) => {
+    const { domain } = parse(body, discoverSchema)
+    return discoveredView(await domainWatch.watch(domain, whileAsked(reply)), clock.now())
+  })
+  server.post('/v1/domains/forget', async ({ body }) => {
+    domainWatch.forget(parse(body, discoverSchema).domain)
+    return domainWatch.list()
+  })
+}
+
+function discoveredView({ domain, participants, problems }: DomainFindings, now: number): DiscoveredView {
+  const all: DiscoveredView['problems'] = [...problems]
+  return {
+    domain,
+    written: ownLetters(domain) ?? null,
+    participants: participants.map((one) => {
+      const base = {
+        ...one,
+        sources: [...one.sources],
+        capabilities: [...one.capabilities],
+        peers: [...one.peers],
+      }
+      try {
+        return { ...base, invitation: invitationView(one, now) }
+      } catch (error) {
+        const { code, message } = inWords(error)
+        all.push({ source: 'wellknown', code, text: message })
+        return { ...base, invitation: null }
+      }
+    }),
+    problems: all,
+  }
+}
+
+/** @throws AskeeError `invitation/*`, `consent/*` for one that cannot be agreed to */
+function invitationView(
+  { node, invitation }: DomainFindings['participants'][number],
+  now: number,
+): Participant['invitation'] {
+  if (invitation === null) return null
+  const { link, manifest } = invitation
+  if (manifest === null) return { link, asks: null }
+  const { requester, name, terms, until } = verifyConsentManifest(manifest).manifest
+  if (requester !== node) {
+    throw refuseInvitation(
+      'invitation/forged',
+      `The invitation listed for the computer ${node} belongs to a different computer.`,
+    )
+  }
+  if (until <= now) {
+    throw refuseInvitation(
+      'invitation/expired',
+      'The published invitation has expired. Its owner has to publish a new one.',
+    )
+  }
+  const asks = {
+    name,
+    purpose: terms.purposes.join('; '),
+    kinds: [...terms.permissions.tasks.kinds],
+    expires: until,
+  }
+  return { link, asks }
+}

@@ -1,0 +1,42 @@
+import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
+import { errorText } from '@askee/core'
+import {
+  createDomainWatch,
+  type Domains,
+  type DomainWatch,
+  type Invitations,
+  watchedDomainsSchema,
+} from '@askee/discovery'
+import type { AgentContext } from '../../runtime/context.ts'
+import { stateFile } from '../../runtime/state-file.ts'
+
+/** Domains that are asked again by themselves; what they newly invite to comes to the open invitations. */
+export function openDomainWatch(
+  base: AgentContext,
+  domains: Domains,
+  consents: Pick<ConsentRegistry, 'list' | 'invite'>,
+  invitations: Pick<Invitations, 'remember'>,
+): DomainWatch {
+  const file = stateFile(base, 'domains', watchedDomainsSchema)
+  const memory = {
+    read: () => {
+      const kept = file.read()
+      return kept === 'damaged' ? undefined : kept
+    },
+    write: file.write,
+  }
+  const offer = (text: string, peers: readonly string[]): boolean => {
+    try {
+      const { id } = verifyConsentManifest(text).manifest
+      // Whatever the person said to it stands.
+      if (consents.list().some(({ manifest }) => manifest.id === id)) return false
+      const entry = consents.invite(text)
+      invitations.remember(entry.id, peers, entry.manifest.until)
+      return true
+    } catch (error) {
+      base.logger.info({ error: errorText(error) }, 'an invitation of a watched domain cannot be used')
+      return false
+    }
+  }
+  return createDomainWatch({ ...base, domains, memory, offer })
+}

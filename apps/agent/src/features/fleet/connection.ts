@@ -1,0 +1,115 @@
+import { request as httpRequest, type IncomingMessage } from 'node:http'
+import { connect, type TLSSocket } from 'node:tls'
+import { AskeeError, errorText, type Milliseconds, type NodeId, parse, utf8 } from '@askee/core'
+import { type Identity, nodeIdFromPublicKey } from '@askee/keys'
+import { z } from 'zod'
+import { MAX_POLICY_BYTES } from './documents.ts'
+
+const TIMEOUT: Milliseconds = 20_000
+const MAX_ANSWER_BYTES = 2 * MAX_POLICY_BYTES
+
+const problemSchema = z.object({ code: z.string().max(64), detail: z.string().max(2000) })
+
+export interface ServiceConnection {
+  /** Host and port. */
+  readonly at: string
+  /** The key that it must show. */
+  readonly service: NodeId
+  readonly identity: Identity
+  /** What this machine shows; null before it has one. */
+  readonly certificate: string | null
+}
+
+/**
+ * One request to the service of a fleet.
+ * @param stopping ends it before its time is over
+ * @throws AskeeError `fleet/unreachable`, `fleet/impostor`, or the code that it answered with
+ */
+export async function callFleetServer<S extends z.ZodType>(
+  to: ServiceConnection,
+  path: string,
+  body: unknown,
+  schema: S,
+  stopping?: AbortSignal,
+): Promise<z.output<S>> {
+  const signal = AbortSignal.any([
+    AbortSignal.timeout(TIMEOUT),
+    ...(stopping === undefined ? [] : [stopping]),
+  ])
+  const { status, text } = await exchange(to, path, JSON.stringify(body), signal).catch((cause: unknown) => {
+    if (cause instanceof AskeeError) throw cause
+    throw new AskeeError(
+      'fleet/unreachable',
+      `The fleet's service at ${to.at} does not answer: ${signal.aborted ? 'no answer in time' : errorText(cause)}.`,
+      {},
+      { cause },
+    )
+  })
+  const answer: unknown = JSON.parse(text)
+  if (status === 200) return parse(answer, schema)
+  const { code, detail } = parse(answer, problemSchema)
+  throw new AskeeError(code, detail)
+}
+
+async function exchange(
+  to: ServiceConnection,
+  path: string,
+  body: string,
+  signal: AbortSignal,
+): Promise<{ readonly status: number; readonly text: string }> {
+  const socket = await open(to, signal)
+  try {
+    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+      const headers = { host: to.at, 'content-type': 'application/json', 'content-length': utf8(body).length }
+      httpRequest({ createConnection: () => socket, method: 'POST', path, headers, signal })
+        .once('response', resolve)
+        .once('error', reject)
+        .end(body)
+    })
+    const parts: Uint8Array[] = []
+    let size = 0
+    for await (const part of answer as AsyncIterable<Uint8Array>) {
+      size += part.byteLength
+      if (size > MAX_ANSWER_BYTES) throw new Error(`an answer of more than ${MAX_ANSWER_BYTES} bytes`)
+      parts.push(part)
+    }
+    return { status: answer.statusCode ?? 0, text: Buffer.concat(parts).toString('utf8') }
+  } finally {
+    socket.destroy()
+  }
+}
+
+/** The service is known by its key, whatever names and roots say: nothing is sent before it has shown it. */
+async function open(
+  { at, service, identity, certificate }: ServiceConnection,
+  signal: AbortSignal,
+): Promise<TLSSocket> {
+  const credentials = certificate === null ? {} : { key: await keyOf(identity), cert: certificate }
+  signal.throwIfAborted()
+  const end = at.lastIndexOf(':')
+  const socket = connect({
+    host: at.slice(0, end).replace(/^\[|\]$/g, ''),
+    port: Number(at.slice(end + 1)),
+    minVersion: 'TLSv1.3',
+    rejectUnauthorized: false,
+    ...credentials,
+  })
+  signal.addEventListener('abort', () => socket.destroy(new Error('no answer in time')), { once: true })
+  await new Promise<void>((resolve, reject) => {
+    socket.once('secureConnect', resolve).once('error', reject)
+  })
+  const key = socket.getPeerX509Certificate()?.publicKey
+  const shown = key?.asymmetricKeyType === 'ed25519' ? key.export({ format: 'jwk' }).x : undefined
+  if (shown !== undefined && nodeIdFromPublicKey(Buffer.from(shown, 'base64url')) === service) return socket
+  socket.destroy()
+  throw new AskeeError(
+    'fleet/impostor',
+    `The server at ${at} is not the fleet that this machine joined: it presents a different key. Nothing was sent.`,
+  )
+}
+
+async function keyOf(identity: Identity): Promise<string> {
+  // Loaded by members of a fleet alone.
+  const { identityToPem } = await import('@askee/keys/authority')
+  return identityToPem(identity)
+}

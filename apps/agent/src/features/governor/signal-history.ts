@@ -1,0 +1,74 @@
+import { errorText, type Milliseconds } from '@askee/core'
+import { HISTORY_RETENTION_MS, recordEnd, worstSignals } from '@askee/governor'
+import type { Signals } from '@askee/profile'
+import { z } from 'zod'
+import type { AgentContext } from '../../runtime/context.ts'
+import { stateFile } from '../../runtime/state-file.ts'
+
+/** Between two writes: an agent that is killed loses no more. */
+const SAVE_PERIOD: Milliseconds = 30 * 60_000
+
+const number = z.number().nullable()
+const signalsSchema = z.strictObject({
+  at: z.number(),
+  input: z.union([z.number(), z.literal('nobody')]).nullable(),
+  processor: number,
+  network: number,
+  memory: number,
+  battery: z.union([z.number(), z.literal('mains')]).nullable(),
+  temperature: number,
+  metered: z.boolean().nullable(),
+  programs: z.array(z.string()).nullable(),
+})
+const keptSchema = z.strictObject({ past: z.array(signalsSchema).max(10_000) })
+
+/** What this machine did besides our work, five minutes a record: to say what other rules would have made of it. */
+export interface SignalHistory {
+  add(signals: Signals): void
+  /** Oldest first, whole records only. */
+  past(): readonly Signals[]
+  start(): void
+  stop(): void
+}
+
+/** It stays on this machine, sealed. */
+export function createSignalHistory(base: AgentContext): SignalHistory {
+  const { timers, logger } = base
+  const file = stateFile(base, 'signals', keptSchema)
+  let past: Signals[] = []
+  let current: Signals | undefined
+  let isSaved = true
+  const save = (): void => {
+    if (isSaved) return
+    try {
+      file.write({
+        past: past.map((one) => ({ ...one, programs: one.programs === null ? null : [...one.programs] })),
+      })
+      isSaved = true
+    } catch (error) {
+      logger.warn({ error: errorText(error) }, 'what this machine did could not be written down')
+    }
+  }
+  let end = (): void => {}
+  return {
+    add(signals) {
+      const at = recordEnd(signals.at)
+      if (current !== undefined && current.at !== at) {
+        past = [...past.filter((one) => one.at > signals.at - HISTORY_RETENTION_MS && one.at < at), current]
+        current = undefined
+        isSaved = false
+      }
+      current = { ...worstSignals(current, signals), at }
+    },
+    past: () => past,
+    start() {
+      const kept = file.read()
+      past = kept === undefined || kept === 'damaged' ? [] : kept.past
+      end = timers.every(SAVE_PERIOD, save)
+    },
+    stop() {
+      end()
+      save()
+    },
+  }
+}

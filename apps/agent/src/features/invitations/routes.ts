@@ -1,0 +1,97 @@
+import { inviteSchema, type JoinedView, joinSchema, type OwnInvitationView } from '@askee/client'
+import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
+import { limitsOf } from '@askee/consent/terms'
+import { AskeeError, type Clock, parse, type Random } from '@askee/core'
+import {
+  type Domains,
+  type InvitationErrorCode,
+  type Invitations,
+  isDomainLike,
+  type OwnInvitation,
+  refuseInvitation,
+} from '@askee/discovery'
+import type { Identity } from '@askee/keys'
+import type { FastifyInstance } from 'fastify'
+import { whileAsked } from '../../http/disconnect-signal.ts'
+import { consentView } from '../../http/views.ts'
+import { signOwnManifest } from '../consents/terms.ts'
+
+export interface InvitationRouteParts {
+  /** This node, which signs what it asks of others. */
+  readonly identity: Identity
+  readonly invitations: Invitations
+  readonly domains: Domains
+  readonly consents: ConsentRegistry
+  readonly clock: Clock
+  readonly random: Random
+}
+
+/** Invitations to hand out, and those of others to be read. Nothing here grants anything. */
+export function invitationRoutes(server: FastifyInstance, parts: InvitationRouteParts): void {
+  const { invitations, domains, consents } = parts
+
+  server.post('/v1/invitations', async ({ body }) => {
+    const manifest = signOwnManifest(parts, parse(body, inviteSchema))
+    const { id, until } = verifyConsentManifest(manifest).manifest
+    return invitationView(invitations.add({ id, manifest, until }))
+  })
+  server.get('/v1/invitations', async () => invitations.own().map(invitationView))
+
+  server.post('/v1/join', async ({ body }, reply): Promise<JoinedView> => {
+    const signal = whileAsked(reply)
+    const { link } = parse(body, joinSchema)
+    const found = isDomainLike(link) ? await domains.invitation(link, signal) : { link, peers: [] }
+    const { manifest, peers } = await invitations.open(found.link, signal)
+    const entry = invited(consents, manifest)
+    for (const all of [peers, found.peers]) invitations.remember(entry.id, all, entry.manifest.until)
+    return { ...consentView(entry), manifest }
+  })
+}
+
+function invitationView({ manifest, until, ...invitation }: OwnInvitation): OwnInvitationView {
+  const { id, link, code, reach, created } = invitation
+  const { name, domain, terms } = verifyConsentManifest(manifest).manifest
+  const asked = {
+    purpose: terms.purposes.join('; '),
+    kinds: [...terms.permissions.tasks.kinds],
+    limits: limitsOf(terms.permissions),
+  }
+  return { id, link, code, reach, created, expires: until, ...asked, name, domain }
+}
+
+/** What is wrong with a manifest, in the words of somebody who was given a code. */
+const IN_SHORT: Readonly<Record<string, readonly [InvitationErrorCode, string]>> = {
+  'consent/signature': [
+    'invitation/forged',
+    'This invitation is not from the sender it names: its signature is wrong. It was changed or forged. Ask for it again through another channel.',
+  ],
+  'consent/issuer': [
+    'invitation/forged',
+    'This invitation was signed by somebody other than the requester. Do not use it.',
+  ],
+  'consent/expired': ['invitation/expired', 'This invitation has expired. Ask for a new one.'],
+  'consent/version': [
+    'invitation/version',
+    'This invitation was made by another version of Askee. Install the newest version, and open it again.',
+  ],
+}
+const DAMAGED = ['consent/malformed', 'consent/header', 'consent/type', 'consent/algorithm']
+
+function invited(consents: ConsentRegistry, manifest: string): ReturnType<ConsentRegistry['invite']> {
+  try {
+    return consents.invite(manifest)
+  } catch (error) {
+    throw inWords(error)
+  }
+}
+
+/** What is wrong with a manifest, for people. @throws what is no such error */
+export function inWords(error: unknown): AskeeError {
+  if (!(error instanceof AskeeError)) throw error
+  const said = IN_SHORT[error.code]
+  if (said !== undefined) return refuseInvitation(...said, error)
+  if (!DAMAGED.includes(error.code)) return error
+  const text =
+    'This invitation is damaged: a part of it is missing or was changed. Copy or scan all of it again.'
+  return refuseInvitation('invitation/damaged', text, error)
+}

@@ -1,0 +1,141 @@
+import {
+  type AuditSink,
+  type Clock,
+  type Logger,
+  type Mesh,
+  type NodeId,
+  type Random,
+  type Startable,
+  startAll,
+  type Timers,
+} from '@askee/core'
+import {
+  CHAIN_USES,
+  type ChainUse,
+  type ChooseForm,
+  createKeyExchange,
+  createKeyRing,
+  createPeerKeys,
+  createRevocationRecords,
+  createVoidBook,
+  createVoidMemory,
+  type Identity,
+  type KeyBundle,
+  type KeyRing,
+  type KeyRingComponents,
+  type KeyStore,
+  type PeerKeys,
+  type SigningUse,
+  type VoidBook,
+} from '@askee/keys'
+import { createNodeConversations, type NodeConversations } from './conversations.ts'
+import { createRotationLog } from './rotation-log.ts'
+
+export interface NodeKeysComponents {
+  readonly identity: Identity
+  /** The ID of the user's key. */
+  readonly owner: NodeId
+  readonly store: KeyStore
+  readonly mesh: Mesh
+  readonly audit: AuditSink
+  readonly sealLog: NonNullable<KeyRingComponents['sealLog']>
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly logger: Logger
+  /** Whether this node has a relationship with the peer, which gives its sessions priority. Called only after start. */
+  readonly isKnown: (peer: NodeId) => boolean
+  /**
+   * Whether the user admitted this peer or owns this root. Its revocation is then never evicted for those of unknown
+   * peers.
+   */
+  readonly isAdmitted: (id: NodeId) => boolean
+  /** Chooses the message encoding of each session. Default: plain. */
+  readonly formOf?: ChooseForm | undefined
+}
+
+/** This node's own keys and its cache of peers' keys. */
+export interface NodeKeys extends Startable {
+  /** The encrypted sessions that use these keys. */
+  readonly conversations: NodeConversations
+  keys(): ReturnType<KeyRing['keys']>
+  /** Rotates the keys now and records it in the audit log. The old ones still decrypt during their grace period. */
+  rotate(uses?: readonly ChainUse[]): Promise<void>
+  /**
+   * Revokes and replaces every key of the uses (default: all), and announces it.
+   * @param reason recorded only in the audit log; peers see `compromised`
+   */
+  emergency(reason: string, uses?: readonly ChainUse[]): Promise<void>
+  /** Publishes identity revocations by an owner root. The caller starts and stops it separately. */
+  readonly voids: VoidBook
+  /**
+   * The active signing key for a use.
+   * @throws AskeeError `keys/unknown-key`
+   */
+  signer(use: SigningUse): Promise<Identity>
+  /** Subscribes to revocations of peers' keys. */
+  onVoid: PeerKeys['onVoid']
+  /**
+   * A peer's current key from the cache, without any request.
+   * @throws AskeeError as `PeerKeys.current`
+   */
+  known(node: NodeId, use: ChainUse): KeyBundle
+  /**
+   * Fetches a peer's keys.
+   * @throws AskeeError with a MeshErrorCode if it is unreachable
+   */
+  ask(node: NodeId, signal?: AbortSignal): Promise<void>
+}
+
+/** Wires the key ring to the key exchange, which starts before the ring and stops after it. */
+export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
+  const { mesh, clock, logger, audit } = components
+  const peerKeys = createPeerKeys(clock, undefined, components.isAdmitted)
+  const exchange = createKeyExchange({
+    mesh,
+    peerKeys,
+    documents: () => ring.documents(),
+    records: createRevocationRecords(components),
+    logger,
+  })
+  const acts = createRotationLog(audit, () => ring)
+  const ring: KeyRing = createKeyRing({ ...components, audit: acts.sink, announcer: exchange })
+  ring.onMade((_, kid) => acts.made(kid))
+  const conversations = createNodeConversations({ ...components, keyRing: ring, peerKeys, exchange })
+  let stopAll = async (): Promise<void> => {}
+
+  return {
+    conversations,
+    async start(signal) {
+      stopAll = await startAll(
+        [createVoidMemory({ ...components, peerKeys }), exchange, ring, conversations],
+        signal,
+      )
+    },
+    stop: () => stopAll(),
+    keys: () => ring.keys(),
+    async rotate(uses = CHAIN_USES) {
+      await acts.during('asked', async () => {
+        for (const use of uses) await ring.rotate(use)
+      })
+    },
+    async emergency(reason, uses = CHAIN_USES) {
+      const told = { uses: uses.join(' '), reason }
+      const writeDown = (outcome: 'done' | 'failed') =>
+        audit.append({ action: 'key.emergency', subject: 'system', outcome, content: told })
+      // Revoke first, so that a failing audit log cannot keep a stolen key valid.
+      try {
+        await acts.during('emergency', () => ring.emergency('compromised', uses))
+      } catch (error) {
+        await writeDown('failed').catch(() => undefined)
+        throw error
+      }
+      await writeDown('done')
+    },
+    voids: createVoidBook({ ...components, peerKeys, announcer: exchange }),
+    signer: (use) => ring.signer(use),
+    onVoid: (listener) => peerKeys.onVoid(listener),
+    known: (node, use) => peerKeys.current(node, use),
+    ask: (node, signal) => exchange.fetch(node, signal),
+  }
+}

@@ -1,0 +1,36 @@
+import type { RecoveryView } from '@askee/client'
+import { type Milliseconds, shellWord, type Timestamp } from '@askee/core'
+import type { BackupState } from './backup-state.ts'
+
+const DAY: Milliseconds = 86_400_000
+/** Long enough that a disk unplugged for a weekend raises no alarm. */
+const LATE: Milliseconds = 3 * DAY
+
+/** Alarms for backup targets that failed a restore drill or have no recent backup. */
+export function backupAlarms({ places }: Pick<BackupState, 'places'>, now: Timestamp): string[] {
+  return places.flatMap(({ place, since, last, problem, drill }) => {
+    if (drill !== null && drill.problem !== null) {
+      return [`nothing could be restored from ${place}: ${drill.problem}`]
+    }
+    const days = Math.floor((now - (last?.at ?? since)) / DAY)
+    if (days * DAY < LATE) return []
+    return [`no backup at ${place} for ${days} days${problem === null ? '' : `: ${problem}`}`]
+  })
+}
+
+/** How long a standby may be silent before an alarm. It sends a heartbeat every five minutes. */
+const AWAY: Milliseconds = 3_600_000
+
+/** Alarms for an appointed standby that has not been seen recently. */
+export function standbyAlarms(standby: RecoveryView['standby'], now: Timestamp): string[] {
+  if (standby === null) return []
+  const { seen } = standby
+  if (seen === null) {
+    const places = standby.places.map(shellWord).join(' ')
+    return [
+      `no standby has been seen yet. Start one on another machine: askee recovery standby ${places} --key-file FILE`,
+    ]
+  }
+  const hours = Math.floor((now - seen.at) / AWAY)
+  return hours < 1 ? [] : [`the standby ${seen.name} has not been seen for ${hours} h: start it again`]
+}

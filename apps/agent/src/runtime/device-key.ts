@@ -1,0 +1,175 @@
+import { existsSync } from 'node:fs'
+import { readdir, realpath, unlink } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { AskeeError, fileError, type Random, shellWord, systemRandom } from '@askee/core'
+import {
+  changePassphrase,
+  type DeviceKey,
+  openKeychainDeviceKey,
+  openPassphraseDeviceKey,
+  openPkcs11DeviceKey,
+  openSoftwareDeviceKey,
+  wrapUnderSecret,
+} from '@askee/keys'
+import { lockDirectory } from '@askee/store'
+import { type AgentPaths, keyPaths } from './paths.ts'
+import { readPrivateFile, readSecretFile, unlockWithPassphraseFile } from './secret-file.ts'
+
+export { readSecretFile, unlockWithPassphraseFile }
+
+/** The provider of the device key, which wraps all other keys. */
+export type DeviceKeyChoice =
+  | { readonly provider: 'software' }
+  | { readonly provider: 'keychain' }
+  | {
+      readonly provider: 'passphrase'
+      readonly passphraseFile: string
+      /** Called if the key opens only with the passphrase as an earlier version misread it. */
+      readonly onWarning?: (warning: string) => void
+    }
+  | {
+      readonly provider: 'pkcs11'
+      readonly module: string
+      readonly token: string
+      readonly pinFile: string
+    }
+  /** A key that exists only in this process, so its data is unreadable afterwards. */
+  | { readonly provider: 'memory'; readonly key: Uint8Array }
+
+/** The paths of the device key's files and of the secrets that it wraps. */
+export type DeviceKeyPaths = Pick<AgentPaths, 'directory' | 'deviceKey' | 'passphraseKey' | 'secrets'>
+
+/** Temporary files left by a crash. After a late crash one is a hard link to the key itself. */
+const PARTIAL = /^device\.(?:key|passphrase)\.[0-9a-f]+\.partial$/
+
+/**
+ * Opens or creates the device key. The caller must hold the directory lock (`lockDirectory`).
+ * @throws AskeeError `keys/*`, `agent/secret-file`, `agent/keys-missing` if the key's file is gone but its secrets
+ * exist
+ */
+export async function openDeviceKey(
+  choice: DeviceKeyChoice,
+  paths: DeviceKeyPaths,
+  random: Random,
+): Promise<DeviceKey> {
+  await sweepPartials(paths)
+  if (choice.provider === 'software') await assertNotLost(paths.deviceKey, paths)
+  if (choice.provider === 'passphrase') await assertNotLost(paths.passphraseKey, paths)
+  switch (choice.provider) {
+    case 'software':
+      return openSoftwareDeviceKey({ path: paths.deviceKey, random })
+    case 'passphrase':
+      return openWithPassphrase(choice, paths, random)
+    case 'keychain':
+      return openKeychainDeviceKey({ service: 'askee', ...(await keychainAccounts(paths)), random })
+    case 'pkcs11':
+      return openPkcs11DeviceKey({
+        module: choice.module,
+        tokenLabel: choice.token,
+        pin: () => readSecretFile(choice.pinFile),
+        keyLabel: 'askee device key',
+        random,
+      })
+    case 'memory':
+      return wrapUnderSecret(Uint8Array.from(choice.key), random)
+  }
+}
+
+async function openWithPassphrase(
+  { passphraseFile, onWarning }: Extract<DeviceKeyChoice, { provider: 'passphrase' }>,
+  { directory, passphraseKey: path }: DeviceKeyPaths,
+  random: Random,
+): Promise<DeviceKey> {
+  const open = (passphrase: string) =>
+    openPassphraseDeviceKey({ path, passphrase: async () => passphrase, random })
+  if (!existsSync(path)) return open(await readSecretFile(passphraseFile))
+  const change = `askee keys passphrase --data ${shellWord(directory)} --passphrase-file ${shellWord(passphraseFile)} --new-passphrase-file FILE`
+  return unlockWithPassphraseFile(passphraseFile, open, (warning) =>
+    onWarning?.(`${warning} Change it: ${change}`),
+  )
+}
+
+/**
+ * Replaces the passphrase of a directory's device key. After a crash exactly one of the two passphrases opens it.
+ * @throws AskeeError `store/in-use` while an agent runs, `keys/wrong-passphrase`, `keys/device-key-file`, `agent/secret-file`
+ */
+export async function changeDevicePassphrase(init: {
+  readonly directory: string
+  readonly passphraseFile: string
+  readonly newPassphraseFile: string
+}): Promise<void> {
+  const paths = { directory: init.directory, ...keyPaths(join(init.directory, 'keys')) }
+  const path = paths.passphraseKey
+  if (!existsSync(path)) {
+    const text = `${init.directory} has no passphrase: it was not created with --device-key passphrase`
+    throw new AskeeError('keys/device-key-file', text, { path })
+  }
+  const next = await readSecretFile(init.newPassphraseFile)
+  const release = lockDirectory(init.directory)
+  try {
+    // A leftover of an interrupted change would keep the key under another passphrase.
+    await sweepPartials(paths)
+    const change = (current: string) =>
+      changePassphrase({
+        path,
+        passphrase: async () => current,
+        next: async () => next,
+        random: systemRandom,
+      })
+    await unlockWithPassphraseFile(init.passphraseFile, change, () => {})
+  } catch (error) {
+    throw fileError(error, path) ?? error
+  } finally {
+    release()
+  }
+}
+
+/**
+ * Checks that the passphrase or PIN file is still readable, so that the agent could restart unattended.
+ * @throws AskeeError `agent/secret-file`
+ */
+export async function assertCanReopen(choice: DeviceKeyChoice): Promise<void> {
+  if (choice.provider === 'passphrase') await readPrivateFile(choice.passphraseFile)
+  if (choice.provider === 'pkcs11') await readSecretFile(choice.pinFile)
+}
+
+/**
+ * The keychain account of a data directory, which is its real path. Earlier versions used the path as typed, so
+ * those spellings are tried too if the directory has secrets.
+ */
+export async function keychainAccounts(
+  paths: Pick<DeviceKeyPaths, 'directory' | 'secrets'>,
+): Promise<{ readonly account: string; readonly formerAccounts: readonly string[] }> {
+  const account = await realpath(paths.directory).catch(() => resolve(paths.directory))
+  const former = new Set([paths.directory, resolve(paths.directory)])
+  former.delete(account)
+  return { account, formerAccounts: (await holdsSecrets(paths)) ? [...former] : [] }
+}
+
+/** Deletes temporary files without overwriting them, because one may be a hard link to the key. */
+async function sweepPartials({ deviceKey }: DeviceKeyPaths): Promise<void> {
+  const keys = dirname(deviceKey)
+  if (!existsSync(keys)) return
+  for (const name of await readdir(keys)) if (PARTIAL.test(name)) await unlink(join(keys, name))
+}
+
+async function holdsSecrets({ secrets }: Pick<DeviceKeyPaths, 'secrets'>): Promise<boolean> {
+  return existsSync(secrets) && (await readdir(secrets)).some((name) => name.endsWith('.secret'))
+}
+
+/** Refuses to create a new device key beside existing secrets, which it could not decrypt. */
+async function assertNotLost(path: string, paths: DeviceKeyPaths): Promise<void> {
+  if (existsSync(path) || !(await holdsSecrets(paths))) return
+  if (existsSync(paths.passphraseKey)) {
+    throw new AskeeError(
+      'agent/keys-missing',
+      `The keys in ${paths.directory} need a passphrase. Repeat the command with --device-key passphrase, and name the file that holds it.`,
+      { path },
+    )
+  }
+  throw new AskeeError(
+    'agent/keys-missing',
+    `${path} is missing, but ${paths.secrets} holds secrets that are wrapped with a device key. Put the file back, choose the kind of device key that was used, or restore a backup.`,
+    { path },
+  )
+}

@@ -1,0 +1,67 @@
+import { AUDIT_MIGRATIONS, type AuditLog, createAuditLog } from '@askee/audit'
+import {
+  CONSENT_MIGRATIONS,
+  type ConsentHoldings,
+  type ConsentRegistry,
+  createConsentHoldings,
+  createConsentRegistry,
+  createRevocationBook,
+  type RevocationBook,
+} from '@askee/consent'
+import { type BlockStore, errorText } from '@askee/core'
+import { createBlockStore, createVault, type Database, openDatabase, type Vault } from '@askee/store'
+import type { AgentContext } from './context.ts'
+
+/** What this node has on disk: the audit log, the consents, and blocks of data. */
+export interface AgentStores {
+  readonly auditDatabase: Database
+  readonly vault: Vault
+  readonly audit: AuditLog
+  readonly consentsDatabase: Database
+  readonly consents: ConsentRegistry
+  readonly revocations: RevocationBook
+  readonly holdings: ConsentHoldings
+  readonly blocks: BlockStore
+  /** Large results of this node's own campaigns: they make room for nothing. */
+  readonly results: BlockStore
+}
+
+/** Opens them. @throws AskeeError `store/*`, `audit/*` */
+export async function openStores(base: AgentContext): Promise<AgentStores> {
+  const { clock, random, timers, logger, paths, opened, secrets, init } = base
+  const { sealing, subjectKey, vaultKey } = secrets
+  const auditDatabase = openDatabase(paths.audit, AUDIT_MIGRATIONS, sealing)
+  opened.push(auditDatabase)
+  const { wrapping, isOutdated } = vaultKey
+  const vault = await createVault({ database: auditDatabase, deviceKey: wrapping, clock, random, timers })
+  if (isOutdated()) await vault.rotate()
+  const audit = createAuditLog({ database: auditDatabase, vault, clock, random }, { subjectKey })
+  const consentsDatabase = openDatabase(paths.consents, CONSENT_MIGRATIONS, sealing)
+  opened.push(consentsDatabase)
+  const consents = createConsentRegistry(
+    { database: consentsDatabase, clock, random, logger, volunteer: secrets.owner, audit },
+    { subject: secrets.node.id },
+  )
+  const openBlocks = (directory: string, maxBytes: number): Promise<BlockStore> =>
+    createBlockStore(
+      { clock },
+      {
+        directory,
+        maxBytes,
+        sealing: { key: sealing.key, random },
+        onDamaged: (error) =>
+          logger.warn({ error: errorText(error) }, 'a file of the block store was damaged'),
+      },
+    )
+  return {
+    auditDatabase,
+    vault,
+    audit,
+    consentsDatabase,
+    consents,
+    revocations: createRevocationBook({ database: consentsDatabase, clock }),
+    holdings: createConsentHoldings(consentsDatabase),
+    blocks: await openBlocks(paths.blocks, init.storageBytes),
+    results: await openBlocks(paths.results, Number.POSITIVE_INFINITY),
+  }
+}

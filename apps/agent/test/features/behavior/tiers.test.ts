@@ -1,0 +1,99 @@
+import { grantForTest, TEST_TERMS, testRegistry } from '@askee/consent/testing'
+import { digestOf, systemRandom, utf8 } from '@askee/core'
+import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
+import { createIdentity } from '@askee/keys'
+import type { ContainmentTier } from '@askee/sandbox'
+import { expect, it } from 'vitest'
+import { speaker, talk } from '../../../../../packages/behavior/test/pair.ts'
+import {
+  createFunctionExecutor,
+  EMPTY_MODULE,
+  honest,
+} from '../../../../../packages/compute/test/support/function-executor.ts'
+import { gatedWork } from '../../../../../packages/compute/test/support/gated.ts'
+import { isolateByTier } from '../../../src/features/behavior/tiers.ts'
+
+const HOUR = 3_600_000
+const MIB = 1024 ** 2
+const DIGEST = digestOf(EMPTY_MODULE)
+
+/** A volunteer that has known its requester for two days. */
+async function setUp() {
+  const time = new VirtualTime()
+  const [self, requester] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
+  const volunteer = await speaker(self, time)
+  const partner = await speaker(requester, time, undefined, { seed: 2 })
+  for (let i = 0; i < 5; i++) talk(partner, volunteer, time).ask()
+  await time.advance(48 * HOUR)
+
+  const { registry } = testRegistry(self)
+  const { permissions } = TEST_TERMS
+  const resources = { ...permissions.resources, ramMbMax: 4096 }
+  const { id: consent } = grantForTest(registry, requester, { permissions: { ...permissions, resources } })
+  const machine = { containment: 'contained' as ContainmentTier }
+  const held = isolateByTier(registry, volunteer.markers, () => machine.containment)
+  const series: (string | undefined)[] = []
+  const executor = createFunctionExecutor((request) => {
+    series.push(request.series)
+    return honest(request)
+  })
+  const mesh = createMemoryMeshNetwork().node(self, { topics: new Map() })
+  const gated = gatedWork({ mesh, executor, ...held })
+  /** Whether another task may follow in the process of one that may take so much memory. */
+  const mayFollow = async (memoryBytes = MIB): Promise<boolean> => {
+    const manifest = {
+      requester,
+      kind: 'scientific-compute',
+      purpose: 'tests',
+      resources: { memoryBytes, wallTime: 1000 },
+    }
+    const limits = { fuel: 1n as never, memoryBytes, outputBytes: 10, wallTime: 1000 }
+    const permit = { consent, campaign: DIGEST, manifest } as never
+    await (await gated.run(permit, DIGEST, { module: EMPTY_MODULE, input: utf8('1'), limits })).outcome
+    return series.at(-1) === consent
+  }
+  const thief = talk(await speaker(requester, time, undefined, { seed: 3 }), volunteer, time)
+  return { time, volunteer, partner, thief, machine, mayFollow }
+}
+
+it('MON-3 gives each task a process of its own that may take much memory', async () => {
+  const { mayFollow } = await setUp()
+  expect([await mayFollow(), await mayFollow(2048 * MIB), await mayFollow()]).toEqual([true, false, true])
+})
+
+it('MON-3 holds the work of a requester closely while somebody else has its keys, and does none without containment', async () => {
+  const { time, thief, machine, mayFollow } = await setUp()
+  for (let i = 0; i < 6; i++) thief.ask()
+  expect(await mayFollow()).toBe(false)
+  machine.containment = 'process'
+  await expect(mayFollow()).rejects.toMatchObject({
+    code: 'consent/suspended',
+    message: expect.stringContaining('somebody else speaks with the keys'),
+  })
+  await time.advance(HOUR)
+  expect(await mayFollow()).toBe(true)
+})
+
+it('MON-3 holds the work of a requester more closely while it sends other messages than usual', async () => {
+  const { time, volunteer, partner, mayFollow } = await setUp()
+  const said = talk(partner, volunteer, time)
+  const [own, theirs] = said.forms
+  let seq = 1000
+  const say = (typ: string, kind: number): void => {
+    const place = { kind, seq: ++seq, ts: time.now(), checkpoint: false } as Parameters<typeof own.write>[1]
+    theirs.read(place, own.write({ typ, checkpoint: undefined, body: utf8('') }, place))
+  }
+  for (let minute = 0; minute < 180; minute++) {
+    say('heartbeat', 1)
+    await time.advance(60_000)
+  }
+  expect(volunteer.markers.tierOf(partner.id)).toBe(1)
+  for (let i = 0; i < 500; i++) say(`new ${i % 50}`, 3)
+  await time.advance(600_000)
+  expect([volunteer.markers.tierOf(partner.id), await mayFollow()]).toEqual([2, false])
+  for (let minute = 0; minute < 90; minute++) {
+    say('heartbeat', 1)
+    await time.advance(60_000)
+  }
+  expect([volunteer.markers.tierOf(partner.id), await mayFollow()]).toEqual([1, true])
+})

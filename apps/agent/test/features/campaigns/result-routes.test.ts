@@ -1,0 +1,25 @@
+import fastify from 'fastify'
+import { afterAll, expect, it } from 'vitest'
+import { Cluster, campaignOf } from '../../../../../packages/compute/test/support/cluster.ts'
+import { resultRoutes } from '../../../src/features/campaigns/result-routes.ts'
+
+const cluster = new Cluster()
+afterAll(() => cluster.stop())
+
+it('CMP-9 a result that is accepted while the list of results is made comes once', async () => {
+  const requester = await cluster.requester()
+  const id = await requester.submit(campaignOf(4))
+  // Asked before the first result, told after the last.
+  const overview = requester.overview.bind(requester)
+  requester.overview = async (campaign) => {
+    await cluster.volunteers(3)
+    await requester.ended(campaign)
+    return overview(campaign)
+  }
+  const server = fastify()
+  resultRoutes(server, { requester })
+  const { body } = await server.inject({ method: 'GET', url: `/v1/campaigns/${id}/results` })
+  await server.close()
+  const events = body.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
+  expect(events.map(({ type, index }) => index ?? type)).toEqual([0, 1, 2, 3, 'over'])
+})

@@ -1,0 +1,35 @@
+import type { Fuel } from '@askee/core'
+import { describe, expect, it } from 'vitest'
+import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
+import { PURPOSE, volunteering } from '../../support/volunteering.ts'
+
+const TASKS = 1000
+
+const { started, volunteer } = volunteering()
+
+describe('one quick volunteer', () => {
+  it('NET-5 gives a thousand results at once without being taken for an offender', async () => {
+    const requester = await started('requester')
+    const worker = await volunteer('worker', requester, { executor: createNullExecutor })
+    const id = await requester.requester.submit({
+      purpose: PURPOSE,
+      kind: 'scientific-compute',
+      module: EMPTY_MODULE,
+      inputs: Array.from({ length: TASKS }, (_, i) => Uint8Array.of(i, i >> 8)),
+      // As long as `askee submit` lets a task take: such ones go on elsewhere when their node is lost.
+      resources: { fuel: 100n as Fuel, memoryBytes: 65_536, outputBytes: 0, wallTime: 600_000 },
+      f: 0,
+      deadline: 3_000_000,
+      minReputation: 0,
+    })
+    const accepted = requester.requester
+      .wait(id)
+      .then(({ tasks }) => tasks.filter(({ state }) => state === 'accepted').length)
+    const lost = new Promise((resolve) => {
+      for (const { mesh } of [requester, worker]) {
+        mesh.onPeer((_, state) => state === 'disconnected' && resolve('the two agents lost each other'))
+      }
+    })
+    expect(await Promise.race([accepted, lost])).toBe(TASKS)
+  })
+})

@@ -1,0 +1,144 @@
+import { type ControlClient, createControlClient, type InviteRequest } from '@askee/client'
+import { type ConsentEntry, textDigest, verifyConsentManifest } from '@askee/consent'
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { termsOf } from '../../../src/features/consents/terms.ts'
+import { workReport } from '../../../src/features/governor/idle-reasons.ts'
+import type { Agent } from '../../../src/index.ts'
+import { PURPOSE, volunteering } from '../../support/volunteering.ts'
+
+const HOUR = 3_600_000
+const ASK = { purpose: PURPOSE, kinds: ['scientific-compute'] } satisfies InviteRequest
+const LIMITS = {
+  cpuPercentMax: 25,
+  ramMbMax: 256,
+  storageGbMax: 0.1,
+  bandwidthMbpsMax: 10,
+  maxDurationHours: 1,
+  minReputation: 0,
+}
+
+const { started } = volunteering()
+let agents: { requester: Agent; volunteer: Agent }
+let requester: ControlClient
+let volunteer: ControlClient
+
+beforeAll(async () => {
+  agents = { requester: await started('requester'), volunteer: await started('volunteer') }
+  requester = createControlClient(agents.requester.socket)
+  volunteer = createControlClient(agents.volunteer.socket)
+})
+
+const ownTerms = (changes: object = {}) => ({
+  ...ASK,
+  ...LIMITS,
+  requester: agents.requester.node,
+  lifetimeMs: HOUR,
+  maxRenewals: 1,
+  ...changes,
+})
+const open = async (): Promise<string> =>
+  (await volunteer.join((await requester.createInvitation(ASK)).link)).id
+const reasons = async (): Promise<string[]> => (await volunteer.state()).reasons.map(({ code }) => code)
+
+async function grant(changes?: object) {
+  const terms = ownTerms(changes)
+  return volunteer.grant({ ...terms, textDigest: textDigest(await volunteer.consentText(terms)) })
+}
+
+describe('the values of consents and invitations', () => {
+  it('CON-3 asks by default for 50 % CPU, 2 GiB, 10 GB, 8-hour tasks and 90 days', async () => {
+    const { link, limits } = await requester.createInvitation(ASK)
+    expect(limits).toMatchObject({ cpuPercentMax: 50, ramMbMax: 2048, storageGbMax: 10, maxDurationHours: 8 })
+    const { manifest } = await volunteer.join(link)
+    expect(verifyConsentManifest(manifest).manifest.terms.lifetime).toBe(90 * 24 * HOUR)
+  })
+
+  it('CON-3 grants a default invitation on a machine with less memory than its ceiling', async () => {
+    const memory = vi.spyOn(process, 'constrainedMemory').mockReturnValue(1024 ** 3)
+    onTestFinished(() => memory.mockRestore())
+    const id = await open()
+    expect(await volunteer.agree(id, (await volunteer.review(id, {})).textDigest)).toMatchObject({
+      live: true,
+    })
+  })
+
+  it('CON-3 lets the volunteer lower each limit', async () => {
+    const id = await open()
+    const limits = { ...LIMITS, bandwidthMbpsMax: 1 }
+    const review = await volunteer.review(id, { ...limits, lifetimeMs: HOUR })
+    const consent = await volunteer.agree(id, review.textDigest)
+    expect(consent.limits).toEqual(limits)
+    expect(consent.expires).toBeLessThanOrEqual(Date.now() + HOUR)
+  })
+
+  it('CON-2 CON-6 grants and renews a lifetime that is not a whole number of seconds', async () => {
+    const lifetimeMs = 1_198_999
+    const own = await grant({ lifetimeMs })
+    const joined = await open()
+    await volunteer.agree(joined, (await volunteer.review(joined, { lifetimeMs })).textDigest)
+    for (const id of [own.id, joined])
+      expect(await volunteer.renew(id, {})).toMatchObject({ phase: 'renewed' })
+  })
+
+  it('CON-2 counts a repeated kind or data category once', async () => {
+    const consent = await grant({ kinds: ['ml-training', 'ml-training'], data: ['task', 'task'] })
+    expect(consent).toMatchObject({ kinds: ['ml-training'], data: ['task'] })
+  })
+
+  it('CON-2 accepts the digest of the previous wording', async () => {
+    const id = await open()
+    const { text, textDigest: current } = await volunteer.review(id, {})
+    const previous = text
+      .replace(/ of processor time (and .*)\n.*\n.*/, ' $1')
+      .replace(', saved tasks', '')
+      .replace(' and saved states', '')
+    expect(await volunteer.agree(id, textDigest(previous))).toMatchObject({ live: true, textDigest: current })
+  })
+
+  it('DIS-2 normalizes the domain of an offer', async () => {
+    const offer = { ...ASK, ...LIMITS, lifetimeMs: HOUR, validForMs: HOUR, domain: 'Lab.Example.ORG' }
+    expect(verifyConsentManifest(await requester.signManifest(offer)).manifest.domain).toBe('lab.example.org')
+  })
+
+  it('CON-3 refuses a minimum reputation that would stop all work, before anything is signed', async () => {
+    const minimum = { minReputation: 0.5 }
+    const [offered, { id: granted }] = [await open(), await grant()]
+    for (const request of [
+      () => requester.createInvitation({ ...ASK, ...minimum }),
+      () => volunteer.consentText(ownTerms(minimum)),
+      () => volunteer.review(offered, minimum),
+      () => volunteer.renew(granted, minimum),
+    ]) {
+      await expect(request()).rejects.toMatchObject({ code: 'consent/limits' })
+    }
+  })
+})
+
+describe('the reason for doing no work', () => {
+  it.each([
+    [[0.8], 0, { code: 'work/reputation', measured: 0, threshold: 0.8 }],
+    [[0.5], 0.7, { code: 'work/none' }],
+    [[0.8, 0], 0, { code: 'work/none' }],
+    [[0], -1, { code: 'work/requester-isolated' }],
+  ])(
+    'GOV-4 compares stored minimum reputations %j with a reputation of %d',
+    (minimums, reputation, reason) => {
+      const entries = minimums.map((minReputation) => ({
+        live: true,
+        manifest: { requester: agents.requester.node },
+        terms: termsOf({ ...ownTerms({ minReputation }), data: [] }),
+      })) as ConsentEntry[]
+      const requesters = { isConnected: () => true, hasUncovered: () => false, reputation: () => reputation }
+      expect(workReport(entries, requesters)).toMatchObject(reason)
+    },
+  )
+
+  it('GOV-4 distinguishes an expired consent from a revoked one', async () => {
+    await volunteer.revokeAll('a test')
+    expect(await reasons()).toEqual(['consent/none'])
+    const { expires } = await grant({ lifetimeMs: 60_000 })
+    const later = vi.spyOn(Date, 'now').mockReturnValue(expires + 1)
+    onTestFinished(() => later.mockRestore())
+    expect(await reasons()).toEqual(['consent/expired'])
+  })
+})

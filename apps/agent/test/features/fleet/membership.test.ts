@@ -1,0 +1,139 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createControlClient, inviteSchema } from '@askee/client'
+import { signConsentManifest } from '@askee/consent'
+import { silentLogger, systemRandom, toHex } from '@askee/core'
+import { createIdentity } from '@askee/keys'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
+import { askeeAgain } from '../../../../../test/e2e/askee.ts'
+import { termsOf } from '../../../src/features/consents/terms.ts'
+import { readCode, writeCode } from '../../../src/features/fleet/documents.ts'
+import {
+  initFleet,
+  makeCode,
+  moveFleet,
+  publishPolicy,
+  removeMachine,
+} from '../../../src/features/fleet/folder.ts'
+import { type FleetService, serveFleet } from '../../../src/features/fleet/server.ts'
+import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'askee-membership-'))
+const directory = join(folder, 'fleet')
+const codeFile = join(folder, 'code')
+const operator = { directory, deviceKey: { provider: 'software' } } as const
+
+function invitationLink(): string {
+  const researcher = createIdentity(systemRandom)
+  const { validForMs, ...terms } = inviteSchema.parse({ purpose: 'primes', kinds: ['scientific-compute'] })
+  const id = toHex(systemRandom.bytes(16))
+  const asked = { id, now: Date.now(), requester: researcher.id, terms: termsOf(terms), validFor: validForMs }
+  return `askee://join/1/${signConsentManifest(researcher, asked)}`
+}
+
+describe('a machine of a fleet', () => {
+  let service: FleetService
+  let agent: Agent
+  const client = () => createControlClient(agent.socket)
+  const start = async (): Promise<void> => {
+    agent = await startAgent(
+      {
+        ...DEFAULT_INIT,
+        dataDirectory: join(folder, 'agent'),
+        listen: ['/ip4/127.0.0.1/tcp/0'],
+        network: 'local',
+        localDiscovery: 'off',
+        executor: 'portable',
+        logLevel: 'silent',
+        fleetCodeFile: codeFile,
+      },
+      { executor: createNullExecutor },
+    )
+  }
+  const newCode = (): string => {
+    const code = writeCode({ ...readCode(makeCode(directory, 5, 24)), at: `127.0.0.1:${service.port}` })
+    writeFileSync(codeFile, `${code}\n`)
+    return code
+  }
+  /** How many consents hold under a policy that names these. */
+  const liveUnder = async (...invitations: string[]): Promise<number> => {
+    await publishPolicy(operator, { rules: null, invitations, peers: [] })
+    await client().syncFleet()
+    return (await client().consents()).filter(({ live }) => live).length
+  }
+  beforeAll(async () => {
+    await initFleet({ ...operator, name: 'University', at: 'fleet.example.org:7443' })
+    service = await serveFleet({ ...operator, host: '127.0.0.1', port: 0 }, silentLogger)
+    newCode()
+    await start()
+  })
+  afterAll(async () => {
+    await agent.stop()
+    await service.close()
+    rmSync(folder, { recursive: true })
+  })
+
+  it('OPS-1 works again for whom a policy left out, unless somebody at the machine said no', async () => {
+    const link = invitationLink()
+    expect(await liveUnder(link)).toBe(1)
+    expect(await liveUnder()).toBe(0)
+    expect(await liveUnder(link)).toBe(1)
+
+    const [consent] = (await client().consents()).filter(({ live }) => live)
+    await client().revoke(consent!.id, 'not here')
+    expect(await liveUnder(link)).toBe(0)
+    expect(await liveUnder()).toBe(0)
+    expect(await liveUnder(link)).toBe(0)
+    expect((await client().fleet()).fleet?.problems).toEqual([expect.stringContaining('it is revoked')])
+  })
+
+  it('OPS-1 leaves a consent alone that a person gave before the policy named the same invitation', async () => {
+    const link = invitationLink()
+    const { id } = await client().invite(link.slice('askee://join/1/'.length))
+    await client().agree(id, (await client().review(id, {})).textDigest)
+    expect(await liveUnder(link)).toBe(1)
+    expect(await liveUnder()).toBe(1)
+    await client().revoke(id, 'no longer')
+    expect(await liveUnder(link)).toBe(0)
+  })
+
+  it('OPS-1 follows its fleet to another address, once that answers', async () => {
+    // Below those that a system gives to whoever asks for any: nobody takes it until the service is there.
+    const port = 20_000 + (process.pid % 10_000)
+    const next = `127.0.0.1:${port}`
+    const before = `127.0.0.1:${service.port}`
+    moveFleet(directory, next)
+    expect((await client().syncFleet()).fleet).toMatchObject({
+      at: before,
+      problems: expect.arrayContaining([expect.stringContaining(`moved to ${next}`)]),
+    })
+    const there = await serveFleet({ ...operator, host: '127.0.0.1', port }, silentLogger)
+    expect((await client().syncFleet()).fleet).toMatchObject({ at: next })
+    await service.close()
+    service = there
+    expect((await client().syncFleet()).fleet?.problems.join()).not.toContain('moved')
+  })
+
+  it('OPS-1 does not come back by the code with which it was removed, and does by a new one', async () => {
+    removeMachine(directory, agent.node)
+    expect(await client().syncFleet()).toEqual({ fleet: null })
+    await agent.stop()
+    await start()
+    await expect(client().syncFleet()).rejects.toMatchObject({ code: 'fleet/none' })
+
+    newCode()
+    await agent.stop()
+    await start()
+    expect((await client().syncFleet()).fleet).toMatchObject({ name: 'University' })
+  })
+
+  it('OPS-1 CLI-1 fleet sync exits with code 1 when the service does not answer', async () => {
+    await client().joinFleet(newCode())
+    const sync = ['fleet', 'sync', '--control', agent.socket]
+    expect(await askeeAgain(sync)).toMatchObject({ code: 0 })
+    await service.close()
+    expect(await askeeAgain(sync)).toMatchObject({ code: 1 })
+  })
+})

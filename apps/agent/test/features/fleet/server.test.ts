@@ -1,0 +1,165 @@
+import { once } from 'node:events'
+import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { silentLogger, systemRandom } from '@askee/core'
+import { createIdentity } from '@askee/keys'
+import { requestCertificate } from '@askee/keys/authority'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { callFleetServer } from '../../../src/features/fleet/connection.ts'
+import {
+  answerSchema,
+  certificateSchema,
+  readCode,
+  readPolicy,
+  signPolicy,
+} from '../../../src/features/fleet/documents.ts'
+import {
+  initFleet,
+  makeCode,
+  openFleet,
+  publishPolicy,
+  removeMachine,
+} from '../../../src/features/fleet/folder.ts'
+import { type FleetService, serveFleet } from '../../../src/features/fleet/server.ts'
+
+const report = { host: 'lab-1', version: '0.1.0', state: 'waiting', reason: null, problems: [], policy: 0 }
+
+describe("a fleet's service", () => {
+  const directory = mkdtempSync(join(tmpdir(), 'askee-fleet-'))
+  const init = { directory, deviceKey: { provider: 'software' } } as const
+  let service: FleetService
+  beforeAll(async () => {
+    await initFleet({ ...init, name: 'University', at: 'fleet.example.org:7443' })
+    service = await serveFleet({ ...init, host: '127.0.0.1', port: 0 }, silentLogger)
+  })
+  afterAll(async () => {
+    await service.close()
+    rmSync(directory, { recursive: true })
+  })
+
+  const machine = (identity = createIdentity(systemRandom)) => {
+    const to = { at: `127.0.0.1:${service.port}`, service: openFleet(directory).service, identity }
+    const certificate = async (secret?: Uint8Array, service = to.service): Promise<string> => {
+      const request = requestCertificate(identity, { capabilities: ['compute'], hours: 72, now: Date.now() })
+      const body = {
+        request: Buffer.from(request).toString('base64'),
+        ...(secret && { secret: Buffer.from(secret).toString('hex') }),
+      }
+      const answer = await callFleetServer(
+        { ...to, service, certificate: null },
+        '/v1/certificate',
+        body,
+        certificateSchema,
+      )
+      return answer.certificate
+    }
+    const checkIn = (shown: string | null, policy = 0) =>
+      callFleetServer({ ...to, certificate: shown }, '/v1/check-in', { ...report, policy }, answerSchema)
+    return { identity, certificate, checkIn }
+  }
+
+  it('KEY-3 OPS-1 lets in who has a code, as often as it says, and gives the newest policy to these alone', async () => {
+    const { secret, name } = readCode(makeCode(directory, 1, 24))
+    expect(name).toBe('University')
+    const one = machine()
+    await expect(one.certificate()).rejects.toMatchObject({ code: 'fleet/unknown-machine' })
+    const shown = await one.certificate(secret)
+    await expect(machine().certificate(secret)).rejects.toMatchObject({ code: 'fleet/code' })
+    expect(await one.checkIn(shown)).toEqual({ policy: null })
+
+    await publishPolicy(init, { rules: null, invitations: ['askee://join/1/x'], peers: [] })
+    const { policy } = await one.checkIn(shown)
+    expect(readPolicy(policy!, openFleet(directory).service)).toMatchObject({ number: 1, rules: null })
+    expect(await one.checkIn(shown, 1)).toEqual({ policy: null })
+    await expect(one.checkIn(null)).rejects.toMatchObject({ code: 'fleet/unknown-machine' })
+    // Another's certificate is no use without its key.
+    await expect(machine().checkIn(shown)).rejects.toMatchObject({ code: 'fleet/unreachable' })
+
+    removeMachine(directory, one.identity.id.slice(-8))
+    await expect(one.checkIn(shown)).rejects.toMatchObject({ code: 'fleet/removed' })
+    await expect(one.certificate()).rejects.toMatchObject({ code: 'fleet/removed' })
+  })
+
+  it('KEY-3 is known by its key: nothing is sent to another', async () => {
+    const { secret } = readCode(makeCode(directory, 1, 24))
+    const other = createIdentity(systemRandom).id
+    await expect(machine().certificate(secret, other)).rejects.toMatchObject({ code: 'fleet/impostor' })
+    await expect(machine().certificate(secret)).resolves.toContain('BEGIN CERTIFICATE')
+  })
+
+  it('OPS-1 keeps a machine out that reported while it was removed', async () => {
+    const one = machine()
+    const shown = await one.certificate(readCode(makeCode(directory, 1, 24)).secret)
+    removeMachine(directory, one.identity.id)
+    openFleet(directory).keepReport(one.identity.id, report)
+    await expect(one.checkIn(shown)).rejects.toMatchObject({ code: 'fleet/removed' })
+    await one.certificate(readCode(makeCode(directory, 1, 24)).secret)
+    await expect(one.checkIn(shown)).resolves.toBeDefined()
+  })
+
+  it('OPS-1 loses nothing but a report when the power fails while that is written', async () => {
+    const one = machine()
+    const shown = await one.certificate(readCode(makeCode(directory, 1, 24)).secret)
+    await one.checkIn(shown)
+    const fleet = openFleet(directory)
+    const known = fleet.machine(one.identity.id)
+    expect(known).toMatchObject({ report, removed: false })
+    writeFileSync(join(directory, 'fleet', 'reports', `${one.identity.id}.json`), '')
+    expect(fleet.machine(one.identity.id)).toEqual({ ...known, seen: null, report: null })
+    await one.checkIn(shown)
+    expect(fleet.machine(one.identity.id)).toMatchObject({ report })
+  })
+
+  it.runIf(process.geteuid?.() === 0)('OPS-1 is not written by root where another user serves it', () => {
+    chownSync(directory, 1000, 1000)
+    expect(() => makeCode(directory, 1, 24)).toThrow(/sudo -u '#1000'/)
+    chownSync(directory, 0, 0)
+  })
+
+  it('OPS-1 holds up no agent that stops, also when it does not answer', async () => {
+    const silent = createServer().listen(0, '127.0.0.1')
+    const stopping = new AbortController()
+    const connected = once(silent, 'connection')
+    await once(silent, 'listening')
+    const at = `127.0.0.1:${(silent.address() as AddressInfo).port}`
+    const to = { at, service: openFleet(directory).service, identity: machine().identity, certificate: null }
+    const asked = callFleetServer(to, '/v1/check-in', report, answerSchema, stopping.signal)
+    const refused = expect(asked).rejects.toMatchObject({ code: 'fleet/unreachable' })
+    const [socket] = await connected
+    stopping.abort()
+    await refused
+    socket.destroy()
+    silent.close()
+  }, 10_000)
+
+  it('OPS-1 is not made with a name or an address that no code can hold', async () => {
+    const other = { ...init, directory: join(directory, 'other') }
+    const at = 'fleet.example.org:7443'
+    await expect(initFleet({ ...other, name: 'x'.repeat(41), at })).rejects.toThrow('41 characters')
+    await expect(initFleet({ ...other, name: 'x', at: 'host:99999' })).rejects.toThrow('not a host and port')
+  })
+
+  it('OPS-1 signs no policy that nobody could read: it would be the last', async () => {
+    const content = {
+      rules: null,
+      invitations: [],
+      peers: Array.from({ length: 17 }, () => '/ip4/127.0.0.1'),
+    }
+    await expect(publishPolicy(init, content)).rejects.toThrow('peers')
+    await expect(publishPolicy(init, { ...content, peers: [] })).resolves.toBeDefined()
+  })
+
+  it('OPS-1 takes no policy that another signed, and no half of a code', () => {
+    const policy = { number: 9, at: 0, rules: null, invitations: [], peers: [] }
+    const forged = signPolicy(createIdentity(systemRandom), policy)
+    expect(() => readPolicy(forged, openFleet(directory).service)).toThrow(/expected a document of/)
+    const code = makeCode(directory, 1, 24)
+    for (const text of ['', code.slice(0, -5), `${code}!`, 'askee-fleet-'])
+      expect(() => readCode(text)).toThrow(/begins with askee-fleet-/)
+    const folded = `> ${code.slice(0, 60)}\r\n> ${code.slice(60)}`
+    for (const text of [` ${code}\n`, `<${code}>`, folded])
+      expect(readCode(text).at).toBe('fleet.example.org:7443')
+  })
+})

@@ -1,0 +1,65 @@
+import { RECORD } from '@askee/governor'
+import { DEFAULT_RULES } from '@askee/governor/rules'
+import type { Signals } from '@askee/profile'
+import { describe, expect, it } from 'vitest'
+import { forecastOf, rulesView } from '../../../src/features/governor/rules-view.ts'
+
+const HOUR = 3_600_000
+/** A Monday at midnight, by the clock on the wall. */
+const MONDAY = new Date(2026, 0, 5).getTime()
+
+/** Eight days in which somebody sits there from nine to five, every day. */
+const past: readonly Signals[] = Array.from({ length: (8 * 24 * HOUR) / RECORD }, (_, index) => {
+  const at = MONDAY + (index + 1) * RECORD
+  const hour = new Date(at - RECORD).getHours()
+  const left = new Date(at - RECORD).setHours(17, 0, 0, 0)
+  return {
+    at,
+    input: hour >= 9 && hour < 17 ? at : hour < 9 ? left - 24 * HOUR : left,
+    processor: 2,
+    network: 0,
+    memory: 40,
+    battery: 'mains',
+    temperature: 50,
+    metered: false,
+    programs: [],
+  }
+})
+
+describe('the view of the rules', () => {
+  it('GOV-3 says what they would have allowed last week, from what was recorded', () => {
+    const { lastWeek, contradictions } = rulesView(DEFAULT_RULES, 'person', past)
+    expect([lastWeek.recorded / HOUR, contradictions]).toEqual([7 * 24, []])
+    // Sixteen hours a day, but for the ten minutes after the person left.
+    expect(Math.abs(lastWeek.allowed / HOUR - 7 * (16 - 1 / 6))).toBeLessThan(1)
+    const night = { ...DEFAULT_RULES, hours: [{ from: 0, to: 6 * 60 }] }
+    expect(rulesView(night, 'person', past).lastWeek.allowed).toBe(6 * HOUR)
+  })
+
+  it('GOV-3 says nothing about last week from its first minutes', () => {
+    const minutes = past.slice(0, 3)
+    expect(rulesView(DEFAULT_RULES, 'person', minutes).lastWeek).toEqual({ allowed: 0, recorded: 0 })
+  })
+
+  it('GOV-3 names rules that would not have worked at all', () => {
+    const noon = { ...DEFAULT_RULES, hours: [{ from: 12 * 60, to: 13 * 60 }] }
+    expect(rulesView(noon, 'person', past).contradictions).toEqual(['never/last-week'])
+    expect(rulesView(noon, 'person', past.slice(0, 100)).contradictions).toEqual([])
+  })
+
+  it('GOV-4 expects the next day to go as the same day a week ago, and else goes by the hours', () => {
+    const now = MONDAY + 8 * 24 * HOUR
+    const { basis, stretches } = forecastOf(DEFAULT_RULES, past, now)
+    expect([basis, stretches[0]?.from, stretches.at(-1)?.to]).toEqual(['last-week', now, now + 24 * HOUR])
+    const work = stretches.filter(({ reasons }) => reasons.length === 0)
+    expect(work.map(({ from, to }) => Math.round((to - from) / HOUR))).toEqual([9, 7])
+    const rules = { ...DEFAULT_RULES, hours: [{ from: 24 * 60, to: 30 * 60 }] }
+    expect(forecastOf(rules, [], now)).toEqual({
+      basis: 'hours',
+      stretches: [
+        { from: now, to: now + 6 * HOUR, reasons: [] },
+        { from: now + 6 * HOUR, to: now + 24 * HOUR, reasons: ['rules/hours'] },
+      ],
+    })
+  })
+})

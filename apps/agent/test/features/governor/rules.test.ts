@@ -1,0 +1,105 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { availableParallelism, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createControlClient } from '@askee/client'
+import { textDigest } from '@askee/consent'
+import { errorCode, systemRandom } from '@askee/core'
+import { createIdentity } from '@askee/keys'
+import { afterAll, afterEach, describe, expect, it } from 'vitest'
+import { slotsFor, usableMemory } from '../../../src/features/compute/slots.ts'
+import { type Agent, type AgentInit, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
+
+const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-rules-'))
+let agent: Agent | undefined
+afterEach(async () => {
+  await agent?.stop()
+  agent = undefined
+})
+afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))
+
+async function start(signals: 'watch' | 'none' = 'none', slots: AgentInit['slots'] = 1) {
+  agent = await startAgent({
+    ...DEFAULT_INIT,
+    dataDirectory,
+    listen: ['/ip4/127.0.0.1/tcp/0'],
+    network: 'local',
+    localDiscovery: 'off',
+    executor: 'portable',
+    logLevel: 'silent',
+    signals,
+    slots,
+  })
+  return createControlClient(agent.socket)
+}
+
+const codes = ({ reasons }: { readonly reasons: readonly { readonly code: string }[] }): readonly string[] =>
+  reasons.map(({ code }) => code)
+
+describe("the person's rules", () => {
+  it('GOV-3 GOV-4 hold from the moment they are saved, over a restart, and are told with what they contradict', async () => {
+    const client = await start()
+    expect(await client.rules()).toMatchObject({ origin: 'default', contradictions: [] })
+    expect(codes(await client.state())).toEqual(['consent/none'])
+    const saved = await client.setRules({ text: 'Monday: never;\r\nhere = full' })
+    expect(saved.contradictions).toEqual(['never/hours', 'fights/harder-while-here', 'felt/while-here'])
+    expect(codes(await client.state())).toEqual(['consent/none', 'rules/hours'])
+    await agent?.stop()
+    const again = await start()
+    expect(await again.rules()).toEqual({ ...saved, origin: 'person' })
+    expect(codes(await again.state())).toEqual(['consent/none', 'rules/hours'])
+    expect((await again.forecast()).stretches).toMatchObject([{ reasons: ['rules/hours'] }])
+  })
+
+  it('GOV-3 are refused with every wrong line, and the old ones stay', async () => {
+    const client = await start()
+    const before = await client.rules()
+    const refused = await client
+      .setRules({ text: 'Monntag: 1-2\nbattery: 30 %\nfoo: 1' })
+      .catch((error) => error)
+    expect([errorCode(refused), refused.message]).toEqual([
+      'rules/lines',
+      expect.stringMatching(/line 1: .*\nline 3: /),
+    ])
+    expect(await client.rules()).toEqual(before)
+    expect((await client.testRules({ text: 'battery: 99 %' })).rules.battery).toBe(99)
+    expect(await client.rules()).toEqual(before)
+  })
+
+  it('GOV-4 do not count for a time when the person says: run anyway', async () => {
+    const client = await start()
+    expect(codes(await client.runAnyway({ forMs: 60_000 }))).toEqual(['consent/none', 'person/run-anyway'])
+    expect(codes(await client.resumeWork())).toEqual(['consent/none', 'rules/hours'])
+  })
+
+  it('GOV-2 are those that spare the person when the file is damaged, and signals are seen for real', async () => {
+    writeFileSync(join(dataDirectory, 'remembered', 'rules.sealed'), 'damaged')
+    const client = await start('watch')
+    expect(await client.rules()).toMatchObject({ origin: 'person', rules: { here: 0, away: 50 } })
+  })
+
+  it('GOV-3 say how many tasks run at once, where nobody else has said it', async () => {
+    const client = await start('none', 'by-rules')
+    const slots = async (text: string) => {
+      await client.setRules({ text })
+      return (await client.status()).worker.slots
+    }
+    expect(await slots('away: full')).toBe(slotsFor(100, availableParallelism(), usableMemory()))
+    expect(await slots('away: 1 %')).toBe(1)
+
+    // Two tasks that each may have all memory would take the machine from its person.
+    const terms = {
+      requester: createIdentity(systemRandom).id,
+      purpose: 'tests',
+      kinds: ['scientific-compute' as const],
+      lifetimeMs: 3_600_000,
+      cpuPercentMax: 100,
+      ramMbMax: Math.floor(usableMemory() / 1_048_576),
+      storageGbMax: 1,
+      bandwidthMbpsMax: 10,
+      maxDurationHours: 1,
+      minReputation: 0,
+    }
+    await client.grant({ ...terms, textDigest: textDigest(await client.consentText(terms)) })
+    expect(await slots('away: full')).toBe(1)
+  })
+})

@@ -1,0 +1,175 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type AuditEvent, systemRandom as random, silentLogger } from '@askee/core'
+import { createMemoryMeshNetwork, eventually, VirtualTime } from '@askee/core/testing'
+import {
+  CHAIN_USES,
+  type ChainUse,
+  createIdentity,
+  type KeyStore,
+  keyTopics,
+  openKeyStore,
+  openSoftwareDeviceKey,
+} from '@askee/keys'
+import { afterAll, describe, expect, it } from 'vitest'
+import { createNodeKeys, type NodeKeys } from '../../../src/features/keys/service.ts'
+
+const HOUR = 3_600_000
+const folder = mkdtempSync(join(tmpdir(), 'askee-node-keys-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+let homes = 0
+async function keyStore(): Promise<KeyStore> {
+  const directory = join(folder, `${homes++}`)
+  const deviceKey = await openSoftwareDeviceKey({ path: `${directory}.key`, random })
+  return openKeyStore({ directory, deviceKey, random })
+}
+
+async function setting() {
+  const time = new VirtualTime()
+  await time.advance(1_000_000)
+  const identity = createIdentity(random)
+  const mesh = createMemoryMeshNetwork({ timers: time, clock: time }).node(identity.id, {
+    topics: keyTopics(time),
+  })
+  await mesh.start()
+  const store = await keyStore()
+  const log: AuditEvent[] = []
+  const full = { isFull: false }
+  const audit = {
+    append: async (event: AuditEvent) => {
+      if (full.isFull) throw new Error('no space left')
+      log.push(event)
+      return { index: log.length - 1, leaf: '' }
+    },
+  }
+  const parts = {
+    identity,
+    owner: identity.id,
+    store,
+    mesh,
+    audit,
+    sealLog: () => {},
+    clock: time,
+    timers: time,
+    random,
+    logger: silentLogger,
+    isKnown: () => false,
+    isAdmitted: () => false,
+  }
+  // The audit key changes every day by itself, whatever a test does with the others.
+  const rotations = () =>
+    log.flatMap(({ action, content }) =>
+      action === 'key.rotated' && content.use !== 'audit' ? [content] : [],
+    )
+  return { time, parts, log, full, rotations }
+}
+
+function active(keys: NodeKeys, use: ChainUse): string | undefined {
+  return keys.keys().find((key) => key.use === use && key.state === 'active')?.kid
+}
+
+describe('the keys of a node', () => {
+  it('KEY-1 writes once which key followed which and why, also over a restart', async () => {
+    const { time, parts, rotations } = await setting()
+    const keys = createNodeKeys(parts)
+    await keys.start()
+    const first = active(keys, 'sealing')
+    expect(rotations()).toEqual([])
+
+    await time.advance(23 * HOUR + 120_000)
+    await eventually(() => expect(rotations()).toHaveLength(2))
+    expect(rotations()[0]).toMatchObject({ use: 'sealing', previous: first, cause: 'due' })
+    await time.advance(HOUR)
+    await eventually(() => expect(active(keys, 'sealing')).toBe(rotations()[0]?.kid))
+    const second = active(keys, 'sealing')
+
+    await keys.rotate(['sealing'])
+    const third = active(keys, 'sealing')
+    expect(rotations()).toHaveLength(3)
+    expect(rotations()[2]).toEqual({ use: 'sealing', previous: second, kid: third, cause: 'asked' })
+    await keys.stop()
+
+    await time.advance(1000)
+    const again = createNodeKeys(parts)
+    await again.start()
+    expect(active(again, 'sealing')).toBe(third)
+    expect(rotations()).toHaveLength(3)
+    await again.stop()
+  })
+
+  it('KEY-1 writes which key followed which whatever was done to the clock, and nothing twice', async () => {
+    const { time, parts, rotations } = await setting()
+    let ahead = 0
+    const clock = { now: () => time.now() + ahead, monotonic: () => time.monotonic() }
+    const keys = createNodeKeys({ ...parts, clock })
+    await keys.start()
+    const first = active(keys, 'sealing-inner')
+    await keys.stop()
+
+    await time.advance(HOUR)
+    const again = createNodeKeys({ ...parts, clock })
+    await again.start()
+    ahead = -2 * HOUR
+    await again.rotate(['sealing-inner'])
+    expect(rotations()).toEqual([
+      { use: 'sealing-inner', previous: first, kid: expect.anything(), cause: 'asked' },
+    ])
+    // One that was made while it was ahead makes room for another, and is not written again by the next process.
+    ahead = 2 * HOUR
+    await again.rotate(['sealing-inner'])
+    expect(rotations()).toHaveLength(2)
+    await again.stop()
+    ahead = 0
+    const last = createNodeKeys({ ...parts, clock })
+    await last.start()
+    expect(rotations()).toHaveLength(3)
+    expect(new Set(rotations().map(({ kid }) => kid)).size).toBe(3)
+    await last.stop()
+  })
+
+  it('KEY-1 names the cause of each act, and not that of what is done beside it', async () => {
+    const { time, parts, rotations } = await setting()
+    const keys = createNodeKeys(parts)
+    await keys.start()
+    // All at once: what time asks for, what a person asks for, and an emergency.
+    await Promise.all([
+      time.advance(23 * HOUR + 120_000),
+      keys.rotate(['sealing-inner']),
+      keys.emergency('stolen', ['sealing-inner']),
+      keys.rotate(['sealing-inner']),
+    ])
+    const causesOf = (wanted: string) =>
+      rotations().flatMap(({ use, cause }) => (use === wanted ? [cause] : []))
+    await eventually(() => expect(causesOf('sealing')).toEqual(['due']))
+    // How far time has come when the person's turn is there decides whether one is due as well, before it or with it.
+    const wanted = () => causesOf('sealing-inner').filter((cause) => cause !== 'due')
+    await eventually(() => expect(wanted().length).toBeGreaterThanOrEqual(2))
+    expect(new Set(wanted())).toEqual(new Set(['asked']))
+    await keys.stop()
+  })
+
+  it('KEY-1 voids keys in an emergency although nothing can be written down, and says so', async () => {
+    const { parts, log, full, rotations } = await setting()
+    const keys = createNodeKeys(parts)
+    await keys.start()
+    const before = CHAIN_USES.map((use) => active(keys, use))
+    full.isFull = true
+    await expect(keys.emergency('stolen')).rejects.toThrow('no space left')
+    const held = (await parts.store.names()).filter((name) => before.some((kid) => name.endsWith(`${kid}`)))
+    expect(held).toEqual([])
+    for (const [i, use] of CHAIN_USES.entries()) {
+      expect(active(keys, use)).toBeDefined()
+      expect(active(keys, use)).not.toBe(before[i])
+    }
+    full.isFull = false
+    await keys.emergency('stolen', ['sealing'])
+    expect(log.at(-1)).toMatchObject({
+      action: 'key.emergency',
+      content: { uses: 'sealing', reason: 'stolen' },
+    })
+    expect(rotations()).toEqual([])
+    await keys.stop()
+  })
+})

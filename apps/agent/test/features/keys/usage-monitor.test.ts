@@ -1,0 +1,55 @@
+import { seededRandom } from '@askee/core/testing'
+import { describe, expect, it } from 'vitest'
+import { type KeyUsage, learn, NO_USAGE } from '../../../src/features/keys/usage-monitor.ts'
+
+const MINUTE = 60_000
+const HOUR = 60 * MINUTE
+const DAY = 24 * HOUR
+const START = Date.UTC(2026, 0, 5)
+const GRANT = 'a consent was given'
+const textsOf = ({ alarms }: KeyUsage): string[] => alarms.map(({ text }) => text)
+
+describe("the use of a person's keys", () => {
+  it('KEY-4 is unusual while nobody is there, also the first time', () => {
+    const once = learn(NO_USAGE, GRANT, START, START - 3 * HOUR)
+    expect(textsOf(once)).toEqual([
+      'a consent was given while nobody had touched this computer for 180 minutes',
+    ])
+    // Unknown is no evidence, and where nobody ever sits nobody is missing.
+    for (const input of [START - MINUTE, null, 'nobody'] as const)
+      expect(textsOf(learn(NO_USAGE, GRANT, START, input))).toEqual([])
+  })
+
+  it('KEY-4 is learned: who works from afar is warned once, and a week later nothing is left of it', () => {
+    let known = NO_USAGE
+    for (let day = 0; day < 5; day++) known = learn(known, GRANT, START + day * DAY, START - DAY)
+    expect(textsOf(known)).toHaveLength(1)
+    expect(textsOf(learn(known, GRANT, START + 12 * DAY, START + 12 * DAY))).toEqual([])
+  })
+
+  it('KEY-4 is unusual when it is many times more than ever before', () => {
+    let known = NO_USAGE
+    for (let use = 0; use < 200; use++) known = learn(known, GRANT, START + use, START)
+    expect(textsOf(known)).toEqual([
+      'your keys were used 21 times within an hour, and never more than 0 times before',
+    ])
+    // The next time it is known.
+    for (let use = 0; use < 200; use++) known = learn(known, GRANT, START + DAY + use, START + DAY)
+    expect(textsOf(known)).toHaveLength(1)
+  })
+
+  it('KEY-4 raises no alarm in ten years of a person who gives some consents a week', () => {
+    const random = seededRandom(5)
+    let known = NO_USAGE
+    let alarms = 0
+    for (let hour = 0; hour < 10 * 365 * 24; hour++) {
+      const at = START + hour * HOUR
+      for (let use = random.below(200) === 0 ? 1 + random.below(6) : 0; use > 0; use--) {
+        const next = learn(known, GRANT, at + use * MINUTE, at)
+        alarms += next.alarms.filter((one) => !known.alarms.includes(one)).length
+        known = next
+      }
+    }
+    expect(alarms).toBe(0)
+  })
+})

@@ -1,0 +1,61 @@
+import type { CampaignEvent } from '@askee/compute'
+import { grantForTest, TEST_TERMS, testRegistry } from '@askee/consent/testing'
+import { type NodeId, systemRandom } from '@askee/core'
+import { VirtualTime } from '@askee/core/testing'
+import { createIdentity } from '@askee/keys'
+import { describe, expect, it } from 'vitest'
+import { createKnownPeers } from '../../../src/features/network/known-peers.ts'
+
+const newId = (): NodeId => createIdentity(systemRandom).id
+
+function setting() {
+  const time = new VirtualTime()
+  const { registry: consents } = testRegistry(newId(), { clock: time })
+  let tell: (event: CampaignEvent) => void = () => {}
+  const knownPeers = createKnownPeers({
+    consents,
+    requester: {
+      onEvent: (listener) => {
+        tell = listener
+        return () => {}
+      },
+    },
+  })
+  const happens = (type: 'offer' | 'assigned', node: NodeId): void =>
+    tell({ type, campaign: 'c', task: 't', node } as unknown as CampaignEvent)
+  return { time, consents, happens, ...knownPeers }
+}
+
+describe('the peers that a node has business with', () => {
+  it('MSG-1 are those with a live consent, and those that it gave work to', () => {
+    const { consents, isKnown, isAdmitted, happens } = setting()
+    const [granted, invited, worker, stranger] = [newId(), newId(), newId(), newId()]
+    grantForTest(consents, granted)
+    consents.propose(invited, TEST_TERMS)
+    happens('offer', stranger)
+    happens('assigned', worker)
+    const peers = [granted, invited, worker, stranger]
+    expect(peers.filter(isKnown)).toEqual([granted, worker])
+    // Anybody can take an offer: that displaces nobody whom the owner let in.
+    expect(peers.filter(isAdmitted)).toEqual([granted])
+  })
+
+  it('MSG-1 change at once when a consent is granted, suspended, resumed, revoked or expires', async () => {
+    const { time, consents, isAdmitted } = setting()
+    const peer = newId()
+    const seen = [isAdmitted(peer)]
+    const { id } = grantForTest(consents, peer)
+    seen.push(isAdmitted(peer))
+    consents.suspend(id, 'a test')
+    seen.push(isAdmitted(peer))
+    consents.resume(id)
+    seen.push(isAdmitted(peer))
+    consents.revoke(id, 'a test')
+    seen.push(isAdmitted(peer))
+    grantForTest(consents, peer)
+    seen.push(isAdmitted(peer))
+    await time.advance(TEST_TERMS.lifetime)
+    seen.push(isAdmitted(peer))
+    expect(seen).toEqual([false, true, false, true, false, true, false])
+  })
+})

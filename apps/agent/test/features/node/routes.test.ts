@@ -1,0 +1,30 @@
+import { silentLogger } from '@askee/core'
+import { VirtualTime } from '@askee/core/testing'
+import { openDatabase } from '@askee/store'
+import { createTrustBook, TRUST_MIGRATIONS } from '@askee/trust'
+import fastify from 'fastify'
+import { expect, it } from 'vitest'
+import { speaker, talk } from '../../../../../packages/behavior/test/pair.ts'
+import { type NodeRouteParts, nodeRoutes } from '../../../src/features/node/routes.ts'
+
+it('TRU-2 MON-3 gives a partner work again as soon as a person says that the alarm about it was none', async () => {
+  const time = new VirtualTime()
+  const [alice, bob] = [await speaker('alice', time), await speaker('bob', time)]
+  const database = openDatabase(':memory:', TRUST_MIGRATIONS)
+  const trust = createTrustBook({ database, clock: time, timers: time, logger: silentLogger })
+  bob.markers.onAlarm((peer) => trust.suspect(peer))
+  trust.observe(alice.id, 'right')
+  for (let i = 0; i < 5; i++) talk(alice, bob, time).ask()
+  await time.advance(25 * 3_600_000)
+  const other = await speaker('alice', time, undefined, { seed: 9 })
+  for (let i = 0; i < 10; i++) talk(other, bob, time).ask()
+  expect(trust.mayWork(alice.id)).toBe(false)
+
+  const server = fastify()
+  nodeRoutes(server, { markers: bob.markers, trust } as unknown as NodeRouteParts, () => {})
+  const { statusCode } = await server.inject({ method: 'POST', url: '/v1/behavior/ali/accept' })
+  expect([statusCode, trust.mayWork(alice.id)]).toEqual([200, true])
+  await server.close()
+  await trust.stop()
+  database.close()
+})

@@ -1,0 +1,66 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createMemoryMeshNetwork, decorate, VirtualTime } from '@askee/core/testing'
+import { afterAll, expect, it } from 'vitest'
+import { openPersonality } from '../../../src/features/personality/service.ts'
+import { DEFAULT_INIT } from '../../../src/index.ts'
+import { type Closable, openContext } from '../../../src/runtime/context.ts'
+import { systemEnvironment } from '../../../src/runtime/environment.ts'
+import { agentPaths } from '../../../src/runtime/paths.ts'
+import { openStores } from '../../../src/runtime/stores.ts'
+
+const MINUTE = 60_000
+
+const folder = mkdtempSync(join(tmpdir(), 'askee-greeting-'))
+const opened: Closable[] = []
+afterAll(async () => {
+  for (const part of opened.reverse()) await part.close()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+const time = new VirtualTime()
+const network = createMemoryMeshNetwork({ clock: time, timers: time })
+
+async function started(name: string) {
+  const dataDirectory = join(folder, name)
+  const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
+  const environment = { ...systemEnvironment, clock: time, timers: time }
+  const base = await openContext(environment, init, agentPaths(dataDirectory), opened)
+  const mesh = network.node(base.secrets.node.id, { topics: new Map() })
+  await mesh.start()
+  /** How often it greeted somebody. */
+  const greetings = { count: 0 }
+  const counting = decorate(mesh, {
+    request(to, protocol, ...rest) {
+      if (protocol === '/askee/personality/greet/1') greetings.count++
+      return mesh.request(to, protocol, ...rest)
+    },
+  })
+  const personality = await openPersonality(base, await openStores(base), counting, {
+    credit: () => new Map(),
+  })
+  await personality.start()
+  opened.push({ close: () => personality.stop() })
+  return { node: mesh.self, personality, greetings }
+}
+
+it('PER-5 asks a partner that did not say who it is again, after longer and longer pauses, until it says so', async () => {
+  const [volunteer, requester] = [await started('volunteer'), await started('requester')]
+  const known = () => volunteer.personality.partner(requester.node).personality
+  // The requester has not noticed yet that there is somebody who works for it.
+  volunteer.personality.observe(requester.node, 'asked')
+  await time.advance(MINUTE / 2)
+  expect([known(), volunteer.greetings.count]).toEqual([null, 1])
+  await time.advance(60 * MINUTE)
+  volunteer.personality.observe(requester.node, 'settled')
+  // After 1, 2, 4, 8 and 16 minutes.
+  expect([known(), volunteer.greetings.count]).toEqual([null, 6])
+
+  await requester.personality.exchange('on')
+  await time.advance(5 * MINUTE)
+  expect([known(), volunteer.greetings.count]).toEqual([requester.personality.view().id, 7])
+  await time.advance(24 * 60 * MINUTE)
+  volunteer.personality.observe(requester.node, 'asked')
+  expect(volunteer.greetings.count).toBe(7)
+})

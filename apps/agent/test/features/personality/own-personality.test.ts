@@ -1,0 +1,29 @@
+import { type Clock, silentLogger, systemRandom, systemTimers } from '@askee/core'
+import { createMemoryMeshNetwork } from '@askee/core/testing'
+import { born, type Relationships } from '@askee/personality'
+import { expect, it } from 'vitest'
+import { createOwnPersonality } from '../../../src/features/personality/own-personality.ts'
+
+it('PER-2 says what it does now also after its machine slept in the middle of something', () => {
+  let now = 1_800_000_000_000
+  const clock: Clock = { now: () => now, monotonic: () => now }
+  const genesis = born(systemRandom, now)
+  const self = createOwnPersonality(
+    {
+      mesh: createMemoryMeshNetwork().node('one' as never, { topics: new Map() }),
+      relationships: {} as Relationships,
+      isActive: () => true,
+      clock,
+      timers: systemTimers,
+      random: systemRandom,
+      logger: silentLogger,
+    },
+    genesis,
+  )
+  self.acted('asked')
+  expect(self.behavior().interactions).toBe(1)
+  now += 3_600_000
+  expect(self.behavior().interactions).toBe(0)
+  self.acted('asked')
+  expect(self.behavior().interactions).toBe(1)
+})

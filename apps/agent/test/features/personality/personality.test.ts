@@ -1,0 +1,36 @@
+import { type ControlClient, createControlClient } from '@askee/client'
+import { describe, expect, it } from 'vitest'
+import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
+import { until } from '../../../../../test/e2e/mesh.ts'
+import type { Agent } from '../../../src/index.ts'
+import { volunteering } from '../../support/volunteering.ts'
+
+const { agents, started } = volunteering()
+
+async function start(
+  name: string,
+  bootstrap: readonly string[] = [],
+): Promise<Agent & { readonly client: ControlClient }> {
+  const agent = await started(name, bootstrap, { executor: createNullExecutor })
+  return Object.assign(agent, { client: createControlClient(agent.socket) })
+}
+
+// Its fragments are with others: personality.heavy.test.ts
+describe('the personality of an agent', () => {
+  it('PER-1 is announced to the mesh, and the same after a restart', async () => {
+    const one = await start('one')
+    const other = await start('other', one.mesh.addresses())
+    for (const { client } of [one, other]) await client.exchangeFragments({ setting: 'on' })
+    const { id, hash, birth, traits } = await other.client.personality()
+    const announced = () => one.client.personalityOf(other.node).catch(() => undefined)
+    await until('announced', async () => (await announced()) !== undefined, 150)
+    const unknown = { remembers: null, behavior: null }
+    expect(await announced()).toEqual({ id, hash, birth, node: other.node, ...unknown })
+    agents.delete(other)
+    await other.stop()
+    const again = await start('other', one.mesh.addresses())
+    const { fragments, ...same } = await again.client.personality()
+    expect(same).toMatchObject({ id, hash, birth, traits })
+    expect(fragments.setting).toBe('on')
+  })
+})

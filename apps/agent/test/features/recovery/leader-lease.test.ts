@@ -1,0 +1,170 @@
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { utf8 } from '@askee/core'
+import { backupSealing, findAppointment, folderPlace } from '@askee/recovery'
+import { afterAll, expect, it, vi } from 'vitest'
+import {
+  backupStateFile,
+  initialBackupState,
+  initialTargetState,
+} from '../../../src/features/recovery/backup-state.ts'
+import { openLeaderLease } from '../../../src/features/recovery/leader-lease.ts'
+import { leaseFile } from '../../../src/features/recovery/lease-file.ts'
+import { RECOVERY_KEY } from '../../../src/features/recovery/recovery-key.ts'
+import { DEFAULT_INIT } from '../../../src/index.ts'
+import { type Closable, openContext } from '../../../src/runtime/context.ts'
+import { systemEnvironment } from '../../../src/runtime/environment.ts'
+import { agentPaths } from '../../../src/runtime/paths.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'askee-tenure-'))
+const opened: Closable[] = []
+afterAll(async () => {
+  for (const part of opened.reverse()) await part.close()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+const LEASE = 2000
+const [place, second] = [join(folder, 'place'), join(folder, 'second')]
+const appointment = { id: 'first', at: 1, lease: LEASE, places: [place] }
+
+/** The tenure of a data directory, as an agent has it that starts there. */
+async function tenureOf(name: string) {
+  const dataDirectory = join(folder, name)
+  const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
+  const base = await openContext(systemEnvironment, init, agentPaths(dataDirectory), opened)
+  const file = backupStateFile(base)
+  const since = base.clock.now()
+  if (file.read() === undefined)
+    file.write({ ...initialBackupState(base.random, since), places: [initialTargetState(place, since)] })
+  const end = vi.fn()
+  const leaderLease = openLeaderLease(base, end)
+  opened.push(leaderLease)
+  const sign = (): number => leaderLease.identity.sign(utf8('anything')).byteLength
+  const key = await base.secrets.keyStore.identity(RECOVERY_KEY)
+  const found = (at = place) => findAppointment([folderPlace(at, key.id)], backupSealing(key, base.random))
+  // As beside backups, which are there before a standby is appointed.
+  for (const at of [place, second]) mkdirSync(join(at, `askee-${key.id}`), { recursive: true })
+  /** What it renewed is of no use after a restart of the system. */
+  const restart = () => leaseFile(base).write({ appointment, renewed: null, isOver: false })
+  return { leaderLease, sign, end, found, restart, folder: folderPlace(place, key.id) }
+}
+
+/** A word of before the agent waits is of another time. */
+const unsure = (name: string) => expect.poll(() => existsSync(join(folder, name, 'unsure'))).toBe(true)
+
+it('REC-1 signs nothing more when it lost the places that its standby watches, and goes on when nobody took over', async () => {
+  const first = await tenureOf('agent')
+  await first.leaderLease.begin()
+  expect(await first.found()).toBeUndefined()
+  await first.leaderLease.appoint(appointment)
+  await expect.poll(() => first.found()).toEqual(appointment)
+  await new Promise((resolve) => setTimeout(resolve, 1.1 * LEASE))
+  expect(first.sign()).toBe(64)
+
+  // A short stop changes nothing: the next agent goes on from there.
+  await first.leaderLease.close()
+  const second = await tenureOf('agent')
+  await second.leaderLease.begin(AbortSignal.timeout(LEASE))
+  expect(second.sign()).toBe(64)
+
+  // As when a disk is not mounted any more: the folder is there, and empty.
+  renameSync(place, `${place}-gone`)
+  mkdirSync(place)
+  await expect.poll(() => second.end).toHaveBeenCalledOnce()
+  expect(second.sign).toThrow('another machine may be this node now')
+  await second.leaderLease.close()
+  rmdirSync(place)
+  renameSync(`${place}-gone`, place)
+  const third = await tenureOf('agent')
+  await expect(third.leaderLease.begin(AbortSignal.timeout(LEASE))).rejects.toThrow('aborted')
+  await third.leaderLease.begin()
+  expect(third.sign()).toBe(64)
+  expect(second.sign).toThrow('another machine may be this node now')
+})
+
+it('REC-1 does not depend on places any more when its standby was dismissed', async () => {
+  const { leaderLease, found, sign } = await tenureOf('other')
+  await leaderLease.appoint({ ...appointment, places: [second] })
+  await expect.poll(() => found(second)).toBeDefined()
+  await leaderLease.dismiss()
+  expect(await found(second)).toBeUndefined()
+  rmSync(second, { recursive: true })
+  await new Promise((resolve) => setTimeout(resolve, 1.1 * LEASE))
+  expect(sign()).toBe(64)
+})
+
+it('REC-1 takes the word that no standby runs for the present wait alone, and tells the places when they are back', async () => {
+  const first = await tenureOf('alone')
+  await first.leaderLease.appoint(appointment)
+  await expect.poll(() => first.found()).toEqual(appointment)
+  await first.leaderLease.close()
+  first.restart()
+  const { leaderLease, sign, found } = await tenureOf('alone')
+  renameSync(place, `${place}-away`)
+  const word = join(folder, 'alone', 'alone')
+  writeFileSync(word, '')
+  await expect(leaderLease.begin(AbortSignal.timeout(LEASE))).rejects.toThrow('aborted')
+  const waiting = leaderLease.begin()
+  await unsure('alone')
+  writeFileSync(word, '')
+  await waiting
+  expect(sign()).toBe(64)
+  renameSync(`${place}-away`, place)
+  await expect.poll(() => found()).toBeUndefined()
+})
+
+it('REC-1 does not take back by an earlier dismissal, which a place hears late, that another standby was dismissed', async () => {
+  const first = await tenureOf('changed')
+  await first.leaderLease.appoint(appointment)
+  await expect.poll(() => first.found()).toEqual(appointment)
+  await first.leaderLease.close()
+  first.restart()
+  const { leaderLease, found } = await tenureOf('changed')
+  renameSync(place, `${place}-away`)
+  const beginning = leaderLease.begin()
+  await unsure('changed')
+  writeFileSync(join(folder, 'changed', 'alone'), '')
+  await beginning
+  // It tried to tell the place, which is away.
+  await new Promise((resolve) => setTimeout(resolve, LEASE / 4))
+  renameSync(`${place}-away`, place)
+  await leaderLease.appoint({ ...appointment, id: 'second', at: 2 })
+  await expect.poll(() => found()).toBeDefined()
+  await leaderLease.dismiss()
+  // So often the place is tried again.
+  await new Promise((resolve) => setTimeout(resolve, 1.5 * LEASE))
+  expect(await found()).toBeUndefined()
+})
+
+it.each(['backups-standby', 'backups', 'standby'])(
+  'REC-1 goes on with damaged files (%s) and no place when a person says that no standby runs, and not before',
+  async (name) => {
+    const first = await tenureOf(name)
+    await first.leaderLease.appoint(appointment)
+    await expect.poll(() => first.found()).toEqual(appointment)
+    await first.leaderLease.close()
+    renameSync(place, `${place}-away`)
+    for (const file of name.split('-'))
+      writeFileSync(join(folder, name, 'remembered', `${file}.sealed`), 'damaged')
+
+    const { leaderLease, sign } = await tenureOf(name)
+    await expect(leaderLease.begin(AbortSignal.timeout(LEASE / 4))).rejects.toThrow('aborted')
+    const beginning = leaderLease.begin()
+    await unsure(name)
+    // askee recovery dismiss --alone
+    writeFileSync(join(folder, name, 'alone'), '')
+    await beginning
+    expect(sign()).toBe(64)
+    expect(existsSync(join(folder, name, 'alone'))).toBe(false)
+    await leaderLease.close()
+    // Said once: the next start does not ask again.
+    const next = await tenureOf(name)
+    await next.leaderLease.begin(AbortSignal.timeout(LEASE))
+    // The place is named again, and still knows the appointment: no standby may follow that.
+    rmSync(place, { recursive: true })
+    renameSync(`${place}-away`, place)
+    await next.leaderLease.clear(next.folder)
+    expect(await next.found()).toBeUndefined()
+  },
+)

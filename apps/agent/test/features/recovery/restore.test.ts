@@ -1,0 +1,67 @@
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { systemRandom } from '@askee/core'
+import { createIdentity, keyForPaper } from '@askee/keys'
+import { backupSealing, findNewest, folderPlace, writeGeneration } from '@askee/recovery'
+import { afterAll, expect, it } from 'vitest'
+import { backUpSecrets } from '../../../src/features/recovery/key-backup.ts'
+import { restoreAll, restoreFrom } from '../../../src/features/recovery/restore.ts'
+import { agentPaths } from '../../../src/runtime/paths.ts'
+import { openSecrets } from '../../../src/runtime/secrets.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'askee-restore-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+const key = createIdentity(systemRandom)
+const sealing = backupSealing(key, systemRandom)
+const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
+
+it('REC-1 brings a node back without what a person may have revoked, and removes nothing but its own', async () => {
+  const disk = join(folder, 'disk')
+  mkdirSync(disk)
+  const place = folderPlace(disk, key.id)
+  const lost = await openSecrets(deviceKey, agentPaths(join(folder, 'lost')), systemRandom)
+  const source = (name: string, bytes: Uint8Array) => ({
+    name,
+    async *read() {
+      yield bytes
+    },
+  })
+  await writeGeneration({
+    place,
+    sealing,
+    at: 1,
+    node: lost.node.id,
+    machine: { id: 'lost', since: 0 },
+    sources: [
+      source('keys', await backUpSecrets(lost.keyStore, lost.sealing.key, keyForPaper(key))),
+      source('remembered/keeping.sealed', Uint8Array.of(1)),
+      source('remembered/rules.sealed', Uint8Array.of(2)),
+    ],
+  })
+
+  // Longer than the path of a socket may be: none is opened.
+  const dataDirectory = join(folder, 'n'.repeat(120))
+  const restored = await restoreAll({ dataDirectory, deviceKey, key, places: [disk] })
+  expect(restored).toMatchObject({
+    node: lost.node.id,
+    problems: [expect.stringContaining('askee recovery keep-for NODE')],
+  })
+  expect(readdirSync(join(dataDirectory, 'remembered')).sort()).toEqual(['backups.sealed', 'rules.sealed'])
+  // What opens the keys is not beside them.
+  expect(readdirSync(join(dataDirectory, 'keys')).sort()).toEqual(['secrets', 'store.key'])
+
+  const found = await findNewest([place], sealing)
+  const into = (name: string) => ({ dataDirectory: join(folder, name), deviceKey, key, places: [disk] })
+  // Somebody began there while the backups were looked for.
+  mkdirSync(join(folder, 'taken'))
+  writeFileSync(join(folder, 'taken', 'audit.db'), 'of another agent')
+  await expect(restoreFrom(found, into('taken'))).rejects.toMatchObject({ code: 'agent/restore-occupied' })
+  expect(readdirSync(join(folder, 'taken'))).toEqual(['audit.db'])
+
+  const entries = [{ name: 'database/audit.db', bytes: 1e15, pieces: new Uint8Array(0) }]
+  const tooLarge = { ...found, generation: { ...found.generation, entries } }
+  await expect(restoreFrom(tooLarge, into('small'))).rejects.toMatchObject({ code: 'file/disk-full' })
+  expect(existsSync(join(folder, 'small'))).toBe(false)
+})

@@ -1,0 +1,160 @@
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type AuditEvent, type Clock, systemRandom, systemTimers, type Timers } from '@askee/core'
+import { createMemoryMeshNetwork, decorate } from '@askee/core/testing'
+import { createIdentity } from '@askee/keys'
+import { createKeeper } from '@askee/recovery'
+import { afterAll, expect, it } from 'vitest'
+import { openLeaderLease } from '../../../src/features/recovery/leader-lease.ts'
+import { openBackupService } from '../../../src/features/recovery/service.ts'
+import { DEFAULT_INIT } from '../../../src/index.ts'
+import { type Closable, openContext } from '../../../src/runtime/context.ts'
+import { systemEnvironment } from '../../../src/runtime/environment.ts'
+import { agentPaths } from '../../../src/runtime/paths.ts'
+import { openStores } from '../../../src/runtime/stores.ts'
+
+const DAY = 86_400_000
+const folder = mkdtempSync(join(tmpdir(), 'askee-places-'))
+const opened: Closable[] = []
+afterAll(async () => {
+  for (const part of opened.reverse()) await part.close()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+const network = createMemoryMeshNetwork()
+let now = 1000 * DAY
+const clock: Clock = { now: () => now, monotonic: () => now }
+
+/** The backups of an agent that looks after them when told to. */
+async function backupsOf(name: string) {
+  let look = (): void => {}
+  const timers: Timers = {
+    ...systemTimers,
+    every(_period, callback) {
+      look = callback
+      return () => {}
+    },
+  }
+  const dataDirectory = join(folder, name)
+  const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
+  const environment = { ...systemEnvironment, clock, timers }
+  const base = await openContext(environment, init, agentPaths(dataDirectory), opened)
+  const records = await openStores(base)
+  const failures: AuditEvent[] = []
+  const audit = decorate(records.audit, {
+    append(event) {
+      if (event.outcome === 'failed') failures.push(event)
+      return records.audit.append(event)
+    },
+  })
+  const mesh = network.node(base.secrets.node.id, { topics: new Map() })
+  await mesh.start()
+  const requester = { needs: () => ({ blocks: [], results: [] }), list: () => [] }
+  const backups = openBackupService(
+    base,
+    { ...records, audit },
+    requester,
+    mesh,
+    openLeaderLease(base, () => {}),
+    () => {},
+  )
+  return {
+    node: mesh.self,
+    backups,
+    failures,
+    times: () => backups.view().places.map(({ last }) => last?.at),
+    async lookAfter(span: number) {
+      now += span
+      look()
+      // One thing at a time: this comes after it.
+      await expect(backups.forget('/none')).rejects.toMatchObject({ code: 'recovery/unknown-place' })
+    },
+  }
+}
+
+it('REC-1 counts a folder and a symbolic link to it as one backup target', async () => {
+  const { backups } = await backupsOf('with-link')
+  const [disk, link] = [join(folder, 'disk'), join(folder, 'link')]
+  mkdirSync(disk)
+  symlinkSync(disk, link)
+  await backups.use(disk)
+  await backups.use(link)
+  expect(backups.view().places).toMatchObject([{ place: disk }])
+  await backups.forget(link)
+  expect(backups.view().places).toEqual([])
+})
+
+it('REC-1 REC-2 backs up to all places at one time, and waits for a disk that is not mounted', async () => {
+  const { backups, failures, times, lookAfter } = await backupsOf('with-disks')
+  const [first, second] = [join(folder, 'first'), join(folder, 'second')]
+  await expect(backups.use(first)).rejects.toMatchObject({ code: 'recovery/place' })
+  expect(backups.view().places).toEqual([])
+  for (const disk of [first, second]) {
+    mkdirSync(disk)
+    await backups.use(disk)
+    now += DAY / 24
+  }
+  expect(times()).toEqual([now - DAY / 12, now - DAY / 24])
+  await backups.start()
+  // It is time for the first one alone.
+  await lookAfter((DAY / 48) * 45)
+  expect(times()).toEqual([now, now])
+  const restored = { problem: null, drill: { problem: null } }
+  expect(backups.view()).toMatchObject({ places: [restored, restored], alarms: [] })
+
+  // Its mount point stays, an empty folder on the disk that is backed up.
+  rmSync(second, { recursive: true })
+  mkdirSync(second)
+  const before = now
+  await lookAfter(8 * DAY)
+  await lookAfter(DAY)
+  expect(times()).toEqual([now, before])
+  expect(readdirSync(second)).toEqual([])
+  const question = expect.stringContaining('Is the disk mounted?')
+  expect(backups.view()).toMatchObject({
+    places: [restored, { problem: question, drill: { problem: null } }],
+    alarms: [question],
+  })
+  expect(failures).toMatchObject([{ content: { place: second, problem: question } }])
+
+  await backups.use(second)
+  expect(backups.view()).toMatchObject({ places: [restored, { problem: null }], alarms: [] })
+  await backups.stop()
+})
+
+it('REC-1 goes on with a first backup that did not succeed in one go', async () => {
+  const { node, backups, failures, times, lookAfter } = await backupsOf('with-a-peer')
+  const holder = network.node(createIdentity(systemRandom).id, { topics: new Map() })
+  await holder.start()
+  const keeper = createKeeper({ mesh: holder, folder: join(folder, 'kept') })
+  await keeper.start(new Map([[node, 5000]]))
+  await backups.start()
+  const full = expect.stringContaining('has no more room')
+  const [address = ''] = holder.addresses()
+  await expect(backups.use(address)).rejects.toMatchObject({ message: full })
+  const kept = keeper.list()[0]?.bytes
+  await keeper.allow(node, 1e9)
+  // The next attempt is in an hour.
+  await lookAfter(DAY / 48)
+  expect(backups.view()).toMatchObject({
+    places: [{ place: address, last: null, problem: full }],
+    alarms: [],
+  })
+  expect([failures.length, keeper.list()[0]?.bytes]).toEqual([1, kept])
+  await backups.backUp()
+  expect(times()).toEqual([now])
+  await backups.stop()
+})
+
+it('REC-2 raises an alarm when what it knew of its places cannot be read, until one is named again', async () => {
+  const { remembered } = agentPaths(join(folder, 'forgetful'))
+  mkdirSync(remembered, { recursive: true, mode: 0o700 })
+  writeFileSync(join(remembered, 'backups.sealed'), 'no sealed file')
+  const { backups } = await backupsOf('forgetful')
+  expect(backups.view().alarms).toEqual([expect.stringContaining('name the places again')])
+  const disk = join(folder, 'disk-again')
+  mkdirSync(disk)
+  await backups.use(disk)
+  expect(backups.view().alarms).toEqual([])
+})

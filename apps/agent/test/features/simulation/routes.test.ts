@@ -1,0 +1,89 @@
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import fastify from 'fastify'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { simulationRoutes } from '../../../src/features/simulation/routes.ts'
+import { sendProblem } from '../../../src/http/errors.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'askee-simulation-'))
+const program = join(folder, 'simulator.mjs')
+const server = fastify({ forceCloseConnections: true })
+let address = ''
+
+/** Says how it was called; with three computers it waits to be ended, and takes its time then, with five it ends without a verdict. */
+const SIMULATOR = `
+import { writeFileSync } from 'node:fs'
+const args = process.argv.slice(2)
+console.log(JSON.stringify({ type: 'workers', nodes: args }))
+if (args.includes('--nodes=3')) process.once('SIGTERM', () => {
+  writeFileSync(import.meta.dirname + '/ending', '')
+  setTimeout(() => process.exit(), 500)
+}) && setInterval(() => {}, 1000)
+else if (args.includes('--nodes=5')) { console.error('no room'); process.exitCode = 1 }
+else console.log(JSON.stringify({ type: 'report', report: {} }))
+`
+
+const simulate = (request: object, signal: AbortSignal | null = null): Promise<Response> =>
+  fetch(`${address}/v1/simulations`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(request),
+    signal,
+  })
+const eventsOf = async (response: Response): Promise<object[]> =>
+  (await response.text())
+    .split('\n\n')
+    .filter((part) => part !== '')
+    .map((part) => JSON.parse(part.replace('data: ', '')))
+
+beforeAll(async () => {
+  writeFileSync(program, SIMULATOR)
+  server.setErrorHandler((error, _, reply) => sendProblem(reply, error))
+  simulationRoutes(server, { simulator: [process.execPath, program] })
+  address = await server.listen({ host: '127.0.0.1', port: 0 })
+})
+afterAll(async () => {
+  await server.close()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+describe('a simulation for the window', () => {
+  it('SIM-1 tells what happens, and the report last', async () => {
+    const events = await eventsOf(
+      await simulate({ nodes: 7, faulty: 1, faults: ['liar'], workloads: ['primes'] }),
+    )
+    const nodes = ['--live', '--nodes=7', '--faulty=1', '--faults=liar', '--workload', 'primes']
+    expect(events).toEqual([
+      { type: 'workers', nodes },
+      { type: 'report', report: {} },
+    ])
+  })
+
+  it('SIM-1 tells the last word of one that ended without a verdict', async () => {
+    const events = await eventsOf(await simulate({ nodes: 5, faulty: 0 }))
+    expect(events.at(-1)).toEqual({ type: 'failed', text: 'no room' })
+  })
+
+  it('SIM-1 runs one at a time, and ends it when nobody listens any more', async () => {
+    const gone = new AbortController()
+    const first = await simulate({ nodes: 3, faulty: 0 }, gone.signal)
+    await first.body?.getReader().read()
+    expect(await (await simulate({ nodes: 7, faulty: 0 })).json()).toMatchObject({
+      code: 'control/simulation-runs',
+    })
+    gone.abort()
+    await expect.poll(() => existsSync(join(folder, 'ending'))).toBe(true)
+    // As whoever presses Stop, and then Start.
+    const next = await simulate({ nodes: 7, faulty: 0 })
+    expect((await eventsOf(next)).at(-1)).toMatchObject({ type: 'report' })
+  })
+
+  it.each([
+    ['options of their own', { nodes: 7, faulty: 0, workloads: ['--module'] }],
+    ['a hundred computers', { nodes: 100, faulty: 0 }],
+    ['more cheats than can be outvoted', { nodes: 3, faulty: 2 }],
+  ])('SIM-1 refuses %s', async (_, request) => {
+    expect((await simulate(request)).status).toBe(400)
+  })
+})

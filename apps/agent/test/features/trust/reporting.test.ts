@@ -1,0 +1,24 @@
+import type { CampaignEvent } from '@askee/compute'
+import type { NodeId } from '@askee/core'
+import { expect, it } from 'vitest'
+import { publishObservations } from '../../../src/features/trust/service.ts'
+
+it('CON-1 TRU-2 tells others of a broken commitment only if the volunteer agreed that they are told', () => {
+  const told: (readonly Uint8Array[])[] = []
+  const agreed = new Set(['anna' as NodeId])
+  let happen: (event: CampaignEvent) => void = () => {}
+  const requester = {
+    onEvent(listener: typeof happen) {
+      happen = listener
+      return () => {}
+    },
+  }
+  const tell = async (_: string, documents: readonly Uint8Array[]) => void told.push(documents)
+  publishObservations(requester, { agreed: () => agreed }, { news: () => {} }, { tell })
+  for (const [byte, node] of ['anna', 'bert'].entries()) {
+    const evidence = [Uint8Array.of(byte)]
+    const accusation = { node: node as NodeId, offence: 'broken-commitment', task: 'c/0', evidence }
+    happen({ type: 'accused', campaign: 'c', accusation } as never)
+  }
+  expect(told).toEqual([[Uint8Array.of(0)]])
+})

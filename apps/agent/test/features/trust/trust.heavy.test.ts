@@ -1,0 +1,57 @@
+import { join } from 'node:path'
+import { createControlClient } from '@askee/client'
+import { decorate } from '@askee/core/testing'
+import type { Executor } from '@askee/sandbox'
+import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
+import { describe, expect, it } from 'vitest'
+import { askee } from '../../../../../test/e2e/askee.ts'
+import { PURPOSE, volunteering } from '../../support/volunteering.ts'
+
+const { folder, started, volunteer } = volunteering()
+
+/** Works, and says something else. */
+function forger(honest: Executor): Executor {
+  return decorate(honest, {
+    async execute(request) {
+      const execution = await honest.execute(request)
+      const outcome = execution.outcome.then((one) =>
+        one.kind === 'completed' ? { ...one, result: { ...one.result, output: Uint8Array.of(1) } } : one,
+      )
+      return decorate(execution, { outcome })
+    },
+  })
+}
+
+describe('what a requester learns of its volunteers', () => {
+  it('TRU-2 CMP-8 isolates who is proven wrong step by step, and shows the proof to whoever has no agent', async () => {
+    const doubter = await started('doubter')
+    const liar = await volunteer('forger', doubter, { executor: forger })
+    await volunteer('emil', doubter, {})
+    const isAccused = new Promise((resolve) => {
+      doubter.requester.onEvent((event) => event.type === 'accused' && resolve(event))
+    })
+    const { moduleName, plan, resources } = WORKLOADS.get('softmax-regression') as Workload
+    const campaign = await doubter.requester.submit({
+      purpose: PURPOSE,
+      kind: 'scientific-compute',
+      module: await loadModule(moduleName),
+      inputs: (plan('small').next().value as Uint8Array[]).slice(0, 1),
+      resources: { ...resources, wallTime: 300_000 },
+      f: 1,
+      assurance: 'adaptive',
+      deadline: 600_000,
+      minReputation: 0,
+    })
+    // Two who contradict each other are compared; with a third from the start the majority would decide.
+    await isAccused
+    await volunteer('fritz', doubter, {})
+    expect((await doubter.requester.wait(campaign)).tasks).toMatchObject([{ state: 'accepted', replicas: 3 }])
+    const client = createControlClient(doubter.socket)
+    expect(await client.trustHistory(liar.node)).toMatchObject({ zone: 'isolated' })
+    const file = join(folder, 'liar.proof')
+    const options = ['--control', doubter.socket]
+    expect(await askee(['trust', 'proof', liar.node, file, ...options])).toMatchObject({ code: 0 })
+    const { stdout } = await askee(['trust', 'verify', file, '--json'])
+    expect(JSON.parse(stdout)).toMatchObject({ node: liar.node, campaign, requester: doubter.node })
+  })
+})

@@ -1,0 +1,152 @@
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { createControlClient } from '@askee/client'
+import { PROTOCOLS, verifyReceipts } from '@askee/compute'
+import { type CampaignId, decode, encode, type Fuel, systemRandom } from '@askee/core'
+import { decorate } from '@askee/core/testing'
+import type { Executor } from '@askee/sandbox'
+import { noEvidence } from '@askee/trust'
+import { describe, expect, it } from 'vitest'
+import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
+import { signReceipts } from '../../../../../packages/compute/src/protocol/documents.ts'
+import { revealAnswerSchema } from '../../../../../packages/compute/src/protocol/messages.ts'
+import { encodeProof } from '../../../../../packages/trust/src/proofs/proof.ts'
+import { openReport, signReport } from '../../../../../packages/trust/src/reports/report.ts'
+import { type Agent, type AgentDecorators, agentPaths, DEFAULT_INIT } from '../../../src/index.ts'
+import { openSecrets } from '../../../src/runtime/secrets.ts'
+import { PURPOSE, volunteering } from '../../support/volunteering.ts'
+
+const { folder, agents, started, volunteer } = volunteering()
+
+const secretsOf = (name: string) =>
+  openSecrets(DEFAULT_INIT.deviceKey, agentPaths(join(folder, name)), systemRandom)
+
+/** Shows another result than it promised, with its own signature under both. */
+function perjury(name: string): AgentDecorators {
+  return {
+    executor: createNullExecutor,
+    workerMesh: (mesh) =>
+      decorate(mesh, {
+        handle: (protocol, limits, handler) =>
+          mesh.handle(protocol, limits, async (request) => {
+            const answer = await handler(request)
+            if (protocol !== PROTOCOLS.reveal) return answer
+            const shown = decode(answer, revealAnswerSchema, answer.byteLength)
+            if (shown.document === null) return answer
+            const { value } = verifyReceipts(shown.document, mesh.self)
+            const receipts = value.receipts.map((one) => ({ ...one, fuel: (one.fuel + 1n) as Fuel }))
+            const { node, deviceKey } = await secretsOf(name)
+            deviceKey.close()
+            return encode({ ...shown, document: signReceipts(node, { ...value, receipts }) })
+          }),
+      }),
+  }
+}
+
+/** An answer without work. */
+function lyingExecutor(): Executor {
+  const honest = createNullExecutor()
+  return {
+    ...honest,
+    execute: async (request) => ({
+      ...(await honest.execute(request)),
+      outcome: Promise.resolve({
+        kind: 'completed',
+        result: { output: Uint8Array.of(1), trap: null, fuel: 1n as Fuel },
+      }),
+    }),
+  }
+}
+
+function submit({ requester }: Agent, tasks: number): Promise<CampaignId> {
+  return requester.submit({
+    purpose: PURPOSE,
+    kind: 'scientific-compute',
+    module: EMPTY_MODULE,
+    inputs: Array.from({ length: tasks }, (_, i) => Uint8Array.of(i, tasks)),
+    resources: { fuel: 100n as Fuel, memoryBytes: 65_536, outputBytes: 16, wallTime: 60_000 },
+    f: 1,
+    deadline: 600_000,
+    minReputation: 0,
+  })
+}
+
+describe('what a requester learns of its volunteers', () => {
+  it('TRU-2 keeps who gave a wrong result from all its campaigns, over a restart, and says why', async () => {
+    const first = await started('requester')
+    const liar = await volunteer('liar', first, { executor: lyingExecutor })
+    for (const name of ['anna', 'bert']) await volunteer(name, first, { executor: createNullExecutor })
+    await first.requester.wait(await submit(first, 20))
+
+    const client = createControlClient(first.socket)
+    const nodes = await client.trust()
+    expect(nodes.map(({ zone }) => zone).toSorted()).toEqual(['quarantined', 'trusted', 'trusted'])
+    const { changes, seen, until } = await client.trustHistory(liar.node.slice(-8))
+    expect(seen).toMatchObject({ right: 0 })
+    expect(until).toBeGreaterThan(Date.now() + 6 * 24 * 3_600_000)
+    expect(changes.at(-1)).toMatchObject({ cause: 'wrong-result', purpose: PURPOSE, against: 2 })
+    const honest = nodes.find(({ zone }) => zone === 'trusted')
+    expect((await client.trustHistory(honest?.node ?? '')).asked).toMatchObject({ others: 2, failures: 0 })
+
+    agents.delete(first)
+    await first.stop()
+    const again = await started('requester')
+    const asked = new Set<string>()
+    again.requester.onEvent((event) => event.type === 'assigned' && asked.add(event.node))
+    for (const agent of agents) if (agent !== again) await agent.mesh.dial(again.mesh.addresses()[0] ?? '')
+    const report = await again.requester.wait(await submit(again, 5))
+    expect(report.tasks.every(({ state }) => state === 'accepted')).toBe(true)
+    expect(asked.size).toBe(2)
+    expect(asked.has(liar.node)).toBe(false)
+  })
+
+  it('TRU-2 TRU-3 tells others how volunteers did who agreed to it, and proofs about one that contradicts itself', async () => {
+    const requester = await started('betrayed')
+    const other = await started('other', requester.mesh.addresses())
+    // A report is told once an hour, to those whom the requester reaches by then; a campaign is announced until somebody hears it.
+    const isReached = new Promise<void>((resolve) => {
+      other.mesh.subscribe('/askee/topic/campaigns/1', () => resolve())
+    })
+    const early = await submit(requester, 1)
+    await isReached
+    await requester.requester.cancel(early, 'it was heard')
+    const perjurer = await volunteer('perjurer', requester, perjury('perjurer'))
+    const honest: Agent[] = []
+    for (const name of ['carl', 'dora'])
+      honest.push(await volunteer(name, requester, { executor: createNullExecutor }))
+    const told = new Set<string>()
+    other.mesh.subscribe('/askee/topic/reports/1', ({ body }) => {
+      for (const node of openReport(body).nodes.keys()) told.add(node)
+    })
+    await requester.requester.wait(await submit(requester, 5))
+    // They agreed to a text that says so.
+    await expect.poll(() => honest.every(({ node }) => told.has(node))).toBe(true)
+    const later = await started('later', other.mesh.addresses())
+    for (const { socket } of [requester, other, later]) {
+      const zone = () =>
+        createControlClient(socket)
+          .trustHistory(perjurer.node)
+          .then(({ zone }) => zone, String)
+      await expect.poll(zone).toBe('isolated')
+      expect((await createControlClient(socket).trustHistory(perjurer.node)).proven).toBe(true)
+    }
+
+    // A requester that told some this and others that is helped by nobody either.
+    const { node: identity, deviceKey } = await secretsOf('betrayed')
+    deviceKey.close()
+    const evidence = noEvidence(Date.now())
+    const reports = [[], [{ node: later.node, evidence }]].map((seen) =>
+      signReport(identity, evidence.at, seen),
+    )
+    await other.mesh.publish('/askee/topic/proofs/1', encodeProof('two-reports', reports))
+    const client = createControlClient((honest[0] as Agent).socket)
+    await expect
+      .poll(() => client.trustHistory(requester.node).then(({ zone }) => zone, String))
+      .toBe('isolated')
+    const offers = new Set<string>()
+    requester.requester.onEvent((event) => event.type === 'offer' && offers.add(event.node))
+    await submit(requester, 1)
+    await setTimeout(1500)
+    expect(offers.size).toBe(0)
+  })
+})

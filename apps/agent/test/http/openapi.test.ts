@@ -1,0 +1,106 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { request } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import { projectFiles } from '../../../../scripts/test-names.ts'
+import { openApiDocument } from '../../src/http/openapi/document.ts'
+import { OPERATIONS } from '../../src/http/openapi/operations.ts'
+import { type Agent, DEFAULT_INIT, startAgent } from '../../src/index.ts'
+
+const ROUTE = /\bserver\.(get|post)(?:<.*?>)?\(\s*'([^']+)'/g
+
+const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-openapi-'))
+let agent: Agent
+beforeAll(async () => {
+  agent = await startAgent({
+    ...DEFAULT_INIT,
+    dataDirectory,
+    listen: ['/ip4/127.0.0.1/tcp/0'],
+    network: 'local',
+    localDiscovery: 'off',
+    executor: 'portable',
+    logLevel: 'silent',
+  })
+})
+afterAll(async () => {
+  await agent.stop()
+  rmSync(dataDirectory, { recursive: true, force: true })
+})
+
+function ask(method: string, path: string, body?: string): Promise<{ status: number; text: string }> {
+  return new Promise((resolve, reject) => {
+    const headers = body === undefined ? {} : { 'content-type': 'application/json' }
+    const call = request({ socketPath: agent.socket, method, path, headers }, (response) => {
+      let text = ''
+      response.on('data', (piece) => {
+        text += piece
+      })
+      response.on('end', () => resolve({ status: response.statusCode ?? 0, text }))
+    })
+    call.once('error', reject).end(body)
+  })
+}
+
+describe('the description of the control API', () => {
+  it('DSH-2 has every route that there is, and no other', () => {
+    const sources = projectFiles().filter((file) =>
+      /^apps\/agent\/src\/(http\/|features\/.*routes\.ts$)/.test(file),
+    )
+    const routes = sources.flatMap((file) =>
+      [...readFileSync(file, 'utf8').matchAll(ROUTE)].map(([, method, path]) => `${method} ${path}`),
+    )
+    expect(routes.length).toBeGreaterThan(50)
+    expect(OPERATIONS.map(({ method, path }) => `${method} ${path}`).toSorted()).toEqual(routes.toSorted())
+  })
+
+  it('DSH-2 says of bodies what the routes take: each refuses what its schema refuses', async () => {
+    const strange = JSON.stringify({ 'no such field': 1 })
+    for (const { method, path, request: schema } of OPERATIONS) {
+      if (schema === undefined || schema === 'bytes') continue
+      expect([path, schema.safeParse({ 'no such field': 1 }).success]).toEqual([path, false])
+      const { status, text } = await ask(method, path.replace(/:\w+/, 'abcd'), strange)
+      // Where the id is looked at first, nobody gets as far as the body.
+      expect([path, status, text]).toEqual([
+        path,
+        expect.any(Number),
+        expect.stringMatching(/codec\/schema|unknown|node-id/),
+      ])
+    }
+  })
+
+  it('DSH-2 says of answers what comes', async () => {
+    for (const { method, path, response } of OPERATIONS) {
+      if (method !== 'get' || path.includes(':') || !(response instanceof z.ZodType)) continue
+      const { status, text } = await ask(method, path)
+      expect([path, status]).toEqual([path, 200])
+      expect([path, response.safeParse(JSON.parse(text)).error]).toEqual([path, undefined])
+    }
+  })
+
+  it('DSH-2 is OpenAPI 3.1 with a schema for every body', () => {
+    const text = JSON.stringify(openApiDocument())
+    const { openapi, paths } = JSON.parse(text)
+    expect(openapi).toBe('3.1.1')
+    const { post } = paths['/v1/consents/{id}/grant']
+    expect(post.parameters).toEqual([{ name: 'id', in: 'path', required: true, schema: { type: 'string' } }])
+    expect(post.requestBody.content['application/json'].schema.required).toEqual(['textDigest'])
+    expect(paths['/v1/pause'].post.requestBody.content['application/json'].schema.anyOf).toHaveLength(2)
+  })
+})
+
+describe('numbers for Prometheus', () => {
+  it('DSH-2 DSH-3 are in its text format, each with its type, and name nobody', async () => {
+    const { status, text } = await ask('GET', '/metrics')
+    expect(status).toBe(200)
+    for (const line of text.trimEnd().split('\n')) {
+      expect(line).toMatch(
+        /^(# (HELP|TYPE) askee_\w+ .+|askee_\w+(\{\w+="[^"\n]*"(,\w+="[^"\n]*")*\})? \d+(\.\d+)?)$/,
+      )
+    }
+    expect(text).toContain('# TYPE askee_tasks_completed_total counter\naskee_tasks_completed_total 0\n')
+    expect(text).toContain('askee_state{state="unused"} 1\n')
+    expect(text).not.toContain(agent.node)
+  })
+})
