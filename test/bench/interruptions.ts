@@ -42,12 +42,11 @@ export async function interruptionMeasures(log: Log, minutes: number): Promise<M
     log(`M-20: skipped, missing ${missing.join(', ')}`)
     return []
   }
-  log(`M-20: native FastTree, about ${minutes} CPU minutes …`)
+  log(`M-20: FastTree for about ${minutes} CPU minutes, natively and on an interrupted volunteer …`)
   const program = await buildProgram(FASTTREE, log)
   const job = program.job(minutes * SCALE_PER_MINUTE)
-  const native = await runNatively(program, job)
-  log(`M-20: the same input (${seconds(native.cpuTime)} natively) on an interrupted volunteer …`)
-  const losses = await withTask(log, program, job, (task) => runInterrupted(log, task, native))
+  const native = runNatively(program, job)
+  const losses = await withTask(log, program, job, (task) => runInterrupted(log, task, native, minutes))
   log('M-20: control …')
   const revoked = await withTask(log, program, job, (task) => runRevoked(log, task))
   // A short task cannot lose five minutes, so its minimum is lowered until a restart from zero fails it.
@@ -73,7 +72,12 @@ export async function interruptionMeasures(log: Log, minutes: number): Promise<M
   ]
 }
 
-async function runInterrupted(log: Log, task: LongTask, native: TimedRun): Promise<Losses> {
+async function runInterrupted(
+  log: Log,
+  task: LongTask,
+  nativeRun: Promise<TimedRun>,
+  minutes: number,
+): Promise<Losses> {
   await warmUp(task)
   const pause = await interrupt(log, task, 'the pause', async () => {
     await task.command('volunteer', ['pause'])
@@ -82,13 +86,16 @@ async function runInterrupted(log: Log, task: LongTask, native: TimedRun): Promi
   })
   const stop = await interrupt(log, task, 'the clean stop', () => task.restartVolunteer('stop'))
   const progress = (): number => task.cpuTime() - pause - stop
-  await task.runUntil('the time of the kill', () => progress() >= KILL_SHARE * native.cpuTime)
+  await task.runUntil('the time of the kill', () => progress() >= KILL_SHARE * minutes * 60_000)
   const atRisk = progress()
   const kill = await interrupt(log, task, 'the kill', () => task.restartVolunteer('kill'))
-  if (Buffer.compare(await task.output(), native.stdout) !== 0)
+  const [output, native] = await Promise.all([task.output(), nativeRun])
+  if (Buffer.compare(output, native.stdout) !== 0)
     throw new Error('the output of the interrupted task differs from the native output')
   const ratio = (task.cpuTime() / native.cpuTime).toFixed(2)
-  log(`  the output equals the native one; ${seconds(task.cpuTime())} of CPU time in all, ${ratio} × native`)
+  log(
+    `  the output equals the native one; ${seconds(task.cpuTime())} of CPU time in all, ${ratio} × native (${seconds(native.cpuTime)})`,
+  )
   return { stop, kill, atRisk }
 }
 

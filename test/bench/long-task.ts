@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { hurryHeld } from '../../packages/sandbox/test/support/hurry.ts'
 import { askee, type Ended, ended, MAIN } from '../e2e/askee.ts'
 import { type RunningAgent, TestMesh } from '../e2e/mesh.ts'
 import type { Job } from '../programs/catalog.ts'
@@ -28,6 +29,7 @@ export class LongTask {
   /** CPU time of the child processes of the volunteer's earlier runs, and of its current one. */
   #earlierCpuTime = 0
   #currentCpuTime = 0
+  #stopHurrying = (): void => {}
 
   constructor(log: Log) {
     this.#log = log
@@ -62,6 +64,7 @@ export class LongTask {
   }
 
   async stop(): Promise<void> {
+    this.#stopHurrying()
     this.#command?.kill('SIGKILL')
     await this.#mesh.stop()
   }
@@ -137,8 +140,12 @@ export class LongTask {
     return true
   }
 
-  #startVolunteer(): Promise<RunningAgent> {
-    return this.#mesh.start('volunteer', [], ['--unattended'])
+  async #startVolunteer(): Promise<RunningAgent> {
+    const volunteer = await this.#mesh.start('volunteer', [], ['--unattended'])
+    // At idle priority the task would hardly advance on a busy machine.
+    this.#stopHurrying()
+    this.#stopHurrying = hurryHeld(volunteer.pid)
+    return volunteer
   }
 
   #path(name: string): string {

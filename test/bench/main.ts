@@ -33,8 +33,9 @@ const { values, positionals: selected } = parseArgs({
     nodes: { type: 'string', default: '200' },
     // M-17 and CMP-10: size of the campaign.
     tasks: { type: 'string', default: '10000' },
-    // M-19: runs of each program, and a comma-separated subset of the programs.
+    // M-19: runs of each program, size of the inputs, and a comma-separated subset of the programs.
     rounds: { type: 'string', default: '3' },
+    scale: { type: 'string', default: '4' },
     programs: { type: 'string' },
     // M-20: native CPU time of the task.
     minutes: { type: 'string', default: '3' },
@@ -67,7 +68,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-14': [firstMinuteMeasures],
   'M-16': [pageMeasures],
   'M-17': [(log) => volunteerMeasures(log, tasks)],
-  'M-19': [(log) => thirdPartyMeasures(log, { rounds, programs })],
+  'M-19': [(log) => thirdPartyMeasures(log, { rounds, scale: positiveNumber('scale'), programs })],
   'M-20': [(log) => interruptionMeasures(log, minutes)],
   'CMP-10': [(log) => largeInputMeasures(log, tasks)],
   'STO-1': [encryptionMeasure],

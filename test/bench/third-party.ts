@@ -31,11 +31,13 @@ const BARE_V8 = `
   const module = new WebAssembly.Module(require('node:fs').readFileSync(process.argv[1]))
   wasi.start(new WebAssembly.Instance(module, wasi.getImportObject()))`
 
-type Variant = 'default' | 'wasmtime' | 'V8' | 'bare V8' | 'control'
+type Variant = 'default' | 'wasmtime' | 'bare V8' | 'control'
 type Runner = () => Promise<TimedRun>
 
 export interface ThirdPartyOptions {
   readonly rounds: number
+  /** Size of the inputs; 1 takes a few native CPU seconds. */
+  readonly scale: number
   /** Names from test/programs/catalog.ts; empty for all. */
   readonly programs: readonly string[]
 }
@@ -43,7 +45,7 @@ export interface ThirdPartyOptions {
 /** @throws Error if an output differs from the native one, or a program cannot have checkpoints */
 export async function thirdPartyMeasures(
   log: Log,
-  { rounds, programs }: ThirdPartyOptions,
+  { rounds, scale, programs }: ThirdPartyOptions,
 ): Promise<Measure[]> {
   const missing = missingTools()
   if (missing.length > 0) {
@@ -54,7 +56,7 @@ export async function thirdPartyMeasures(
   const built: BuiltProgram[] = []
   for (const program of selectPrograms(programs)) built.push(await buildProgram(program, log))
   const rows: ReadonlyMap<Variant, number>[] = []
-  for (const program of built) rows.push(await measureProgram(program, rounds, log))
+  for (const program of built) rows.push(await measureProgram(program, program.job(scale), rounds, log))
   const variants = [...(rows[0]?.keys() ?? [])]
   const means = new Map(
     variants.map((variant) => [variant, geometricMean(rows.map((row) => row.get(variant) ?? Number.NaN))]),
@@ -72,20 +74,19 @@ export async function thirdPartyMeasures(
       references: [
         { what: 'the unmodified modules on bare V8', value: means.get('bare V8') ?? null },
         { what: 'wasmtime only', value: means.get('wasmtime') ?? null },
-        { what: 'V8 only', value: means.get('V8') ?? null },
       ],
       control: { what: "V8's baseline compiler alone", value: means.get('control') ?? Number.NaN },
     },
   ]
 }
 
-/** Returns each variant's median ratio to the native run of the same round. The slow control runs only once. */
+/** Returns each variant's median ratio to the native run of the same round. The references run only in the first round. */
 async function measureProgram(
   program: BuiltProgram,
+  job: Job,
   rounds: number,
   log: Log,
 ): Promise<Map<Variant, number>> {
-  const job = program.job(1)
   const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   // At idle priority, tasks would hardly advance on a busy machine.
   const stopHurrying = hurryHeld()
@@ -97,7 +98,7 @@ async function measureProgram(
       const native = await runTimed([program.native, ...job.args], folder)
       const ratios = new Map<Variant, number>()
       for (const [variant, run] of runners) {
-        if (variant === 'control' && round > 1) continue
+        if (variant !== 'default' && round > 1) continue
         const { stdout, cpuTime } = await run()
         if (Buffer.compare(stdout, native.stdout) !== 0)
           throw new Error(`${program.name}: the output of ${variant} differs from the native output`)
@@ -141,7 +142,6 @@ async function createRunners(program: BuiltProgram, job: Job, folder: string): P
   const runners = new Map<Variant, Runner>([
     ['default', asTask(() => chooseExecutor(COMPONENTS, { policy: 'best' }))],
     ['wasmtime', asTask(() => chooseExecutor(COMPONENTS, { policy: 'native' }))],
-    ['V8', asTask(() => chooseExecutor(COMPONENTS, { policy: 'v8' }))],
     ['bare V8', () => runTimed([process.execPath, '-e', BARE_V8, program.wasm, ...job.args], folder)],
     [
       'control',

@@ -7,14 +7,14 @@ const LOOK = 30
 const HURRIES = 12
 
 /**
- * Takes what wardens below this process hold out of the idle class as far as this user may, so that tests of other things end
+ * Takes what wardens below this process, or below `root`, hold out of the idle class as far as this user may, so that tests of other things end
  * on a busy machine too. Returns what stops it.
  */
-export function hurryHeld(): () => void {
+export function hurryHeld(root = process.pid): () => void {
   const left = new Map<number, number>()
   const look = () => {
     // Between this process and its wardens stands what starts them.
-    for (const warden of childrenOf(process.pid).flatMap((child) => [child, ...childrenOf(child)])) {
+    for (const warden of childrenOf(root).flatMap((child) => [child, ...childrenOf(child)])) {
       for (const held of childrenOf(warden)) {
         const times = left.get(held) ?? HURRIES
         left.set(held, times - 1)
