@@ -1,11 +1,21 @@
 /** Builds the page into `build/`: one script, one style sheet and one icon. */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import type { Plugin } from 'rolldown'
 import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 /** Order matters: among rules of equal specificity, the later one wins. */
 const STYLES = ['tokens', 'text', 'frame', 'controls', 'lists', 'plots', 'join', 'consent', 'asking']
+
+/** Only the API's documentation reads the summaries of its routes, so the page need not download them. */
+const dropRouteSummaries: Plugin = {
+  name: 'drop-route-summaries',
+  transform: {
+    filter: { id: /client[\\/]src[\\/]api[\\/]/ },
+    handler: (code) => code.replace(/^ {4}summary:\s+['"].*,$/gm, ''),
+  },
+}
 
 await makeWhenChanged(`${root}build`, async () => {
   const { rolldown } = await import('rolldown')
@@ -15,6 +25,7 @@ await makeWhenChanged(`${root}build`, async () => {
     // The oldest supported browser, the Chromium of Electron 9.
     transform: { target: 'chrome83' },
     logLevel: 'warn',
+    plugins: [dropRouteSummaries],
   })
   const { output } = await build.generate({ format: 'esm', minify: true })
   const sources = await build.watchFiles

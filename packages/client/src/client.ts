@@ -1,147 +1,73 @@
-import { AskeeError, type Digest, fromUtf8, utf8 } from '@askee/core'
-import { z } from 'zod'
-import { type AuditClient, auditClient } from './audit-client.ts'
-import { type Call, type ConsentClient, consentClient } from './consent-client.ts'
-import { type FleetClient, fleetClient } from './fleet-client.ts'
-import { type KeysClient, keysClient } from './keys-client.ts'
-import { type PersonalityClient, personalityClient } from './personality-client.ts'
-import { type RecoveryClient, recoveryClient } from './recovery-client.ts'
-import { type ResultsClient, resultsClient } from './results-client.ts'
-import {
-  type CampaignSummaryView,
-  type CampaignView,
-  campaignListSchema,
-  campaignSchema,
-  type EventView,
-  eventSchema,
-  type StatusView,
-  type SubmitRequest,
-  statusSchema,
-  type windowSchema,
-} from './schema.ts'
-import {
-  type SimulationEventView,
-  type SimulationRequest,
-  simulationEventSchema,
-} from './simulation-schema.ts'
-import { type StateView, stateSchema } from './state-schema.ts'
-import { eventData, type Transport } from './transport.ts'
-import { type TrustClient, trustClient } from './trust-client.ts'
-import { type WorkClient, workClient } from './work-client.ts'
+import { AskeeError, fromUtf8, utf8 } from '@askee/core'
+import { type CampaignOverviewView, campaignOverviewSchema } from './api/campaigns.ts'
+import { paramNames, type Route } from './route.ts'
+import { ROUTES, type Routes } from './routes.ts'
+import type { HttpCall, Stream, Transport } from './transport.ts'
 
-/** Calls throw AskeeError: `client/unreachable`, `client/answer`, or the code that the agent answered with. */
-export interface ControlClient
-  extends ConsentClient,
-    AuditClient,
-    KeysClient,
-    PersonalityClient,
-    RecoveryClient,
-    FleetClient,
-    TrustClient,
-    WorkClient,
-    ResultsClient {
-  status(signal?: AbortSignal): Promise<StatusView>
-  /** Keeps bytes at the agent; campaigns name them by digest. */
-  putBlock(bytes: Uint8Array): Promise<Digest>
-  submit(request: SubmitRequest): Promise<{ id: string }>
-  campaigns(): Promise<CampaignSummaryView[]>
-  /** Of this and the following the id may be cut short, to four characters, while it names one campaign alone. */
-  campaign(id: string): Promise<CampaignView>
-  /** Ends a campaign; what was accepted stays. @throws AskeeError `compute/over` when nothing of it is undecided */
-  cancelCampaign(id: string, reason: string): Promise<CampaignView>
-  /** Resolves when the campaign is finished, expired or cancelled. */
-  wait(id: string, signal?: AbortSignal): Promise<CampaignView>
-  /**
-   * What happens from now on, until the signal aborts or the agent goes away.
-   * @param after `id` of the last event that was seen: what came since is told first, or a `gap` when that was too much
-   */
-  events(signal?: AbortSignal, after?: string): AsyncGenerator<EventView>
-  /** Connects the agent to a peer. */
-  dial(address: string): Promise<{ node: string }>
-  /** Runs a simulation on this machine until it ends or `signal` aborts; the last event is its report. */
-  simulate(request: SimulationRequest, signal?: AbortSignal): AsyncGenerator<SimulationEventView>
-  /**
-   * An address that opens the agent's window in a browser: once, within a minute.
-   * @param how `isSeen`: other users may see the address; it is good for browsers of this user alone
-   */
-  openWindow(how?: z.input<typeof windowSchema>): Promise<{ url: string }>
-  stop(): Promise<void>
-  /** Starts the agent again as soon as what runs has come to its end. */
-  restart(): Promise<StateView>
+type RouteMethods = { [Name in keyof Routes]: ReturnType<NonNullable<Routes[Name]['client']>> }
+
+/** One method for each route. Methods throw AskeeError: `client/unreachable`, `client/answer`, or the agent's error code. */
+export interface ControlClient extends RouteMethods {
+  /** Like `cancelCampaign`, but returns the campaign without its outputs. */
+  cancelled(id: string, reason: string): Promise<CampaignOverviewView>
 }
 
-/** @param exchange how the agent is reached */
-export function clientOver(exchange: Transport): ControlClient {
-  const call: Call = async (schema, method, path, body, signal) => {
-    const raw = body instanceof Uint8Array
-    const response = await exchange({
-      method,
-      path,
-      ...(body === undefined ? {} : { body: raw ? body : utf8(JSON.stringify(body)) }),
-      ...(raw ? { contentType: 'application/octet-stream' } : {}),
-      ...(signal === undefined ? {} : { signal }),
-    })
-    const text = fromUtf8(await response.bytes())
-    const parsed = schema.safeParse(text === '' ? undefined : JSON.parse(text))
-    if (!parsed.success) {
-      throw new AskeeError(
-        'client/answer',
-        'the agent speaks another version of the control API',
-        {},
-        { cause: parsed.error },
-      )
-    }
-    return parsed.data
-  }
+interface RouteRequest {
+  readonly params?: Readonly<Record<string, unknown>>
+  readonly query?: Readonly<Record<string, unknown>>
+  readonly body?: unknown
+  readonly signal?: AbortSignal | undefined
+}
 
+/** Derives the client from the route table. */
+export function createClient(transport: Transport): ControlClient {
+  const methods = Object.entries<Route>(ROUTES).map(([name, route]) => [name, methodFor(transport, route)])
+  const cancelled: Route = { ...ROUTES.cancelCampaign, response: campaignOverviewSchema }
   return {
-    ...auditClient(call, async (path, body) =>
-      (await exchange({ method: 'POST', path, body: utf8(JSON.stringify(body)) })).bytes(),
-    ),
-    ...consentClient(call),
-    ...keysClient(call),
-    ...personalityClient(call),
-    ...recoveryClient(call),
-    ...fleetClient(call),
-    ...trustClient(call, exchange),
-    ...workClient(call),
-    ...resultsClient(call, exchange),
-    status: (signal) => call(statusSchema, 'GET', '/v1/status', undefined, signal),
-    putBlock: async (bytes) =>
-      (await call(z.object({ digest: z.string() }), 'POST', '/v1/blocks', bytes)).digest as Digest,
-    submit: (request) => call(z.object({ id: z.string() }), 'POST', '/v1/campaigns', request),
-    campaigns: () => call(campaignListSchema, 'GET', '/v1/campaigns'),
-    campaign: (id) => call(campaignSchema, 'GET', `/v1/campaigns/${encodeURIComponent(id)}`),
-    cancelCampaign: (id, reason) =>
-      call(campaignSchema, 'POST', `/v1/campaigns/${encodeURIComponent(id)}/cancel`, { reason }),
-    wait: (id, signal) =>
-      call(campaignSchema, 'GET', `/v1/campaigns/${encodeURIComponent(id)}/wait`, undefined, signal),
-    async *events(signal, after) {
-      const response = await exchange({
-        method: 'GET',
-        path: `/v1/events${after === undefined ? '' : `?after=${encodeURIComponent(after)}`}`,
-        ...(signal === undefined ? {} : { signal }),
-      })
-      for await (const data of eventData(response.parts())) yield eventSchema.parse(JSON.parse(data))
-    },
-    dial: (address) => call(z.object({ node: z.string() }), 'POST', '/v1/peers', { address }),
-    async *simulate(request, signal) {
-      const answer = await exchange({
-        method: 'POST',
-        path: '/v1/simulations',
-        body: utf8(JSON.stringify(request)),
-        ...(signal === undefined ? {} : { signal }),
-      })
-      for await (const data of eventData(answer.parts())) {
-        // What happened in words that this version does not know is no news to it.
-        const event = simulationEventSchema.safeParse(JSON.parse(data))
-        if (event.success) yield event.data
-      }
-    },
-    openWindow: (how = {}) => call(z.object({ url: z.url() }), 'POST', '/v1/windows', how),
-    restart: () => call(stateSchema, 'POST', '/v1/restart'),
-    stop: async () => {
-      await call(z.unknown(), 'POST', '/v1/stop')
-    },
-  }
+    ...Object.fromEntries(methods),
+    cancelled: (id, reason) =>
+      send(transport, cancelled, { params: { id }, body: { reason, outputs: 'omitted' } }),
+  } as ControlClient
+}
+
+function methodFor(transport: Transport, route: Route): unknown {
+  // The route's own types check each adapter where it is defined.
+  if (route.client) return route.client((request) => send(transport, route, request) as Promise<unknown>)
+  const names = paramNames(route.path)
+  return (...args: unknown[]) =>
+    send(transport, route, {
+      params: Object.fromEntries(names.map((name, i) => [name, args[i]])),
+      body: args[names.length],
+    })
+}
+
+async function send(transport: Transport, route: Route, request: RouteRequest): Promise<unknown> {
+  const answer = await transport({
+    method: route.method,
+    path: urlOf(route, request),
+    ...encodeBody(route, request.body),
+    ...(request.signal && { signal: request.signal }),
+  })
+  if (typeof route.response === 'string') return answer
+  const text = fromUtf8(await answer.bytes())
+  if (route.response === undefined) return undefined
+  const parsed = route.response.safeParse(text === '' ? undefined : JSON.parse(text))
+  if (parsed.success) return parsed.data
+  const message = 'the agent speaks another version of the control API'
+  throw new AskeeError('client/answer', message, {}, { cause: parsed.error })
+}
+
+function urlOf(route: Route, { params = {}, query = {} }: RouteRequest): string {
+  const path = route.path.replace(/:(\w+)/g, (_, name: string) => encodeURIComponent(String(params[name])))
+  const pairs = Object.entries(query).flatMap(([name, value]) =>
+    value === undefined ? [] : [`${name}=${encodeURIComponent(String(value))}`],
+  )
+  return pairs.length === 0 ? path : `${path}?${pairs.join('&')}`
+}
+
+function encodeBody(route: Route, body: unknown): Pick<HttpCall, 'body' | 'contentType'> {
+  if (route.body === undefined || body === undefined) return {}
+  return typeof route.body === 'string'
+    ? { body: body as Uint8Array | Stream, contentType: 'application/octet-stream' }
+    : { body: utf8(JSON.stringify(body)) }
 }

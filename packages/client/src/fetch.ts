@@ -1,5 +1,5 @@
 import { AskeeError } from '@askee/core'
-import { type ControlClient, clientOver } from './client.ts'
+import { type ControlClient, createClient } from './client.ts'
 import { type HttpCall, problemOf, type Transport } from './transport.ts'
 
 /**
@@ -7,7 +7,7 @@ import { type HttpCall, problemOf, type Transport } from './transport.ts'
  * @param token what the agent gave for a login code
  */
 export function createBrowserClient(token: string): ControlClient {
-  return clientOver(fetchTransport(token))
+  return createClient(fetchTransport(token))
 }
 
 function fetchTransport(token: string): Transport {

@@ -1,5 +1,5 @@
 import { AskeeError, fromUtf8 } from '@askee/core'
-import { problemSchema } from './schema.ts'
+import { problemSchema } from './api/common.ts'
 
 /** A body that comes in pieces. */
 export interface Stream {

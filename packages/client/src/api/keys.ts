@@ -1,4 +1,6 @@
+import { fromBase64, toBase64 } from '@askee/core'
 import { z } from 'zod'
+import { get, post } from '../route.ts'
 
 const chainUse = z.enum(['sealing', 'sealing-inner', 'audit', 'status'])
 /** The uses whose keys rotate. */
@@ -97,3 +99,74 @@ export const peerKeysSchema = z.object({
   ),
 })
 export type PeerKeysView = z.output<typeof peerKeysSchema>
+
+/** This node's keys. No route transmits a plaintext secret, except a backup's passphrase. */
+export const keyRoutes = {
+  keys: get('/v1/keys', {
+    summary: "This node's keys",
+    response: keysSchema,
+  }),
+  /** `known` reads the cache; `ask` first fetches the keys from the peer. */
+  peerKeys: get('/v1/keys/peers/:node', {
+    summary: 'The keys of another node',
+    query: z.object({ how: z.enum(['known', 'ask']).optional() }),
+    response: peerKeysSchema,
+    client: (send) => (node: string, how: 'known' | 'ask') => send({ params: { node }, query: { how } }),
+  }),
+  mode: get('/v1/keys/paranoid', {
+    summary: 'Whether paranoid mode is on, which allows only critical conversations',
+    response: paranoidSchema,
+  }),
+  /** Entering the mode revokes all rotating keys. */
+  paranoid: post('/v1/keys/paranoid', {
+    summary: 'Enters or leaves paranoid mode',
+    body: paranoidRequestSchema,
+    response: paranoidSchema,
+  }),
+  rotateKeys: post('/v1/keys/rotate', {
+    summary: 'Rotates keys; the old ones stay valid for a grace period',
+    body: rotateKeysSchema,
+    response: keysSchema,
+  }),
+  /** Revokes and replaces the keys, and announces it. */
+  keyEmergency: post('/v1/keys/emergency', {
+    summary: 'Voids keys at once',
+    body: keyEmergencySchema,
+    response: keysSchema,
+  }),
+  backUpKeys: post('/v1/keys/backup', {
+    summary: 'A backup of the long-term secrets, encrypted with a passphrase',
+    body: keyBackupSchema,
+    response: z.object({ backup: z.base64() }),
+    client: (send) => async (passphrase: string) => fromBase64((await send({ body: { passphrase } })).backup),
+  }),
+  /** Returns a signed request for `askee authority issue`, valid for five minutes. */
+  certificateRequest: post('/v1/keys/certificate', {
+    summary: 'Creates a certificate request for an authority',
+    body: certificateRequestSchema,
+    response: z.object({ request: z.base64() }),
+    client: (send) => async (request: CertificateRequest) =>
+      fromBase64((await send({ body: request })).request),
+  }),
+  /** Returns this node's signed, permanent authorization for the root to revoke it. */
+  adoptRoot: post('/v1/keys/root/adoption', {
+    summary: 'Lets an owner root declare this node void',
+    body: adoptRootSchema,
+    response: z.object({ adoption: z.base64() }),
+    client: (send) => async (root: string) => fromBase64((await send({ body: { root } })).adoption),
+  }),
+  keepRoot: post('/v1/keys/root', {
+    summary: 'Stores the statements that tie this node to its owner root',
+    body: keepRootSchema,
+    response: rootTieSchema,
+    client: (send) => (link: { certificate: Uint8Array; adoption: Uint8Array }) =>
+      send({ body: { certificate: toBase64(link.certificate), adoption: toBase64(link.adoption) } }),
+  }),
+  /** Publishes an identity revocation that an owner root signed. */
+  publishVoid: post('/v1/keys/void', {
+    summary: 'Tells the mesh that a node is void',
+    body: voidSchema,
+    response: voidedSchema,
+    client: (send) => (document: Uint8Array) => send({ body: { document: toBase64(document) } }),
+  }),
+}

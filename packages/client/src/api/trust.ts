@@ -1,6 +1,5 @@
 import { z } from 'zod'
-
-/** Messages of the control API about those who computed for this node. */
+import { get } from '../route.ts'
 
 const zone = z.enum(['trusted', 'monitored', 'quarantined', 'isolated'])
 export type ZoneView = z.output<typeof zone>
@@ -60,3 +59,23 @@ export const trustHistorySchema = trustedNodeSchema.extend({
   asked: askedSchema.nullish(),
 })
 export type TrustHistoryView = z.output<typeof trustHistorySchema>
+
+/** The trust records of volunteers that computed for this node. `node` is an ID or a unique part of one. */
+export const trustRoutes = {
+  /** Most recently seen first. */
+  trust: get('/v1/trust', {
+    summary: 'What this node’s campaigns saw of each volunteer, and its zone',
+    response: trustListSchema,
+  }),
+  /** @throws AskeeError `trust/unknown-node`, `trust/ambiguous-node` */
+  trustHistory: get('/v1/trust/:node', {
+    summary: 'One volunteer, and how it came into its zone',
+    response: trustHistorySchema,
+  }),
+  /** @throws AskeeError `trust/no-proof`, and the errors of `trustHistory` */
+  fraudProof: get('/v1/trust/:node/proof', {
+    summary: 'A proof, which anybody can verify, that the volunteer gave a wrong result',
+    response: 'bytes',
+    client: (send) => async (node: string) => (await send({ params: { node } })).bytes(),
+  }),
+}

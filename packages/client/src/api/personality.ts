@@ -1,6 +1,5 @@
 import { z } from 'zod'
-
-/** Messages of the control API about who this agent is. */
+import { get, post } from '../route.ts'
 
 const trait = z.number().min(0).max(1)
 
@@ -105,3 +104,51 @@ export type AnnouncedPersonalityView = z.output<typeof announcedPersonalitySchem
 /** `with-consent` takes the person's choice back. */
 export const exchangeSchema = z.strictObject({ setting: z.enum(['on', 'off', 'with-consent']) })
 export type ExchangeRequest = z.input<typeof exchangeSchema>
+
+/** This agent's personality and its partners. */
+export const personalityRoutes = {
+  personality: get('/v1/personality', {
+    summary: 'Who this agent is, and who keeps fragments of it',
+    response: personalitySchema,
+  }),
+  /** @throws AskeeError `personality/unknown` */
+  personalityOf: get('/v1/personality/:node', {
+    summary: 'The personality that another node announced',
+    response: announcedPersonalitySchema,
+  }),
+  exchangeFragments: post('/v1/personality/fragments', {
+    summary: 'Sets whether this machine keeps fragments for others, and others keep its fragments',
+    body: exchangeSchema,
+    response: personalitySchema,
+  }),
+  placePersonality: post('/v1/personality/place', {
+    summary: 'Sets or clears the continent of this node',
+    body: placeSchema,
+    response: personalitySchema,
+  }),
+  splitPersonality: post('/v1/personality/shares', {
+    summary: 'Splits the seed into shares; anybody with enough shares can take over this personality',
+    body: splitPersonalitySchema,
+    response: personalitySharesSchema,
+    client:
+      (send) =>
+      async (request: SplitPersonalityRequest): Promise<readonly string[]> =>
+        (await send({ body: request })).shares,
+  }),
+  /** @throws AskeeError `keys/share*`, `personality/in-use`, `personality/alive` */
+  restorePersonality: post('/v1/personality/restore', {
+    summary: 'Restores a personality from its shares, on a node that has no partners yet',
+    body: personalitySharesSchema,
+    response: personalitySchema,
+    client: (send) => (shares: readonly string[]) => send({ body: { shares: [...shares] } }),
+  }),
+  partners: get('/v1/partners', {
+    summary: 'The partners of this agent, most recently seen first',
+    response: partnerListSchema,
+  }),
+  /** @throws AskeeError `personality/unknown-partner`, `personality/ambiguous-partner` */
+  partner: get('/v1/partners/:node', {
+    summary: 'One partner and its history',
+    response: partnerHistorySchema,
+  }),
+}

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { get, post } from '../route.ts'
 
 /** When the agent looks for new versions. */
 export const updateLookSchema = z.strictObject({ look: z.enum(['daily', 'never']) })
@@ -22,3 +23,22 @@ export const updateViewSchema = z.object({
   problem: z.string().nullable(),
 })
 export type UpdateView = z.output<typeof updateViewSchema>
+
+/** New versions of Askee. */
+export const updateRoutes = {
+  updates: get('/v1/updates', {
+    summary: 'Whether there is a newer version of Askee',
+    response: updateViewSchema,
+  }),
+  lookForUpdates: post('/v1/updates', {
+    summary: 'Sets whether the agent looks for new versions',
+    body: updateLookSchema,
+    response: updateViewSchema,
+    client: (send) => (look: NonNullable<UpdateView['look']>) => send({ body: { look } }),
+  }),
+  /** The agent restarts in the new version when its running tasks have ended. */
+  installUpdate: post('/v1/updates/install', {
+    summary: 'Begins to install the newest version',
+    response: updateViewSchema,
+  }),
+}

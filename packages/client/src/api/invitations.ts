@@ -1,8 +1,7 @@
 import { eachLimit, INVITATION_LIFETIME_MS, INVITATION_LIMITS, LIMITS } from '@askee/consent/terms'
 import { z } from 'zod'
-import { consentSchema, manifestRequestSchema } from './consent-schema.ts'
-
-/** Messages of the control API about invitations: made by a requester, opened by a volunteer. */
+import { get, post } from '../route.ts'
+import { consentSchema, manifestRequestSchema } from './consents.ts'
 
 /** Longest text that is looked at as an invitation: a link with a whole manifest and first peers stays far below it. */
 export const MAX_LINK_LENGTH = 16_384
@@ -48,3 +47,28 @@ export const joinedSchema = consentSchema.extend({
   manifest: z.string(),
 })
 export type JoinedView = z.output<typeof joinedSchema>
+
+/** Invitations, which a requester creates and a volunteer opens. */
+export const invitationRoutes = {
+  createInvitation: post('/v1/invitations', {
+    summary: 'Creates a signed invitation, as a link and a code',
+    body: inviteSchema,
+    response: ownInvitationSchema,
+  }),
+  /** Newest first. */
+  invitations: get('/v1/invitations', {
+    summary: "This node's invitations that are still valid",
+    response: z.array(ownInvitationSchema),
+  }),
+  /**
+   * Never grants consent. `link` may also be a domain that publishes an invitation.
+   * @throws AskeeError `invitation/not-askee`, `invitation/damaged`, `invitation/version`, `invitation/forged`,
+   * `invitation/expired`, `invitation/unreachable`, `invitation/unknown`, `consent/refused`, `domain/*`
+   */
+  join: post('/v1/join', {
+    summary: 'Opens an invitation by its link or code; it can then be reviewed and granted',
+    body: joinSchema,
+    response: joinedSchema,
+    client: (send) => (link: string) => send({ body: { link } }),
+  }),
+}

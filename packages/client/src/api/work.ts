@@ -1,6 +1,5 @@
 import { z } from 'zod'
-
-/** Messages of the control API about whether this machine works now, and why or why not. */
+import { get, post } from '../route.ts'
 
 const at = z.number()
 const measure = z.union([z.number(), z.string()]).nullable()
@@ -69,3 +68,65 @@ export const pauseSchema = z.union([
   z.strictObject({ until: z.enum(['tomorrow', 'resumed']) }),
 ])
 export type PauseRequest = z.input<typeof pauseSchema>
+
+/**
+ * What this machine did in a quarter of an hour. What is missing of it, the agent did not run, the machine slept, or nobody had a consent.
+ */
+const quarterSchema = z.object({
+  /** When it began. */
+  at: z.number(),
+  /** Milliseconds in which tasks ran, in which the person had paused them, and in which there was a consent and no task. */
+  worked: z.number(),
+  paused: z.number(),
+  waited: z.number(),
+  /** What it waited for, by the code of the deciding reason, together as long as `waited`. Older agents do not say. */
+  reasons: z.record(z.string(), z.number()).optional(),
+})
+export type QuarterView = z.output<typeof quarterSchema>
+
+/** The last 24 hours, oldest first; quarters in which nothing was counted are missing. */
+export const activitySchema = z.object({ quarters: z.array(quarterSchema) })
+export type ActivityView = z.output<typeof activitySchema>
+
+/** Work that no rule forbids, for a time. */
+export const runAnywaySchema = z.strictObject({
+  forMs: z
+    .number()
+    .int()
+    .min(1000)
+    .max(24 * 3_600_000),
+})
+export type RunAnywayRequest = z.input<typeof runAnywaySchema>
+
+/** Whether this machine works now, and the user's overrides. */
+export const workRoutes = {
+  state: get('/v1/state', {
+    summary: 'Whether this machine works now, for whom, and why not',
+    response: stateSchema,
+  }),
+  activity: get('/v1/activity', {
+    summary: 'What this machine did in the last 24 hours',
+    response: activitySchema,
+  }),
+  /** The pause survives a restart of the agent. */
+  pause: post('/v1/pause', {
+    summary: 'Stops all work and accepts no more, for a time or until resumed',
+    body: pauseSchema,
+    response: stateSchema,
+  }),
+  /** Also ends `runAnyway`. */
+  resumeWork: post('/v1/resume', {
+    summary: 'Resumes work after a pause or a finish request',
+    response: stateSchema,
+  }),
+  finish: post('/v1/finish', {
+    summary: 'Finishes running tasks and accepts no new ones',
+    response: stateSchema,
+  }),
+  /** Consents and safety limits still apply. */
+  runAnyway: post('/v1/run-anyway', {
+    summary: 'Works for a time whatever the rules say',
+    body: runAnywaySchema,
+    response: stateSchema,
+  }),
+}

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-
-/** Messages of the control API about a local simulation: real agents on this machine, some of which cheat. */
+import { post } from '../route.ts'
+import { eventData } from '../transport.ts'
 
 /** More computers than this are for the command line: each is a process of 100 MB. */
 export const MAX_SIMULATED_NODES = 16
@@ -54,3 +54,25 @@ export const simulationEventSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('failed'), text: z.string() }),
 ])
 export type SimulationEventView = z.output<typeof simulationEventSchema>
+
+/** A local simulation: real agents on this machine, some of which cheat. */
+export const simulationRoutes = {
+  /** Runs until the simulation ends or the signal aborts. The last event is the report. */
+  simulate: post('/v1/simulations', {
+    summary: 'Runs a local simulation while the request lasts',
+    body: simulationRequestSchema,
+    response: 'events',
+    client: (send) =>
+      async function* (
+        request: SimulationRequest,
+        signal?: AbortSignal,
+      ): AsyncGenerator<SimulationEventView> {
+        const answer = await send({ body: request, signal })
+        for await (const data of eventData(answer.parts())) {
+          // Skips event types that this version does not know.
+          const event = simulationEventSchema.safeParse(JSON.parse(data))
+          if (event.success) yield event.data
+        }
+      },
+  }),
+}

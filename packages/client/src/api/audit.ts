@@ -1,9 +1,7 @@
 import { z } from 'zod'
+import { get, post } from '../route.ts'
+import { hex, position } from './common.ts'
 
-/** Messages of the control API about the audit log. */
-
-const hex = z.string().regex(/^([0-9a-f]{2})*$/)
-const position = z.int().min(0)
 const scalar = z.union([z.string(), z.number(), z.boolean(), z.null()])
 /** As it stands in an address. */
 const positionText = z
@@ -20,6 +18,13 @@ export const auditPageSchema = z.strictObject({
   /** Only entries before this one. */
   before: positionText.optional(),
 })
+
+/** Selects the newest `limit` entries (default 100, at most 1,000) before `before`, about one subject or all. */
+export interface AuditPage {
+  readonly about?: string
+  readonly limit?: number
+  readonly before?: number
+}
 
 export const auditEntrySchema = z.object({
   index: position,
@@ -160,94 +165,44 @@ export const auditExportSchema = z.strictObject({
 })
 export type AuditExportRequest = z.input<typeof auditExportSchema>
 
-const region = z.enum(['EU', 'US', 'other'])
-const profile = z.string().regex(/^[a-z][a-z0-9-]{0,63}$/, 'expected a profile like gdpr')
-
-export const complianceRequestSchema = z.strictObject({
-  /** All that there are, when none is named. */
-  profiles: z.array(profile).max(16).default([]),
-  /** Of acts that do not say one themselves. */
-  region: region.default('EU'),
-})
-export type ComplianceRequest = z.input<typeof complianceRequestSchema>
-
-export const complianceSchema = z.object({
-  profiles: z.array(
-    z.object({
-      id: z.string(),
-      title: z.string(),
-      findings: z.array(
-        z.object({
-          code: z.string(),
-          rule: z.string(),
-          count: position,
-          first: position.nullable(),
-          last: position.nullable(),
-          text: z.string(),
-        }),
-      ),
-    }),
-  ),
-  /** Subjects under legal hold. */
-  holds: position,
-})
-export type ComplianceView = z.output<typeof complianceSchema>
-
-export const purgeRequestSchema = z.strictObject({ profile, region: region.default('EU') })
-export type PurgeRequest = z.input<typeof purgeRequestSchema>
-
-/** The entry that says what was done. */
-const receipt = z.object({ index: position, leaf: hex })
-
-export const purgedSchema = z.array(
-  z.object({
-    rule: z.string(),
-    count: position,
-    first: position,
-    last: position,
-    /** All of them, `1-4,9`. */
-    positions: z.string(),
-    receipt,
+/** The audit log and its proofs. */
+export const auditRoutes = {
+  auditLog: get('/v1/audit/entries', {
+    summary: 'Entries of the audit log',
+    query: auditPageSchema,
+    response: auditEntriesSchema,
+    client:
+      (send) =>
+      (page: AuditPage = {}) =>
+        send({ query: page }),
   }),
-)
-export type PurgedView = z.output<typeof purgedSchema>
-
-/** Acts that say which contents nobody can read any more, oldest first. */
-export const removalsSchema = z.array(
-  z.object({
-    /** The act. */
-    index: position,
-    at: z.number(),
-    kind: z.enum(['purged', 'erased']),
-    /** The profile and its rule, or the entry that asked for it. */
-    because: z.string(),
-    count: position,
-    /** Entries whose contents went, `1-4,9`. */
-    positions: z.string(),
-    /** Of these, contents that can still be read: the removal was interrupted. */
-    left: position,
+  /** @throws AskeeError `audit/range` */
+  proveAudit: get('/v1/audit/entries/:index/proof', {
+    summary: 'The inclusion proof of an entry',
+    response: auditProofSchema,
+    client: (send) => (index: number) => send({ params: { index: String(index) } }),
   }),
-)
-export type RemovalsView = z.output<typeof removalsSchema>
-
-/** Legal hold, erasure. */
-export const subjectRequestSchema = z.strictObject({
-  subject: z.string().min(1).max(255),
-  reason: z.string().min(1).max(200),
-})
-export type SubjectRequest = z.input<typeof subjectRequestSchema>
-
-/** A hold ends by its own number; others on the same subject go on. */
-export const releaseRequestSchema = subjectRequestSchema.extend({ hold: z.int().min(1) })
-export type ReleaseRequest = z.input<typeof releaseRequestSchema>
-
-export const heldSchema = z.object({
-  /** Its number, by which it is released. */
-  hold: z.int().min(1),
-  receipt,
-})
-export type HeldView = z.output<typeof heldSchema>
-export const receiptSchema = z.object({ receipt })
-export type ReceiptView = z.output<typeof receiptSchema>
-export const erasedSchema = z.object({ contents: position, receipt })
-export type ErasedView = z.output<typeof erasedSchema>
+  verifyAudit: post('/v1/audit/verify', {
+    summary: 'Checks the log, also with its witnesses',
+    body: auditVerifySchema,
+    isBodyOptional: true,
+    response: auditVerificationSchema,
+    client:
+      (send) =>
+      (request: AuditVerifyRequest = {}) =>
+        send({ body: request }),
+  }),
+  /** Starts a new log. @throws AskeeError `audit/nothing-to-accept` */
+  acceptAudit: post('/v1/audit/beginnings', {
+    summary: 'Accepts the current state despite open alarms',
+    body: auditAcceptSchema,
+    response: auditAcceptedSchema,
+  }),
+  /** Returns a file for `verifyExport` of @askee/audit. @throws AskeeError `audit/export-range`, `audit/export-too-large` */
+  exportAudit: post('/v1/audit/exports', {
+    summary: 'Exports the log as a self-contained, verifiable file',
+    body: auditExportSchema,
+    response: 'bytes',
+    client: (send) => async (request: AuditExportRequest) => (await send({ body: request })).bytes(),
+  }),
+}

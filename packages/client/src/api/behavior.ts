@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { get, post } from '../route.ts'
 
 /** Whether those with whom this node works behave as themselves. Times are milliseconds since 1970. */
 export const behaviorListSchema = z.array(
@@ -16,3 +17,16 @@ export const behaviorListSchema = z.array(
   }),
 )
 export type BehaviorView = z.output<typeof behaviorListSchema>[number]
+
+/** Detection of impostors among this node's partners. */
+export const behaviorRoutes = {
+  behavior: get('/v1/behavior', {
+    summary: 'Whether each partner matches its known behavior',
+    response: behaviorListSchema,
+  }),
+  /** `node` is an ID or a part that is unique among the suspects. @throws AskeeError `behavior/no-alarm`, `behavior/ambiguous-node` */
+  acceptBehavior: post('/v1/behavior/:node/accept', {
+    summary: 'Marks the alarm about this node as a false alarm',
+    response: behaviorListSchema,
+  }),
+}

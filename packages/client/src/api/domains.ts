@@ -1,7 +1,6 @@
 import { z } from 'zod'
-import { consentSchema } from './consent-schema.ts'
-
-/** Messages of the control API about domains and the computers that they name. */
+import { get, post } from '../route.ts'
+import { consentSchema } from './consents.ts'
 
 const domain = z.string().min(1).max(253)
 
@@ -64,3 +63,37 @@ export const discoveredSchema = z.object({
   problems: z.array(z.object({ source: z.enum(['dns', 'wellknown']), code: z.string(), text: z.string() })),
 })
 export type DiscoveredView = z.output<typeof discoveredSchema>
+
+/** Discovery of nodes by domain name. */
+export const domainRoutes = {
+  announce: post('/v1/domains/announce', {
+    summary: 'Signs an announcement that a domain publishes so that others can find this node',
+    body: announceSchema,
+    response: announcementSchema,
+  }),
+  /** Finding no node is not an error. @throws AskeeError `domain/name`, `domain/look-alike` */
+  discover: post('/v1/domains/discover', {
+    summary: 'Looks up the nodes of a domain in DNS and on its website',
+    body: discoverSchema,
+    response: discoveredSchema,
+    client: (send) => (domain: string) => send({ body: { domain } }),
+  }),
+  watchedDomains: get('/v1/domains', {
+    summary: 'Watched domains',
+    response: z.array(watchedDomainSchema),
+  }),
+  /** Only a domain that lists a node is watched. New invitations that it confirms are added to the open ones. */
+  watchDomain: post('/v1/domains/watch', {
+    summary: 'Watches a domain: looks it up now and once a day',
+    body: discoverSchema,
+    response: discoveredSchema,
+    client: (send) => (domain: string) => send({ body: { domain } }),
+  }),
+  /** @returns the domains that are still watched */
+  forgetDomain: post('/v1/domains/forget', {
+    summary: 'Stops watching a domain',
+    body: discoverSchema,
+    response: z.array(watchedDomainSchema),
+    client: (send) => (domain: string) => send({ body: { domain } }),
+  }),
+}

@@ -1,30 +1,18 @@
 import { purposeSchema, TASK_KINDS } from '@askee/consent/terms'
+import { AskeeError, type Digest } from '@askee/core'
 import { z } from 'zod'
-import { auditStandingSchema } from './audit-schema.ts'
-import { deviceKeySchema } from './keys-schema.ts'
+import { get, post } from '../route.ts'
+import { lines } from '../transport.ts'
+import { decimal, digest } from './common.ts'
 
-/**
- * Messages of the control API (HTTP over a unix socket), the one description that the agent validates with and every client
- * is typed by. 64-bit numbers and bytes travel as text: decimal and base64.
- */
-
-export const digest = z.string().regex(/^[0-9a-f]{64}$/)
-/** 16 KiB. */
+/** The largest module or input that is sent in one piece. */
+const MAX_BLOCK_BYTES = 64 * 1024 * 1024
+/** The base64 length of 16 KiB. */
 const MAX_INLINE_CHARACTERS = 21_848
-const decimal = z.string().regex(/^\d{1,19}$/)
 const kinds = z.enum(TASK_KINDS)
 
 const enginePolicy = z.enum(['any', 'diverse'])
 const assurance = z.enum(['strict', 'adaptive'])
-
-export const problemSchema = z.object({
-  /** RFC 9457. `code` is ours and stable. */
-  type: z.literal('about:blank'),
-  title: z.string(),
-  status: z.number().int(),
-  code: z.string(),
-  detail: z.string(),
-})
 
 export const resourcesSchema = z.strictObject({
   fuel: decimal,
@@ -202,9 +190,6 @@ const campaignSummarySchema = z.object({
 export type CampaignSummaryView = z.output<typeof campaignSummarySchema>
 export const campaignListSchema = z.array(campaignSummarySchema)
 
-/** An address for a browser. One that other users may see, as in the list of processes, is good for browsers of this user alone. */
-export const windowSchema = z.strictObject({ isSeen: z.boolean().default(false) })
-
 /** Why a campaign is cancelled; whoever asks for its results reads it. */
 export const cancelSchema = z.strictObject({
   reason: z.string().min(1).max(200),
@@ -212,108 +197,112 @@ export const cancelSchema = z.strictObject({
   outputs: z.enum(['whole', 'omitted']).default('whole'),
 })
 
-const useSchema = z.object({ used: z.number(), allowed: z.number() })
-
-export const statusSchema = z.object({
-  version: z.string(),
-  /** The version that is installed by now, where that is another one: it runs when the agent is started again. */
-  upgradedTo: z.string().optional(),
-  node: z.string(),
-  owner: z.string(),
-  /** What locks everything else on disk. */
-  deviceKey: deviceKeySchema,
-  addresses: z.array(z.string()),
-  /** Why the agent does not listen on some of its configured addresses, each with a next step. Missing in older agents. */
-  listenProblems: z.array(z.string()).optional(),
-  peers: z.array(z.string()),
-  /** Requests of this node and their answers since its start, and the bytes in both. Older agents do not say. */
-  exchanged: z.object({ messages: z.number().int(), bytes: z.number().int() }).optional(),
-  executor: z.object({
-    name: z.string(),
-    engine: z.string(),
-    engineVersion: z.string(),
-    tier: z.string(),
-    layers: z.array(z.string()),
-    /** Every layer the executor knows of, the missing ones too. */
-    report: z
-      .array(z.object({ name: z.string(), state: z.enum(['enforced', 'missing']), detail: z.string() }))
-      .default([]),
-    /** Why no stronger executor was taken. */
-    reason: z.string().optional(),
-  }),
-  worker: z.object({
-    slots: z.number().int(),
-    leases: z.array(
-      z.object({
-        lease: z.string(),
-        campaign: z.string(),
-        task: z.string(),
-        requester: z.string(),
-        /** The token that it runs under. */
-        consent: z.string(),
-        state: z.string(),
-      }),
-    ),
-    completed: z.number().int(),
-    failed: z.number().int(),
-    refused: z.number().int(),
-    credit: z.record(z.string(), decimal),
-    /** Per cent of all processors that all tasks together take now, and may. Older agents do not say. */
-    processor: useSchema.optional(),
-    /** Processor time of tasks by requester, in milliseconds, over restarts. Older agents do not say. */
-    worked: z.record(z.string(), z.number()).optional(),
-  }),
-  storage: z.object({ bytes: z.number(), maxBytes: z.number() }),
-  /** Places with backups, when the newest was made, and what is wrong. Older agents do not say. */
-  backups: z
-    .object({ places: z.number().int(), newest: z.number().nullable(), alarms: z.array(z.string()) })
-    .optional(),
-  /** Unusual uses of the person's keys in the last week, in words. Older agents do not say. */
-  keyAlarms: z.array(z.string()).optional(),
-  /** What this machine's owner allows. */
-  consents: z.object({
-    /** Under which work may be done now, the newest first. */
-    live: z.array(
-      z.object({
-        id: z.string(),
-        requester: z.string(),
-        purpose: z.string(),
-        expires: z.number(),
-        /** Tasks under it that run at this moment. */
-        running: z.number().int(),
-        /** What its work takes now, and may. Older agents do not say. */
-        use: z
-          .object({
-            /** Of the task that takes most: per cent of one processor, and memory. */
-            processor: useSchema,
-            memoryBytes: useSchema,
-            storageBytes: useSchema,
-            /** To and from the requester, averaged over some seconds. */
-            bytesPerSecond: useSchema,
-          })
-          .optional(),
-      }),
-    ),
-    suspended: z.number().int(),
-    /** Invitations that nobody answered. */
-    open: z.number().int(),
-    /** Revoked, expired or refused. */
-    over: z.number().int(),
-  }),
-  /** What this node asks of others. */
-  campaigns: z.object({ running: campaignListSchema, over: z.number().int() }),
-  /** What others have seen of this node's log, and what speaks against it. */
-  audit: auditStandingSchema,
+/** A task whose result names its output instead of holding it. */
+const taskOverviewSchema = taskSchema.extend({
+  result: taskSchema.shape.result.unwrap().extend({ output: digest }).nullable(),
 })
-export type StatusView = z.output<typeof statusSchema>
 
-/**
- * One line of the event stream. What is of no campaign (`state`, `audit-alarm`, `audit-evidence`, `gap`) has an empty one. `id` is for
- * `events` to go on after it.
- */
-export const eventSchema = z.looseObject({
-  type: z.string(),
-  campaign: z.string().default(''),
-  id: z.string().optional(),
-})
-export type EventView = z.output<typeof eventSchema>
+/** A campaign without outputs: its size does not grow with them. */
+export const campaignOverviewSchema = campaignSchema.extend({ tasks: z.array(taskOverviewSchema) })
+export type CampaignOverviewView = z.output<typeof campaignOverviewSchema>
+
+/** One line of a campaign's results, as its tasks are decided. The last one is `over`; a stream that ends without it was cut. */
+export const resultSchema = z.discriminatedUnion('type', [
+  z.object({
+    type: z.literal('accepted'),
+    index: z.number().int(),
+    /** How the task ended, if not by returning. */
+    trap: z.string().nullable(),
+    digest,
+    /** Base64; null when it is large: read it by its digest. */
+    output: z.string().nullable(),
+    /** Decimal. Older agents omit it. */
+    fuel: z.string().optional(),
+    cpuTimeMs: taskSchema.shape.cpuTimeMs,
+  }),
+  z.object({
+    type: z.literal('undecidable'),
+    index: z.number().int(),
+    reason: z.string(),
+    failure: taskFailureSchema.optional(),
+  }),
+  z.object({ type: z.literal('over'), state: campaignStateSchema }),
+])
+export type ResultView = z.output<typeof resultSchema>
+
+/** Campaigns with their inputs and results. An ID may be shortened to a unique prefix of at least four characters. */
+export const campaignRoutes = {
+  putBlock: post('/v1/blocks', {
+    summary: 'Stores a block that campaigns refer to by digest',
+    body: 'bytes',
+    maxBodyBytes: MAX_BLOCK_BYTES,
+    response: z.object({ digest: z.string() }),
+    client: (send) => async (bytes: Uint8Array) => (await send({ body: bytes })).digest as Digest,
+  }),
+  /** @throws AskeeError `blocks/other-bytes` if the content does not match the digest, `blocks/full` */
+  sendBlock: post('/v1/blocks/:digest', {
+    summary: 'Stores a streamed block that has this SHA-256 digest',
+    body: 'stream',
+    client: (send) => (digest: string, length: number, pieces: AsyncIterable<Uint8Array>) =>
+      send({ params: { digest }, body: { length, pieces } }),
+  }),
+  prepareProgram: post('/v1/programs', {
+    summary: 'Turns compiler output into a module for campaigns',
+    query: prepareProgramSchema,
+    body: 'bytes',
+    maxBodyBytes: MAX_BLOCK_BYTES,
+    response: preparedProgramSchema,
+    client: (send) => (program: Uint8Array, memoryBytes: number) =>
+      send({ query: { memoryBytes }, body: program }),
+  }),
+  submit: post('/v1/campaigns', {
+    summary: 'Runs a module on the machines of volunteers',
+    body: submitSchema,
+    maxBodyBytes: MAX_BLOCK_BYTES,
+    response: z.object({ id: z.string() }),
+  }),
+  campaigns: get('/v1/campaigns', {
+    summary: 'Campaigns of this node, without their tasks',
+    response: campaignListSchema,
+  }),
+  campaign: get('/v1/campaigns/:id', {
+    summary: 'One campaign with its tasks',
+    response: campaignSchema,
+  }),
+  wait: get('/v1/campaigns/:id/wait', {
+    summary: 'Waits until a campaign is over and returns it',
+    response: campaignSchema,
+    client: (send) => (id: string, signal?: AbortSignal) => send({ params: { id }, signal }),
+  }),
+  /** @throws AskeeError `compute/over` if no task is undecided */
+  cancelCampaign: post('/v1/campaigns/:id/cancel', {
+    summary: 'Ends a campaign; accepted results are kept',
+    body: cancelSchema,
+    response: campaignSchema,
+    client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
+  }),
+  overview: get('/v1/campaigns/:id/overview', {
+    summary: 'One campaign without its outputs',
+    response: campaignOverviewSchema,
+  }),
+  /** Existing results come first, in task order. @throws AskeeError `client/cut` if the agent stops before the end */
+  results: get('/v1/campaigns/:id/results', {
+    summary: 'Streams each result when its task is decided, until the campaign is over',
+    response: 'lines',
+    client: (send) =>
+      async function* (id: string, signal?: AbortSignal): AsyncGenerator<ResultView> {
+        const answer = await send({ params: { id }, signal })
+        for await (const line of lines(answer.parts())) {
+          const result = resultSchema.parse(JSON.parse(line))
+          yield result
+          if (result.type === 'over') return
+        }
+        throw new AskeeError('client/cut', 'the agent went away before the campaign was over')
+      },
+  }),
+  output: get('/v1/campaigns/:id/outputs/:digest', {
+    summary: 'An accepted output',
+    response: 'bytes',
+    client: (send) => async (id: string, digest: string) => (await send({ params: { id, digest } })).parts(),
+  }),
+}

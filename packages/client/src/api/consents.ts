@@ -11,10 +11,9 @@ import {
   TASK_KINDS,
 } from '@askee/consent/terms'
 import { z } from 'zod'
+import { get, post } from '../route.ts'
+import { digest } from './common.ts'
 
-/** Messages of the control API about consents. */
-
-const digest = z.string().regex(/^[0-9a-f]{64}$/)
 const renewals = z.number().int().min(0).max(MAX_RENEWALS)
 const lifetimeMs = z.number().int().min(1000)
 const reason = z.string().min(1).max(200)
@@ -170,3 +169,106 @@ export const revokedSchema = z.object({
   sharedBlocks: z.number().int(),
 })
 export type RevokedView = z.output<typeof revokedSchema>
+
+/** The consents of this machine's owner. An ID may be shortened to any unique prefix. */
+export const consentRoutes = {
+  consents: get('/v1/consents', {
+    summary: 'Granted consents, or all consents including invitations',
+    query: z.object({ which: z.enum(['given', 'all']).optional().catch(undefined) }),
+    response: z.array(consentSchema),
+    client:
+      (send) =>
+      (which: 'given' | 'all' = 'given') =>
+        send({ query: { which } }),
+  }),
+  consent: get('/v1/consents/:id', {
+    summary: 'One consent, and its disk usage',
+    response: consentInUseSchema,
+  }),
+  /** Anybody can verify the token, but only its holder can use it. */
+  consentToken: get('/v1/consents/:id/token', {
+    summary: 'The newest token of a consent',
+    response: z.object({ token: z.string() }),
+    client: (send) => async (id: string) => (await send({ params: { id } })).token,
+  }),
+  consentHistory: get('/v1/consents/history', {
+    summary: 'The consent history, oldest first',
+    query: z.object({ consent: z.string().optional() }),
+    response: z.array(historyEntrySchema),
+    client: (send) => (id?: string) => send({ query: { consent: id } }),
+  }),
+  /** Returns the exact text to show to the user before `grant`. */
+  consentText: post('/v1/consents/text', {
+    summary: "The text of terms in the owner's own words",
+    body: termsSchema,
+    response: reviewSchema,
+    client: (send) => async (terms: TermsRequest) => (await send({ body: terms })).text,
+  }),
+  /** @throws AskeeError `consent/text` if `textDigest` does not match the text of these terms, `consent/unreviewed` */
+  grant: post('/v1/consents', {
+    summary: 'Grants these terms, whose text was shown',
+    body: grantSchema,
+    response: consentSchema,
+  }),
+  signManifest: post('/v1/consents/manifests', {
+    summary: 'Signs a manifest: the terms that this node asks of volunteers',
+    body: manifestRequestSchema,
+    response: z.object({ manifest: z.string() }),
+    client: (send) => async (request: ManifestRequest) => (await send({ body: request })).manifest,
+  }),
+  invite: post('/v1/consents/invitations', {
+    summary: "Records a requester's manifest as an invitation",
+    body: invitationSchema,
+    response: consentSchema,
+    client: (send) => (manifest: string) => send({ body: { manifest } }),
+  }),
+  review: post('/v1/consents/:id/review', {
+    summary: 'The text to review, optionally with narrower terms',
+    body: choicesSchema,
+    response: reviewSchema,
+  }),
+  agree: post('/v1/consents/:id/grant', {
+    summary: 'Grants the reviewed terms',
+    body: agreementSchema,
+    response: consentSchema,
+    client: (send) => (id: string, textDigest: string) => send({ params: { id }, body: { textDigest } }),
+  }),
+  refuseConsent: post('/v1/consents/:id/refuse', {
+    summary: 'Refuses an invitation for good',
+    body: reasonSchema,
+    response: consentSchema,
+    client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
+  }),
+  renew: post('/v1/consents/:id/renew', {
+    summary: 'Renews a consent with the same or narrower terms',
+    body: choicesSchema,
+    response: consentSchema,
+  }),
+  suspend: post('/v1/consents/:id/suspend', {
+    summary: 'Suspends a consent',
+    body: reasonSchema,
+    response: consentSchema,
+    client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
+  }),
+  resume: post('/v1/consents/:id/resume', {
+    summary: 'Resumes a suspended consent',
+    response: consentSchema,
+  }),
+  revoke: post('/v1/consents/:id/revoke', {
+    summary: 'Revokes a consent: stops its work and erases its data',
+    body: reasonSchema,
+    response: revokedSchema,
+    client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
+  }),
+  revokeAll: post('/v1/consents/revoke-all', {
+    summary: 'Revokes all consents',
+    body: reasonSchema,
+    response: revokedSchema,
+    client: (send) => (reason: string) => send({ body: { reason } }),
+  }),
+  verifyConsent: post('/v1/consents/verify', {
+    summary: 'Verifies a consent token',
+    body: verifySchema,
+    response: verdictSchema,
+  }),
+}

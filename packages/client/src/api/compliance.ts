@@ -1,0 +1,132 @@
+import { z } from 'zod'
+import { get, post } from '../route.ts'
+import { hex, position } from './common.ts'
+
+const region = z.enum(['EU', 'US', 'other'])
+const profile = z.string().regex(/^[a-z][a-z0-9-]{0,63}$/, 'expected a profile like gdpr')
+
+export const complianceRequestSchema = z.strictObject({
+  /** All that there are, when none is named. */
+  profiles: z.array(profile).max(16).default([]),
+  /** Of acts that do not say one themselves. */
+  region: region.default('EU'),
+})
+export type ComplianceRequest = z.input<typeof complianceRequestSchema>
+
+export const complianceSchema = z.object({
+  profiles: z.array(
+    z.object({
+      id: z.string(),
+      title: z.string(),
+      findings: z.array(
+        z.object({
+          code: z.string(),
+          rule: z.string(),
+          count: position,
+          first: position.nullable(),
+          last: position.nullable(),
+          text: z.string(),
+        }),
+      ),
+    }),
+  ),
+  /** Subjects under legal hold. */
+  holds: position,
+})
+export type ComplianceView = z.output<typeof complianceSchema>
+
+export const purgeRequestSchema = z.strictObject({ profile, region: region.default('EU') })
+export type PurgeRequest = z.input<typeof purgeRequestSchema>
+
+/** The entry that says what was done. */
+const receipt = z.object({ index: position, leaf: hex })
+
+export const purgedSchema = z.array(
+  z.object({
+    rule: z.string(),
+    count: position,
+    first: position,
+    last: position,
+    /** All of them, `1-4,9`. */
+    positions: z.string(),
+    receipt,
+  }),
+)
+export type PurgedView = z.output<typeof purgedSchema>
+
+/** Acts that say which contents nobody can read any more, oldest first. */
+export const removalsSchema = z.array(
+  z.object({
+    /** The act. */
+    index: position,
+    at: z.number(),
+    kind: z.enum(['purged', 'erased']),
+    /** The profile and its rule, or the entry that asked for it. */
+    because: z.string(),
+    count: position,
+    /** Entries whose contents went, `1-4,9`. */
+    positions: z.string(),
+    /** Of these, contents that can still be read: the removal was interrupted. */
+    left: position,
+  }),
+)
+export type RemovalsView = z.output<typeof removalsSchema>
+
+/** Legal hold, erasure. */
+export const subjectRequestSchema = z.strictObject({
+  subject: z.string().min(1).max(255),
+  reason: z.string().min(1).max(200),
+})
+export type SubjectRequest = z.input<typeof subjectRequestSchema>
+
+/** A hold ends by its own number; others on the same subject go on. */
+export const releaseRequestSchema = subjectRequestSchema.extend({ hold: z.int().min(1) })
+export type ReleaseRequest = z.input<typeof releaseRequestSchema>
+
+export const heldSchema = z.object({
+  /** Its number, by which it is released. */
+  hold: z.int().min(1),
+  receipt,
+})
+export type HeldView = z.output<typeof heldSchema>
+export const receiptSchema = z.object({ receipt })
+export type ReceiptView = z.output<typeof receiptSchema>
+export const erasedSchema = z.object({ contents: position, receipt })
+export type ErasedView = z.output<typeof erasedSchema>
+
+/** Retention rules, legal holds and erasure in the audit log. */
+export const complianceRoutes = {
+  /** @throws AskeeError `audit/unknown-profile` */
+  auditCompliance: post('/v1/audit/compliance', {
+    summary: 'Checks the log against rules',
+    body: complianceRequestSchema,
+    response: complianceSchema,
+  }),
+  /** @throws AskeeError `audit/unknown-profile` */
+  purgeAudit: post('/v1/audit/purge', {
+    summary: 'Deletes contents that may no longer be retained',
+    body: purgeRequestSchema,
+    response: purgedSchema,
+  }),
+  auditRemovals: get('/v1/audit/removals', {
+    summary: 'Removed contents, and the action that removed each',
+    response: removalsSchema,
+  }),
+  holdAudit: post('/v1/audit/holds', {
+    summary: 'Puts a legal hold on the contents about a subject',
+    body: subjectRequestSchema,
+    response: heldSchema,
+  }),
+  /** @throws AskeeError `audit/not-held` */
+  releaseAudit: post('/v1/audit/releases', {
+    summary: 'Releases one legal hold',
+    body: releaseRequestSchema,
+    response: receiptSchema,
+  }),
+  /** @throws AskeeError `audit/legal-hold` */
+  eraseAudit: post('/v1/audit/erasures', {
+    summary: 'Erases the contents about a subject',
+    body: subjectRequestSchema,
+    response: erasedSchema,
+  }),
+}

@@ -1,0 +1,48 @@
+import { z } from 'zod'
+import { get, post } from '../route.ts'
+
+export const fleetCodeSchema = z.strictObject({ code: z.string().min(1).max(1024) })
+
+export const fleetSchema = z.object({
+  /** Null when it belongs to none. */
+  fleet: z
+    .object({
+      name: z.string(),
+      /** Host and port of its service. */
+      at: z.string(),
+      /** The key by which it is known. */
+      service: z.string(),
+      /** What holds now; null before the first. */
+      policy: z.object({ number: z.number(), at: z.number() }).nullable(),
+      /** When the service answered last; null before the first time. */
+      seen: z.number().nullable(),
+      /** What of the policy could not be done here, or why the service cannot be asked, in words. */
+      problems: z.array(z.string()),
+    })
+    .nullable(),
+})
+export type FleetView = z.output<typeof fleetSchema>
+
+/** Membership in an organisation's fleet. */
+export const fleetRoutes = {
+  fleet: get('/v1/fleet', {
+    summary: 'The fleet that this machine belongs to, and its policy',
+    response: fleetSchema,
+  }),
+  /** The fleet's operator then sets the rules and accepts invitations for this machine. @throws AskeeError `fleet/*` */
+  joinFleet: post('/v1/fleet/join', {
+    summary: 'Joins a fleet by its code',
+    body: fleetCodeSchema,
+    response: fleetSchema,
+    client: (send) => (code: string) => send({ body: { code } }),
+  }),
+  /** @throws AskeeError `fleet/none` */
+  syncFleet: post('/v1/fleet/sync', {
+    summary: 'Asks the fleet for a new policy now',
+    response: fleetSchema,
+  }),
+  leaveFleet: post('/v1/fleet/leave', {
+    summary: 'Leaves the fleet and ends what its policy allowed',
+    response: fleetSchema,
+  }),
+}

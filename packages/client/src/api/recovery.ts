@@ -1,0 +1,123 @@
+import { z } from 'zod'
+import { get, post } from '../route.ts'
+
+/** The name of a backup target. */
+
+const place = z.string().min(1).max(4096)
+
+export const backupPlaceSchema = z.strictObject({
+  /** The absolute path of a folder, or the ID or address of a node that hosts backups. */
+  place,
+})
+
+export const keepForSchema = z.strictObject({
+  node: z.string().max(64),
+  /** The quota in bytes. 0 deletes the hosted backups. */
+  maxBytes: z.number().int().min(0),
+})
+
+export const standbySchema = z.strictObject({ leaseMs: z.number().min(1000).max(3_600_000) })
+
+export const recoverySchema = z.object({
+  /** The backups that this machine hosts for other nodes. */
+  keeps: z.array(z.object({ node: z.string(), bytes: z.number(), maxBytes: z.number() })),
+  /** This node's backup targets. */
+  places: z.array(
+    z.object({
+      place: z.string(),
+      /** The newest backup on the target, or null if there is none yet. */
+      last: z
+        .object({
+          at: z.number(),
+          /** Total size of the backup. */
+          bytes: z.number(),
+          /** Bytes that were uploaded for it. */
+          sent: z.number(),
+        })
+        .nullable(),
+      /** Why the last attempt failed, or null if it succeeded. */
+      problem: z.string().nullable(),
+      /** The last restore drill, or null if there was none yet. */
+      drill: z.object({ at: z.number(), problem: z.string().nullable() }).nullable(),
+    }),
+  ),
+  /** Messages about problems that need the user's action. */
+  alarms: z.array(z.string()),
+  /** The failover settings, or null if no standby is appointed. */
+  standby: z
+    .object({
+      /** The backup targets that hold the lease records. */
+      places: z.array(z.string()),
+      /** How long this machine may fail to reach a majority of them before it stops all activity. */
+      leaseMs: z.number(),
+      /** The standby's last heartbeat, or null if there was none yet. */
+      seen: z.object({ name: z.string(), at: z.number() }).nullable(),
+    })
+    .nullable()
+    // Older agents omit this field.
+    .default(null),
+})
+export type RecoveryView = z.output<typeof recoverySchema>
+
+/** The recovery key in its paper format. */
+export const recoveryKeySchema = z.object({ key: z.string() })
+
+/** This node's backups and standby, and the backups that it hosts for others. */
+export const recoveryRoutes = {
+  recovery: get('/v1/recovery', {
+    summary: 'Where backups are kept, and how new they are',
+    response: recoverySchema,
+  }),
+  /** The key gives access to all of this node's data. */
+  recoveryKey: post('/v1/recovery/key', {
+    summary: 'The recovery key that opens the backups, to write down',
+    response: recoveryKeySchema,
+    client: (send) => async () => (await send({})).key,
+  }),
+  /** @throws AskeeError `recovery/place` */
+  useBackupPlace: post('/v1/recovery/places', {
+    summary: 'Backs up to a folder or node now, and automatically from then on',
+    body: backupPlaceSchema,
+    response: recoverySchema,
+    client: (send) => (place: string) => send({ body: { place } }),
+  }),
+  /** Leaves the target's existing backups. @throws AskeeError `recovery/unknown-place` */
+  forgetBackupPlace: post('/v1/recovery/places/forget', {
+    summary: 'Stops backing up to a place',
+    body: backupPlaceSchema,
+    response: recoverySchema,
+    client: (send) => (place: string) => send({ body: { place } }),
+  }),
+  /** Resolves when every target has been attempted. */
+  backUp: post('/v1/recovery/backup', {
+    summary: 'Backs up to every place now',
+    response: recoverySchema,
+  }),
+  /** Restores from every target into a temporary copy. */
+  drill: post('/v1/recovery/drill', {
+    summary: 'Tests whether the node can be restored',
+    response: recoverySchema,
+  }),
+  /** @throws AskeeError `recovery/unknown-node` */
+  keepFor: post('/v1/recovery/keeping', {
+    summary: 'Starts or stops keeping backups for another node',
+    body: keepForSchema,
+    response: recoverySchema,
+    client: (send) => (node: string, maxBytes: number) => send({ body: { node, maxBytes } }),
+  }),
+  /**
+   * The standby takes over if this machine cannot reach a majority of the targets for `leaseMs`.
+   * @throws AskeeError `recovery/place`
+   */
+  appointStandby: post('/v1/recovery/standby', {
+    summary: 'Appoints a standby machine that takes over this node if this machine is lost',
+    body: standbySchema,
+    response: recoverySchema,
+    client: (send) => (leaseMs: number) => send({ body: { leaseMs } }),
+  }),
+  /** @throws AskeeError `recovery/no-standby`, `recovery/place` */
+  dismissStandby: post('/v1/recovery/standby/dismiss', {
+    summary: 'Dismisses the standby',
+    response: recoverySchema,
+  }),
+}

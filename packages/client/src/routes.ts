@@ -1,0 +1,49 @@
+import { auditRoutes } from './api/audit.ts'
+import { behaviorRoutes } from './api/behavior.ts'
+import { campaignRoutes } from './api/campaigns.ts'
+import { complianceRoutes } from './api/compliance.ts'
+import { consentRoutes } from './api/consents.ts'
+import { domainRoutes } from './api/domains.ts'
+import { fleetRoutes } from './api/fleet.ts'
+import { invitationRoutes } from './api/invitations.ts'
+import { keyRoutes } from './api/keys.ts'
+import { nodeRoutes } from './api/node.ts'
+import { personalityRoutes } from './api/personality.ts'
+import { recoveryRoutes } from './api/recovery.ts'
+import { rulesRoutes } from './api/rules.ts'
+import { simulationRoutes } from './api/simulation.ts'
+import { trustRoutes } from './api/trust.ts'
+import { updateRoutes } from './api/updates.ts'
+import { workRoutes } from './api/work.ts'
+
+/** The route table of each feature, under its heading in the API reference. */
+export const ROUTES_BY_FEATURE = {
+  Node: nodeRoutes,
+  Work: workRoutes,
+  Rules: rulesRoutes,
+  Consents: consentRoutes,
+  Invitations: invitationRoutes,
+  Domains: domainRoutes,
+  Campaigns: campaignRoutes,
+  Trust: trustRoutes,
+  Behavior: behaviorRoutes,
+  Personality: personalityRoutes,
+  Keys: keyRoutes,
+  Recovery: recoveryRoutes,
+  Audit: auditRoutes,
+  Compliance: complianceRoutes,
+  Fleet: fleetRoutes,
+  Updates: updateRoutes,
+  Simulation: simulationRoutes,
+}
+
+type Tables = typeof ROUTES_BY_FEATURE
+/** The intersection of all features' tables. */
+export type Routes = { [F in keyof Tables]: (table: Tables[F]) => void }[keyof Tables] extends (
+  all: infer All,
+) => void
+  ? All
+  : never
+
+/** Every route of the control API, under the name of its handler and its client method. */
+export const ROUTES: Routes = Object.assign({}, ...Object.values(ROUTES_BY_FEATURE))
