@@ -1,9 +1,10 @@
+import type { nodeRoutes } from '@askee/client'
 import type { CampaignEvent, Requester } from '@askee/compute'
 import { type Random, toHex } from '@askee/core'
-import type { FastifyInstance } from 'fastify'
 import type { AuditParts } from '../features/audit/routes.ts'
 import type { GovernorService } from '../features/governor/service.ts'
 import { EventLog, type LoggedEvent } from './event-log.ts'
+import type { Handlers } from './register-routes.ts'
 
 /** A client that reads slower than this many bytes behind is cut off: events are news, not a journal. */
 const MAX_BACKLOG_BYTES = 1024 * 1024
@@ -19,7 +20,7 @@ export interface EventRouteParts {
  * What happens to campaigns, whether this machine works, and what speaks against a log, as a server-sent event stream. It goes on
  * after the event that `Last-Event-ID`, or `after` in the address, names; when too much was missed it begins with a `gap`.
  */
-export function eventRoutes(server: FastifyInstance, parts: EventRouteParts): void {
+export function eventsHandler(parts: EventRouteParts): Handlers<typeof nodeRoutes>['events'] {
   let begun: EventLog | undefined
   /** Kept from the first reader on: nobody else can have missed anything. */
   const begin = (): EventLog => {
@@ -32,7 +33,7 @@ export function eventRoutes(server: FastifyInstance, parts: EventRouteParts): vo
   let readers = 0
   let stopState = (): void => {}
 
-  server.get<{ Querystring: { after?: string } }>('/v1/events', (request, reply) => {
+  return (request, reply) => {
     begun ??= begin()
     const log = begun
     reply.hijack()
@@ -58,7 +59,8 @@ export function eventRoutes(server: FastifyInstance, parts: EventRouteParts): vo
       end()
       if (--readers === 0) stopState()
     })
-  })
+    return reply
+  }
 }
 
 function eventView(event: CampaignEvent): object {

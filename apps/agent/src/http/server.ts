@@ -2,31 +2,33 @@ import { constants } from 'node:fs'
 import { access, chmod, lstat, rm, unlink } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { dirname } from 'node:path'
-import { windowSchema } from '@askee/client'
+import type { Routes } from '@askee/client'
 import type { Requester } from '@askee/compute'
-import { AskeeError, errorText, type Logger, parse, type Random, type Startable } from '@askee/core'
+import { AskeeError, errorText, type Logger, type Random, type Startable } from '@askee/core'
 import fastify from 'fastify'
-import { type ComplianceRouteParts, complianceRoutes } from '../features/audit/compliance-routes.ts'
-import { type AuditRouteParts, auditRoutes } from '../features/audit/routes.ts'
-import { programRoutes } from '../features/campaigns/program-routes.ts'
-import { campaignRoutes } from '../features/campaigns/routes.ts'
-import { type ConsentRouteParts, consentRoutes } from '../features/consents/routes.ts'
-import { type DomainRouteParts, domainRoutes } from '../features/domains/routes.ts'
-import { type FleetRouteParts, fleetRoutes } from '../features/fleet/routes.ts'
-import { type WorkRouteParts, workRoutes } from '../features/governor/routes.ts'
-import { type InvitationRouteParts, invitationRoutes } from '../features/invitations/routes.ts'
-import { type KeyRouteParts, keyRoutes } from '../features/keys/routes.ts'
+import { type ComplianceRouteParts, complianceHandlers } from '../features/audit/compliance-routes.ts'
+import { type AuditRouteParts, auditHandlers } from '../features/audit/routes.ts'
+import { type BehaviorRouteParts, behaviorHandlers } from '../features/behavior/routes.ts'
+import { campaignHandlers } from '../features/campaigns/routes.ts'
+import { type ConsentRouteParts, consentHandlers } from '../features/consents/routes.ts'
+import { type DomainRouteParts, domainHandlers } from '../features/domains/routes.ts'
+import { type FleetRouteParts, fleetHandlers } from '../features/fleet/routes.ts'
+import { type WorkRouteParts, workHandlers } from '../features/governor/routes.ts'
+import { type InvitationRouteParts, invitationHandlers } from '../features/invitations/routes.ts'
+import { type KeyRouteParts, keyHandlers } from '../features/keys/routes.ts'
 import { watchKeys } from '../features/keys/usage-hook.ts'
-import { metricsRoutes } from '../features/metrics/routes.ts'
-import { type NodeRouteParts, nodeRoutes } from '../features/node/routes.ts'
-import { type PersonalityRouteParts, personalityRoutes } from '../features/personality/routes.ts'
-import { type RecoveryRouteParts, recoveryRoutes } from '../features/recovery/routes.ts'
-import { simulationRoutes } from '../features/simulation/routes.ts'
-import { type TrustRouteParts, trustRoutes } from '../features/trust/routes.ts'
+import { metricsHandler } from '../features/metrics/routes.ts'
+import { type NodeRouteParts, nodeHandlers } from '../features/node/routes.ts'
+import { type PersonalityRouteParts, personalityHandlers } from '../features/personality/routes.ts'
+import { type RecoveryRouteParts, recoveryHandlers } from '../features/recovery/routes.ts'
+import { simulationHandlers } from '../features/simulation/routes.ts'
+import { type TrustRouteParts, trustHandlers } from '../features/trust/routes.ts'
+import { type UpdateRouteParts, updateHandlers } from '../features/updates/routes.ts'
 import { createBrowserDoor } from './browser-server.ts'
 import { problemCode, sendProblem } from './errors.ts'
-import { type EventRouteParts, eventRoutes } from './events.ts'
-import { openApiRoutes } from './openapi/document.ts'
+import { type EventRouteParts, eventsHandler } from './events.ts'
+import { openApiDocument } from './openapi.ts'
+import { type Handlers, registerRoutes } from './register-routes.ts'
 
 /** Largest JSON body: a campaign of 100,000 inputs names 64 characters for each. */
 const MAX_JSON_BYTES = 8 * 1024 * 1024
@@ -46,7 +48,9 @@ export interface ControlServerParts
     KeyRouteParts,
     PersonalityRouteParts,
     RecoveryRouteParts,
+    BehaviorRouteParts,
     TrustRouteParts,
+    UpdateRouteParts,
     WorkRouteParts {
   readonly requester: Requester
   readonly random: Random
@@ -79,32 +83,36 @@ export function createControlServer(
       new AskeeError('control/not-found', `${request.method} ${request.url} does not exist`),
     ),
   )
-  watchKeys(server, parts)
-  auditRoutes(server, parts)
-  complianceRoutes(server, parts)
-  campaignRoutes(server, parts)
-  programRoutes(server, parts)
-  consentRoutes(server, parts)
-  keyRoutes(server, parts)
-  domainRoutes(server, parts)
-  eventRoutes(server, parts)
-  fleetRoutes(server, parts)
-  invitationRoutes(server, parts)
-  metricsRoutes(server, parts)
-  nodeRoutes(server, parts, stop)
-  openApiRoutes(server)
-  personalityRoutes(server, parts)
-  recoveryRoutes(server, parts)
-  trustRoutes(server, parts)
-  workRoutes(server, parts)
-  simulationRoutes(server, parts)
   const door = createBrowserDoor(
     { ...parts, handle: (request, response) => server.routing(request, response) },
     parts,
   )
-  server.post('/v1/windows', async ({ body }) => ({
-    url: await door.invite(parse(body ?? {}, windowSchema).isSeen),
-  }))
+  let openApi: Record<string, unknown> | undefined
+  // The type makes a route without a handler a compile error.
+  const handlers: Handlers<Routes> = {
+    ...auditHandlers(parts),
+    ...complianceHandlers(parts),
+    ...behaviorHandlers(parts),
+    ...campaignHandlers(parts),
+    ...consentHandlers(parts),
+    ...domainHandlers(parts),
+    ...fleetHandlers(parts),
+    ...invitationHandlers(parts),
+    ...keyHandlers(parts),
+    ...personalityHandlers(parts),
+    ...recoveryHandlers(parts),
+    ...simulationHandlers(parts),
+    ...trustHandlers(parts),
+    ...updateHandlers(parts),
+    ...workHandlers(parts),
+    ...nodeHandlers(parts, stop),
+    events: eventsHandler(parts),
+    metrics: metricsHandler(parts),
+    openApi: () => (openApi ??= openApiDocument(parts.version)),
+    openWindow: async ({ body }) => ({ url: await door.invite(body.isSeen) }),
+  }
+  watchKeys(server, parts)
+  registerRoutes(server, handlers)
 
   return {
     async start(signal) {

@@ -1,15 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { ROUTES, ROUTES_BY_FEATURE, type Route } from '@askee/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { projectFiles } from '../../../../scripts/test-names.ts'
-import { openApiDocument } from '../../src/http/openapi/document.ts'
-import { OPERATIONS } from '../../src/http/openapi/operations.ts'
 import { type Agent, DEFAULT_INIT, startAgent } from '../../src/index.ts'
 
-const ROUTE = /\bserver\.(get|post)(?:<.*?>)?\(\s*'([^']+)'/g
+const routes = Object.values<Route>(ROUTES)
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-openapi-'))
 let agent: Agent
@@ -44,21 +42,15 @@ function ask(method: string, path: string, body?: string): Promise<{ status: num
 }
 
 describe('the description of the control API', () => {
-  it('DSH-2 has every route that there is, and no other', () => {
-    const sources = projectFiles().filter((file) =>
-      /^apps\/agent\/src\/(http\/|features\/.*routes\.ts$)/.test(file),
-    )
-    const routes = sources.flatMap((file) =>
-      [...readFileSync(file, 'utf8').matchAll(ROUTE)].map(([, method, path]) => `${method} ${path}`),
-    )
-    expect(routes.length).toBeGreaterThan(50)
-    expect(OPERATIONS.map(({ method, path }) => `${method} ${path}`).toSorted()).toEqual(routes.toSorted())
+  it('DSH-2 gives each route a name of its own across features', () => {
+    const names = Object.values(ROUTES_BY_FEATURE).flatMap((table) => Object.keys(table))
+    expect(Object.keys(ROUTES)).toEqual(names)
   })
 
   it('DSH-2 says of bodies what the routes take: each refuses what its schema refuses', async () => {
     const strange = JSON.stringify({ 'no such field': 1 })
-    for (const { method, path, request: schema } of OPERATIONS) {
-      if (schema === undefined || schema === 'bytes') continue
+    for (const { method, path, body: schema } of routes) {
+      if (schema === undefined || typeof schema === 'string') continue
       expect([path, schema.safeParse({ 'no such field': 1 }).success]).toEqual([path, false])
       const { status, text } = await ask(method, path.replace(/:\w+/, 'abcd'), strange)
       // Where the id is looked at first, nobody gets as far as the body.
@@ -71,16 +63,16 @@ describe('the description of the control API', () => {
   })
 
   it('DSH-2 says of answers what comes', async () => {
-    for (const { method, path, response } of OPERATIONS) {
-      if (method !== 'get' || path.includes(':') || !(response instanceof z.ZodType)) continue
+    for (const { method, path, response } of routes) {
+      if (method !== 'GET' || path.includes(':') || !(response instanceof z.ZodType)) continue
       const { status, text } = await ask(method, path)
       expect([path, status]).toEqual([path, 200])
       expect([path, response.safeParse(JSON.parse(text)).error]).toEqual([path, undefined])
     }
   })
 
-  it('DSH-2 is OpenAPI 3.1 with a schema for every body', () => {
-    const text = JSON.stringify(openApiDocument())
+  it('DSH-2 is OpenAPI 3.1 with a schema for every body', async () => {
+    const { text } = await ask('GET', '/v1/openapi.json')
     const { openapi, paths } = JSON.parse(text)
     expect(openapi).toBe('3.1.1')
     const { post } = paths['/v1/consents/{id}/grant']

@@ -193,7 +193,7 @@ export const consentRoutes = {
   }),
   consentHistory: get('/v1/consents/history', {
     summary: 'The consent history, oldest first',
-    query: z.object({ consent: z.string().optional() }),
+    query: z.object({ consent: z.coerce.string().optional() }),
     response: z.array(historyEntrySchema),
     client: (send) => (id?: string) => send({ query: { consent: id } }),
   }),

@@ -1,18 +1,7 @@
 import { type ComplianceProfile, checkCompliance, countHolds, listRemovals, PROFILES } from '@askee/audit'
-import {
-  type ComplianceView,
-  complianceRequestSchema,
-  type ErasedView,
-  type HeldView,
-  type PurgedView,
-  purgeRequestSchema,
-  type ReceiptView,
-  type RemovalsView,
-  releaseRequestSchema,
-  subjectRequestSchema,
-} from '@askee/client'
-import { AskeeError, type Clock, parse } from '@askee/core'
-import type { FastifyInstance } from 'fastify'
+import type { complianceRoutes } from '@askee/client'
+import { AskeeError, type Clock } from '@askee/core'
+import type { Handlers } from '../../http/register-routes.ts'
 import type { AuditParts } from './routes.ts'
 
 export interface ComplianceRouteParts {
@@ -21,40 +10,45 @@ export interface ComplianceRouteParts {
 }
 
 /** Rules over the log, and what is held or forgotten by them. */
-export function complianceRoutes(server: FastifyInstance, { audit, clock }: ComplianceRouteParts): void {
+export function complianceHandlers({
+  audit,
+  clock,
+}: ComplianceRouteParts): Handlers<typeof complianceRoutes> {
   const { retention, database, watch } = audit
 
-  server.post('/v1/audit/compliance', async ({ body }): Promise<ComplianceView> => {
-    const { profiles, region } = parse(body, complianceRequestSchema)
-    const asked = profiles.length === 0 ? [...PROFILES.values()] : profiles.map(profileNamed)
-    const now = clock.now()
-    const checked = []
-    for (const profile of asked) {
-      const findings = await checkCompliance(audit, profile, { now, region })
-      checked.push({ id: profile.id, title: profile.title, findings })
-    }
-    return { profiles: checked, holds: countHolds(database) }
-  })
-  server.post('/v1/audit/purge', async ({ body }): Promise<PurgedView> => {
-    const { profile, region } = parse(body, purgeRequestSchema)
-    // What goes now may be evidence, and no act that says so is signed: it would look as if somebody had taken it away.
-    watch.standing.assertGood()
-    return retention.purge(profileNamed(profile), region)
-  })
-  server.get('/v1/audit/removals', (): Promise<RemovalsView> => listRemovals(audit))
-  server.post('/v1/audit/holds', async ({ body }): Promise<HeldView> => {
-    const { subject, reason } = parse(body, subjectRequestSchema)
-    return retention.hold(subject, reason)
-  })
-  server.post('/v1/audit/releases', async ({ body }): Promise<ReceiptView> => {
-    const { subject, hold, reason } = parse(body, releaseRequestSchema)
-    return { receipt: await retention.release(subject, hold, reason) }
-  })
-  server.post('/v1/audit/erasures', async ({ body }): Promise<ErasedView> => {
-    const { subject, reason } = parse(body, subjectRequestSchema)
-    watch.standing.assertGood()
-    return retention.erase(subject, reason)
-  })
+  return {
+    auditCompliance: async ({ body }) => {
+      const { profiles, region } = body
+      const asked = profiles.length === 0 ? [...PROFILES.values()] : profiles.map(profileNamed)
+      const now = clock.now()
+      const checked = []
+      for (const profile of asked) {
+        const findings = await checkCompliance(audit, profile, { now, region })
+        checked.push({ id: profile.id, title: profile.title, findings })
+      }
+      return { profiles: checked, holds: countHolds(database) }
+    },
+    purgeAudit: ({ body }) => {
+      const { profile, region } = body
+      // What goes now may be evidence, and no act that says so is signed: it would look as if somebody had taken it away.
+      watch.standing.assertGood()
+      return retention.purge(profileNamed(profile), region)
+    },
+    auditRemovals: () => listRemovals(audit),
+    holdAudit: ({ body }) => {
+      const { subject, reason } = body
+      return retention.hold(subject, reason)
+    },
+    releaseAudit: async ({ body }) => {
+      const { subject, hold, reason } = body
+      return { receipt: await retention.release(subject, hold, reason) }
+    },
+    eraseAudit: ({ body }) => {
+      const { subject, reason } = body
+      watch.standing.assertGood()
+      return retention.erase(subject, reason)
+    },
+  }
 }
 
 function profileNamed(id: string): ComplianceProfile {

@@ -7,23 +7,13 @@ import {
   type Retention,
   verifyLog,
 } from '@askee/audit'
-import {
-  type AuditAcceptedView,
-  type AuditEntriesView,
-  type AuditEntryView,
-  type AuditProofView,
-  type AuditVerificationView,
-  auditAcceptSchema,
-  auditExportSchema,
-  auditPageSchema,
-  auditVerifySchema,
-} from '@askee/client'
+import type { AuditEntryView, AuditVerificationView, auditRoutes } from '@askee/client'
 import type { ConsentRegistry } from '@askee/consent'
 import { errorCode, parse, type Timers, toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Database, Vault } from '@askee/store'
-import type { FastifyInstance } from 'fastify'
 import { z } from 'zod'
+import type { Handlers } from '../../http/register-routes.ts'
 import type { NodeKeys } from '../keys/service.ts'
 import type { AuditMonitor } from './monitor.ts'
 import { standingView, verdictOf, watchedView } from './views.ts'
@@ -56,60 +46,53 @@ const indexSchema = z
   .transform(Number)
 
 /** What was done on this node, and the proof of it. */
-export function auditRoutes(server: FastifyInstance, parts: AuditRouteParts): void {
+export function auditHandlers(parts: AuditRouteParts): Handlers<typeof auditRoutes> {
   const { log, watch, exporter } = parts.audit
   const { checkpointing, standing } = watch
 
-  server.get('/v1/audit/entries', async ({ query }): Promise<AuditEntriesView> => {
-    const { about, limit, before } = parse(query, auditPageSchema)
-    const size = log.size()
-    const end = Math.min(before ?? size, size)
-    // One more than is shown says whether there are older ones.
-    const positions =
-      about === undefined
-        ? Array.from({ length: Math.min(limit + 1, end) }, (_, i) => end - Math.min(limit + 1, end) + i)
-        : log.about(about, limit + 1, end)
-    const shown = positions.slice(-limit)
-    const entries: AuditEntryView[] = []
-    for (const index of shown) {
-      if (entries.length % ENTRIES_A_TURN === ENTRIES_A_TURN - 1) await parts.audit.timers.sleep(0)
-      entries.push(entryView(readEntry(log, index)))
-    }
-    return { size, entries, before: positions.length > shown.length ? (shown[0] ?? null) : null }
-  })
-
-  server.post('/v1/audit/verify', ({ body }) => verification(parts, parse(body ?? {}, auditVerifySchema).key))
-
-  server.post('/v1/audit/beginnings', async ({ body }): Promise<AuditAcceptedView> => {
-    const { reason } = parse(body, auditAcceptSchema)
-    standing.assertHeld()
-    // First: once the state is accepted the gate is open, and one that was revoked since may be live in it.
-    const suspended = parts.consents.suspendAfterRestore('its record comes from an older state of this node')
-    await standing.accept(reason)
-    checkpointing.sign()
-    await checkpointing.cosign()
-    return { audit: standingView(log, watch), suspended: suspended.map(({ id }) => id) }
-  })
-
-  server.post('/v1/audit/exports', async ({ body }, reply) => {
-    const { reason, content, from, to } = parse(body, auditExportSchema)
-    const range = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) }
-    const file = await exporter.make({ reason, content, exporter: parts.volunteer.id, ...range })
-    return reply
-      .type('application/octet-stream')
-      .send(Buffer.from(file.buffer, file.byteOffset, file.byteLength))
-  })
-
-  server.get<{ Params: { index: string } }>(
-    '/v1/audit/entries/:index/proof',
-    async ({ params }): Promise<AuditProofView> => {
+  return {
+    auditLog: async ({ query: { about, limit, before } }) => {
+      const size = log.size()
+      const end = Math.min(before ?? size, size)
+      // One more than is shown says whether there are older ones.
+      const positions =
+        about === undefined
+          ? Array.from({ length: Math.min(limit + 1, end) }, (_, i) => end - Math.min(limit + 1, end) + i)
+          : log.about(about, limit + 1, end)
+      const shown = positions.slice(-limit)
+      const entries: AuditEntryView[] = []
+      for (const index of shown) {
+        if (entries.length % ENTRIES_A_TURN === ENTRIES_A_TURN - 1) await parts.audit.timers.sleep(0)
+        entries.push(entryView(readEntry(log, index)))
+      }
+      return { size, entries, before: positions.length > shown.length ? (shown[0] ?? null) : null }
+    },
+    verifyAudit: ({ body }) => verification(parts, body.key),
+    acceptAudit: async ({ body }) => {
+      const { reason } = body
+      standing.assertHeld()
+      // First: once the state is accepted the gate is open, and one that was revoked since may be live in it.
+      const suspended = parts.consents.suspendAfterRestore(
+        'its record comes from an older state of this node',
+      )
+      await standing.accept(reason)
+      checkpointing.sign()
+      await checkpointing.cosign()
+      return { audit: standingView(log, watch), suspended: suspended.map(({ id }) => id) }
+    },
+    exportAudit: ({ body }) => {
+      const { reason, content, from, to } = body
+      const range = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) }
+      return exporter.make({ reason, content, exporter: parts.volunteer.id, ...range })
+    },
+    proveAudit: ({ params }) => {
       const index = parse(params.index, indexSchema)
       log.prove(index) // refuses a number that does not exist before anything is signed for it
       const { size, note } = checkpointing.covering(index + 1) ?? checkpointing.sign()
       const { entry, hashes } = log.prove(index, size)
       return { index, size, entry: toHex(entry), hashes: hashes.map(toHex), note }
     },
-  )
+  }
 }
 
 type ShownEntry = Omit<ReadEntry, 'event'> & { readonly event: ReadEntry['event'] | 'damaged' }

@@ -1,18 +1,5 @@
 import { dirname } from 'node:path'
-import {
-  agreementSchema,
-  type ConsentInUseView,
-  choicesSchema,
-  grantSchema,
-  invitationSchema,
-  manifestRequestSchema,
-  type RevokedView,
-  reasonSchema,
-  termsSchema,
-  type VerdictView,
-  type VerifyRequest,
-  verifySchema,
-} from '@askee/client'
+import type { Choices, consentRoutes, RevokedView, VerdictView, VerifyRequest } from '@askee/client'
 import type { Worker } from '@askee/compute'
 import {
   type ConsentChoices,
@@ -22,12 +9,12 @@ import {
   type RevocationBook,
   type RevocationLookup,
 } from '@askee/consent'
-import { AskeeError, type Clock, errorCode, errorText, type NodeId, parse, type Random } from '@askee/core'
+import { AskeeError, type Clock, errorCode, errorText, type NodeId, type Random } from '@askee/core'
 import type { Domains, Invitations } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 import { type Executor, holdsProcessorShare } from '@askee/sandbox'
 import type { TrustBook } from '@askee/trust'
-import type { FastifyInstance } from 'fastify'
+import type { Handlers } from '../../http/register-routes.ts'
 import { consentView } from '../../http/views.ts'
 import { requesterReputation } from '../trust/requester-reputation.ts'
 import { assertWithin, machineAt } from './machine-limits.ts'
@@ -55,16 +42,14 @@ export interface ConsentRouteParts {
   readonly runtime: string
 }
 
-type ById = { Params: { id: string } }
-
 /**
  * What this machine's owner allows. The agent writes every text, and signs only under a text that it wrote and that was
  * asked for before.
  */
-export function consentRoutes(server: FastifyInstance, parts: ConsentRouteParts): void {
+export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof consentRoutes> {
   const { consents, executor, invitations, domains } = parts
-  const checkedChoices = (id: string, body: unknown): ConsentChoices => {
-    const choices = choicesOf(parse(body, choicesSchema))
+  const checkedChoices = (id: string, body: Choices): ConsentChoices => {
+    const choices = choicesOf(body)
     const { requester } = consents.show(id).manifest
     assertReputationReached(choices.minReputation, requesterReputation(parts.trust, requester))
     return choices
@@ -82,80 +67,70 @@ export function consentRoutes(server: FastifyInstance, parts: ConsentRouteParts)
     return { ...consents.review(id, choices, description.tier, processor, standing), domainConfirmed }
   }
 
-  server.post('/v1/consents/text', async (request) => {
-    const { requester, ...terms } = parse(request.body, termsSchema)
-    assertWithin(machineAt(dirname(parts.runtime)), terms)
-    assertReputationReached(terms.minReputation, requesterReputation(parts.trust, requester as NodeId))
-    const { id } = consents.propose(requester as NodeId, termsOf(terms))
-    return review(id, {})
-  })
-  server.post('/v1/consents', async (request) => {
-    parts.assertMayGrant()
-    const { textDigest, requester, ...terms } = parse(request.body, grantSchema)
-    const { id } = consents.propose(requester as NodeId, termsOf(terms))
-    return consentView(consents.grant(id, textDigest))
-  })
-
-  server.post('/v1/consents/manifests', async ({ body }) => ({
-    manifest: signOwnManifest(parts, parse(body, manifestRequestSchema)),
-  }))
-  server.post('/v1/consents/invitations', async (request) =>
-    consentView(consents.invite(parse(request.body, invitationSchema).manifest)),
-  )
-  server.post<ById>('/v1/consents/:id/review', async ({ params, body }) =>
-    review(params.id, checkedChoices(params.id, body)),
-  )
-  server.post<ById>('/v1/consents/:id/grant', async ({ params, body }) => {
-    parts.assertMayGrant()
-    const entry = consents.grant(params.id, parse(body, agreementSchema).textDigest)
-    void invitations.meet()
-    return consentView(entry)
-  })
-  server.post<ById>('/v1/consents/:id/refuse', async ({ params, body }) =>
-    consentView(consents.refuse(params.id, parse(body, reasonSchema).reason)),
-  )
-  server.post<ById>('/v1/consents/:id/renew', async ({ params, body }) => {
-    parts.assertMayGrant()
-    return consentView(consents.renew(params.id, checkedChoices(params.id, body)))
-  })
-  server.post<ById>('/v1/consents/:id/suspend', async ({ params, body }) =>
-    consentView(consents.suspend(params.id, parse(body, reasonSchema).reason)),
-  )
-  server.post<ById>('/v1/consents/:id/resume', async ({ params }) => {
-    parts.assertMayGrant()
-    return consentView(consents.resume(params.id))
-  })
-  server.post<ById>('/v1/consents/:id/revoke', async ({ params, body }) =>
-    parts.revoke(params.id, parse(body, reasonSchema).reason),
-  )
-  server.post('/v1/consents/revoke-all', async ({ body }) =>
-    parts.revoke('all', parse(body, reasonSchema).reason),
-  )
-
-  server.get<{ Querystring: { which?: string } }>('/v1/consents', async ({ query }) =>
-    consents
-      .list()
-      .filter(({ claims }) => query.which === 'all' || claims !== null)
-      .map(consentView),
-  )
-  server.get<{ Querystring: { consent?: string } }>('/v1/consents/history', async ({ query }) => {
-    await consents.history.settled()
-    return consents.history.entries(query.consent === undefined ? undefined : consents.show(query.consent).id)
-  })
-  server.post('/v1/consents/verify', async ({ body }) => verdictOf(parts, parse(body, verifySchema)))
-  server.get<ById>('/v1/consents/:id/token', async ({ params }) => {
-    const { token, id } = consents.show(params.id)
-    if (token === null) throw new AskeeError('consent/unknown', `nothing was granted under ${id}`)
-    return { token }
-  })
-  server.get<ById>('/v1/consents/:id', async ({ params }): Promise<ConsentInUseView> => {
-    const entry = consents.show(params.id)
-    const [token] = entry.tokens
-    const use = token === undefined ? undefined : await parts.worker.storageUse(token)
-    const storage = use === undefined ? null : { usedBytes: use.used, allowedBytes: use.allowed }
-    const isOpen = entry.phase === 'invited' || entry.phase === 'reviewed'
-    return { ...consentView(entry), storage, manifest: isOpen ? entry.signed : null }
-  })
+  return {
+    consentText: ({ body }) => {
+      const { requester, ...terms } = body
+      assertWithin(machineAt(dirname(parts.runtime)), terms)
+      assertReputationReached(terms.minReputation, requesterReputation(parts.trust, requester as NodeId))
+      const { id } = consents.propose(requester as NodeId, termsOf(terms))
+      return review(id, {})
+    },
+    grant: (request) => {
+      parts.assertMayGrant()
+      const { textDigest, requester, ...terms } = request.body
+      const { id } = consents.propose(requester as NodeId, termsOf(terms))
+      return consentView(consents.grant(id, textDigest))
+    },
+    signManifest: ({ body }) => ({
+      manifest: signOwnManifest(parts, body),
+    }),
+    invite: ({ body }) => consentView(consents.invite(body.manifest)),
+    review: ({ params, body }) => review(params.id, checkedChoices(params.id, body)),
+    agree: (request) => {
+      parts.assertMayGrant()
+      const entry = consents.grant(request.params.id, request.body.textDigest)
+      void invitations.meet()
+      return consentView(entry)
+    },
+    refuseConsent: ({ params, body }) => consentView(consents.refuse(params.id, body.reason)),
+    renew: (request) => {
+      parts.assertMayGrant()
+      const { params, body } = request
+      return consentView(consents.renew(params.id, checkedChoices(params.id, body)))
+    },
+    suspend: ({ params, body }) => consentView(consents.suspend(params.id, body.reason)),
+    resume: ({ params }) => {
+      parts.assertMayGrant()
+      return consentView(consents.resume(params.id))
+    },
+    revoke: ({ params, body }) => parts.revoke(params.id, body.reason),
+    revokeAll: ({ body }) => parts.revoke('all', body.reason),
+    consents: ({ query }) =>
+      consents
+        .list()
+        .filter(({ claims }) => query.which === 'all' || claims !== null)
+        .map(consentView),
+    consentHistory: async ({ query }) => {
+      await consents.history.settled()
+      return consents.history.entries(
+        query.consent === undefined ? undefined : consents.show(query.consent).id,
+      )
+    },
+    verifyConsent: ({ body }) => verdictOf(parts, body),
+    consentToken: ({ params }) => {
+      const { token, id } = consents.show(params.id)
+      if (token === null) throw new AskeeError('consent/unknown', `nothing was granted under ${id}`)
+      return { token }
+    },
+    consent: async ({ params }) => {
+      const entry = consents.show(params.id)
+      const [token] = entry.tokens
+      const use = token === undefined ? undefined : await parts.worker.storageUse(token)
+      const storage = use === undefined ? null : { usedBytes: use.used, allowedBytes: use.allowed }
+      const isOpen = entry.phase === 'invited' || entry.phase === 'reviewed'
+      return { ...consentView(entry), storage, manifest: isOpen ? entry.signed : null }
+    },
+  }
 }
 
 /** What a token, or an own consent, is worth to anybody who holds it, whomever it is for. */

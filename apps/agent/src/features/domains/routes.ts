@@ -1,6 +1,6 @@
-import { type AnnouncementView, announceSchema, type DiscoveredView, discoverSchema } from '@askee/client'
+import type { DiscoveredView, domainRoutes } from '@askee/client'
 import { verifyConsentManifest } from '@askee/consent'
-import { AskeeError, type Clock, parse } from '@askee/core'
+import { AskeeError, type Clock } from '@askee/core'
 import {
   type DomainFindings,
   type Domains,
@@ -14,8 +14,8 @@ import {
   WELL_KNOWN_PATH,
 } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
-import type { FastifyInstance } from 'fastify'
-import { whileAsked } from '../../http/disconnect-signal.ts'
+import { disconnectSignal } from '../../http/disconnect-signal.ts'
+import type { Handlers } from '../../http/register-routes.ts'
 import { inWords } from '../invitations/routes.ts'
 
 export interface DomainRouteParts {
@@ -30,52 +30,53 @@ export interface DomainRouteParts {
 type Participant = DiscoveredView['participants'][number]
 
 /** Computers found by the name of a domain, and what a domain publishes so that this one is found. */
-export function domainRoutes(server: FastifyInstance, parts: DomainRouteParts): void {
+export function domainHandlers(parts: DomainRouteParts): Handlers<typeof domainRoutes> {
   const { identity, domains, domainWatch, invitations, clock } = parts
 
-  server.post('/v1/domains/announce', async ({ body }): Promise<AnnouncementView> => {
-    const { domain: name, peers } = parse(body, announceSchema)
-    const domain = readDomain(name)
-    const strange = peers.find((peer) => !isPeer(peer))
-    if (strange !== undefined) {
-      throw new AskeeError(
-        'control/bad-request',
-        `${strange} is not a peer address. An address ends with the peer's id: /ip4/…/tcp/…/p2p/12D3KooW…`,
-      )
-    }
-    const invitation = invitations
-      .own()
-      .find(({ manifest }) => verifyConsentManifest(manifest).manifest.domain === domain)
-    const sign = (link: string | undefined): string =>
-      signParticipation(identity, {
+  return {
+    announce: ({ body }) => {
+      const { domain: name, peers } = body
+      const domain = readDomain(name)
+      const strange = peers.find((peer) => !isPeer(peer))
+      if (strange !== undefined) {
+        throw new AskeeError(
+          'control/bad-request',
+          `${strange} is not a peer address. An address ends with the peer's id: /ip4/…/tcp/…/p2p/12D3KooW…`,
+        )
+      }
+      const invitation = invitations
+        .own()
+        .find(({ manifest }) => verifyConsentManifest(manifest).manifest.domain === domain)
+      const sign = (link: string | undefined): string =>
+        signParticipation(identity, {
+          domain,
+          capabilities: [link === undefined ? 'volunteer' : 'requester'],
+          announced: clock.now(),
+          peers,
+          invitation: link ?? null,
+        })
+      return {
         domain,
-        capabilities: [link === undefined ? 'volunteer' : 'requester'],
-        announced: clock.now(),
-        peers,
-        invitation: link ?? null,
-      })
-    return {
-      domain,
-      node: identity.id,
-      record: { name: `_askee.${domain}`, value: sign(invitation?.code) },
-      file: { url: `https://${domain}${WELL_KNOWN_PATH}`, line: sign(invitation?.link) },
-      invitation: invitation?.id ?? null,
-    }
-  })
-
-  server.post('/v1/domains/discover', async ({ body }, reply) => {
-    const { domain } = parse(body, discoverSchema)
-    return discoveredView(await domains.discover(domain, whileAsked(reply)), clock.now())
-  })
-  server.get('/v1/domains', async () => domainWatch.list())
-  server.post('/v1/domains/watch', async ({ body }, reply) => {
-    const { domain } = parse(body, discoverSchema)
-    return discoveredView(await domainWatch.watch(domain, whileAsked(reply)), clock.now())
-  })
-  server.post('/v1/domains/forget', async ({ body }) => {
-    domainWatch.forget(parse(body, discoverSchema).domain)
-    return domainWatch.list()
-  })
+        node: identity.id,
+        record: { name: `_askee.${domain}`, value: sign(invitation?.code) },
+        file: { url: `https://${domain}${WELL_KNOWN_PATH}`, line: sign(invitation?.link) },
+        invitation: invitation?.id ?? null,
+      }
+    },
+    discover: async ({ body }, reply) => {
+      const { domain } = body
+      return discoveredView(await domains.discover(domain, disconnectSignal(reply)), clock.now())
+    },
+    watchedDomains: () => domainWatch.list(),
+    watchDomain: async ({ body }, reply) => {
+      const { domain } = body
+      return discoveredView(await domainWatch.watch(domain, disconnectSignal(reply)), clock.now())
+    },
+    forgetDomain: ({ body }) => {
+      domainWatch.forget(body.domain)
+      return domainWatch.list()
+    },
+  }
 }
 
 function discoveredView({ domain, participants, problems }: DomainFindings, now: number): DiscoveredView {

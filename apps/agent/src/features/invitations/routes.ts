@@ -1,7 +1,7 @@
-import { inviteSchema, type JoinedView, joinSchema, type OwnInvitationView } from '@askee/client'
+import type { invitationRoutes, OwnInvitationView } from '@askee/client'
 import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import { limitsOf } from '@askee/consent/terms'
-import { AskeeError, type Clock, parse, type Random } from '@askee/core'
+import { AskeeError, type Clock, type Random } from '@askee/core'
 import {
   type Domains,
   type InvitationErrorCode,
@@ -11,8 +11,8 @@ import {
   refuseInvitation,
 } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
-import type { FastifyInstance } from 'fastify'
-import { whileAsked } from '../../http/disconnect-signal.ts'
+import { disconnectSignal } from '../../http/disconnect-signal.ts'
+import type { Handlers } from '../../http/register-routes.ts'
 import { consentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
 
@@ -27,25 +27,26 @@ export interface InvitationRouteParts {
 }
 
 /** Invitations to hand out, and those of others to be read. Nothing here grants anything. */
-export function invitationRoutes(server: FastifyInstance, parts: InvitationRouteParts): void {
+export function invitationHandlers(parts: InvitationRouteParts): Handlers<typeof invitationRoutes> {
   const { invitations, domains, consents } = parts
 
-  server.post('/v1/invitations', async ({ body }) => {
-    const manifest = signOwnManifest(parts, parse(body, inviteSchema))
-    const { id, until } = verifyConsentManifest(manifest).manifest
-    return invitationView(invitations.add({ id, manifest, until }))
-  })
-  server.get('/v1/invitations', async () => invitations.own().map(invitationView))
-
-  server.post('/v1/join', async ({ body }, reply): Promise<JoinedView> => {
-    const signal = whileAsked(reply)
-    const { link } = parse(body, joinSchema)
-    const found = isDomainLike(link) ? await domains.invitation(link, signal) : { link, peers: [] }
-    const { manifest, peers } = await invitations.open(found.link, signal)
-    const entry = invited(consents, manifest)
-    for (const all of [peers, found.peers]) invitations.remember(entry.id, all, entry.manifest.until)
-    return { ...consentView(entry), manifest }
-  })
+  return {
+    createInvitation: ({ body }) => {
+      const manifest = signOwnManifest(parts, body)
+      const { id, until } = verifyConsentManifest(manifest).manifest
+      return invitationView(invitations.add({ id, manifest, until }))
+    },
+    invitations: () => invitations.own().map(invitationView),
+    join: async ({ body }, reply) => {
+      const signal = disconnectSignal(reply)
+      const { link } = body
+      const found = isDomainLike(link) ? await domains.invitation(link, signal) : { link, peers: [] }
+      const { manifest, peers } = await invitations.open(found.link, signal)
+      const entry = invited(consents, manifest)
+      for (const all of [peers, found.peers]) invitations.remember(entry.id, all, entry.manifest.until)
+      return { ...consentView(entry), manifest }
+    },
+  }
 }
 
 function invitationView({ manifest, until, ...invitation }: OwnInvitation): OwnInvitationView {

@@ -1,21 +1,13 @@
-import {
-  certificateRequestSchema,
-  type KeysView,
-  keyBackupSchema,
-  keyEmergencySchema,
-  type PeerKeysView,
-  rotateKeysSchema,
-} from '@askee/client'
-import { type Clock, errorCode, type NodeId, parse } from '@askee/core'
-import { CHAIN_USES, type DeviceKey, type Identity, kidOf, publicKeyFromNodeId } from '@askee/keys'
-import type { FastifyInstance } from 'fastify'
-import { z } from 'zod'
+import type { KeysView, keyRoutes, PeerKeysView } from '@askee/client'
+import { type Clock, errorCode, type NodeId } from '@askee/core'
+import { CHAIN_USES, type DeviceKey, type Identity, kidOf, publicKeyFromNodeId, signAlert } from '@askee/keys'
+import type { Handlers } from '../../http/register-routes.ts'
 import type { OwnerRoot } from './owner-root.ts'
-import { ownerRootRoutes } from './owner-root-routes.ts'
-import { type ParanoidRouteParts, paranoidRoutes } from './paranoid-routes.ts'
 import type { NodeKeys } from './service.ts'
 
-export interface KeyRouteParts extends ParanoidRouteParts {
+export interface KeyRouteParts {
+  /** The user's key. Only it can end paranoid mode. */
+  readonly volunteer: Identity
   readonly identity: Identity
   readonly nodeKeys: NodeKeys
   readonly deviceKey: DeviceKey
@@ -38,11 +30,12 @@ export function deviceKeyView({ provider }: Pick<DeviceKey, 'provider'>): KeysVi
 }
 
 /** Routes that list, rotate and revoke this node's keys, and show the known keys of peers. */
-export function keyRoutes(server: FastifyInstance, parts: KeyRouteParts): void {
-  const { identity, nodeKeys } = parts
+export function keyHandlers(parts: KeyRouteParts): Handlers<typeof keyRoutes> {
+  const { identity, nodeKeys, ownerRoot } = parts
+  const { conversations } = nodeKeys
   const view = async (): Promise<KeysView> => ({
     node: identity.id,
-    root: parts.ownerRoot.tie(),
+    root: ownerRoot.tie(),
     deviceKey: deviceKeyView(parts.deviceKey),
     keys: [
       {
@@ -64,40 +57,53 @@ export function keyRoutes(server: FastifyInstance, parts: KeyRouteParts): void {
     ],
   })
 
-  paranoidRoutes(server, parts)
-  server.get('/v1/keys', async () => view())
-  server.post('/v1/keys/rotate', async ({ body }) => {
-    await nodeKeys.rotate(parse(body, rotateKeysSchema).uses)
-    return view()
-  })
-  server.post('/v1/keys/emergency', async ({ body }) => {
-    const { reason, uses } = parse(body, keyEmergencySchema)
-    await nodeKeys.emergency(reason, uses)
-    return view()
-  })
-  server.post('/v1/keys/backup', async ({ body }) => {
-    const backup = await parts.backUp(parse(body, keyBackupSchema).passphrase)
-    return { backup: Buffer.from(backup).toString('base64') }
-  })
-
-  server.post('/v1/keys/certificate', async ({ body }) => {
-    // Loaded on demand, because most nodes use no certificate authority.
-    const { requestCertificate } = await import('@askee/keys/authority')
-    const now = parts.clock.now()
-    const request = requestCertificate(identity, { ...parse(body, certificateRequestSchema), now })
-    return { request: Buffer.from(request).toString('base64') }
-  })
-
-  ownerRootRoutes(server, parts)
-
-  const howSchema = z.object({ how: z.enum(['known', 'ask']).default('known') })
-  server.get<{ Params: { node: string } }>('/v1/keys/peers/:node', async ({ params, query }) => {
-    const node = params.node as NodeId
-    // Throws for an invalid node ID.
-    publicKeyFromNodeId(node)
-    if (parse(query, howSchema).how === 'ask') await nodeKeys.ask(node)
-    return peerView(nodeKeys, node)
-  })
+  return {
+    keys: view,
+    rotateKeys: async ({ body }) => {
+      await nodeKeys.rotate(body.uses)
+      return view()
+    },
+    keyEmergency: async ({ body }) => {
+      const { reason, uses } = body
+      await nodeKeys.emergency(reason, uses)
+      return view()
+    },
+    backUpKeys: async ({ body }) => {
+      const backup = await parts.backUp(body.passphrase)
+      return { backup: Buffer.from(backup).toString('base64') }
+    },
+    certificateRequest: async ({ body }) => {
+      // Loaded on demand, because most nodes use no certificate authority.
+      const { requestCertificate } = await import('@askee/keys/authority')
+      const now = parts.clock.now()
+      const request = requestCertificate(identity, { ...body, now })
+      return { request: Buffer.from(request).toString('base64') }
+    },
+    peerKeys: async (request) => {
+      const node = request.params.node as NodeId
+      // Throws for an invalid node ID.
+      publicKeyFromNodeId(node)
+      if (request.query.how === 'ask') await nodeKeys.ask(node)
+      return peerView(nodeKeys, node)
+    },
+    mode: () => ({ mode: conversations.mode() }),
+    paranoid: async ({ body }) => {
+      const { action, reason } = body
+      const sequence = conversations.nextAlert()
+      const alert = { action, reason, node: parts.identity.id, sequence, at: parts.clock.now() }
+      await conversations.alert(signAlert(parts.volunteer, alert))
+      return { mode: conversations.mode() }
+    },
+    adoptRoot: async ({ body }) => {
+      const adoption = await ownerRoot.adopt(body.root as NodeId)
+      return { adoption: Buffer.from(adoption).toString('base64') }
+    },
+    keepRoot: ({ body }) => {
+      const { certificate, adoption } = body
+      return ownerRoot.keep(Buffer.from(certificate, 'base64'), Buffer.from(adoption, 'base64'))
+    },
+    publishVoid: ({ body }) => ownerRoot.publish(Buffer.from(body.document, 'base64')),
+  }
 }
 
 function peerView(nodeKeys: NodeKeys, node: NodeId): PeerKeysView {

@@ -1,13 +1,12 @@
 import type { Markers } from '@askee/behavior'
-import type { FastifyInstance } from 'fastify'
-import type { GovernorService } from '../governor/service.ts'
+import type { nodeRoutes } from '@askee/client'
+import type { Handlers } from '../../http/register-routes.ts'
+import type { BehaviorRouteParts } from '../behavior/routes.ts'
 import { backupStanding, type NodeRouteParts } from '../node/routes.ts'
 import type { PersonalityRouteParts } from '../personality/routes.ts'
 import type { PersonalityService } from '../personality/service.ts'
 
-export interface MetricsRouteParts extends NodeRouteParts, PersonalityRouteParts {
-  readonly governorService: GovernorService
-}
+export interface MetricsRouteParts extends NodeRouteParts, PersonalityRouteParts, BehaviorRouteParts {}
 
 interface Metric {
   readonly name: string
@@ -20,10 +19,9 @@ const PHASES = ['genesis', 'baseline', 'active'] as const
 const STATES = ['working', 'waiting', 'paused', 'finishing', 'unused'] as const
 
 /** Numbers of this node for Prometheus. No purposes and no names: only what can be counted. */
-export function metricsRoutes(server: FastifyInstance, parts: MetricsRouteParts): void {
-  server.get('/metrics', (_request, reply) =>
-    reply.type('text/plain; version=0.0.4; charset=utf-8').send(metricsOf(parts).map(exposed).join('')),
-  )
+export function metricsHandler(parts: MetricsRouteParts): Handlers<typeof nodeRoutes>['metrics'] {
+  return (_request, reply) =>
+    reply.type('text/plain; version=0.0.4; charset=utf-8').send(metricsOf(parts).map(exposed).join(''))
 }
 
 function metricsOf(parts: MetricsRouteParts): readonly Metric[] {

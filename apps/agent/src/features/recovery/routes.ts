@@ -1,6 +1,5 @@
-import { backupPlaceSchema, keepForSchema, type RecoveryView, standbySchema } from '@askee/client'
-import { parse } from '@askee/core'
-import type { FastifyInstance } from 'fastify'
+import type { RecoveryView, recoveryRoutes } from '@askee/client'
+import type { Handlers } from '../../http/register-routes.ts'
 import type { BackupHosting } from './backup-hosting.ts'
 import type { BackupService } from './service.ts'
 
@@ -10,40 +9,43 @@ export interface RecoveryRouteParts {
 }
 
 /** Routes for this agent's backups and for those that it hosts. Restoring needs no agent: `askee recovery restore`. */
-export function recoveryRoutes(
-  server: FastifyInstance,
-  { backups, backupHosting }: RecoveryRouteParts,
-): void {
+export function recoveryHandlers({
+  backups,
+  backupHosting,
+}: RecoveryRouteParts): Handlers<typeof recoveryRoutes> {
   const view = (): RecoveryView => ({ ...backups.view(), keeps: backupHosting.list() })
-  server.get('/v1/recovery', async () => view())
-  server.post('/v1/recovery/key', async () => ({ key: await backups.paperKey() }))
-  server.post('/v1/recovery/places', async ({ body }) => {
-    await backups.use(parse(body, backupPlaceSchema).place)
-    return view()
-  })
-  server.post('/v1/recovery/places/forget', async ({ body }) => {
-    await backups.forget(parse(body, backupPlaceSchema).place)
-    return view()
-  })
-  server.post('/v1/recovery/backup', async () => {
-    await backups.backUp()
-    return view()
-  })
-  server.post('/v1/recovery/drill', async () => {
-    await backups.drill()
-    return view()
-  })
-  server.post('/v1/recovery/keeping', async ({ body }) => {
-    const { node, maxBytes } = parse(body, keepForSchema)
-    await backupHosting.allow(node, maxBytes)
-    return view()
-  })
-  server.post('/v1/recovery/standby', async ({ body }) => {
-    await backups.appointStandby(parse(body, standbySchema).leaseMs)
-    return view()
-  })
-  server.post('/v1/recovery/standby/dismiss', async () => {
-    await backups.dismissStandby()
-    return view()
-  })
+
+  return {
+    recovery: () => view(),
+    recoveryKey: async () => ({ key: await backups.paperKey() }),
+    useBackupPlace: async ({ body }) => {
+      await backups.use(body.place)
+      return view()
+    },
+    forgetBackupPlace: async ({ body }) => {
+      await backups.forget(body.place)
+      return view()
+    },
+    backUp: async () => {
+      await backups.backUp()
+      return view()
+    },
+    drill: async () => {
+      await backups.drill()
+      return view()
+    },
+    keepFor: async ({ body }) => {
+      const { node, maxBytes } = body
+      await backupHosting.allow(node, maxBytes)
+      return view()
+    },
+    appointStandby: async ({ body }) => {
+      await backups.appointStandby(body.leaseMs)
+      return view()
+    },
+    dismissStandby: async () => {
+      await backups.dismissStandby()
+      return view()
+    },
+  }
 }

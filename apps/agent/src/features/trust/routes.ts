@@ -1,9 +1,9 @@
-import type { TrustChangeView, TrustedNodeView, TrustHistoryView } from '@askee/client'
+import type { TrustChangeView, TrustedNodeView, trustRoutes } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { AskeeError, type NodeId } from '@askee/core'
 import type { Routes } from '@askee/routing'
 import type { Change, KnownNode, TrustBook } from '@askee/trust'
-import type { FastifyInstance } from 'fastify'
+import type { Handlers } from '../../http/register-routes.ts'
 
 export interface TrustRouteParts {
   readonly trust: TrustBook
@@ -12,16 +12,16 @@ export interface TrustRouteParts {
 }
 
 /** What this node's own campaigns saw of others. */
-export function trustRoutes(server: FastifyInstance, { trust, requester, routes }: TrustRouteParts): void {
+export function trustHandlers({ trust, requester, routes }: TrustRouteParts): Handlers<typeof trustRoutes> {
   // Of others there is only a proof, and anybody can make up nodes and convict them.
   const hasWorked = ({ counts }: KnownNode): boolean => Object.keys(counts).length > 0
-  server.get('/v1/trust', async () => {
-    const viewOf = viewer(trust)
-    return trust.list().filter(hasWorked).map(viewOf)
-  })
-  server.get<{ Params: { node: string } }>(
-    '/v1/trust/:node',
-    async ({ params }): Promise<TrustHistoryView> => {
+
+  return {
+    trust: () => {
+      const viewOf = viewer(trust)
+      return trust.list().filter(hasWorked).map(viewOf)
+    },
+    trustHistory: ({ params }) => {
       const known = trust.find(params.node)
       const purposes = new Map<string, string>(requester.list().map(({ id, purpose }) => [id, purpose]))
       const changes = trust.history(known.node).map((change) => changeView(change, purposes))
@@ -29,18 +29,18 @@ export function trustRoutes(server: FastifyInstance, { trust, requester, routes 
       const asked = place === undefined ? null : { ...place, reasons: [...place.reasons] }
       return { ...viewer(trust)(known), changes, asked }
     },
-  )
-  server.get<{ Params: { node: string } }>('/v1/trust/:node/proof', async ({ params }, reply) => {
-    const { node } = trust.find(params.node)
-    const proof = await newestProof(requester, node)
-    if (proof === undefined) {
-      throw new AskeeError(
-        'trust/no-proof',
-        `this node has no proof for others that ${node} gave a wrong result`,
-      )
-    }
-    return reply.type('application/octet-stream').send(Buffer.from(proof))
-  })
+    fraudProof: async ({ params }) => {
+      const { node } = trust.find(params.node)
+      const proof = await newestProof(requester, node)
+      if (proof === undefined) {
+        throw new AskeeError(
+          'trust/no-proof',
+          `this node has no proof for others that ${node} gave a wrong result`,
+        )
+      }
+      return proof
+    },
+  }
 }
 
 async function newestProof(requester: Requester, node: NodeId): Promise<Uint8Array | undefined> {

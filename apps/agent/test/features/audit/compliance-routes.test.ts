@@ -16,8 +16,9 @@ import { createIdentity } from '@askee/keys'
 import { createVault, openDatabase } from '@askee/store'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
-import { complianceRoutes } from '../../../src/features/audit/compliance-routes.ts'
+import { complianceHandlers } from '../../../src/features/audit/compliance-routes.ts'
 import { createAuditMonitor } from '../../../src/features/audit/monitor.ts'
+import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 const parts = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
 const PLAIN = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
@@ -38,10 +39,13 @@ async function served(folder: string) {
   const retention = createRetention({ ...parts, log, database, vault }, { subjectKey })
   const exporter = createExporter({ ...parts, ...watch, log, database, identity })
   const server = fastify()
-  complianceRoutes(server, {
-    clock: systemClock,
-    audit: { log, database, vault, watch, exporter, retention, timers: systemTimers },
-  })
+  registerRoutes(
+    server,
+    complianceHandlers({
+      clock: systemClock,
+      audit: { log, database, vault, watch, exporter, retention, timers: systemTimers },
+    }),
+  )
   const post = async (path: string, payload: object) => {
     const { statusCode, body } = await server.inject({ method: 'POST', url: `/v1/audit/${path}`, payload })
     return { statusCode, body }

@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fastify from 'fastify'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { simulationRoutes } from '../../../src/features/simulation/routes.ts'
+import { simulationHandlers } from '../../../src/features/simulation/routes.ts'
 import { sendProblem } from '../../../src/http/errors.ts'
+import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-simulation-'))
 const program = join(folder, 'simulator.mjs')
@@ -40,7 +41,7 @@ const eventsOf = async (response: Response): Promise<object[]> =>
 beforeAll(async () => {
   writeFileSync(program, SIMULATOR)
   server.setErrorHandler((error, _, reply) => sendProblem(reply, error))
-  simulationRoutes(server, { simulator: [process.execPath, program] })
+  registerRoutes(server, simulationHandlers({ simulator: [process.execPath, program] }))
   address = await server.listen({ host: '127.0.0.1', port: 0 })
 })
 afterAll(async () => {

@@ -1,7 +1,8 @@
 import fastify from 'fastify'
 import { afterAll, expect, it } from 'vitest'
 import { Cluster, campaignOf } from '../../../../../packages/compute/test/support/cluster.ts'
-import { resultRoutes } from '../../../src/features/campaigns/result-routes.ts'
+import { sendResults } from '../../../src/features/campaigns/results.ts'
+import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 const cluster = new Cluster()
 afterAll(() => cluster.stop())
@@ -17,7 +18,7 @@ it('CMP-9 a result that is accepted while the list of results is made comes once
     return overview(campaign)
   }
   const server = fastify()
-  resultRoutes(server, { requester })
+  registerRoutes(server, { results: (_, reply) => sendResults(reply, requester, id) })
   const { body } = await server.inject({ method: 'GET', url: `/v1/campaigns/${id}/results` })
   await server.close()
   const events = body.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))

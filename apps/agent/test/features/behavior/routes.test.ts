@@ -5,7 +5,8 @@ import { createTrustBook, TRUST_MIGRATIONS } from '@askee/trust'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
 import { speaker, talk } from '../../../../../packages/behavior/test/pair.ts'
-import { type NodeRouteParts, nodeRoutes } from '../../../src/features/node/routes.ts'
+import { behaviorHandlers } from '../../../src/features/behavior/routes.ts'
+import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 it('TRU-2 MON-3 gives a partner work again as soon as a person says that the alarm about it was none', async () => {
   const time = new VirtualTime()
@@ -21,7 +22,7 @@ it('TRU-2 MON-3 gives a partner work again as soon as a person says that the ala
   expect(trust.mayWork(alice.id)).toBe(false)
 
   const server = fastify()
-  nodeRoutes(server, { markers: bob.markers, trust } as unknown as NodeRouteParts, () => {})
+  registerRoutes(server, behaviorHandlers({ markers: bob.markers, trust }))
   const { statusCode } = await server.inject({ method: 'POST', url: '/v1/behavior/ali/accept' })
   expect([statusCode, trust.mayWork(alice.id)]).toEqual([200, true])
   await server.close()

@@ -3,7 +3,8 @@ import { VirtualTime } from '@askee/core/testing'
 import { type Alert, createIdentity, verifyAlert } from '@askee/keys'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
-import { type ParanoidRouteParts, paranoidRoutes } from '../../../src/features/keys/paranoid-routes.ts'
+import { type KeyRouteParts, keyHandlers } from '../../../src/features/keys/routes.ts'
+import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 it('MSG-2 signs alerts above the last one although the clock was set back, at the time that it shows', async () => {
   const taken: Alert[] = []
@@ -13,12 +14,13 @@ it('MSG-2 signs alerts above the last one although the clock was set back, at th
     alert: async (bytes: Uint8Array) => void taken.push(verifyAlert(bytes).alert),
   }
   const server = fastify()
-  paranoidRoutes(server, {
+  const parts = {
     identity: createIdentity(systemRandom),
     volunteer: createIdentity(systemRandom),
-    nodeKeys: { conversations } as unknown as ParanoidRouteParts['nodeKeys'],
+    nodeKeys: { conversations },
     clock: new VirtualTime(5_000),
-  })
+  }
+  registerRoutes(server, keyHandlers(parts as unknown as KeyRouteParts))
   for (const action of ['enter', 'leave']) {
     const payload = { action, reason: 'drill' }
     expect((await server.inject({ method: 'POST', url: '/v1/keys/paranoid', payload })).statusCode).toBe(200)

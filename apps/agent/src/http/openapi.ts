@@ -1,39 +1,26 @@
-import { problemSchema } from '@askee/client'
-import type { FastifyInstance } from 'fastify'
+import { paramNames, problemSchema, ROUTES, type Route } from '@askee/client'
 import { z } from 'zod'
-import { VERSION } from '../../version.ts'
-import type { Operation } from './operation.ts'
-import { OPERATIONS } from './operations.ts'
 
 const TYPES = {
+  stream: 'application/octet-stream',
   bytes: 'application/octet-stream',
   text: 'text/plain',
   events: 'text/event-stream',
   lines: 'application/x-ndjson',
 } as const
 
-/** `GET /v1/openapi.json`: the API described by the schemas that the agent itself validates with. */
-export function openApiRoutes(server: FastifyInstance): void {
-  let document: object | undefined
-  server.get('/v1/openapi.json', async () => {
-    // Made once, for whoever asks: most agents are never asked.
-    document ??= openApiDocument()
-    return document
-  })
-}
-
-/** OpenAPI 3.1 (https://spec.openapis.org/oas/v3.1.1). */
-export function openApiDocument(): object {
+/** Describes the route table in OpenAPI 3.1 (https://spec.openapis.org/oas/v3.1.1). */
+export function openApiDocument(version: string): Record<string, unknown> {
   const paths: Record<string, Record<string, object>> = {}
-  for (const operation of OPERATIONS) {
-    const path = operation.path.replace(/:(\w+)/g, '{$1}')
-    paths[path] = { ...paths[path], [operation.method]: described(operation) }
+  for (const route of Object.values<Route>(ROUTES)) {
+    const path = route.path.replace(/:(\w+)/g, '{$1}')
+    paths[path] = { ...paths[path], [route.method.toLowerCase()]: operationOf(route) }
   }
   return {
     openapi: '3.1.1',
     info: {
       title: 'Askee control API',
-      version: VERSION,
+      version,
       description:
         'HTTP on the unix socket control.sock in the data directory, accessible only to its owner. Askee windows use a loopback port.',
       license: { name: 'Apache-2.0 OR MIT' },
@@ -42,8 +29,8 @@ export function openApiDocument(): object {
   }
 }
 
-function described({ path, summary, request, response, query }: Operation): object {
-  const inPath = [...path.matchAll(/:(\w+)/g)].map(([, name]) => ({
+function operationOf({ path, summary, body, isBodyOptional, response, query }: Route): object {
+  const inPath = paramNames(path).map((name) => ({
     name,
     in: 'path',
     required: true,
@@ -57,7 +44,7 @@ function described({ path, summary, request, response, query }: Operation): obje
   return {
     summary,
     parameters: [...inPath, ...inQuery],
-    ...(request === undefined ? {} : { requestBody: { required: true, content: content(request, 'input') } }),
+    ...(body && { requestBody: { required: !isBodyOptional, content: content(body, 'input') } }),
     responses: {
       ...(response === undefined
         ? { 204: { description: 'done' } }
@@ -70,10 +57,10 @@ function described({ path, summary, request, response, query }: Operation): obje
   }
 }
 
-function content(what: z.ZodType | keyof typeof TYPES, io: 'input' | 'output'): object {
-  return typeof what === 'string'
-    ? { [TYPES[what]]: { schema: { type: 'string' } } }
-    : { 'application/json': { schema: jsonSchema(what, io) } }
+function content(format: z.ZodType | keyof typeof TYPES, io: 'input' | 'output'): object {
+  return typeof format === 'string'
+    ? { [TYPES[format]]: { schema: { type: 'string' } } }
+    : { 'application/json': { schema: jsonSchema(format, io) } }
 }
 
 function jsonSchema(schema: z.ZodType, io: 'input' | 'output'): object {

@@ -2,45 +2,18 @@ import { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import type { ResultView } from '@askee/client'
 import type { Requester, TaskOverview } from '@askee/compute'
-import { AskeeError, type CampaignId, type Digest } from '@askee/core'
-import type { FastifyInstance, FastifyReply } from 'fastify'
+import type { CampaignId } from '@askee/core'
+import type { FastifyReply } from 'fastify'
+import { disconnectSignal } from '../../http/disconnect-signal.ts'
 import { campaignView, taskView } from '../../http/views.ts'
 
 /** Larger outputs do not come along with the news of them. Bytes. */
 const INLINE_BYTES = 64 * 1024
 
-type ById = { Params: { id: string } }
-
-/** Results as streams: one output at a time is in memory, whatever a campaign has. */
-export function resultRoutes(server: FastifyInstance, { requester }: { requester: Requester }): void {
-  server.get<ById>('/v1/campaigns/:id/overview', async ({ params }, reply) =>
-    sendCampaign(reply, requester, requester.find(params.id), 'omitted'),
-  )
-
-  server.get<ById>('/v1/campaigns/:id/results', async ({ params }, reply) => {
-    const results = resultsOf(requester, requester.find(params.id), goneOf(reply))
-    return reply.type('application/x-ndjson').send(Readable.from(linesOf(results)))
-  })
-
-  server.get<{ Params: { id: string; digest: string } }>(
-    '/v1/campaigns/:id/outputs/:digest',
-    async ({ params }, reply) => {
-      const bytes = await requester.output(requester.find(params.id), params.digest as Digest)
-      if (bytes === undefined) {
-        throw new AskeeError('control/not-found', `the campaign has no output ${params.digest}`)
-      }
-      return reply
-        .type('application/octet-stream')
-        .send(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength))
-    },
-  )
-}
-
-/** Aborts when the client goes away. */
-export function goneOf(reply: FastifyReply): AbortSignal {
-  const gone = new AbortController()
-  reply.raw.once('close', () => gone.abort(new AskeeError('control/gone', 'the client went away')))
-  return gone.signal
+/** Streams a campaign's results as lines of JSON. Only one output is in memory at a time. */
+export function sendResults(reply: FastifyReply, requester: Requester, id: CampaignId): FastifyReply {
+  const results = resultsOf(requester, id, disconnectSignal(reply))
+  return reply.type('application/x-ndjson').send(Readable.from(linesOf(results)))
 }
 
 /** What is decided, in order, then each task when it is, then the end. */

@@ -1,0 +1,25 @@
+import type { Markers } from '@askee/behavior'
+import type { BehaviorView, behaviorRoutes } from '@askee/client'
+import type { TrustBook } from '@askee/trust'
+import type { Handlers } from '../../http/register-routes.ts'
+
+export interface BehaviorRouteParts {
+  /** Null if behavioral markers are disabled. */
+  readonly markers: Markers | null
+  readonly trust: TrustBook
+}
+
+export function behaviorHandlers({ markers, trust }: BehaviorRouteParts): Handlers<typeof behaviorRoutes> {
+  const behavior = (): BehaviorView[] =>
+    (markers?.partners() ?? []).map(({ odd, ...partner }) => ({
+      ...partner,
+      odd: odd && { since: odd.since },
+    }))
+  return {
+    behavior,
+    acceptBehavior: ({ params }) => {
+      if (markers !== null) trust.acquit(markers.accept(params.node))
+      return behavior()
+    },
+  }
+}

@@ -1,0 +1,21 @@
+import type { updateRoutes } from '@askee/client'
+import type { Handlers } from '../../http/register-routes.ts'
+import type { UpdateService } from './service.ts'
+
+export interface UpdateRouteParts {
+  readonly releases: UpdateService
+}
+
+export function updateHandlers({ releases }: UpdateRouteParts): Handlers<typeof updateRoutes> {
+  return {
+    updates: () => releases.view(),
+    lookForUpdates: ({ body }) => {
+      releases.set(body.look)
+      return releases.view()
+    },
+    installUpdate: () => {
+      releases.install()
+      return releases.view()
+    },
+  }
+}

@@ -1,0 +1,99 @@
+import { Readable } from 'node:stream'
+import { type PathParams, ROUTES, type Route, type Routes } from '@askee/client'
+import { AskeeError, parse } from '@askee/core'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { z } from 'zod'
+
+const BINARY = 'application/octet-stream'
+/** The limit of a binary body on a route that sets none. */
+const MAX_BINARY_BYTES = 64 * 1024 * 1024
+
+/** The handlers of a route table, under the names of their routes. */
+export type Handlers<Table extends Record<keyof Table, Route>> = {
+  readonly [Name in keyof Table]: Handler<Table[Name]>
+}
+
+/** Returns the route's response, or the reply if it streams the response itself. */
+type Handler<R extends Route> = (
+  request: HandlerRequest<R>,
+  reply: FastifyReply,
+) => Awaitable<Output<R['response']> | FastifyReply>
+
+/**
+ * `query` and `body` are validated when the handler reads them, so that it can first report an unknown ID or an open
+ * audit alarm. Reading an invalid one throws AskeeError `codec/schema`.
+ */
+interface HandlerRequest<R extends Route> {
+  readonly params: PathParams<R['path']>
+  readonly headers: FastifyRequest['headers']
+  readonly query: Input<NonNullable<R['query']>>
+  readonly body: Input<NonNullable<R['body']>>
+}
+
+type Input<Format> = Format extends z.ZodType
+  ? z.output<Format>
+  : (Format extends 'bytes' ? Buffer : Readable) | undefined
+
+type Output<Format> = [NonNullable<Format>] extends [never]
+  ? undefined
+  : Format extends z.ZodType
+    ? DeepReadonly<z.input<Format>>
+    : Format extends 'bytes'
+      ? Uint8Array
+      : never
+
+type DeepReadonly<T> = unknown extends T ? T : { readonly [Key in keyof T]: DeepReadonly<T[Key]> }
+type Awaitable<T> = T | Promise<T>
+type UntypedHandler = (request: unknown, reply: FastifyReply) => unknown
+
+/** Serves each handler at the method and path that the route table gives for its name. */
+export function registerRoutes(server: FastifyInstance, handlers: Partial<Handlers<Routes>>): void {
+  server.addContentTypeParser(BINARY, { parseAs: 'buffer', bodyLimit: MAX_BINARY_BYTES }, (_, body, done) =>
+    done(null, body),
+  )
+  for (const [name, handler] of Object.entries(handlers) as [keyof Routes, UntypedHandler][]) {
+    const route: Route = ROUTES[name]
+    if (route.body !== 'stream') {
+      registerRoute(server, route, handler)
+      continue
+    }
+    // Fastify scopes body parsers by plugin.
+    server.register(async (scope) => {
+      scope.removeContentTypeParser(BINARY)
+      scope.addContentTypeParser(BINARY, (_, payload, done) => done(null, payload))
+      registerRoute(scope, route, handler)
+    })
+  }
+}
+
+function registerRoute(server: FastifyInstance, route: Route, handler: UntypedHandler): void {
+  server.route({
+    method: route.method,
+    url: route.path,
+    ...(route.maxBodyBytes !== undefined && { bodyLimit: route.maxBodyBytes }),
+    async handler({ params, headers, query, body }, reply) {
+      const request = {
+        params,
+        headers,
+        get query() {
+          return route.query && parse(query, route.query)
+        },
+        get body() {
+          return parseBody(route, body)
+        },
+      }
+      const result = await handler(request, reply)
+      if (route.response === undefined) return reply.status(204).send()
+      if (!(result instanceof Uint8Array)) return result
+      return reply.type(BINARY).send(Buffer.from(result.buffer, result.byteOffset, result.byteLength))
+    },
+  })
+}
+
+function parseBody({ body: format, isBodyOptional }: Route, body: unknown): unknown {
+  if (format === undefined) return undefined
+  if (format === 'stream') return body instanceof Readable ? body : undefined
+  if (format !== 'bytes') return parse(isBodyOptional ? (body ?? {}) : body, format)
+  if (body === undefined || Buffer.isBuffer(body)) return body
+  throw new AskeeError('control/bad-request', `expected ${BINARY}`)
+}
