@@ -63,5 +63,6 @@ it('WSM-5 stops at fixed multiples of fuel, further apart for large checkpoints'
   const policy = { checkpointFuel: 100n, checkpointPeriod: 50 }
   expect(nextCheckpoint(policy)).toEqual({ stopAt: 100n, period: 50 })
   expect(nextCheckpoint(policy, { fuel: 200n, bytes: MIB })).toEqual({ stopAt: 300n, period: 50 })
-  expect(nextCheckpoint(policy, { fuel: 430n, bytes: 100 * MIB })).toEqual({ stopAt: 800n, period: 200 })
+  expect(nextCheckpoint(policy, { fuel: 430n, bytes: 100 * MIB })).toEqual({ stopAt: 600n, period: 100 })
+  expect(nextCheckpoint(policy, { fuel: 430n, bytes: 2000 * MIB })).toEqual({ stopAt: 800n, period: 100 })
 })

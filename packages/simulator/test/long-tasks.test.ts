@@ -33,7 +33,7 @@ describe('long tasks in a virtual mesh with churn', () => {
   )
 
   it('SIM-2 lose much of it without checkpoints, even at 2 hours', () => {
-    expect(simulate(0, { cpuTime: 2 * HOUR, checkpoints: 'off' }).donated?.lostPercent).toBeGreaterThan(30)
+    expect(simulate(0, { cpuTime: 2 * HOUR, checkpoints: 'off' }).donated?.lostPercent).toBeGreaterThan(20)
   })
 
   it('SIM-2 count as lost what is computed more often than the campaign asks', () => {

@@ -221,9 +221,11 @@ export class GatedWork {
         mayFollow?.({ ...questionOf(permit.manifest, requesterReputation), memoryBytes }) === false
       const series = isApart ? {} : { series: permit.consent }
       const consent = this.#components.consents.limitsOf(permit.consent)?.consent
-      runs.publish({ consent, act: 'begun', request })
+      // Only the identity is published, so that the checkpoint in the request can be freed while the task runs.
+      const run = {}
+      runs.publish({ consent, act: 'begun', request: run })
       const execution = await executor.execute({ ...request, ...engine, limits, compiled, ...series })
-      void execution.outcome.then(({ kind }) => runs.publish({ consent, act: kind, request }))
+      void execution.outcome.then(({ kind }) => runs.publish({ consent, act: kind, request: run }))
       const over = () => this.#letGo(reservation)
       void execution.outcome.then(over, over)
       return execution

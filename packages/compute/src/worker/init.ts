@@ -37,9 +37,9 @@ export interface WorkerInit {
   readonly requestTimeout?: Milliseconds
   /** How long a result is kept for its reveal after the campaign's deadline. Default 10 minutes. */
   readonly retention?: Milliseconds
-  /** CPU time after which a task with a small checkpoint is saved at the latest. Default 50,000. */
+  /** CPU time after which a task with a small checkpoint is saved at the latest. Default 120,000. */
   readonly checkpointPeriod?: Milliseconds
-  /** Tasks are also saved at the multiples of this fuel, where replicas compare checkpoints. Default 2^38, about 30 s. */
+  /** Tasks are also saved at the multiples of this fuel, where replicas compare checkpoints. Default 2^40, about a minute. */
   readonly checkpointFuel?: bigint
   /** Shortest time between two progress reports of a task. Default 5,000. */
   readonly progressPeriod?: Milliseconds
@@ -70,8 +70,8 @@ export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
     retryDelay: 1000,
     requestTimeout: 5000,
     retention: 600_000,
-    checkpointPeriod: 50_000,
-    checkpointFuel: 2n ** 38n,
+    checkpointPeriod: 120_000,
+    checkpointFuel: 2n ** 40n,
     progressPeriod: 5000,
     queueTimeout: 30_000,
     modules: 16,
