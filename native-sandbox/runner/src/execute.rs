@@ -100,7 +100,7 @@ fn serve_one(mode: Mode) -> Result<(), Fault> {
                 let stop_at = read_until_go(&mut loaded)?;
                 let host = loaded.store.data_mut();
                 (host.input, host.control) = (input, Some(control.take().unwrap_or_else(Control::of_threads)));
-                if run(&mut loaded, &task, stop_at)? == Ending::Checkpoint {
+                if run(&mut loaded, &task, stop_at, mode)? == Ending::Checkpoint {
                     return Ok(());
                 }
                 control = loaded.store.into_data().control;
@@ -171,17 +171,28 @@ fn read_until_go(loaded: &mut Loaded) -> Result<Option<u64>, Fault> {
         drop(state);
         (_, length) = frames::read_header(&[GO]);
     }
-    Ok(frames::read_payload(length)?.try_into().ok().map(u64::from_le_bytes))
+    Ok(stop_at_of(frames::read_payload(length)?))
 }
 
-fn run(loaded: &mut Loaded, task: &Task, stop_at: Option<u64>) -> Result<Ending, Fault> {
-    let ended = match drive(loaded, task, stop_at) {
-        Ok(Stop::Checkpoint) => return Ok(Ending::Checkpoint),
-        Ok(Stop::MemoryLimit) => {
-            return Err(Fault::memory(format!("the task needs more than {} bytes of memory", task.memory_bytes)));
+fn stop_at_of(go: Vec<u8>) -> Option<u64> {
+    go.try_into().ok().map(u64::from_le_bytes)
+}
+
+fn run(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>, mode: Mode) -> Result<Ending, Fault> {
+    let ended = loop {
+        match drive(loaded, task, stop_at) {
+            // Without a warden, standard input belongs to a thread by now.
+            Ok(Stop::Due) if mode == Mode::Confined => stop_at = stop_at_of(frames::read(&[GO])?.1),
+            Ok(Stop::Due | Stop::Suspended) => return Ok(Ending::Checkpoint),
+            Ok(Stop::MemoryLimit) => {
+                return Err(Fault::memory(format!(
+                    "the task needs more than {} bytes of memory",
+                    task.memory_bytes
+                )));
+            }
+            Ok(Stop::Finished) => break None,
+            Err(error) => break Some(error),
         }
-        Ok(Stop::Finished) => None,
-        Err(error) => Some(error),
     };
     let code = end_code(loaded, ended, &task.module)?;
     let fuel = host::fuel_used(&mut loaded.store);
@@ -192,8 +203,9 @@ fn run(loaded: &mut Loaded, task: &Task, stop_at: Option<u64>) -> Result<Ending,
 /// Why a task stopped without a trap.
 enum Stop {
     Finished,
-    /// The checkpoint has been sent.
-    Checkpoint,
+    /// A checkpoint has been sent, at the fuel that GO named or after SUSPEND.
+    Due,
+    Suspended,
     MemoryLimit,
 }
 
@@ -217,7 +229,7 @@ fn drive(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>) -> Result<S
         if let (true, Some(words)) = (is_suspended || is_due, &loaded.words)
             && state::write(&mut loaded.store, words, loaded.memory)?
         {
-            return Ok(Stop::Checkpoint);
+            return Ok(if is_suspended { Stop::Suspended } else { Stop::Due });
         }
     }
 }

@@ -164,7 +164,7 @@ function trapCode(error, exports) {
   return trap
 }
 
-/** @returns whether it ended with a result: after a checkpoint there is no other task */
+/** @returns whether it ended with a result */
 async function runTask(load) {
   const input = pipes.read('input')
   const next = pipes.readHeader()
@@ -187,7 +187,10 @@ async function runTask(load) {
     }
     pipes.listen()
     while (await drive(exports, run, task)) {
-      if (writeState(exports, host, run.fuelUsed())) return false
+      if (!writeState(exports, host, run.fuelUsed())) continue
+      if (!(await pipes.isNextPossible())) return false
+      task.stopAt = readGo()
+      pipes.listen()
     }
   } catch (caught) {
     if (caught instanceof Fault) throw caught

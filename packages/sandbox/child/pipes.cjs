@@ -151,7 +151,7 @@ function listen() {
   })
 }
 
-/** After a result: whether another task can be read. Where a thread watches stdin, none can. */
+/** After a result or a checkpoint: waits for the next frame. Where a thread watches stdin, none can. */
 async function isNextPossible() {
   if (WATCH) return false
   if (isListening) {

@@ -61,6 +61,11 @@ export function stateOf(checkpoint: Checkpoint): Uint8Array {
   return checkpoint.slice(HEADER_BYTES, checkpoint.byteLength - DIGEST_BYTES)
 }
 
+/** The digest with which a checkpoint ends, as text. */
+export function checkpointId(checkpoint: Checkpoint): string {
+  return Buffer.from(checkpoint.subarray(-DIGEST_BYTES)).toString('hex')
+}
+
 /** Fuel used up to the state's moment. */
 export function stateFuel(state: Uint8Array): bigint {
   return new DataView(state.buffer, state.byteOffset, state.byteLength).getBigUint64(0, true)

@@ -49,10 +49,12 @@ export class SoonestExecutor implements Executor {
 
   async execute(request: ExecutionRequest): Promise<Execution> {
     const execution = await (await this.#executorFor(request)).execute(request)
+    const { module } = request
+    const isWhole = request.resumeFrom === undefined
     void execution.outcome.then(async ({ kind }) => {
-      if (kind === 'completed' && request.resumeFrom === undefined) {
-        this.#lastCpuTime.set(request.module, (await execution.usage()).cpuTime)
-      } else if (kind === 'checkpointed') this.#lastCpuTime.set(request.module, LONG_TASK)
+      if (kind === 'completed' && isWhole) {
+        this.#lastCpuTime.set(module, (await execution.usage()).cpuTime)
+      } else if (kind === 'checkpointed') this.#lastCpuTime.set(module, LONG_TASK)
     })
     return execution
   }

@@ -44,7 +44,9 @@ export interface TaskExecutionInit extends PreparedTask {
 export class TaskExecution implements Execution {
   readonly outcome: Promise<ExecutionOutcome>
   readonly #components: TaskExecutionComponents
-  readonly #init: TaskExecutionInit
+  /** Without the checkpoint, which can take gigabytes and is not needed once it has been sent. */
+  readonly #init: Omit<TaskExecutionInit, 'state'>
+  #state: Uint8Array | null
   readonly #process: TaskProcess
   readonly #stopwatch: Stopwatch
   readonly #timeLimit: TimeLimit
@@ -60,15 +62,17 @@ export class TaskExecution implements Execution {
 
   constructor(components: TaskExecutionComponents, init: TaskExecutionInit) {
     this.#components = components
-    this.#init = init
+    const { resumeFrom: _, ...request } = init.request
+    this.#init = { shape: init.shape, bounds: init.bounds, process: init.process, request }
+    this.#state = init.state
     this.#process = init.process
     this.outcome = new Promise((resolve) => {
       this.#resolve = resolve
     })
-    this.#log = cappedLog((line) => this.#emit(() => init.request.onLog?.(line)))
+    this.#log = cappedLog((line) => this.#emit(() => request.onLog?.(line)))
     this.#stopwatch = new Stopwatch(components.clock)
     this.#timeLimit = new TimeLimit(components.timers, {
-      limit: init.request.limits.wallTime,
+      limit: request.limits.wallTime,
       // Where the system does not report CPU time, the time during which the task was not frozen stands in for it.
       used: async () => (await this.#process.usage())?.cpuTime ?? this.#stopwatch.running(),
       onExceeded: (message) => this.#fault('fault/wall-time', message),
@@ -78,7 +82,7 @@ export class TaskExecution implements Execution {
 
   /** Hands the task to its process and starts the clock. */
   begin(): void {
-    const { request, shape, state, process } = this.#init
+    const { request, shape, process } = this.#init
     process.allow(runningCaps(request.limits.outputBytes))
     process.listen({
       onFrame: (frame) => this.#onFrame(frame),
@@ -94,7 +98,8 @@ export class TaskExecution implements Execution {
       request.module,
     )
     process.send('input', request.input)
-    if (state !== null) process.send('checkpoint', state)
+    if (this.#state !== null) process.send('checkpoint', this.#state)
+    this.#state = null
     process.send('go', encodeGo(request.stopAt))
     this.#timeLimit.start()
   }
@@ -180,6 +185,7 @@ export class TaskExecution implements Execution {
       throw new AskeeError('sandbox/frame', errorText(error))
     }
     const checkpoint = sealCheckpoint(request.module, request.input, state)
+    this.#process.stoppedAt?.(checkpoint)
     this.#decide({ kind: 'checkpointed', checkpoint, fuel: stateFuel(state) as Fuel })
   }
 

@@ -1,6 +1,6 @@
 import type { Milliseconds } from '@askee/core'
 import type { Freezer, HeldProcess, TaskHold } from '@askee/freezer'
-import type { FaultCode } from './executor.ts'
+import type { Checkpoint, FaultCode } from './executor.ts'
 import type { Frame, FrameCaps, FrameName } from './frames.ts'
 
 /** Who listens to a runner. Nothing is called any more after `onFault`. */
@@ -39,6 +39,8 @@ export interface TaskProcess {
   thaw(): Promise<void>
   /** Ends the process, frozen or not; resolves when nothing of the task is left. Who held it may take a moment more: `exited`. */
   kill(): Promise<void>
+  /** Called before `kill` when the task stopped at this checkpoint. A process that can continue from it may then be kept. */
+  stoppedAt?(checkpoint: Checkpoint): void
   /** Null when the system does not tell. */
   usage(): Promise<ProcessUsage | null>
 }

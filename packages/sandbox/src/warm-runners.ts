@@ -1,11 +1,14 @@
 import type { Milliseconds, Timers } from '@askee/core'
-import type { ExecutionLimits } from './executor.ts'
+import { checkpointId } from './checkpoint.ts'
+import type { Checkpoint, ExecutionLimits } from './executor.ts'
 import type { FrameCaps, FrameName } from './frames.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
 import type { LastingProcess, ProcessUsage, RunnerListener, TaskProcess } from './task-process.ts'
 
 /** How long a runner waits for another task. Tasks of a campaign follow each other within some milliseconds. */
 const IDLE: Milliseconds = 1000
+/** How long a runner that stopped at a checkpoint waits to continue. Its caller stores the checkpoint meanwhile. */
+const PAUSED_IDLE: Milliseconds = 30_000
 /** How many may wait while another is started for a task that none of them can take. One of V8 holds some 50 MB. */
 const WAITING_BESIDE_NEW = 2
 
@@ -22,13 +25,16 @@ interface Waiting {
   readonly kind: TaskKind
   readonly process: LastingProcess
   readonly cancelEnd: () => void
-  /** What the task before took has been told. */
+  /** The checkpoint at which its task is paused; undefined when that task has ended. */
+  readonly pausedAt: string | undefined
+  /** Whether the usage of the previous task has been read. */
   isReady: boolean
 }
 
 /**
  * Runners that have said a result and wait for the next task of the same series, module and limits. To start one takes some
  * milliseconds of a processor, with V8 many, a small task far less. The runner makes an instance with a memory of its own for every task.
+ * A runner that stopped at `stopAt` waits too: continuing in it keeps the compiled code, which takes seconds to rebuild for a large program.
  */
 export class WarmRunners {
   readonly #timers: Timers
@@ -40,17 +46,21 @@ export class WarmRunners {
 
   /** A process that was just started, as that of one task. */
   serve(process: LastingProcess, kind: TaskKind): TaskProcess {
+    // A paused runner still holds its task's memory, which the new task may need.
+    for (const one of this.#waiting.filter(({ pausedAt }) => pausedAt !== undefined)) this.#end(one)
     for (const one of this.#waiting.slice(0, -WAITING_BESIDE_NEW)) this.#end(one)
-    return new Turn(process, 'first', (told) => this.#keep(process, kind, told))
+    return this.#turn(process, kind, 'first')
   }
 
-  /** One that waits for such a task. */
-  next(kind: TaskKind): TaskProcess | undefined {
-    // The latest: those that are too many come to their end.
-    const found = this.#waiting.findLast((one) => one.isReady && isSame(one.kind, kind))
+  /** The runner that is paused at `resumeFrom`, or else one that waits for a task of this kind. */
+  next(kind: TaskKind, resumeFrom?: Checkpoint): TaskProcess | undefined {
+    // The latest is taken, so that surplus runners time out.
+    const find = (pausedAt?: string): Waiting | undefined =>
+      this.#waiting.findLast((one) => one.isReady && one.pausedAt === pausedAt && isSame(one.kind, kind))
+    const found = (resumeFrom && find(checkpointId(resumeFrom))) ?? find()
     if (found === undefined) return undefined
     this.#drop(found)
-    return new Turn(found.process, 'later', (told) => this.#keep(found.process, kind, told))
+    return this.#turn(found.process, kind, found.pausedAt === undefined ? 'later' : 'continued')
   }
 
   /** Ends those that wait for another task of this series, or of any. */
@@ -60,10 +70,20 @@ export class WarmRunners {
     }
   }
 
-  #keep(process: LastingProcess, kind: TaskKind, told: Promise<unknown>): void {
+  #turn(process: LastingProcess, kind: TaskKind, start: Start): Turn {
+    return new Turn(process, start, (usage, pausedAt) => this.#keep(process, kind, usage, pausedAt))
+  }
+
+  #keep(
+    process: LastingProcess,
+    kind: TaskKind,
+    usage: Promise<unknown>,
+    pausedAt: string | undefined,
+  ): void {
     const end = () => this.#end(waiting)
-    const waiting = { kind, process, cancelEnd: this.#timers.after(IDLE, end), isReady: false }
-    void told.then(() => {
+    const cancelEnd = this.#timers.after(pausedAt === undefined ? IDLE : PAUSED_IDLE, end)
+    const waiting = { kind, process, pausedAt, cancelEnd, isReady: false }
+    void usage.then(() => {
       waiting.isReady = !process.isGone
     })
     this.#waiting.push(waiting)
@@ -93,20 +113,25 @@ function isSame(one: TaskKind, other: TaskKind): boolean {
   )
 }
 
+/** Whether a process is new, has run another task, or is paused in this one. */
+type Start = 'first' | 'later' | 'continued'
+type OnFree = (usage: Promise<unknown>, pausedAt: string | undefined) => void
+
 /** A process for the time of one task. */
 class Turn implements TaskProcess {
   readonly #process: LastingProcess
-  readonly #start: 'first' | 'later'
-  readonly #onFree: (told: Promise<unknown>) => void
+  readonly #start: Start
+  readonly #onFree: OnFree
   /** Processor time of the tasks before. */
   readonly #before: Milliseconds
   #isClean = true
   #hasResult = false
+  #pausedAt: string | undefined
   #end: Promise<void> | null = null
   /** After the end, when the process went on to the next task. */
   #used: ProcessUsage | null = null
 
-  constructor(process: LastingProcess, start: 'first' | 'later', onFree: (told: Promise<unknown>) => void) {
+  constructor(process: LastingProcess, start: Start, onFree: OnFree) {
     this.#process = process
     this.#start = start
     this.#onFree = onFree
@@ -147,6 +172,7 @@ class Turn implements TaskProcess {
   send(name: FrameName, ...parts: readonly Uint8Array[]): void {
     // It has the module.
     if (name === 'load' && this.#start === 'later') return
+    if (this.#start === 'continued' && ['load', 'input', 'checkpoint'].includes(name)) return
     if (name === 'suspend') this.#isClean = false
     this.#process.send(name, ...parts)
   }
@@ -160,9 +186,14 @@ class Turn implements TaskProcess {
     return this.#process.thaw()
   }
 
-  /** A task that has said its result is over, and its process free. */
+  stoppedAt(checkpoint: Checkpoint): void {
+    this.#pausedAt = checkpointId(checkpoint)
+  }
+
+  /** After a result or a checkpoint the process is kept instead. */
   kill(): Promise<void> {
-    this.#end ??= this.#hasResult && this.#isClean ? this.#free() : this.#process.kill()
+    this.#end ??=
+      (this.#hasResult || this.#pausedAt !== undefined) && this.#isClean ? this.#free() : this.#process.kill()
     return this.#end
   }
 
@@ -173,8 +204,8 @@ class Turn implements TaskProcess {
   }
 
   async #free(): Promise<void> {
-    const told = this.#process.usageAfterResult()
-    this.#onFree(told)
-    this.#used = await told
+    const usage = this.#hasResult ? this.#process.usageAfterResult() : this.#process.usage()
+    this.#onFree(usage, this.#pausedAt)
+    this.#used = await usage
   }
 }

@@ -71,6 +71,36 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
     return { told: told(outcome), usage: await execution.usage() }
   }
 
+  it('WSM-7 continue in the same process after stopAt, and only from that checkpoint', async () => {
+    const base = requestOf(await countdown(10), { input: Uint8Array.of(100), series: 'paused' })
+    const whole = (await run({ ...base, series: 'whole' })).told
+    executor.endSeries?.('whole')
+    const stopAt = async (fuel: bigint, resumeFrom?: Uint8Array) => {
+      const execution = await executor.execute({
+        ...base,
+        stopAt: fuel as never,
+        ...(resumeFrom && { resumeFrom }),
+      })
+      const outcome = await execution.outcome
+      await execution.usage()
+      if (outcome.kind !== 'checkpointed') throw new Error(`expected a checkpoint, received ${told(outcome)}`)
+      return outcome.checkpoint
+    }
+    const before = runners()
+    const started = () => runners().filter((pid) => !before.includes(pid))
+    const first = await stopAt(5000n)
+    const paused = started()
+    expect(paused).toHaveLength(1)
+    const second = await stopAt(10_000n, first)
+    expect(started()).toEqual(paused)
+
+    expect(await stopAt(10_000n, first)).toEqual(second)
+    await untilGone(paused)
+    expect((await run({ ...base, resumeFrom: second })).told).toBe(whole)
+    executor.endSeries?.('paused')
+    await untilGone(runners())
+  })
+
   it('SBX-1 share a process, and find nothing that another left', async () => {
     // Says what it finds in memory, in a new page and in a global, and writes over all three.
     const module = await countedTask(

@@ -223,6 +223,7 @@ impl Session {
                     host.on_task_start();
                 }
                 RunnerEvent::Ready => self.end(Cause::NotSealed, host),
+                RunnerEvent::Checkpoint => self.task.pause_task(),
                 RunnerEvent::Result => {
                     self.task.end_task();
                     self.send_usage(host.usage());

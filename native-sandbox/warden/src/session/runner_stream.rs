@@ -22,6 +22,7 @@ pub enum RunnerEvent {
     Ready,
     /// It has said the result of a task.
     Result,
+    Checkpoint,
 }
 
 pub struct RunnerStream {
@@ -97,7 +98,8 @@ impl RunnerStream {
             inner::HELLO => (Stage::Loading, Some(RunnerEvent::Hello(std::mem::take(&mut self.hello)))),
             inner::READY => (Stage::Running, Some(RunnerEvent::Ready)),
             inner::RESULT => (Stage::Ended, Some(RunnerEvent::Result)),
-            inner::CHECKPOINT | inner::FAULT => (Stage::Ended, None),
+            inner::CHECKPOINT => (Stage::Ended, Some(RunnerEvent::Checkpoint)),
+            inner::FAULT => (Stage::Ended, None),
             _ => (self.stage, None),
         };
         self.stage = stage;

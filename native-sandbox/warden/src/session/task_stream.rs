@@ -20,6 +20,8 @@ enum Stage {
     Running,
     /// The runner has said its result: another task of the same LOAD may follow.
     Done,
+    /// The runner has sent the checkpoint that GO asked for: another GO continues the task.
+    Paused,
     Suspending,
 }
 
@@ -29,8 +31,8 @@ impl Stage {
             (Self::Load, inner::LOAD) => Some(LOAD_BYTES),
             (Self::Input | Self::Done, inner::INPUT) => Some(INPUT_BYTES),
             (Self::CheckpointOrGo, inner::CHECKPOINT) => Some(CHECKPOINT_BYTES),
-            (Self::CheckpointOrGo | Self::Go, inner::GO) => Some(GO_BYTES),
-            (Self::Running | Self::Done, inner::SUSPEND) => Some(0),
+            (Self::CheckpointOrGo | Self::Go | Self::Paused, inner::GO) => Some(GO_BYTES),
+            (Self::Running | Self::Done | Self::Paused, inner::SUSPEND) => Some(0),
             _ => None,
         }
     }
@@ -41,7 +43,7 @@ pub enum TaskEvent {
     /// LOAD is whole: its payload.
     Loaded(Vec<u8>),
     Suspend,
-    /// Another task begins.
+    /// Another task begins, or a paused one continues.
     Again,
 }
 
@@ -91,7 +93,7 @@ impl TaskStream {
         while let Some(piece) = self.splitter.next(&mut bytes, |kind| stage.cap(kind))? {
             match piece {
                 Piece::Header { kind, length } => {
-                    if (stage, kind) == (Stage::Done, inner::INPUT) {
+                    if matches!((stage, kind), (Stage::Done, inner::INPUT) | (Stage::Paused, inner::GO)) {
                         events.push(TaskEvent::Again);
                     }
                     self.begin(kind, length);
@@ -163,6 +165,12 @@ impl TaskStream {
     pub fn end_task(&mut self) {
         if self.stage == Stage::Running {
             self.stage = Stage::Done;
+        }
+    }
+
+    pub fn pause_task(&mut self) {
+        if self.stage == Stage::Running {
+            self.stage = Stage::Paused;
         }
     }
 

@@ -196,8 +196,8 @@ export class HeldExecutor implements Executor {
     return new TaskLauncher(this.#components, {
       pool,
       kindOf: (request) => policyOf(policyInit, request),
-      next: ({ series, module, limits }, policy) =>
-        series === undefined ? undefined : warm.next({ series, module, limits, policy }),
+      next: ({ series, module, limits, resumeFrom }, policy) =>
+        series === undefined ? undefined : warm.next({ series, module, limits, policy }, resumeFrom),
       serve: (warden, request, policy) => {
         this.#engine.used(hello, request)
         freezeWithOthers(freezer, warden, 'warden')

@@ -146,7 +146,7 @@ class PortableExecutor implements Executor {
       kindOf: () => '',
       next: (request) => {
         const kind = this.#taskKind(request)
-        return kind === undefined ? undefined : warm.next(kind)
+        return kind === undefined ? undefined : warm.next(kind, request.resumeFrom)
       },
       serve: (runner, request) => {
         const process = new PortableProcess(this.#components, runner, this.#limitsOf(request))
