@@ -51,7 +51,7 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
  * one of these, is a way around the owner.
  */
 const RELAYING: readonly string[] = [
-  'apps/agent/src/features/network/service.ts: relayServer: init.relay,',
+  'apps/agent/src/features/network/mesh.ts: relayServer: init.relay,',
   "apps/agent/src/runtime/init.ts: readonly relay: 'on' | 'off'",
   "apps/agent/src/runtime/init.ts: relay: 'off',",
   'apps/cli/src/commands/agent.ts: relay?: boolean',
@@ -118,7 +118,7 @@ describe('the gate of consent', () => {
       "  init.relay = 'on'",
     ]
     for (const code of changed) {
-      const [line = ''] = relaying([{ path: 'apps/agent/src/features/network/service.ts', code }])
+      const [line = ''] = relaying([{ path: 'apps/agent/src/features/network/mesh.ts', code }])
       expect(line).toContain(code.trim())
       expect(RELAYING).not.toContain(line)
     }

@@ -4,21 +4,26 @@ import { errorCode, fileError, startAll } from '@askee/core'
 import { createDomains } from '@askee/discovery'
 import { createProofExchange, createReportExchange } from '@askee/trust'
 import { openAuditService } from './features/audit/service.ts'
+import { openMarkers } from './features/behavior/markers.ts'
 import { isolateByTier } from './features/behavior/tiers.ts'
+import { createExecutors } from './features/compute/executors.ts'
 import { type AgentDecorators, createComputeService } from './features/compute/service.ts'
 import { openDomainWatch } from './features/domains/service.ts'
 import { createFleetMembership } from './features/fleet/membership.ts'
 import { createActivity, storedActivitySchema } from './features/governor/activity.ts'
 import { createGovernorService } from './features/governor/service.ts'
 import { openInvitations } from './features/invitations/service.ts'
+import { openKeys } from './features/keys/open.ts'
 import { openKeyUsageMonitor } from './features/keys/usage-monitor.ts'
-import { createNetworkService } from './features/network/service.ts'
+import { createBlockAccess } from './features/network/block-access.ts'
+import { createKnownPeers } from './features/network/known-peers.ts'
+import { createAgentMesh } from './features/network/mesh.ts'
 import { openPersonality } from './features/personality/service.ts'
 import { openBackupHosting } from './features/recovery/backup-hosting.ts'
 import { backUpSecrets } from './features/recovery/key-backup.ts'
 import { type LeaderLease, openLeaderLease } from './features/recovery/leader-lease.ts'
 import { openBackupService } from './features/recovery/service.ts'
-import { openTrust, PROOF_KINDS } from './features/trust/service.ts'
+import { createTrustRouting, openTrust, PROOF_KINDS } from './features/trust/service.ts'
 import { openUpdateService } from './features/updates/service.ts'
 import { createControlServer, type StopRequest } from './http/server.ts'
 import { type Closable, openContext } from './runtime/context.ts'
@@ -138,7 +143,7 @@ async function closeAll(opened: Closable[]): Promise<void> {
 
 /**
  * @param opened takes what is to be closed, also when this fails
- * @param begin waits until this machine is the node: nothing is signed or sent before
+ * @param acquireLease resolves when this machine is the primary; nothing is signed or sent before that
  */
 async function compose(
   environment: AgentEnvironment,
@@ -146,83 +151,88 @@ async function compose(
   paths: AgentPaths,
   decorators: AgentDecorators,
   opened: Closable[],
-  begin: (leaderLease: LeaderLease) => Promise<void>,
+  acquireLease: (leaderLease: LeaderLease) => Promise<void>,
   signal?: AbortSignal,
 ) {
   signal?.throwIfAborted()
   const { promise: stopRequested, resolve: requestStop } = Promise.withResolvers<StopRequest>()
+
+  // Keys, leader lease and storage.
   const unlocked = await openContext(environment, init, paths, opened)
   const leaderLease = openLeaderLease(unlocked, () => requestStop('restart'))
   opened.push(leaderLease)
-  await begin(leaderLease)
-  const base = { ...unlocked, secrets: { ...unlocked.secrets, node: leaderLease.identity } }
+  await acquireLease(leaderLease)
+  const context = { ...unlocked, secrets: { ...unlocked.secrets, node: leaderLease.identity } }
   signal?.throwIfAborted()
-  const { secrets, clock, random, logger } = base
-  const records = await openStores(base)
-  const { consents, vault, revocations, blocks } = records
-  const trust = openTrust(base)
-  const convicting = { book: trust, kinds: PROOF_KINDS }
-  const { mesh, nodeKeys, ownerRoot, markers } = await createNetworkService(base, records, convicting, {
-    // Asked only once the node runs, when the work is there.
-    mayFetch: (peer, digest) => work.requester.mayFetch(peer, digest) || work.worker.mayFetch(peer, digest),
-    paceServing: (peer, digest, bytes, signal) => work.worker.paceServing(peer, digest, bytes, signal),
-    chooseRelays: (known, count, taken) => work.routes.relays(known, count, taken),
-    isKnown: (peer) => work.knownPeers.isKnown(peer),
-    isAdmitted: (peer) => work.knownPeers.isAdmitted(peer),
-    manner: () => personality.traits(),
-  })
+  const { secrets, clock, random, logger } = context
+  const stores = await openStores(context)
+  const { consents, vault, revocations, blocks } = stores
+
+  // The mesh, and what it needs to rank and serve peers.
+  const trust = openTrust(context)
+  const routes = createTrustRouting(trust)
+  const proofChecks = { book: trust, kinds: PROOF_KINDS }
+  const blockAccess = createBlockAccess()
+  const mesh = createAgentMesh(context, stores, { proofs: proofChecks, routes, blockAccess })
   leaderLease.reachBy(mesh)
-  markers?.onAlarm((peer) => trust.suspect(peer))
   trust.onStopped(() => mesh.reroute())
-  const audit = await openAuditService(base, records, mesh)
+
+  // Protocols on the mesh.
+  const audit = await openAuditService(context, stores, mesh)
   const { watch } = audit
-  const proofs = createProofExchange({ ...base, ...convicting, mesh })
-  const reports = createReportExchange({ ...base, identity: secrets.node, book: trust, mesh, proofs })
-  const personality = await openPersonality(base, records, mesh, {
-    credit: () => work.worker.status().credit,
-  })
-  const work = createComputeService(
-    base,
-    records,
-    nodeKeys,
-    isolateByTier(watch.gate(consents), markers, () => work.executor.describe().tier),
-    trust,
-    proofs,
-    reports,
-    personality,
+  const proofs = createProofExchange({ ...context, ...proofChecks, mesh })
+  const reports = createReportExchange({ ...context, identity: secrets.node, book: trust, mesh, proofs })
+  const personality = await openPersonality(context, stores, mesh)
+  const knownPeers = createKnownPeers(consents)
+  const markers = openMarkers(context, { isKnown: knownPeers.isKnown, manner: personality.traits })
+  markers?.onAlarm((peer) => trust.suspect(peer))
+  const { nodeKeys, ownerRoot } = await openKeys(context, stores, { mesh, knownPeers, markers })
+
+  // The requester and the worker.
+  const executors = createExecutors(context, decorators)
+  const { executor, freezer } = executors
+  const gate = isolateByTier(watch.gate(consents), markers, () => executor.describe().tier)
+  const compute = createComputeService(
+    context,
+    stores,
+    { ...executors, nodeKeys, gate, trust, routes, proofs, reports, personality },
     decorators,
   )
-  const { executor, freezer, requester, worker, exchange, lookup, upkeep } = work
+  const { requester, worker, revocationExchange, lookup, consentService } = compute
+  blockAccess.delegateTo(compute)
+  knownPeers.observe(requester)
+  personality.observeCredit(() => worker.status().credit)
 
-  const invitations = openInvitations(base, mesh, consents)
-  const domains = createDomains(base)
-  const domainWatch = openDomainWatch(base, domains, consents, invitations)
-  const governorService = createGovernorService(base, records, work, {
+  // Features for the user and the operator.
+  const invitations = openInvitations(context, mesh, consents)
+  const domains = createDomains(context)
+  const domainWatch = openDomainWatch(context, domains, consents, invitations)
+  const governorService = createGovernorService(context, stores, compute, {
     mesh,
+    freezer,
     watch,
     mode: () => nodeKeys.conversations.mode(),
   })
-
   const activity = createActivity({
-    ...base,
-    memory: stateFile(base, 'activity', storedActivitySchema),
+    ...context,
+    memory: stateFile(context, 'activity', storedActivitySchema),
     state: governorService.state,
     worker,
   })
-
-  const backupHosting = openBackupHosting(base, records, mesh)
-  const membership = createFleetMembership(base, {
-    ...records,
+  const membership = createFleetMembership(context, {
+    ...stores,
     mesh,
     invitations,
     executor,
     governorService,
-    revoke: (consent, reason) => upkeep.revoke(consent, reason),
+    revoke: (consent, reason) => consentService.revoke(consent, reason),
     assertMayGrant: () => watch.standing.assertGood(),
   })
-  const releases = openUpdateService(base)
+  const releases = openUpdateService(context)
+  const backupHosting = openBackupHosting(context, stores, mesh)
+  const backups = openBackupService(context, stores, requester, mesh, leaderLease, () => requestStop('stop'))
 
-  const backups = openBackupService(base, records, requester, mesh, leaderLease, () => requestStop('stop'))
+  // The control API.
   const control = createControlServer(
     {
       identity: secrets.node,
@@ -234,7 +244,7 @@ async function compose(
       markers,
       worker,
       requester,
-      routes: work.routes,
+      routes,
       trust,
       personality,
       executor,
@@ -249,10 +259,14 @@ async function compose(
       backups,
       backupHosting,
       membership,
-      keyUsage: openKeyUsageMonitor(base, records.audit, () => governorService.rulesService.signals().input),
+      keyUsage: openKeyUsageMonitor(
+        context,
+        stores.audit,
+        () => governorService.rulesService.signals().input,
+      ),
       releases,
       assertStartsAgain: () => assertCanReopen(init.deviceKey),
-      revoke: (which, reason) => upkeep.revoke(which, reason),
+      revoke: (which, reason) => consentService.revoke(which, reason),
       assertMayGrant: () => watch.standing.assertGood(),
       backUp: (passphrase) => backUpSecrets(secrets.keyStore, secrets.sealing.key, passphrase),
       audit,
@@ -279,6 +293,7 @@ async function compose(
       vault.close()
     },
   }
+  // Started in this order, and stopped in reverse.
   const parts = [
     databases,
     mesh,
@@ -296,8 +311,8 @@ async function compose(
     requester,
     worker,
     // After those who are to hear of what it brings.
-    exchange,
-    upkeep,
+    revocationExchange,
+    consentService,
     invitations,
     domainWatch,
     governorService,

@@ -1,17 +1,34 @@
-import { createExporter, createRetention, WITNESS_MIGRATIONS } from '@askee/audit'
-import { errorText, type Mesh } from '@askee/core'
-import { openDatabase } from '@askee/store'
+import {
+  type AuditLog,
+  createExporter,
+  createRetention,
+  type Exporter,
+  type Retention,
+  WITNESS_MIGRATIONS,
+} from '@askee/audit'
+import { errorText, type Mesh, type Timers } from '@askee/core'
+import { type Database, openDatabase, type Vault } from '@askee/store'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
-import { createAuditMonitor } from './monitor.ts'
-import type { AuditParts } from './routes.ts'
+import { type AuditMonitor, createAuditMonitor } from './monitor.ts'
 
-/** What proves what was done here: witnesses, exports, and removals that leave a proof. @throws AskeeError `store/*`, `audit/*` */
+/** The audit log with its witnesses, exports and retention. */
+export interface AuditService {
+  readonly log: AuditLog
+  readonly database: Database
+  readonly vault: Vault
+  readonly watch: AuditMonitor
+  readonly exporter: Exporter
+  readonly retention: Retention
+  readonly timers: Timers
+}
+
+/** Opens the witness database and completes any interrupted purge. @throws AskeeError `store/*`, `audit/*` */
 export async function openAuditService(
   base: AgentContext,
   records: AgentStores,
   mesh: Mesh,
-): Promise<AuditParts> {
+): Promise<AuditService> {
   const { paths, opened, secrets, clock, timers, random, logger } = base
   const { audit: log, auditDatabase: database, consentsDatabase, consents, vault } = records
   const { node: identity, owner, sealing, subjectKey } = secrets

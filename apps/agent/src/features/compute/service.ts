@@ -13,20 +13,19 @@ import {
   type RevocationLookup,
 } from '@askee/consent'
 import type { Mesh, NodeId } from '@askee/core'
-import { createFreezer, type Freezer } from '@askee/freezer'
 import { createProver } from '@askee/proofs'
-import { createRoutes, type Routes } from '@askee/routing'
-import { chooseExecutor, type Executor } from '@askee/sandbox'
-import { anomalyOf, type ProofExchange, type ReportExchange, type TrustBook } from '@askee/trust'
+import type { Routes } from '@askee/routing'
+import type { Executor } from '@askee/sandbox'
+import type { ProofExchange, ReportExchange, TrustBook } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import { VERSION } from '../../version.ts'
 import { type ConsentService, createConsentService } from '../consents/service.ts'
 import type { NodeKeys } from '../keys/service.ts'
-import { createKnownPeers, type KnownPeers } from '../network/known-peers.ts'
 import type { PersonalityService } from '../personality/service.ts'
 import { requesterReputation } from '../trust/requester-reputation.ts'
 import { observeCampaigns, provenReputation, publishObservations } from '../trust/service.ts'
+import type { Executors } from './executors.ts'
 import { usableMemory } from './slots.ts'
 
 /** Parts that a caller may wrap, for the faults of a simulation. A volunteer's agent wraps nothing. */
@@ -35,54 +34,45 @@ export interface AgentDecorators {
   workerMesh?(mesh: Mesh): Mesh
 }
 
-/** What this node computes for others and asks of others, and how consents end it. */
+/** This node's two roles, requester and worker, and the revocation of the consents under which they work. */
 export interface ComputeService {
-  readonly executor: Executor
-  /** Null where nobody uses the machine. */
-  readonly freezer: Freezer | null
   readonly requester: Requester
-  /** Whom the requester asks first. */
-  readonly routes: Routes
   readonly worker: Worker
-  /** What a consent's minimum reputation is compared with. */
+  /** The value that a consent's minimum reputation is compared with. */
   requesterReputation(requester: NodeId): number
-  readonly knownPeers: KnownPeers
-  readonly exchange: RevocationExchange
+  readonly revocationExchange: RevocationExchange
   readonly lookup: RevocationLookup
-  readonly upkeep: ConsentService
+  readonly consentService: ConsentService
 }
 
-/**
- * @param nodeKeys requester and worker speak in its conversations, so that nobody else can read it
- * @param gate what every task passes, and how closely it is held
- * @param trust who gets work from here
- * @param proofs where proven faults are told
- * @param reports what others are told of volunteers
- * @param personality hears of everybody with whom there is work
- */
+export interface ComputeComponents extends Executors {
+  /** Provides the encrypted sessions in which requester and worker communicate. */
+  readonly nodeKeys: NodeKeys
+  /** The consent check that every task must pass, and the rule for sharing a process. */
+  readonly gate: Pick<WorkerComponents, 'consents' | 'mayFollow'>
+  /** Decides which nodes may receive work. */
+  readonly trust: TrustBook
+  /** Decides which of them receive it first. */
+  readonly routes: Routes
+  /** Publishes proofs of misbehavior. */
+  readonly proofs: Pick<ProofExchange, 'tell'>
+  /** Publishes reports on volunteers. */
+  readonly reports: Pick<ReportExchange, 'news'>
+  /** Records each interaction with another node. */
+  readonly personality: Pick<PersonalityService, 'observe'>
+}
+
 export function createComputeService(
   base: AgentContext,
-  records: AgentStores,
-  nodeKeys: NodeKeys,
-  gate: Pick<WorkerComponents, 'consents' | 'mayFollow'>,
-  trust: TrustBook,
-  proofs: Pick<ProofExchange, 'tell'>,
-  reports: Pick<ReportExchange, 'news'>,
-  personality: Pick<PersonalityService, 'observe'>,
+  { consents, revocations, holdings, blocks, results }: AgentStores,
+  components: ComputeComponents,
   decorators: AgentDecorators,
 ): ComputeService {
   const { init, paths, secrets, clock, timers, random, logger } = base
-  const { consents, revocations, holdings, blocks, results } = records
-  const { node: identity, sealing, compiledKey } = secrets
+  const { executor, checkExecutor, freezer, nodeKeys, gate } = components
+  const { trust, routes, proofs, reports, personality } = components
+  const { node: identity, sealing } = secrets
   const talk = nodeKeys.conversations.mesh
-  const freezer = init.signals === 'watch' ? createFreezer({ timers, logger }) : null
-  const ownExecutor = chooseExecutor(
-    { clock, timers, logger, ...(freezer && { freezer }) },
-    { policy: init.executor, cache: { directory: paths.compiled, key: compiledKey } },
-  )
-  const executor = decorators.executor?.(ownExecutor) ?? ownExecutor
-  // Of the requester's own making, and for it: a person who works here must not make it wait, as volunteers' tasks do.
-  const checkExecutor = chooseExecutor({ clock, timers, logger }, { policy: init.executor })
   const exchange = createRevocationExchange({
     mesh: talk,
     clock,
@@ -101,13 +91,6 @@ export function createComputeService(
     onVoid: nodeKeys.onVoid,
     logger,
   })
-  const routes = createRoutes(
-    (node) => {
-      const { evidence } = trust.standing(node)
-      return { trust: trust.reputation(node), anomaly: anomalyOf(evidence.accuracy) }
-    },
-    (node) => trust.mayWork(node),
-  )
   const requester = createRequester(
     {
       mesh: talk,
@@ -175,15 +158,20 @@ export function createComputeService(
     },
   )
   return {
-    executor,
-    freezer,
     requester,
-    routes,
     worker,
     requesterReputation: reputation,
-    knownPeers: createKnownPeers({ consents, requester }),
-    exchange,
+    revocationExchange: exchange,
     lookup,
-    upkeep: createConsentService({ consents, holdings, worker, blocks, executor, clock, timers, logger }),
+    consentService: createConsentService({
+      consents,
+      holdings,
+      worker,
+      blocks,
+      executor,
+      clock,
+      timers,
+      logger,
+    }),
   }
 }

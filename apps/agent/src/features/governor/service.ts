@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os'
 import type { StateView } from '@askee/client'
 import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
+import type { Freezer } from '@askee/freezer'
 import {
   backOff,
   createGovernor,
@@ -54,6 +55,7 @@ export interface GovernorService extends Startable {
 
 export interface GovernorServiceParts {
   readonly mesh: Mesh & Pick<Libp2pMesh, 'directBytes'>
+  readonly freezer: Freezer | null
   readonly watch: Pick<AuditMonitor, 'standing'>
   /** Whether only critical conversations go on. */
   readonly mode: () => 'normal' | 'paranoid'
@@ -63,12 +65,8 @@ export interface GovernorServiceParts {
 export function createGovernorService(
   base: AgentContext,
   { consents }: Pick<AgentStores, 'consents'>,
-  {
-    worker,
-    freezer,
-    requesterReputation,
-  }: Pick<ComputeService, 'worker' | 'freezer' | 'requesterReputation'>,
-  { mesh, watch, mode }: GovernorServiceParts,
+  { worker, requesterReputation }: Pick<ComputeService, 'worker' | 'requesterReputation'>,
+  { mesh, freezer, watch, mode }: GovernorServiceParts,
 ): GovernorService {
   const { clock, timers, init } = base
   let isDraining = false

@@ -13,7 +13,6 @@ import {
   type KeyStore,
   publicKeyFromNodeId,
   signAdoption,
-  type VoidBook,
   verifyAdoption,
   verifyCertifiedNode,
 } from '@askee/keys'
@@ -22,7 +21,6 @@ import { z } from 'zod'
 export interface OwnerRootComponents {
   readonly identity: Identity
   readonly store: KeyStore
-  readonly voids: VoidBook
   readonly audit: AuditSink
   readonly clock: Clock
 }
@@ -58,8 +56,8 @@ const keptSchema = z.strictObject({
 })
 
 /** Opens what is kept. @throws AskeeError as `OwnerRoot.keep` */
-export async function openOwnerRoot(components: OwnerRootComponents): Promise<OwnerRoot> {
-  const { identity, store, voids, audit, clock } = components
+export async function openOwnerRoot(components: OwnerRootComponents): Promise<Omit<OwnerRoot, 'publish'>> {
+  const { identity, store, audit, clock } = components
   const tied = (certificate: Uint8Array, adoption: Uint8Array): OwnerRootBinding => {
     const certified = verifyCertifiedNode(certificate)
     const adopted = verifyAdoption(adoption)
@@ -97,6 +95,5 @@ export async function openOwnerRoot(components: OwnerRootComponents): Promise<Ow
       held = tie
       return tie
     },
-    publish: (document) => voids.publish(document),
   }
 }

@@ -2,11 +2,6 @@ import type { Requester } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import type { NodeId } from '@askee/core'
 
-export interface KnownPeersComponents {
-  readonly consents: Pick<ConsentRegistry, 'hasLiveConsent'>
-  readonly requester: Pick<Requester, 'onEvent'>
-}
-
 /** Workers that are remembered. The one that has had no task for longest makes room. */
 const MAX_WORKERS = 4096
 
@@ -16,16 +11,23 @@ export interface KnownPeers {
   isAdmitted(peer: NodeId): boolean
   /** The peer is admitted, or was given work since this node started. Anybody can take an offer. */
   isKnown(peer: NodeId): boolean
+  /** From now on, records each worker to which the requester assigns a task. */
+  observe(requester: Pick<Requester, 'onEvent'>): void
 }
 
-export function createKnownPeers({ consents, requester }: KnownPeersComponents): KnownPeers {
+export function createKnownPeers(consents: Pick<ConsentRegistry, 'hasLiveConsent'>): KnownPeers {
   const workers = new Set<NodeId>()
-  requester.onEvent((event) => {
-    if (event.type !== 'assigned') return
-    workers.delete(event.node)
-    workers.add(event.node)
-    if (workers.size > MAX_WORKERS) workers.delete(workers.values().next().value as NodeId)
-  })
   const isAdmitted = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
-  return { isAdmitted, isKnown: (peer) => workers.has(peer) || isAdmitted(peer) }
+  return {
+    isAdmitted,
+    isKnown: (peer) => workers.has(peer) || isAdmitted(peer),
+    observe(requester) {
+      requester.onEvent((event) => {
+        if (event.type !== 'assigned') return
+        workers.delete(event.node)
+        workers.add(event.node)
+        if (workers.size > MAX_WORKERS) workers.delete(workers.values().next().value as NodeId)
+      })
+    },
+  }
 }

@@ -42,6 +42,8 @@ export interface PersonalityService extends Startable {
   settle(place: Place | null): Promise<void>
   /** Something happened between this agent and another. */
   observe(partner: NodeId, interaction: Interaction): void
+  /** Sets the source of this node's credit per requester. Each increase counts as a settled interaction. */
+  observeCredit(source: () => ReadonlyMap<NodeId, bigint>): void
   /** Those seen last first. */
   partners(): PartnerView[]
   /** @param id of a node, or a part of it. @throws AskeeError `personality/unknown-partner`, `personality/ambiguous-partner` */
@@ -65,12 +67,6 @@ export interface PersonalityCounts {
   readonly loading: number
 }
 
-/** What the personality asks of the work; called only once the agent runs. */
-export interface PersonalityQuestions {
-  /** Work that requesters have signed for, by requester. */
-  readonly credit: () => ReadonlyMap<NodeId, bigint>
-}
-
 /** How often it is looked whether a consent was given, or work settled. */
 const LOOK_PERIOD: Milliseconds = 10_000
 /** After a task began, its requester has so long to sign for it. */
@@ -87,7 +83,6 @@ export async function openPersonality(
   base: AgentContext,
   { audit, consents }: Pick<AgentStores, 'audit' | 'consents'>,
   mesh: Mesh,
-  { credit }: PersonalityQuestions,
 ): Promise<PersonalityService> {
   const { clock, timers, random, logger, secrets, paths, opened } = base
   const begun = clock.monotonic()
@@ -169,6 +164,7 @@ export async function openPersonality(
     await self.start()
   }
 
+  let credit = (): ReadonlyMap<NodeId, bigint> => new Map()
   let settled: ReadonlyMap<NodeId, bigint> | undefined
   let workedAt = clock.monotonic()
   const look = (): void => {
@@ -193,6 +189,9 @@ export async function openPersonality(
 
   return {
     observe,
+    observeCredit(source) {
+      credit = source
+    },
     traits: () => self.traits,
     counts: () => ({ found: relationships.use(), changes, loading }),
     view: () => ({

@@ -1,8 +1,10 @@
 import { mishapOf, type Requester, verifyBrokenCommitment } from '@askee/compute'
 import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { signerOf } from '@askee/keys'
+import { createRoutes, type Routes } from '@askee/routing'
 import { openDatabase } from '@askee/store'
 import {
+  anomalyOf,
   createTrustBook,
   noEvidence,
   type ProofExchange,
@@ -20,6 +22,17 @@ export function openTrust({ paths, secrets, clock, timers, logger, opened }: Age
   const database = openDatabase(paths.trust, TRUST_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
   return createTrustBook({ database, clock, timers, logger })
+}
+
+/** Ranks workers and relays by this node's trust in them. */
+export function createTrustRouting(trust: TrustBook): Routes {
+  return createRoutes(
+    (node) => {
+      const { evidence } = trust.standing(node)
+      return { trust: trust.reputation(node), anomaly: anomalyOf(evidence.accuracy) }
+    },
+    (node) => trust.mayWork(node),
+  )
 }
 
 /** What proves to anybody that a node contradicts itself. */

@@ -2,16 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type AuditEvent, errorCode, systemClock, systemRandom } from '@askee/core'
-import {
-  certifyNode,
-  createIdentity,
-  type Identity,
-  signAdoption,
-  signIdentityVoid,
-  type VoidBook,
-  verifyAdoption,
-  verifyIdentityVoid,
-} from '@askee/keys'
+import { certifyNode, createIdentity, type Identity, signAdoption, verifyAdoption } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
 import { openOwnerRoot } from '../../../src/features/keys/owner-root.ts'
 import { backUpSecrets, restoreBackup } from '../../../src/features/recovery/key-backup.ts'
@@ -29,17 +20,12 @@ const secretsOf = (directory: string) => openSecrets(deviceKey, agentPaths(direc
 
 async function ownerRootOf({ node, keyStore }: Secrets) {
   const acts: AuditEvent[] = []
-  const voids: VoidBook = {
-    start: async () => {},
-    stop: async () => {},
-    publish: async (document) => verifyIdentityVoid(document),
-  }
   const audit = {
     append: async (act: AuditEvent) => ({ index: acts.push(act) - 1, leaf: '' }),
   }
   return {
     acts,
-    part: await openOwnerRoot({ identity: node, store: keyStore, voids, audit, clock: systemClock }),
+    part: await openOwnerRoot({ identity: node, store: keyStore, audit, clock: systemClock }),
   }
 }
 
@@ -55,7 +41,6 @@ describe("a node and its owner's root", () => {
     const tie = { root: root.id, certifiedAt: 5 }
     expect(await part.keep(certifyNode(root, secrets.node.id, 5), adoption)).toEqual(tie)
     expect(part.tie()).toEqual(tie)
-    await part.publish(signIdentityVoid(root, adoption, { at: 7, reason: 'ended' }))
     expect(acts.map(({ action }) => action)).toEqual(['key.root-adopted'])
 
     const backup = await backUpSecrets(secrets.keyStore, secrets.sealing.key, PASSPHRASE)

@@ -12,13 +12,11 @@ function setting() {
   const time = new VirtualTime()
   const { registry: consents } = testRegistry(newId(), { clock: time })
   let tell: (event: CampaignEvent) => void = () => {}
-  const knownPeers = createKnownPeers({
-    consents,
-    requester: {
-      onEvent: (listener) => {
-        tell = listener
-        return () => {}
-      },
+  const knownPeers = createKnownPeers(consents)
+  knownPeers.observe({
+    onEvent: (listener) => {
+      tell = listener
+      return () => {}
     },
   })
   const happens = (type: 'offer' | 'assigned', node: NodeId): void =>

@@ -37,9 +37,7 @@ async function started(name: string) {
       return mesh.request(to, protocol, ...rest)
     },
   })
-  const personality = await openPersonality(base, await openStores(base), counting, {
-    credit: () => new Map(),
-  })
+  const personality = await openPersonality(base, await openStores(base), counting)
   await personality.start()
   opened.push({ close: () => personality.stop() })
   return { node: mesh.self, personality, greetings }

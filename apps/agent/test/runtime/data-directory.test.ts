@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { errorCode } from '@askee/core'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import { type AgentInit, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
+import { type AgentInit, DEFAULT_INIT, startAgent } from '../../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-places-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -5,10 +5,10 @@ import { CONSENT_MIGRATIONS } from '@askee/consent'
 import { errorCode, type Random, systemRandom } from '@askee/core'
 import { openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
-import { acceptRestored } from '../../../src/features/recovery/accept-restored.ts'
-import { backUpSecrets, restoreBackup } from '../../../src/features/recovery/key-backup.ts'
-import { type AgentPaths, agentPaths } from '../../../src/runtime/paths.ts'
-import { openSecrets } from '../../../src/runtime/secrets.ts'
+import { acceptRestored } from '../../src/features/recovery/accept-restored.ts'
+import { backUpSecrets, restoreBackup } from '../../src/features/recovery/key-backup.ts'
+import { type AgentPaths, agentPaths } from '../../src/runtime/paths.ts'
+import { openSecrets } from '../../src/runtime/secrets.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-older-keys-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

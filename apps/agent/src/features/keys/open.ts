@@ -1,0 +1,43 @@
+import { sealLog } from '@askee/audit'
+import type { Markers } from '@askee/behavior'
+import type { Mesh } from '@askee/core'
+import type { AgentContext } from '../../runtime/context.ts'
+import type { AgentStores } from '../../runtime/stores.ts'
+import type { KnownPeers } from '../network/known-peers.ts'
+import { type OwnerRoot, openOwnerRoot } from './owner-root.ts'
+import { createNodeKeys, type NodeKeys } from './service.ts'
+
+export interface KeysComponents {
+  readonly mesh: Mesh
+  readonly knownPeers: KnownPeers
+  readonly markers: Markers | null
+}
+
+/**
+ * Opens this node's rotating keys and its binding to an owner root. Nothing is sent before the keys are started.
+ * @throws AskeeError `agent/owner-root`, `keys/*`, `codec/*`
+ */
+export async function openKeys(
+  { secrets, clock, timers, random, logger }: AgentContext,
+  { audit, auditDatabase: database }: AgentStores,
+  { mesh, knownPeers, markers }: KeysComponents,
+): Promise<{ readonly nodeKeys: NodeKeys; readonly ownerRoot: OwnerRoot }> {
+  const { node: identity, keyStore: store } = secrets
+  const root = await openOwnerRoot({ identity, store, audit, clock })
+  const nodeKeys = createNodeKeys({
+    identity,
+    owner: secrets.owner.id,
+    store,
+    mesh,
+    audit,
+    sealLog: (key, next) => sealLog({ log: audit, database, node: identity.id, clock }, key, next),
+    clock,
+    timers,
+    random,
+    logger,
+    isKnown: knownPeers.isKnown,
+    formOf: markers?.formOf,
+    isAdmitted: (id) => root.tie()?.root === id || knownPeers.isAdmitted(id),
+  })
+  return { nodeKeys, ownerRoot: { ...root, publish: (document) => nodeKeys.voids.publish(document) } }
+}

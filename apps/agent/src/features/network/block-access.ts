@@ -1,0 +1,27 @@
+import type { Requester, Worker } from '@askee/compute'
+import type { Libp2pMeshInit } from '@askee/network'
+
+/** Decides which peers may fetch a block from this node, and how fast. It refuses all of them until `delegateTo` is called. */
+export interface BlockAccess extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>> {
+  /** Hands the decisions to the requester and the worker, which need the mesh and are therefore created after it. */
+  delegateTo(owners: BlockOwners): void
+}
+
+interface BlockOwners {
+  readonly requester: Pick<Requester, 'mayFetch'>
+  readonly worker: Pick<Worker, 'mayFetch' | 'paceServing'>
+}
+
+export function createBlockAccess(): BlockAccess {
+  let owners: BlockOwners | undefined
+  return {
+    delegateTo(next) {
+      owners = next
+    },
+    mayFetch: (peer, digest) =>
+      owners !== undefined &&
+      (owners.requester.mayFetch(peer, digest) || owners.worker.mayFetch(peer, digest)),
+    paceServing: async (peer, digest, bytes, signal) =>
+      owners?.worker.paceServing(peer, digest, bytes, signal),
+  }
+}

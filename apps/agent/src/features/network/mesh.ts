@@ -1,0 +1,50 @@
+import { computeTopics } from '@askee/compute'
+import { consentTopics } from '@askee/consent'
+import { keyTopics } from '@askee/keys'
+import type { Libp2pMesh } from '@askee/network'
+import type { Routes } from '@askee/routing'
+import { fileSealing } from '@askee/store'
+import { type ProofTopicParts, proofTopics, reportTopics } from '@askee/trust'
+import type { AgentContext } from '../../runtime/context.ts'
+import type { AgentStores } from '../../runtime/stores.ts'
+import type { BlockAccess } from './block-access.ts'
+
+export interface AgentMeshComponents {
+  /** Validates gossiped proofs of misbehavior. */
+  readonly proofs: ProofTopicParts
+  /** Ranks relays. */
+  readonly routes: Pick<Routes, 'relays'>
+  readonly blockAccess: BlockAccess
+}
+
+/** Creates the libp2p mesh with the topics of all features. Nothing is sent before it is started. */
+export function createAgentMesh(
+  base: AgentContext,
+  { blocks }: AgentStores,
+  { proofs, routes, blockAccess }: AgentMeshComponents,
+): Libp2pMesh {
+  const { init, paths, secrets, clock, timers, random, logger } = base
+  const { node: identity, sealing } = secrets
+  return base.createMesh(
+    { identity, blocks, clock, timers, random, logger },
+    {
+      listen: init.listen,
+      bootstrap: init.bootstrap,
+      network: init.network,
+      mdns: init.localDiscovery === 'mdns' ? 'on' : 'off',
+      relayServer: init.relay,
+      memory: { directory: paths.peers, sealing: fileSealing(random, sealing.key, 'peers') },
+      topics: new Map([
+        ...computeTopics(clock),
+        ...consentTopics(clock),
+        ...keyTopics(clock),
+        ...proofTopics(proofs),
+        ...reportTopics(clock),
+      ]),
+      mayFetch: blockAccess.mayFetch,
+      paceServing: blockAccess.paceServing,
+      chooseRelays: (known, count, taken) => routes.relays(known, count, taken),
+      ...(init.network === 'local' ? { allowInbound: ['/ip4/127.0.0.1'] } : {}),
+    },
+  )
+}
