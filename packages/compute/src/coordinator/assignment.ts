@@ -17,22 +17,22 @@ import {
 import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import { missingReplicas } from './votes.ts'
 
-/** Candidates looked at for one task. With more nodes a random sample is as good and keeps the cost level. */
+/** Candidate nodes considered per task. In a larger pool, a random sample is as good and keeps the cost constant. */
 const SAMPLE = 64
 
-/** One replica in so many goes to whom chance names, so that newcomers can show what they are worth. */
+/** One in this many replicas ignores routing scores, so that new nodes can earn a score. */
 const CHANCE_ONE_IN = 8
 
 type Assign = CoordinatorEvent & { type: 'assign' }
 
 interface Pool {
-  /** Can be given work and have room, in random order. */
+  /** Available nodes with spare capacity, in random order. */
   roomy: NodeRecord[]
-  /** Can be given work, with room or without. */
+  /** Number of available nodes, with or without spare capacity. */
   readonly available: number
   readonly settled: boolean
   readonly entropy: Entropy
-  /** Where one node may be enough. */
+  /** Set if the campaign may accept a result from a single node. */
   readonly singles: Singles | null
   readonly trusted: ReadonlySet<NodeId>
   readonly isStranger: (node: NodeRecord) => boolean
@@ -42,8 +42,8 @@ interface Pool {
 }
 
 /**
- * Hands out leases: first to tasks that want more replicas, then to fresh ones in order. A fresh task gets all its
- * 2f+1 replicas at once or waits for room, so that no node runs ahead of the others without bound.
+ * Assigns leases: first to tasks that need more replicas, then to new tasks in order. A new task gets all its 2f+1
+ * replicas at once or waits for capacity, so that no node runs arbitrarily far ahead of the others.
  */
 export function assign(ctx: Context, event: Assign): void {
   const { state } = ctx
@@ -81,7 +81,7 @@ export function assign(ctx: Context, event: Assign): void {
   }
 }
 
-/** Whether nobody who answers an adaptive task has shown to be right before: f+1 of them may be one person's. */
+/** Whether no replica of an adaptive task is on a trusted node. One person may control f+1 untrusted nodes. */
 function isAmongStrangers(
   { config, leases }: CoordinatorState,
   task: TaskRecord,
@@ -91,7 +91,7 @@ function isAmongStrangers(
   return !task.leases.some((id) => trusted.has(leases.get(id)?.node as NodeId))
 }
 
-/** Whose word may stand alone. */
+/** Nodes whose result may be accepted without a second replica. */
 function believed({ nodes }: CoordinatorState, { trusted = new Set() }: Assign): ReadonlySet<NodeId> {
   const secretive = Object.values(nodes).filter(({ isSecretive }) => isSecretive)
   return secretive.length === 0 ? trusted : trusted.difference(new Set(secretive.map(({ id }) => id)))
@@ -120,9 +120,9 @@ function poolOf(
     available,
     settled: now - state.poolChangedAt >= state.config.policy.poolSettle,
     entropy,
-    // Two engines need two nodes; where f is 0 a single answer is enough as it is; and without room nothing is handed out.
+    // Two engines need two nodes, f = 0 needs only one result anyway, and nothing is assigned without capacity.
     singles: (isChecked || mayBeSingle) && roomy.length > 0 ? singlesOf(state) : null,
-    // Who gave an answer that the checker found right has shown enough to be given more at a time.
+    // A node with a result that passed the checker may have more tasks at a time.
     trusted: isChecked ? new Set([...trusted, ...(Object.keys(state.credit) as NodeId[])]) : trusted,
     isStranger: ({ id }) => familiar !== undefined && !familiar.has(id),
     suspects: suspectsOf(state),
@@ -131,7 +131,7 @@ function poolOf(
   }
 }
 
-/** What no later vote would check. */
+/** Replicates the unreplicated results that no later vote of their node would confirm. */
 function checkLast(ctx: Context, { unchecked }: Singles): void {
   for (const index of lastUnchecked(ctx.state, ctx.now)) {
     const node = ctx.state.leases.get(ctx.state.tasks[index]?.single as LeaseId)?.node
@@ -140,13 +140,13 @@ function checkLast(ctx: Context, { unchecked }: Singles): void {
   }
 }
 
-/** How many nodes must have room before a fresh task starts. */
+/** How many nodes must have spare capacity before a new task starts. */
 function targetOf({ state }: Context, pool: Pool, task: TaskRecord): number {
   if (mayStartSingle(state, pool) && pool.roomy.some(({ id }) => pool.trusted.has(id))) return 1
   return pool.settled ? Math.min(task.wanted, pool.available) : task.wanted
 }
 
-/** Whether the node gets tasks that nobody has yet. */
+/** Whether the node may be given tasks that have no replica yet. */
 function mayStart({ singles, trusted }: Pool, node: NodeId): boolean {
   return singles === null || !isUnproven(singles, trusted, node)
 }
@@ -169,10 +169,10 @@ function assignRetries(ctx: Context, pool: Pool): void {
   state.retry = left
 }
 
-/** Whose word a task has already, or will. */
+/** Summary of the nodes that hold a replica of a task. */
 interface Voices {
   readonly operators: Set<NodeId>
-  /** One of them never computed for this requester before. */
+  /** Whether one of them has never computed for this requester. */
   hasStranger: boolean
 }
 
@@ -189,7 +189,7 @@ function place(ctx: Context, pool: Pool, index: number, task: TaskRecord, count:
   }
   const candidates = sample(ctx, pool, task, Math.max(SAMPLE, 2 * count))
   for (let given = 0; given < count; given++) {
-    // Who took it before may be away.
+    // An earlier replica may exist on an unreachable node.
     const isFirst = missingReplicas(ctx.state, task) === task.wanted
     const barred = barredEngine(ctx.state, task)
     const route = pool.route && pool.entropy.word() % CHANCE_ONE_IN > 0 ? pool.route : undefined
@@ -210,7 +210,7 @@ function place(ctx: Context, pool: Pool, index: number, task: TaskRecord, count:
   }
 }
 
-/** The first nodes of the pool that may have a replica of the task; where engines matter, so many of each. */
+/** The first `size` nodes of the pool that may take the task; `size` per engine if engines must be diverse. */
 function sample(ctx: Context, pool: Pool, task: TaskRecord, size: number): NodeRecord[] {
   const isDiverse = ctx.state.config.engines === 'diverse'
   const taken = new Map<EngineName | null, number>()
@@ -227,7 +227,7 @@ function sample(ctx: Context, pool: Pool, task: TaskRecord, size: number): NodeR
   return out
 }
 
-/** Whether the task can wait for a node that is no suspect. */
+/** Whether a node that is not a suspect could take the task later. */
 function othersMayTake(ctx: Context, { suspects, stopped }: Pool, task: TaskRecord): boolean {
   const { state, now } = ctx
   return anyNode(
@@ -240,7 +240,7 @@ function othersMayTake(ctx: Context, { suspects, stopped }: Pool, task: TaskReco
   )
 }
 
-/** The first of the lowest rank. */
+/** Removes and returns the first candidate with the lowest rank. */
 function takeBest(candidates: NodeRecord[], rankOf: (node: NodeRecord) => number): NodeRecord | undefined {
   let best = -1
   let least = Number.POSITIVE_INFINITY
@@ -252,8 +252,8 @@ function takeBest(candidates: NodeRecord[], rankOf: (node: NodeRecord) => number
 }
 
 /**
- * Another operator before another node of the same; then, where a stranger has the task already, one that is none: new names cost
- * nothing, and all strangers may be one person. What else matters adds up to less than 3.
+ * Penalty for replicas that may collude: highest for a repeated operator, then for a second unknown node, because
+ * identities are free and one person may control all unknown nodes. All other costs sum to less than 3.
  */
 function rank(node: NodeRecord, { isStranger }: Pool, { operators, hasStranger }: Voices): number {
   const isSame = operators.has(node.operator) ? 6 : 0
@@ -262,8 +262,8 @@ function rank(node: NodeRecord, { isStranger }: Pool, { operators, hasStranger }
 }
 
 /**
- * Below 1 for a node with room. Who would begin at once goes before who would let the task wait, and the best of them first. Of the others
- * the least loaded. What is left is chance: the order of the pool.
+ * Scheduling cost, below 1 for a node with spare capacity. Nodes with a free slot come first, by routing score; the
+ * others follow by load. The pool's random order breaks ties.
  */
 function reluctance(node: NodeRecord, route: Assign['route']): number {
   const load = node.inFlight / node.window
@@ -272,7 +272,10 @@ function reluctance(node: NodeRecord, route: Assign['route']): number {
   return (1 - route.worthOf(node.id, node.inFlight / node.slots)) / 2
 }
 
-/** 0 for a node whose vote checks earlier answers too, 2 for one that has many votes undecided and has not shown that it is right. */
+/**
+ * Cost of using the node as a voter: 0 if its vote also confirms its earlier results, 2 if it is untrusted and has many
+ * undecided tasks, otherwise 1.
+ */
 function worthAsVoter(pool: Pool, node: NodeId): 0 | 1 | 2 {
   if (pool.singles === null || pool.singles.unchecked.has(node)) return 0
   return mayStart(pool, node) ? 1 : 2

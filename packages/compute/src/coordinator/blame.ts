@@ -1,30 +1,30 @@
 import { causeOf, isVolunteerLimit } from './failures.ts'
 
 /**
- * What a lost lease says about its node.
- * - `failure`: its own doing; counts against the node at this task, and against the task.
- * - `strike`: perhaps its doing, perhaps the network's: it gets less and waits longer, but is never shut out for it.
- * - `rest`: it has too much to do.
- * - `misfit`: it can never do this task under its consent, and has to wait longer and longer for others until it does one.
- * - `away`: the node cannot be reached, asleep perhaps, or its tasks stand still; its answer still counts when it comes back in time.
- * - `none`: nobody's doing.
+ * How a lost lease is attributed to its node.
+ * - `failure`: the node's fault; counts against the node for this task, and against the task.
+ * - `strike`: the node's or the network's fault; it gets less work and backs off, but is never excluded.
+ * - `rest`: the node is overloaded.
+ * - `misfit`: its consent can never allow this task; its backoff grows until it completes another one.
+ * - `away`: the node is unreachable or its tasks are frozen; its result still counts if it returns in time.
+ * - `none`: nobody is at fault.
  */
 export type Blame = 'failure' | 'strike' | 'rest' | 'misfit' | 'away' | 'none'
 
-/** Reasons of the requester and codes of workers that are the worker's own failures. */
+/** Loss reasons and worker error codes for which the worker is at fault. */
 const FAILURES: ReadonlySet<string> = new Set([
-  // Heard of until the end, and never committed.
+  // Sent heartbeats until the lease expired, but never committed.
   'expired',
   'compute/expired',
   'compute/internal',
-  // Committed and not shown.
+  // Committed but not revealed.
   'withheld',
   'unknown-to-worker',
   'output-missing',
 ])
 const RESTS: ReadonlySet<string> = new Set([
   'compute/busy',
-  // The disk that its owner allows is taken now.
+  // The consent's storage quota is currently used up.
   'consent/storage',
   'compute/duplicate',
   'compute/overdue',
@@ -38,7 +38,7 @@ const ABSENCES: ReadonlySet<string> = new Set([
   'silent',
   'mesh/timeout',
   'mesh/unreachable',
-  // A person uses the machine.
+  // The owner is using the machine.
   'frozen',
   // The machine fell asleep or was shut down during a long task.
   'interrupted',
@@ -48,9 +48,9 @@ const BLAMELESS: ReadonlySet<string> = new Set(['frozen', 'interrupted', 'comput
 const NOBODYS: ReadonlySet<string> = new Set(['accused', 'not-needed', 'undelivered'])
 
 /**
- * Only what the node itself did wrong may count against it at a task: an honest node loses leases too, to broken
- * connections, restarts and consents that end, and must be asked again, else a task runs out of nodes (CMP-4).
- * @param reason a reason of this requester, or the code that the worker or the mesh gave
+ * Classifies a lost lease. Only a node's own faults count against it for a task: honest nodes also lose leases to
+ * broken connections, restarts and ended consents, and must stay eligible, or a task runs out of nodes (CMP-4).
+ * @param reason the requester's loss reason, or an error code from the worker or the mesh
  */
 export function blameOf(reason: string): Blame {
   if (FAILURES.has(reason) || /^(fault|wasm|codec|signature)\//.test(reason)) return 'failure'
@@ -61,14 +61,14 @@ export function blameOf(reason: string): Blame {
   return 'strike'
 }
 
-/** Whether the loss says nothing about the node: it was interrupted, or the task itself is too large or malformed. */
+/** Whether the loss is no fault of the node: it was interrupted, or the task is too large or malformed. */
 export function isBlameless(reason: string): boolean {
   return BLAMELESS.has(reason) || (causeOf(reason) ?? 'engine') !== 'engine'
 }
 
 /**
- * What a lost lease says about how reliable its node is; undefined where it says nothing. Who ends a consent or uses the own computer
- * did nothing wrong.
+ * The reliability incident that a lost lease counts as, or undefined if there is none. Ending a consent or using one's
+ * own computer is not an incident.
  */
 export function mishapOf(reason: string): 'late' | 'absent' | 'declined' | undefined {
   if (isBlameless(reason)) return undefined

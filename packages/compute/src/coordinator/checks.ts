@@ -4,22 +4,22 @@ import { strike } from './pool.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
 import { groupVotes } from './votes.ts'
 
-/** What a requester's checker says of an answer; `none` when it gave no verdict. */
+/** The checker's verdict on a result; `none` if it produced no verdict. */
 export type CheckVerdict = 'right' | 'wrong' | 'none'
 
-/** What is to be done about a task, after what the checker said of its answers. */
+/** The next step for a task, given the checker's verdicts on its results. */
 export type Weighed =
   | { readonly kind: 'accepted'; readonly winners: readonly LeaseRecord[] }
   | { readonly kind: 'undecidable'; readonly reason: string }
-  /** Answers that the task needs now. */
+  /** `wanted` is the number of results that the task now needs. */
   | { readonly kind: 'open'; readonly wanted: number }
 
-/** Whether the checker has still to look at a revealed answer. A trap leaves nothing to look at. */
+/** Whether a revealed result still has to be checked. A trap has no output to check. */
 export function awaitsCheck({ config }: CoordinatorState, { vote, check }: LeaseRecord): boolean {
   return config.check !== undefined && vote?.trap === null && check === undefined
 }
 
-/** Has the checker look at an answer that was just revealed, or that it had not finished with before a restart. */
+/** Requests a check of a result that was just revealed, or whose check a restart interrupted. */
 export function askCheck(ctx: Context, lease: LeaseRecord): void {
   if (lease.stage !== 'revealed' || lease.vote === null || !awaitsCheck(ctx.state, lease)) return
   const { id, node, task, vote } = lease
@@ -27,8 +27,8 @@ export function askCheck(ctx: Context, lease: LeaseRecord): void {
 }
 
 /**
- * One answer that the checker finds right is final, whoever gave it. Any other wants one more, up to a limit. That the module traps on
- * an input cannot be checked: f+1 nodes have to say the same.
+ * Decides a task from the checker's verdicts. One result that passes is final, whichever node sent it. Each rejected
+ * result adds a replica, up to a limit. A trap cannot be checked, so it needs f+1 equal votes.
  */
 export function weigh({ config }: CoordinatorState, revealed: readonly LeaseRecord[]): Weighed {
   const right = revealed.find(({ check }) => check?.verdict === 'right')
@@ -52,7 +52,7 @@ function why(looked: readonly LeaseRecord[]): string {
   return `; ${last.verdict === 'none' ? 'it gave no verdict' : 'its last remark'}: ${last.remark}`
 }
 
-/** Keeps what the checker says. Nobody is blamed yet, for the checker may be at fault; but the node gets less. */
+/** Records a verdict. A rejected node gets less work but is not accused yet, because the checker may be faulty. */
 export function noteCheck(ctx: Context, lease: LeaseRecord, verdict: CheckVerdict, remark: string): void {
   lease.check = { verdict, remark }
   ctx.changes.add(`lease/${lease.id}`)
@@ -60,7 +60,7 @@ export function noteCheck(ctx: Context, lease: LeaseRecord, verdict: CheckVerdic
   if (verdict !== 'right' && node !== undefined) strike(ctx, node)
 }
 
-/** Answers that the checker did not find right, of tasks without a result. */
+/** Counts the results of undecided tasks that did not pass the checker. */
 export function refusedAnswers({ leases }: CoordinatorState): number {
   return [...leases.values()].filter(isRefused).length
 }
@@ -70,8 +70,9 @@ function isRefused({ check }: LeaseRecord): boolean {
 }
 
 /**
- * Nodes of which others go first, where a checker decides: those with a refused answer, before another's answer shows who is at fault,
- * and those whose first answer is still to be looked at. Who invents answers is quick, and would have most tasks by then.
+ * Nodes with low priority in a checked campaign: those with a rejected result, until another result shows who is at
+ * fault, and those whose first result awaits its check. Fabricating results is fast, so a cheating node would otherwise
+ * hold most tasks by then.
  */
 export function suspectsOf(state: CoordinatorState): ReadonlySet<NodeId> {
   const suspects = new Set<NodeId>()
@@ -83,7 +84,10 @@ export function suspectsOf(state: CoordinatorState): ReadonlySet<NodeId> {
   return suspects
 }
 
-/** Whether the checker refused answers and never found one right. Then no task begins, so that a bad checker wastes nobody's time. */
+/**
+ * Whether the checker has rejected results and never passed one. No new task starts then, so that a faulty checker
+ * wastes no volunteer time.
+ */
 export function isCheckerDoubtful(state: CoordinatorState): boolean {
   return state.config.check !== undefined && !state.isCheckerProven && refusedAnswers(state) > 0
 }

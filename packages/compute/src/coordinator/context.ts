@@ -3,7 +3,7 @@ import type { CoordinatorEffect } from './events.ts'
 import type { RecordKey } from './records.ts'
 import type { CoordinatorState } from './state.ts'
 
-/** One step in the making: the state being changed, the time of the event, and what it brings about. */
+/** The working set of one step: the state being mutated, the event's time and the effects produced so far. */
 export interface Context {
   readonly state: CoordinatorState
   readonly now: Timestamp

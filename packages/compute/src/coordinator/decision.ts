@@ -32,10 +32,9 @@ import { groupVotes, keyOf, missingReplicas, type Standing, standing } from './v
 const LONG_TASK: Milliseconds = 60_000
 
 /**
- * Looks at a task after something happened to one of its leases: decides it, asks for reveals, or wants more
- * replicas. A result is accepted only when f+1 nodes revealed the same after committing, with as many engines as the
- * campaign asks for, and no other group could still reach f+1; with at most f faulty nodes among the voters, one of the
- * f+1 is honest, so the result is right.
+ * Re-evaluates a task after one of its leases changed: decides it, requests reveals or adds replicas. A result is
+ * accepted only when f+1 nodes revealed it after committing, on as many engines as the campaign requires, and no other
+ * group could still reach f+1. With at most f faulty voters one of the f+1 is honest, so the result is correct.
  */
 export function evaluate(ctx: Context, index: number): void {
   const task = ctx.state.tasks[index]
@@ -59,7 +58,7 @@ export function evaluate(ctx: Context, index: number): void {
   const [leading = [], second = []] = groupVotes(now.revealed)
 
   if (leading.length > config.f) {
-    // Two groups of f+1 need 2f+2 votes; below that nothing that is still hidden can contradict.
+    // Two groups of f+1 need 2f+2 votes; with fewer, no unrevealed vote can contradict the leading group.
     const hidden = now.committed.length + now.asked.length
     if (hidden > 0 && hidden + now.revealed.length > 2 * config.f + 1) {
       for (const lease of now.committed) askReveal(ctx, lease)
@@ -92,7 +91,7 @@ export function evaluate(ctx: Context, index: number): void {
   considerReveal(ctx, index, task, now)
 }
 
-/** The same where the requester has a checker: no answer waits for another. */
+/** Evaluates a task of a campaign with a checker, where each result is revealed without waiting for others. */
 function evaluateChecked(ctx: Context, index: number, task: TaskRecord): void {
   const now = standing(ctx.state, task)
   for (const lease of now.committed) askReveal(ctx, lease)
@@ -119,8 +118,8 @@ function noteTimes({ state, changes }: Context, answers: readonly LeaseRecord[])
 }
 
 /**
- * Whether the nodes that have the task take far longer than others did, while there is no new task to begin: one more is asked then. No
- * more than f nodes are thought to be silent.
+ * Whether the task needs an extra replica because its current ones are far slower than earlier results and no new task
+ * is left to start. At most f nodes are assumed to be unresponsive.
  */
 function isLate({ state, now }: Context, { live, committed, asked }: Standing): boolean {
   const { config, nextFresh, slowestRight } = state
@@ -139,14 +138,14 @@ function contradiction(one: readonly LeaseRecord[], other: readonly LeaseRecord[
     : 'two different results have f+1 votes each: more than f nodes are faulty'
 }
 
-/** Raises the number of replicas when those there are cannot decide. */
+/** Raises the number of replicas when the existing ones cannot reach a decision. */
 function wantMore(ctx: Context, index: number, task: TaskRecord, now: Standing, best: number): void {
   const { config } = ctx.state
   const awaited = [...now.live, ...now.committed, ...now.asked]
   const alone = agreedByOne(config, now.revealed)
   let wanted = task.wanted
   if (alone !== null) {
-    // Replicas on the same engine are of no more use; one on another is.
+    // Only a replica on another engine can help.
     if (awaited.every(({ engine }) => engine === alone)) wanted = task.leases.length + 1
   } else if (awaited.length === 0) wanted = now.revealed.length + config.f + 1 - best
   if (wanted <= task.wanted) return
@@ -154,7 +153,7 @@ function wantMore(ctx: Context, index: number, task: TaskRecord, now: Standing, 
   ctx.changes.add(`task/${index}`)
 }
 
-/** Asks for reveals when everybody committed, or stragglers had their time. */
+/** Requests reveals once all replicas have committed or the straggler timeout has passed. */
 function considerReveal(ctx: Context, index: number, task: TaskRecord, now: Standing): void {
   const { f, policy } = ctx.state.config
   const hidden = [...now.committed, ...now.asked]
@@ -220,7 +219,7 @@ function accept(ctx: Context, index: number, task: TaskRecord, winners: readonly
   judgeLate(ctx, index, task)
 }
 
-/** Ends a task without a result; nobody is blamed and nobody credited. */
+/** Ends a task without a result, and without blame or credit for any node. */
 export function undecidable(ctx: Context, index: number, reason: string): void {
   const task = ctx.state.tasks[index]
   if (task === undefined || task.outcome !== null) return
@@ -230,8 +229,8 @@ export function undecidable(ctx: Context, index: number, reason: string): void {
 }
 
 /**
- * After the decision: reveals are still asked of those who committed (they earned credit or blame), who has not
- * committed is let go.
+ * Settles the leases of a decided task. Committed replicas must still reveal, to receive credit or blame; uncommitted
+ * ones are cancelled.
  */
 function judgeLate(ctx: Context, index: number, task: TaskRecord): void {
   const now = standing(ctx.state, task)
@@ -246,9 +245,9 @@ function judgeLate(ctx: Context, index: number, task: TaskRecord): void {
   for (const lease of now.revealed) {
     const isSame = lease.vote !== null && keyOf(lease.vote) === keyOf(outcome.vote)
     if (!isSame && awaitsCheck(ctx.state, lease)) continue
-    // A question may have several right answers.
+    // A task may have several correct results.
     const agreed = isSame || lease.check?.verdict === 'right'
-    // Nobody judged what was taken on trust.
+    // An unreplicated result is no evidence for the node's reputation.
     if (task.single === undefined)
       ctx.effects.push({ type: 'judged', node: lease.node, verdict: agreed ? 'agreed' : 'dissented' })
     if (agreed && lease.engine !== null) countEngine(ctx, index, task, lease.engine)
@@ -258,7 +257,9 @@ function judgeLate(ctx: Context, index: number, task: TaskRecord): void {
   }
 }
 
-/** The node was right: so is, the more often the likelier, what it committed to before. */
+/**
+ * Records a confirmed result, and accepts the node's earlier unreplicated results that now have enough confirmations.
+ */
 function vouch(ctx: Context, right: LeaseRecord): void {
   if (ctx.state.config.adaptive === undefined || ctx.state.nodes[right.node]?.accused) return
   confirm(ctx, right)
@@ -269,7 +270,7 @@ function vouch(ctx: Context, right: LeaseRecord): void {
   )
 }
 
-/** Takes what one node alone answered. */
+/** Accepts the unreplicated results of these leases. */
 export function acceptSingles(ctx: Context, leases: readonly LeaseRecord[]): void {
   for (const lease of leases) {
     const task = ctx.state.tasks[lease.task]
@@ -282,7 +283,7 @@ function countEngine(ctx: Context, index: number, task: TaskRecord, engine: Engi
   ctx.changes.add(`task/${index}`)
 }
 
-/** The others were decisive without it: a node that had its time and is silent or slow gets less from now on. */
+/** Cancels a replica of a decided task. Its node gets a strike if it had enough time and reported no progress. */
 function letStragglerGo(ctx: Context, lease: LeaseRecord): void {
   const { id, node } = lease
   // A replica that reports progress is slower or throttled, which is its owner's right.
@@ -294,14 +295,14 @@ function letStragglerGo(ctx: Context, lease: LeaseRecord): void {
   ctx.effects.push({ type: 'settle', lease: id, node, outcome: 'cancelled', credit: '0', receipt: null })
 }
 
-/** The signed documents about leases: for a single one its commitment and its receipt, for several their receipts. */
+/** The signed evidence for these leases: their receipts, plus the commitment if there is only one lease. */
 function documentsOf(leases: readonly LeaseRecord[]): Digest[] {
   const commitment = leases.length === 1 ? leases[0]?.commitment?.document : undefined
   const receipts = leases.map(({ receipt }) => receipt)
   return [...new Set([commitment ?? null, ...receipts].filter((digest) => digest !== null))]
 }
 
-/** Notes a proven offence and takes the node out of this campaign. */
+/** Records a proven offence and excludes the node from this campaign. */
 export function accuse(
   ctx: Context,
   lease: LeaseRecord,
@@ -323,14 +324,14 @@ export function accuse(
   expel(ctx, lease)
 }
 
-/** It revealed other than it committed to: its vote does not count, its promise is the proof. */
+/** Handles a reveal that does not match its commitment: the vote is discarded and the commitment is the evidence. */
 export function breakCommitment(ctx: Context, lease: LeaseRecord): void {
   ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'dissented' })
   accuse(ctx, lease, 'broken-commitment', lease.task, [])
   settleLease(ctx, lease, 'rejected')
 }
 
-/** No more work for a proven liar; what it has not committed is given to others. */
+/** Excludes an accused node and reassigns its uncommitted leases. */
 function expel(ctx: Context, accused: LeaseRecord): void {
   const node = ctx.state.nodes[accused.node]
   if (node === undefined || node.accused) return
@@ -339,7 +340,7 @@ function expel(ctx: Context, accused: LeaseRecord): void {
   dropLive(ctx, accused.node, 'accused')
 }
 
-/** Others are to answer too, although one trusted node did. */
+/** Replicates a task that was assigned to a single trusted node. */
 export function checkSingle(ctx: Context, index: number): void {
   const task = ctx.state.tasks[index]
   if (task === undefined) return
@@ -347,7 +348,9 @@ export function checkSingle(ctx: Context, index: number): void {
   evaluate(ctx, index)
 }
 
-/** A node is gone or may do no more: what it has not committed is given to others, and kept for it where it may come back. */
+/**
+ * Reassigns the uncommitted leases of a departed or excluded node. A disconnected node keeps them in case it returns.
+ */
 export function dropLive(ctx: Context, node: LeaseRecord['node'], reason: string): void {
   const touched = new Set<number>()
   for (const lease of [...ctx.state.leases.values()]) {

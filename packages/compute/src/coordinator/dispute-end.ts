@@ -4,10 +4,10 @@ import type { CoordinatorEvent } from './events.ts'
 import { loseLease, settleLease } from './leases.ts'
 import type { LeaseRecord } from './state.ts'
 
-/** Two answers were compared step by step: who lied is proven to anybody, who was silent is late. */
+/** Applies a dispute's outcome: accuses nodes with a fraud proof against them, and drops unresponsive nodes' leases. */
 export function endDispute(ctx: Context, event: CoordinatorEvent & { type: 'disputed' }): void {
   const task = ctx.state.tasks[event.task]
-  // It may have been decided meanwhile, or be about others now.
+  // The task may have been decided meanwhile, or be in a dispute between other leases.
   if (task === undefined || task.dispute?.toString() !== event.leases.toString()) return
   if (event.guilty.length + event.silent.length === 0) task.dispute = 'over'
   else delete task.dispute
@@ -33,7 +33,7 @@ export function endDispute(ctx: Context, event: CoordinatorEvent & { type: 'disp
   for (const index of touched) evaluate(ctx, index)
 }
 
-/** Who did not answer once is not waited for again: others decide its tasks. */
+/** Ends an unresponsive node's disputes and excludes it from new ones. Returns the affected tasks. */
 function endDisputesOf(ctx: Context, id: LeaseRecord['node']): number[] {
   const node = ctx.state.nodes[id]
   if (node?.features !== undefined) {

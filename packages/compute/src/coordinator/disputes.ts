@@ -4,21 +4,21 @@ import { settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import { groupVotes, type Standing, standing } from './votes.ts'
 
-/** The leases whose answers differ. */
+/** The two leases whose results differ. */
 export type Disputants = readonly [LeaseId, LeaseId]
 
 /** How a dispute ended. */
 export interface DisputeEnd {
-  /** Whose signed documents say what the task does not do. */
+  /** Leases whose signed documents contradict the task's actual execution. */
   readonly guilty: readonly {
     readonly lease: LeaseId
     readonly proof: Digest
   }[]
-  /** Who did not answer, and why. */
+  /** Leases whose nodes did not respond, with the reason. */
   readonly silent: readonly { readonly lease: LeaseId; readonly reason: string }[]
 }
 
-/** Two nodes that can settle between them whose answer is right, or undefined: others have to answer too. */
+/** Two leases with different results whose nodes support disputes; undefined if more replicas are needed instead. */
 function disputantsOf(
   { config, nodes }: CoordinatorState,
   task: TaskRecord,
@@ -35,7 +35,7 @@ function disputantsOf(
   return one === undefined || other === undefined ? undefined : [one, other]
 }
 
-/** Whether the task waits for what comes out between two nodes; begins that when nobody else is to answer. */
+/** Whether the task is waiting for a dispute. Starts one if possible when no other replica is outstanding. */
 export function isDisputed(ctx: Context, index: number, task: TaskRecord, now: Standing): boolean {
   if (typeof task.dispute === 'object') return true
   if (now.live.length + now.committed.length + now.asked.length > 0) return false
@@ -48,7 +48,7 @@ export function isDisputed(ctx: Context, index: number, task: TaskRecord, now: S
   return true
 }
 
-/** What proven liars say of a task counts for nothing, and is no reason for another dispute. */
+/** Discards the votes of nodes with a fraud proof against them, and ends the disputes about those votes. */
 export function dismissLiars(ctx: Context, index: number, task: TaskRecord): void {
   for (const lease of standing(ctx.state, task).revealed) {
     if (ctx.state.nodes[lease.node]?.isProven !== true) continue

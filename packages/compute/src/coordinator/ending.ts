@@ -5,7 +5,7 @@ import { confirmedSingles, isProvisional } from './provisional.ts'
 import { shortageOf } from './shortage.ts'
 import { DEADLINE_PASSED, type TaskRecord } from './state.ts'
 
-/** The deadline: what is not decided now never will be. */
+/** Ends all undecided tasks because the deadline has passed. */
 export function expire(ctx: Context): void {
   endAll(ctx, (index, task) => {
     if (isProvisional(ctx.state, task)) return `${DEADLINE_PASSED}: nobody checked the one answer in time`
@@ -14,7 +14,7 @@ export function expire(ctx: Context): void {
   })
 }
 
-/** Its requester wants no more of it. What is accepted stays; of a campaign whose every task is decided nothing is left to cancel. */
+/** Cancels the campaign and keeps its accepted results. Does nothing if every task is already decided. */
 export function cancel(ctx: Context, reason: string): void {
   const { state } = ctx
   if (state.phase !== 'running' || state.open === 0) return
@@ -29,7 +29,7 @@ function endAll(ctx: Context, reasonOf: (index: number, task: TaskRecord) => str
     if (task.outcome === null) undecidable(ctx, index, reasonOf(index, task))
   })
   state.nextFresh = state.config.count
-  // What was asked of nodes for tasks already decided is awaited no longer: nobody is blamed, nobody credited.
+  // Outstanding reveals for decided tasks are abandoned, without blame or credit.
   for (const lease of [...state.leases.values()]) settleLease(ctx, lease, 'cancelled')
   ctx.changes.add('campaign')
 }

@@ -2,7 +2,7 @@ import type { EngineDescription } from '@askee/sandbox'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import { groupVotes, missingReplicas, standing } from './votes.ts'
 
-/** What a node says that it runs tasks in. A claim: nothing here can tell whether it is true. */
+/** The WebAssembly engine that a node reports. The requester cannot verify it. */
 export type EngineName = EngineDescription['engine']
 
 /**
@@ -14,7 +14,7 @@ export type EnginePolicy = 'any' | 'diverse'
 
 type Engined = Pick<NodeRecord, 'engine'>
 
-/** The one engine that all who said theirs have, or null when there are several or none. */
+/** The engine shared by all entries that report one, or null if there are several or none. */
 export function onlyEngine(all: Iterable<Engined>): EngineName | null {
   let only: EngineName | null = null
   for (const { engine } of all) {
@@ -24,7 +24,7 @@ export function onlyEngine(all: Iterable<Engined>): EngineName | null {
   return only
 }
 
-/** Whether they have as many engines as the campaign asks for. Who did not say which counts for none. */
+/** Whether the entries cover as many engines as the campaign requires. Unreported engines do not count. */
 export function areDiverse(
   { engines }: Pick<CoordinatorConfig, 'engines'>,
   all: readonly Engined[],
@@ -52,12 +52,15 @@ export function agreedByOne(config: CoordinatorConfig, revealed: readonly LeaseR
   return leading.length > config.f ? onlyEngine(leading) : null
 }
 
-/** @param barred what `barredEngine` said; null bars nobody */
+/**
+ * Whether the node's engine is allowed.
+ * @param barred the result of `barredEngine`; null allows every engine
+ */
 export function suits(node: Engined, barred: EngineName | null): boolean {
   return barred === null || node.engine !== barred
 }
 
-/** Why a task goes no further. */
+/** The reason reported for a task that needs a second engine. */
 export function needsOther(engine: EngineName): string {
   return `needs an engine other than ${engine}`
 }

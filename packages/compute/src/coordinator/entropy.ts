@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import type { LeaseId } from '@askee/core'
 
-/** Ids and ties drawn from the entropy of one event: the same event gives the same draws, so replay is exact. */
+/** Derives lease ids and tie-breakers from an event's seed, so that replaying the event gives the same values. */
 export class Entropy {
   readonly #seed: string
   #count = 0

@@ -7,7 +7,7 @@ import type { Disputants, DisputeEnd } from './disputes.ts'
 import type { EngineName } from './engines.ts'
 import type { AccusationRecord, AgreedCheckpoint, SettlementRecord, Vote } from './state.ts'
 
-/** What happens to a campaign. Names are the actions of the specification. */
+/** An input to the coordinator. The type names match the actions of the TLA+ specification. */
 export type CoordinatorEvent =
   /** A node offered itself; its consent was verified. */
   | {
@@ -18,18 +18,18 @@ export type CoordinatorEvent =
       readonly consentExpires: Timestamp
       readonly operator: NodeId
       readonly reputation: number
-      /** What it says that it runs tasks in. */
+      /** The engine that the node reports. */
       readonly engine?: EngineName
       readonly slots: number
       readonly queue: number
-      /** Features of the protocol that it knows; missing for nodes of the first release. */
+      /** Protocol features that the node supports; absent for nodes of the first release. */
       readonly features?: readonly Feature[]
-      /** How often in a row it gave no answer in other campaigns, and when last; missing where it gave one since. */
+      /** Its consecutive failures in other campaigns and the time of the last; absent if it has succeeded since. */
       readonly failures?: Failures
-      /** A node that is gone and whose place it takes, because there are no more places. */
+      /** A departed node to evict because the campaign is at its node limit. */
       readonly replaces: NodeId | null
     }
-  /** A worker would not take these leases. */
+  /** A worker refused these leases. */
   | {
       readonly type: 'refused'
       readonly now: Timestamp
@@ -53,17 +53,17 @@ export type CoordinatorEvent =
       readonly document: Digest
       readonly reveals: readonly Reveal[]
     }
-  /** The requester's checker has looked at a revealed answer. */
+  /** The checker has finished with a revealed result. */
   | {
       readonly type: 'checked'
       readonly now: Timestamp
       readonly node: NodeId
       readonly lease: LeaseId
       readonly verdict: CheckVerdict
-      /** Why there is no verdict; else empty. */
+      /** Why there is no verdict; otherwise empty. */
       readonly remark: string
     }
-  /** The node is delivering large outputs: what it was asked for has fresh time. */
+  /** The node is transferring large outputs, so its reveal timeouts restart. */
   | { readonly type: 'progressed'; readonly now: Timestamp; readonly node: NodeId }
   /** Leases that will give no result: silent, expired, failed, withheld, unreachable. */
   | {
@@ -71,9 +71,9 @@ export type CoordinatorEvent =
       readonly now: Timestamp
       readonly losses: readonly { readonly lease: LeaseId; readonly node: NodeId; readonly reason: string }[]
     }
-  /** The node is gone or its consent is: nothing is assigned until it offers again. */
+  /** The node left or its consent ended. It gets no work until it offers again. */
   | { readonly type: 'departed'; readonly now: Timestamp; readonly node: NodeId; readonly reason: string }
-  /** The node still has these leases, of which nothing was heard for a while. */
+  /** The node still holds these leases, which had been marked as away. */
   | {
       readonly type: 'returned'
       readonly now: Timestamp
@@ -105,34 +105,36 @@ export type CoordinatorEvent =
       readonly task: number
       readonly checkpoint: AgreedCheckpoint
     }
-  /** Two answers to a task were compared step by step. */
+  /** A dispute between two results of a task has ended. */
   | ({
       readonly type: 'disputed'
       readonly now: Timestamp
       readonly task: number
       readonly leases: Disputants
     } & DisputeEnd)
-  /** Workers were told, or cannot be told. */
+  /** The settlements of these leases were delivered or are undeliverable. */
   | { readonly type: 'settled'; readonly now: Timestamp; readonly leases: readonly LeaseId[] }
-  /** The requester wants no more of it. */
+  /** The requester cancelled the campaign. */
   | { readonly type: 'cancelled'; readonly now: Timestamp; readonly reason: string }
-  /** The requester's node came back: effects that may not have been carried out are given again. */
+  /** The requester restarted. Effects that may not have run are emitted again. */
   | { readonly type: 'resumed'; readonly now: Timestamp }
   /** Hands out leases. Their ids come from `entropy` (32 hexadecimal digits, fresh each time). */
   | {
       readonly type: 'assign'
       readonly now: Timestamp
       readonly entropy: string
-      /** Whose word may stand alone for a while, in campaigns that allow that. What rests on anybody else's is checked. */
+      /**
+       * Nodes whose results may stay unreplicated for a while, if the campaign allows it. All others are replicated.
+       */
       readonly trusted?: ReadonlySet<NodeId>
-      /** Who computed before; missing: everybody counts as if. */
+      /** Nodes that have computed for this requester before. If absent, all nodes count as known. */
       readonly familiar?: ReadonlySet<NodeId>
-      /** Who is asked first, of those with nothing to do; missing: chance decides. */
+      /** Scores idle nodes for assignment. If absent, the choice is random. */
       readonly route?: Pick<Route, 'worthOf'>
-      /** Who gets nothing now, whatever it did in this campaign. */
+      /** Nodes that get no new work, regardless of their record in this campaign. */
       readonly stopped?: ReadonlySet<NodeId>
     }
-  /** Looks at what time alone changes. */
+  /** Periodic tick that applies deadlines and timeouts. */
   | { readonly type: 'sweep'; readonly now: Timestamp }
 
 export interface Reveal {
@@ -144,7 +146,7 @@ export interface Reveal {
   readonly nonce: string
 }
 
-/** What is to be done about it. */
+/** An output of the coordinator: an action for the requester to perform, or a notification. */
 export type CoordinatorEffect =
   | {
       readonly type: 'assign'
@@ -154,18 +156,18 @@ export type CoordinatorEffect =
       readonly task: number
       readonly expiresIn: number
     }
-  /** For those who follow: a node joined, a lease committed. */
+  /** Notifications for listeners: a node registered, a lease committed. */
   | { readonly type: 'registered'; readonly node: NodeId }
   | {
       readonly type: 'committed'
       readonly task: number
       readonly node: NodeId
       readonly lease: LeaseId
-      /** Since the lease was handed out. */
+      /** Time since the lease was assigned. */
       readonly took: Milliseconds
     }
   | { readonly type: 'reveal'; readonly node: NodeId; readonly lease: LeaseId }
-  /** The checker is to look at an output that is journaled. */
+  /** Run the checker on a journaled output. */
   | {
       readonly type: 'check'
       readonly lease: LeaseId
@@ -173,13 +175,13 @@ export type CoordinatorEffect =
       readonly task: number
       readonly output: Digest
     }
-  /** Two answers differ: which of them is wrong can be found out. */
+  /** Start a dispute to determine which of two different results is wrong. */
   | { readonly type: 'dispute'; readonly task: number; readonly leases: Disputants }
   | ({ readonly type: 'settle'; readonly lease: LeaseId } & SettlementRecord)
   | { readonly type: 'accepted'; readonly task: number; readonly output: Digest }
   | { readonly type: 'undecidable'; readonly task: number; readonly reason: string }
   | { readonly type: 'accused'; readonly accusation: AccusationRecord }
-  /** The node's vote was decided about: evidence for its reputation. */
+  /** The node's vote agreed or disagreed with the decision, which counts toward its reputation. */
   | { readonly type: 'judged'; readonly node: NodeId; readonly verdict: 'agreed' | 'dissented' }
   | {
       readonly type: 'lease-lost'
@@ -188,10 +190,10 @@ export type CoordinatorEffect =
       readonly lease: LeaseId
       readonly reason: string
     }
-  /** Committed, and its node cannot be reached: its heartbeats must name it when it is back. */
+  /** Monitor a committed lease of an unreachable node, whose heartbeats must list it when it returns. */
   | { readonly type: 'watch'; readonly lease: LeaseId; readonly node: NodeId }
   /** The task advanced, which earns its lease up to this much more time. */
   | { readonly type: 'renew'; readonly lease: LeaseId; readonly by: Milliseconds }
-  /** Heartbeats about the lease are awaited no more. */
+  /** Stop expecting heartbeats for the lease. */
   | { readonly type: 'unwatch'; readonly lease: LeaseId }
   | { readonly type: 'finished' }

@@ -8,7 +8,7 @@ import type { LeaseRecord, SettlementRecord, TaskRecord } from './state.ts'
 /** Longest wait for an absent replica before another node gets its task. */
 const MAX_AWAITED: Milliseconds = 600_000
 
-/** A lease that this node holds; anything else, however well signed, is nobody's. */
+/** The lease, if this node holds it. Messages about other nodes' leases are ignored even if validly signed. */
 export function leaseOf(ctx: Context, lease: LeaseId, node: NodeId): LeaseRecord | undefined {
   const held = ctx.state.leases.get(lease)
   return held?.node === node ? held : undefined
@@ -27,7 +27,6 @@ function changeLoad(ctx: Context, id: NodeId, by: 1 | -1): void {
   ctx.changes.add(`node/${id}`)
 }
 
-/** Forgets a lease. */
 function removeLease(ctx: Context, lease: LeaseRecord): void {
   endLive(ctx, lease)
   ctx.state.leases.delete(lease.id)
@@ -37,9 +36,9 @@ function removeLease(ctx: Context, lease: LeaseRecord): void {
 }
 
 /**
- * A lease that gives no result now: of a node that cannot be reached it is kept while its task is undecided, any other is
- * forgotten. The task wants another replica instead; the caller evaluates it.
- * @param blame what it says about the node, where the reason alone does not tell
+ * Handles a lease that yields no result for now. An unreachable node's lease is kept while its task is undecided; any
+ * other is removed. The task then needs another replica, so the caller must evaluate it.
+ * @param blame overrides the classification derived from `cause`
  */
 export function loseLease(
   ctx: Context,
@@ -65,7 +64,7 @@ export function loseLease(
       if (isNews && !isBlameless(reason)) strike(ctx, node)
     } else if (blame === 'rest' || isBlameless(reason)) rest(ctx, node)
     else if (blame !== 'none') strike(ctx, node)
-    // Without consent nothing more is asked of it; when there is one again, it offers itself again.
+    // A node without consent gets no more requests. It offers again once it has a new consent.
     if (reason.startsWith('consent/') && blame === 'none') {
       node.present = false
       if (reason === 'consent/suspended') node.paused = true
@@ -77,8 +76,8 @@ export function loseLease(
 }
 
 /**
- * A node sees that others compute the task too when its answer is not asked for at once, or when it is asked how it came to it. A liar
- * would be gone until they are done.
+ * Marks a node that lost a lease after committing to it. A delayed reveal request or a dispute shows a node that its
+ * task is replicated, and a cheating node would then disappear until the other replicas finish.
  */
 function noteSecret({ state, changes }: Context, { node: id, commitment }: LeaseRecord): void {
   const node = state.nodes[id]
@@ -97,7 +96,7 @@ function setAway(ctx: Context, task: TaskRecord, lease: LeaseRecord, isFrozen: b
   }
   if (lease.stage === 'live') changeLoad(ctx, lease.node, -1)
   else {
-    // It is asked for its result again when it comes back. Until then only its heartbeats tell whether it still has it.
+    // The reveal is requested again when the node returns. Until then only heartbeats show whether it has the result.
     lease.stage = 'committed'
     ctx.effects.push({ type: 'watch', lease: lease.id, node: lease.node })
   }
@@ -105,7 +104,7 @@ function setAway(ctx: Context, task: TaskRecord, lease: LeaseRecord, isFrozen: b
   ctx.changes.add(`lease/${lease.id}`)
 }
 
-/** The node is there again and still has the lease; the caller evaluates its task. */
+/** Restores an away lease whose node has returned. The caller must evaluate its task. */
 export function comeBack(ctx: Context, lease: LeaseRecord): void {
   if (!lease.away) return
   if (lease.stage === 'live') changeLoad(ctx, lease.node, 1)
@@ -120,7 +119,7 @@ export function clearAbsence(lease: LeaseRecord): void {
   delete lease.frozen
 }
 
-/** Ends a lease with a word to its worker. */
+/** Ends a lease and emits the settlement for its worker. */
 export function settleLease(ctx: Context, lease: LeaseRecord, outcome: SettlementRecord['outcome']): void {
   const credit = outcome === 'accepted' && lease.vote !== null ? lease.vote.fuel : '0'
   removeLease(ctx, lease)

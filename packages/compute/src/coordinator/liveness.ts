@@ -4,19 +4,19 @@ interface WatchedLease {
   readonly node: NodeId
   heard: number
   expires: number
-  /** `unknown`: handed out before a restart, and the worker may never have got it. */
+  /** `unknown` if the lease was assigned before a restart, so the worker may never have received it. */
   delivery: 'sent' | 'unknown'
-  /** Reported, and waited for. */
+  /** Whether the lease has already been reported as silent. */
   silent: boolean
 }
 
-/** When a node was last heard of, and since when that went on without a pause. */
+/** The start of a node's current period of uninterrupted contact, and the time of its last message. */
 interface Contact {
   since: number
   last: number
 }
 
-/** Watches leases until they commit, and those that are away until they come back. Fed by heartbeats and offers, which are not journaled. */
+/** Failure detector for uncommitted and away leases. It is fed by heartbeats and offers, which are not journaled. */
 export interface LivenessState {
   readonly leases: Map<LeaseId, WatchedLease>
   readonly nodes: Map<NodeId, Contact>
@@ -27,20 +27,20 @@ export interface LivenessLoss {
   readonly lease: LeaseId
   readonly node: NodeId
   /**
-   * - `silent`: nothing is heard of the node, which may be asleep; the lease is watched on
-   * - `forgotten`: the node is there and does not have the lease; `undelivered`: and perhaps never had it
-   * - `expired`: heard of until its end, and no commitment
+   * - `silent`: no message from the node, which may be asleep; the lease stays monitored
+   * - `forgotten`: the node is online but lacks the lease; `undelivered`: it may never have received it
+   * - `expired`: heartbeats continued until the lease expired, but no commitment arrived
    */
   readonly reason: 'silent' | 'expired' | 'forgotten' | 'undelivered'
 }
 
-/** @param silence time without a word after which a lease or a node is silent; a few heartbeats */
+/** @param silence time without a message after which a lease or node counts as silent; a few heartbeat intervals */
 export function initialLiveness(silence: Milliseconds): LivenessState {
   return { leases: new Map(), nodes: new Map(), silence }
 }
 
 /**
- * A lease was handed out, or is away. Times are monotonic.
+ * Starts monitoring a newly assigned or away lease. Times are monotonic.
  * @param delivery `unknown` for a lease from before a restart: it may have been journaled and never sent
  */
 export function watch(
@@ -54,35 +54,35 @@ export function watch(
   state.leases.set(lease, { node, heard: now, expires, delivery, silent: false })
 }
 
-/** The lease committed, came back or ended. */
+/** Stops monitoring a lease that committed, returned or ended. */
 export function unwatch(state: LivenessState, lease: LeaseId): void {
   state.leases.delete(lease)
 }
 
-/** How far ahead a renewal puts the end of a lease, at most. */
+/** A renewal moves a lease's expiry at most this far into the future. */
 const MAX_RENEWAL: Milliseconds = 600_000
 
-/** The lease's task advanced, however slowly a throttled machine computes it. */
+/** Extends a lease whose task made progress, however slowly a throttled machine computes it. */
 export function renew(state: LivenessState, id: LeaseId, by: Milliseconds, now: number): void {
   const lease = state.leases.get(id)
   if (lease !== undefined)
     lease.expires = Math.max(lease.expires, Math.min(lease.expires + by, now + MAX_RENEWAL))
 }
 
-/** The node gave a sign of life. */
+/** Records a message from the node. */
 export function contacted({ nodes, silence }: LivenessState, node: NodeId, now: number): void {
   const contact = nodes.get(node)
   if (contact === undefined || now - contact.last >= silence) nodes.set(node, { since: now, last: now })
   else contact.last = now
 }
 
-/** Whether the node was heard of lately. */
+/** Whether the node sent a message within the silence timeout. */
 export function isInContact({ nodes, silence }: LivenessState, node: NodeId, now: number): boolean {
   const contact = nodes.get(node)
   return contact !== undefined && now - contact.last < silence
 }
 
-/** A heartbeat listed these leases; those of other nodes are not touched. */
+/** Records a heartbeat that lists these leases. Leases of other nodes are ignored. */
 export function heard(state: LivenessState, node: NodeId, leases: readonly LeaseId[], now: number): void {
   contacted(state, node, now)
   for (const id of leases) {
@@ -96,7 +96,7 @@ export function heard(state: LivenessState, node: NodeId, leases: readonly Lease
   }
 }
 
-/** These leases of the node stand still: that takes no time from them, and nobody wonders about their silence. */
+/** Records that these leases are frozen. Frozen time counts toward neither their expiry nor their silence timeout. */
 export function froze(state: LivenessState, node: NodeId, leases: readonly LeaseId[], now: number): void {
   contacted(state, node, now)
   for (const id of leases) {
@@ -108,9 +108,9 @@ export function froze(state: LivenessState, node: NodeId, leases: readonly Lease
   }
 }
 
-/** This machine stood still for so long and could hear nobody: the time counts for nothing. */
+/** Discounts a period of length `span` in which this machine was suspended and could not receive heartbeats. */
 export function standStill(state: LivenessState, span: Milliseconds, now: number): void {
-  // Who was heard of since has been heard of now, not later.
+  // A node that sent a message after the wake-up must not get a timestamp in the future.
   const later = (time: number): number => Math.min(now, time + span)
   for (const contact of state.nodes.values()) {
     contact.since = later(contact.since)
@@ -122,7 +122,7 @@ export function standStill(state: LivenessState, span: Milliseconds, now: number
   }
 }
 
-/** Leases that are lost by now; each is reported once for each silence. */
+/** Returns the leases that are now lost. A silent lease is reported once per period of silence. */
 export function check(state: LivenessState, now: number): LivenessLoss[] {
   const lost: LivenessLoss[] = []
   for (const [id, lease] of state.leases) {
@@ -142,7 +142,7 @@ export function check(state: LivenessState, now: number): LivenessLoss[] {
   return lost
 }
 
-/** Whether the node was there for as long as a lease may be silent, and did not name this one. */
+/** Whether the node has been online for a whole silence timeout without listing this lease. */
 function isForgotten(
   { nodes, silence }: LivenessState,
   { node, heard: last }: WatchedLease,

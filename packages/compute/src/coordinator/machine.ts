@@ -20,9 +20,9 @@ import { sweep } from './sweep.ts'
 export interface CoordinatorStep {
   readonly state: CoordinatorState
   readonly effects: readonly CoordinatorEffect[]
-  /** Parts of the state that the journal must write before the effects are carried out. */
+  /** Parts of the state that the journal must write before the effects run. */
   readonly changes: ReadonlySet<RecordKey>
-  /** Whether the event did anything. */
+  /** Whether the event changed the state or produced an effect. */
   readonly changed: boolean
 }
 
@@ -159,7 +159,7 @@ function checked(ctx: Context, event: CoordinatorEvent & { type: 'checked' }): v
   noteCheck(ctx, lease, event.verdict, event.remark)
   evaluate(ctx, lease.task)
   const outcome = ctx.state.tasks[lease.task]?.outcome
-  // It would go on so with every other task.
+  // The checker has never passed a result, so every other task would fail in the same way.
   if (outcome?.kind === 'undecidable' && !ctx.state.isCheckerProven) cancel(ctx, outcome.reason)
 }
 
@@ -201,7 +201,7 @@ function saved(ctx: Context, event: CoordinatorEvent & { type: 'saved' }): void 
   ctx.changes.add(`task/${lease.task}`)
 }
 
-/** A machine that slept goes on with what it had. */
+/** Restores the leases of a node that was unreachable, for example asleep. */
 function returned(ctx: Context, event: CoordinatorEvent & { type: 'returned' }): void {
   const node = ctx.state.nodes[event.node]
   for (const id of event.leases) {
@@ -218,8 +218,8 @@ function returned(ctx: Context, event: CoordinatorEvent & { type: 'returned' }):
 }
 
 /**
- * After a restart: reveals, checks and disputes that were under way begin again, settlements are sent again. Live leases go
- * on: their workers still hold them, and those that do not are found out by their heartbeats.
+ * After a restart, repeats pending reveals, checks, disputes and settlements. Live leases continue: their workers still
+ * hold them, and heartbeats expose any that were lost.
  */
 function resumed(ctx: Context): void {
   const { state, now } = ctx
@@ -241,11 +241,11 @@ function resumed(ctx: Context): void {
   }
 }
 
-/** Ends the campaign when every task is decided and nobody owes a reveal. */
+/** Ends the campaign when every task is decided and no reveal is outstanding. */
 function finish(ctx: Context): void {
   const { state } = ctx
   if (state.phase !== 'running' || state.open > 0 || state.leases.size > 0) return
-  // What was decided in time is finished, however late the last word about it came.
+  // A campaign whose tasks were all decided in time is finished, even if the last reveal came after the deadline.
   const isExpired = state.tasks.some(
     ({ outcome }) => outcome?.kind === 'undecidable' && outcome.reason.startsWith(DEADLINE_PASSED),
   )

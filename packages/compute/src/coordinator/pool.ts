@@ -4,14 +4,14 @@ import type { CoordinatorEvent } from './events.ts'
 import { attemptsUsedBy, isVolunteerLimit, MAX_ATTEMPTS } from './failures.ts'
 import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 
-/** Most tasks that a node is believed to run at once, whatever it says. */
+/** Upper bound on the number of concurrent tasks that a node may advertise. */
 const MAX_SLOTS = 64
-/** Most leases that a node holds uncommitted, however quick it is: one that then keeps them all holds up so many tasks. */
+/** Maximum uncommitted leases per node, however fast. It limits how many tasks one stalled node can block. */
 const MAX_WINDOW = 256
 /** Time that a consent must have left where the time limit is only a ceiling: most tasks are shorter, and checkpoints save the rest. */
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 
-/** Registers a node with its capabilities, or renews what is known of it (CMP-10). */
+/** Registers a node with its capabilities, or updates its record (CMP-10). */
 export function offered(ctx: Context, event: CoordinatorEvent & { type: 'offered' }): void {
   const { state, now } = ctx
   const known = state.nodes[event.node]
@@ -41,7 +41,7 @@ export function offered(ctx: Context, event: CoordinatorEvent & { type: 'offered
     backoffUntil: known?.backoffUntil ?? rested,
     ...(known?.cramped === true && known.consent === event.consent ? { cramped: true as const } : {}),
   }
-  // Nodes offer themselves at every announcement; the journal need not hold what it holds already.
+  // Nodes repeat their offer at every announcement, so an unchanged record is not journaled again.
   if (known?.present && JSON.stringify(known) === JSON.stringify(node)) return
   if (!known?.present) {
     state.poolChangedAt = now
@@ -52,7 +52,7 @@ export function offered(ctx: Context, event: CoordinatorEvent & { type: 'offered
   ctx.changes.add(`node/${event.node}`)
 }
 
-/** Nobody's place is freed but of who is gone, holds nothing and was not proven wrong. */
+/** Whether the node's record may be evicted: it has left, has no lease in flight and was not accused. */
 export function isReplaceable(node: NodeRecord): boolean {
   return !node.present && !node.accused && node.inFlight === 0
 }
@@ -76,7 +76,7 @@ export function isPotential(state: CoordinatorState, node: NodeRecord, now: Time
   )
 }
 
-/** The terms of a node that does not know the campaign's extension; undefined if it does, or there is none. */
+/** The terms for a node that does not support the campaign's extension; undefined if it does or there is none. */
 export function baseTermsFor(
   { config, nodes }: CoordinatorState,
   node: NodeId,
@@ -89,7 +89,7 @@ export function isAvailable(state: CoordinatorState, node: NodeRecord, now: Time
   return isPotential(state, node, now) && now >= node.backoffUntil
 }
 
-/** Whether some node of the pool fits. */
+/** Whether any registered node satisfies the predicate. */
 export function anyNode(ctx: Context, fits: (node: NodeRecord) => boolean): boolean {
   for (const id in ctx.state.nodes) {
     const node = ctx.state.nodes[id as keyof typeof ctx.state.nodes]
@@ -98,7 +98,10 @@ export function anyNode(ctx: Context, fits: (node: NodeRecord) => boolean): bool
   return false
 }
 
-/** Whether the node may ever have a replica of this task: one vote a node, not again what it failed repeatedly or can never do. */
+/**
+ * Whether the node is eligible for the task: it has no replica of it yet, has attempts left, and its consent is not
+ * known to rule the task out.
+ */
 export function couldTake(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
   if ((task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS) return false
   const misfit = task.misfits?.[node]
@@ -106,14 +109,14 @@ export function couldTake(state: CoordinatorState, task: TaskRecord, node: NodeI
   return !task.leases.some((lease) => state.leases.get(lease)?.node === node)
 }
 
-/** Whether it may have one now: others come first while a node waits after its own failure. */
+/** Whether the node is eligible for the task and not backing off after failing at it. */
 export function mayTake(state: CoordinatorState, task: TaskRecord, node: NodeId, now: Timestamp): boolean {
   return now >= (task.tried[node]?.until ?? 0) && couldTake(state, task, node)
 }
 
 /**
- * The node failed at this task by its own doing. It may try again after a while, and when many failed, the task itself
- * waits: work that fails everywhere must not keep a large pool busy.
+ * Records a failure that is the node's fault. The node may retry after a backoff. After many failures the task itself
+ * backs off, so that a task that fails everywhere cannot keep a large pool busy.
  */
 export function noteFailure(
   { state, now, changes }: Context,
@@ -130,7 +133,7 @@ export function noteFailure(
   changes.add(`task/${index}`)
 }
 
-/** Under its consent now the node can never do this task: it needs too much disk, memory or time. */
+/** Records that the task needs more disk, memory or time than the node's current consent allows. */
 export function noteMisfit(
   { changes }: Context,
   task: TaskRecord,
@@ -147,7 +150,7 @@ function backoff({ backoffBase, backoffCap }: CoordinatorPolicy, times: number):
   return Math.min(backoffCap, backoffBase * 2 ** Math.min(times - 1, 30))
 }
 
-/** A commitment came: the node is alive, and its speed says how much it may hold. */
+/** Clears a node's strikes after a commitment, and adapts its lease window to its turnaround time. */
 export function rewardCommit({ state, changes }: Context, node: NodeRecord, turnaround: number): void {
   const { policy } = state.config
   changes.add(`node/${node.id}`)
@@ -161,10 +164,10 @@ export function rewardCommit({ state, changes }: Context, node: NodeRecord, turn
   }
 }
 
-/** A lease came to nothing: the node gets less, and nothing for a while. */
+/** Penalizes a node for a lost lease: shrinks its window to one lease and starts an exponential backoff. */
 export function strike(ctx: Context, node: NodeRecord): void {
   const { policy } = ctx.state.config
-  // Leases lost together, in one batch, are one misfortune.
+  // Leases lost in one batch count as one strike.
   if (node.backoffUntil > ctx.now) return
   node.strikes++
   node.window = 1
@@ -172,7 +175,7 @@ export function strike(ctx: Context, node: NodeRecord): void {
   ctx.changes.add(`node/${node.id}`)
 }
 
-/** The node said it is busy: no blame, a little rest. */
+/** Halves a busy node's window and backs off briefly, without a strike. */
 export function rest(ctx: Context, node: NodeRecord): void {
   node.window = Math.max(1, Math.floor(node.window / 2))
   node.backoffUntil = Math.max(node.backoffUntil, ctx.now + ctx.state.config.policy.busyBackoff)

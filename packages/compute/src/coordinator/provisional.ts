@@ -4,45 +4,50 @@ import type { Context } from './context.ts'
 import type { AnswerTime, CoordinatorConfig, CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 
 /**
- * One answer in so many is checked although its node is trusted. A node that lies now and then lands fewer wrong results than this, on
- * average, before it is found.
+ * One in this many results of a trusted node is spot-checked. A node that cheats occasionally gets fewer wrong results
+ * than this accepted, on average, before it is caught.
  */
 const CHECK_ONE_IN = 32
 
-/** Of so many answers in a row one is checked in any case: who lies as often in a row is found before any of it is a result. */
+/**
+ * At least one of this many consecutive results of a node is spot-checked, so a run of wrong results of this length is
+ * caught before any of them is accepted.
+ */
 const CHECKED_AMONG = 10
 
 /**
- * Later answers of a node that others confirmed, before one that it gave alone is a result. Who is right and wrong by turns is found until
- * then.
+ * Later results of a node that other nodes must confirm before its unreplicated result is accepted. This catches a node
+ * that alternates correct and wrong results.
  */
 export const CONFIRMATIONS = 4
 
 /**
- * Tasks that a node has undecided before new ones go to others, while it is not trusted. Who invents answers is quick, and would be in
- * most votes before the first of them is decided.
+ * Maximum undecided tasks of an untrusted node before new tasks go to others. Fabricating results is fast, so a
+ * cheating node would otherwise join most votes before the first is decided.
  */
 const UNPROVEN_TASKS = 3
 
-/** How a campaign takes the word of trusted nodes. */
+/** Settings for accepting unreplicated results from trusted nodes. */
 export interface AdaptivePolicy {
-  /** 32 bytes in hexadecimal; the manifest's nonce is the beginning of their digest. Decides which answers are checked. */
+  /**
+   * 32 bytes in hexadecimal that select the results to spot-check. The manifest's nonce is a prefix of their digest.
+   */
   readonly secret: string
-  /** Tasks that may rest on the word of one node each, at a time. */
+  /** Maximum number of unreplicated, undecided tasks at a time. */
   readonly provisional: number
 }
 
-/** What matters for trust when leases are handed out. */
+/** Counts of unreplicated and undecided work, used during assignment. */
 export interface Singles {
-  /** Tasks that rest on one node's word. */
+  /** Number of unreplicated tasks. */
   count: number
-  /** Nodes with answers that no later one speaks for: a vote of theirs checks these too. */
+  /** Nodes with unreplicated results that no later result confirms. Their next vote checks those too. */
   readonly unchecked: Set<NodeId>
   /** Undecided tasks of each node. */
   readonly undecided: Map<NodeId, number>
 }
 
-/** Whether the node has to show first that it is right. */
+/** Whether the node is untrusted and has reached its limit of undecided tasks. */
 export function isUnproven({ undecided }: Singles, trusted: ReadonlySet<NodeId>, node: NodeId): boolean {
   return !trusted.has(node) && (undecided.get(node) ?? 0) >= UNPROVEN_TASKS
 }
@@ -55,17 +60,17 @@ export function assuranceOf({
   return adaptive === undefined ? 'strict' : 'adaptive'
 }
 
-/** The lease that alone decides the task until it is checked, or undefined. */
+/** The only lease of an unreplicated task, or undefined. */
 function singleOf(state: CoordinatorState, task: TaskRecord): LeaseRecord | undefined {
   return task.single === undefined ? undefined : state.leases.get(task.single)
 }
 
-/** Whether the task has an answer that nobody but its node vouches for. */
+/** Whether the task is undecided and has a revealed result from a single node. */
 export function isProvisional(state: CoordinatorState, task: TaskRecord): boolean {
   return task.outcome === null && singleOf(state, task)?.stage === 'revealed'
 }
 
-/** Of tasks that rest on one node's word, or will when it has answered. */
+/** The leases of unreplicated tasks, whether or not they have a result yet. */
 export function singleLeases({ leases, tasks }: CoordinatorState): LeaseRecord[] {
   const singles: LeaseRecord[] = []
   for (const lease of leases.values()) if (tasks[lease.task]?.single === lease.id) singles.push(lease)
@@ -85,8 +90,9 @@ export function singlesOf(state: CoordinatorState): Singles {
 }
 
 /**
- * What to do about a task with a single replica: ask for its result, wait, or let f+1 nodes vote after all. That is so when the answer
- * is drawn for a check, which its node cannot know before it has committed, when the node is lost, and when another one answers too.
+ * The next step for an unreplicated task: the lease to reveal, `wait`, or `vote` to require f+1 nodes after all. A vote
+ * is needed when the result is drawn for a spot check (which its node cannot know before committing), when the node is
+ * lost, or when another replica exists.
  */
 export function judgeSingle(ctx: Context, index: number, task: TaskRecord): LeaseRecord | 'wait' | 'vote' {
   const { adaptive } = ctx.state.config
@@ -104,15 +110,16 @@ export function judgeSingle(ctx: Context, index: number, task: TaskRecord): Leas
 }
 
 /**
- * Whether a node that is away may still come back with a task that it has alone, as when a person has left the computer: while there are
- * tasks that nobody has yet, others take these. Who has an answer and does not show it may be a liar who waits for others to compute it.
+ * Whether to keep waiting for an away node's unreplicated task, for example while the owner uses the computer. Other
+ * nodes can take new tasks meanwhile. A node that has committed is not awaited: it may be a cheater waiting for others
+ * to compute the result.
  */
 function isAwaited({ state, now }: Context, { stage, issued }: LeaseRecord): boolean {
   const { config, nextFresh } = state
   return stage === 'live' && nextFresh < config.count && now - issued < config.wallTime
 }
 
-/** The task is decided by f+1 equal answers, of which its single replica may be one. */
+/** Requires f+1 equal results for the task. Its existing replica may be one of them. */
 export function wantVote({ state, changes }: Context, index: number, task: TaskRecord): void {
   delete task.single
   task.wanted = Math.max(task.wanted, state.config.f + 1)
@@ -128,7 +135,7 @@ function isDrawn(secret: string, { id, commitment }: LeaseRecord): boolean {
   return draw.readUInt32LE(0) % CHECK_ONE_IN === 0
 }
 
-/** How many answers its node gave alone since others were asked for one of its tasks too. */
+/** Counts the node's unreplicated results since its last replicated one. */
 function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease: LeaseRecord): number {
   const alone: LeaseRecord[] = []
   let checked: AnswerTime | undefined = confirmed[lease.node]?.at(-1)
@@ -141,8 +148,8 @@ function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease
 }
 
 /**
- * Whether a node answered the one before the other. What it committed to together counts in the order in which it was handed out, so that
- * one check is enough for all of it.
+ * Whether a node committed to `one` before `other`. Results committed together are ordered by assignment, so that one
+ * spot check covers the whole batch.
  */
 export function isEarlier(one: AnswerTime, other: AnswerTime): boolean {
   return orderOf(one, other) < 0
@@ -152,20 +159,20 @@ function orderOf(one: AnswerTime, other: AnswerTime): number {
   return one.committedAt - other.committedAt || one.issued - other.issued || one.task - other.task
 }
 
-/** Notes that others gave the same answer as the node. */
+/** Records that other nodes confirmed this lease's result. */
 export function confirm({ state, changes }: Context, { node, committedAt, issued, task }: LeaseRecord): void {
   const known = [...(state.confirmed[node] ?? []), { committedAt, issued, task }]
   state.confirmed[node] = known.sort(orderOf).slice(-CONFIRMATIONS)
   changes.add(`confirmed/${node}`)
 }
 
-/** Whether others confirmed so many later answers of the lease's node. */
+/** Whether at least `times` later results of the lease's node have been confirmed. */
 export function isConfirmed({ confirmed }: CoordinatorState, lease: LeaseRecord, times = 1): boolean {
   const later = confirmed[lease.node]?.at(-times)
   return later !== undefined && isEarlier(lease, later)
 }
 
-/** Answers of one node each that a later one speaks for, of nodes that were not found to lie. */
+/** Unreplicated results whose node has a later confirmed result and is not accused. */
 export function confirmedSingles(state: CoordinatorState): LeaseRecord[] {
   return singleLeases(state).filter(
     (lease) =>
@@ -174,15 +181,16 @@ export function confirmedSingles(state: CoordinatorState): LeaseRecord[] {
 }
 
 /**
- * Those of them that are results before they are confirmed so often: all when nothing else is undecided; at the end, if others take long,
- * those of nodes without work; and the oldest when nearly as many tasks rest on one word as may.
- * @param length how many do
+ * The confirmed unreplicated results to accept before they reach `CONFIRMATIONS`: all of them when nothing else is
+ * undecided; those of idle nodes when the campaign's last tasks are slow; and the oldest when the `provisional` limit
+ * is nearly reached.
+ * @param length the current number of unreplicated tasks
  */
 export function dueSingles(state: CoordinatorState, now: Timestamp, length: number): LeaseRecord[] {
   const { config, nextFresh, open } = state
   const allowed = config.adaptive?.provisional ?? 0
   const isEnding = nextFresh === config.count
-  // Called at each turn.
+  // Fast path: this runs on every assignment.
   if (!isEnding && length <= 0.9 * allowed) return []
   const confirmed = confirmedSingles(state)
   if (confirmed.length === open) return confirmed
@@ -194,7 +202,9 @@ export function dueSingles(state: CoordinatorState, now: Timestamp, length: numb
   return confirmed.filter(({ node }, i) => i < excess || done.has(node))
 }
 
-/** The last answers of nodes that have nothing more to do, or have been idle or gone for long: no vote of theirs will come. */
+/**
+ * The last unreplicated result of each node that has no work left or has long been idle, and so will not vote again.
+ */
 function lastSingles({ leases, tasks, config, nextFresh }: CoordinatorState, now: Timestamp): LeaseRecord[] {
   const latest = new Map<NodeId, LeaseRecord | null>()
   for (const lease of leases.values()) {
@@ -214,7 +224,10 @@ function lastSingles({ leases, tasks, config, nextFresh }: CoordinatorState, now
   return isEnding && last.length === latest.size ? last : last.filter(isIdle)
 }
 
-/** Tasks of these to be checked. Each check needs f more nodes and checks theirs too, so that a part of the nodes is enough. */
+/**
+ * The tasks to spot-check among those last results. Each check involves f more nodes and confirms their results too, so
+ * a fraction of the nodes is enough.
+ */
 export function lastUnchecked(state: CoordinatorState, now: Timestamp): number[] {
   const due = lastSingles(state, now).filter((lease) => !isConfirmed(state, lease))
   return due.slice(0, Math.ceil(due.length / (state.config.f + 1))).map(({ task }) => task)

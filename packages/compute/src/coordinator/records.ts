@@ -13,13 +13,13 @@ export type RecordKey =
   | `confirmed/${NodeId}`
   | `accusation/${number}`
 
-/** A record as the journal keeps it: JSON, or null when the part is gone. */
+/** A journal record. Its value is JSON, or null if that part of the state was deleted. */
 export interface StateRecord {
   readonly key: RecordKey
   readonly value: string | null
 }
 
-/** What the state says now under each key. */
+/** Serializes the parts of the state under these keys. */
 export function recordsOf(state: CoordinatorState, keys: Iterable<RecordKey>): StateRecord[] {
   return [...keys].map((key) => {
     const value = partAt(state, key)
@@ -28,9 +28,9 @@ export function recordsOf(state: CoordinatorState, keys: Iterable<RecordKey>): S
 }
 
 /**
- * The state that these records were taken from. Nothing is decided again: what was assigned and accepted stays so, whatever
- * this version would have done.
- * @yields between two pages of records
+ * Rebuilds the state from its records. No decision is recomputed, so assignments and accepted results survive a change
+ * of rules between versions.
+ * @yields after each page of records
  */
 export function* restoreState(
   config: CoordinatorConfig,

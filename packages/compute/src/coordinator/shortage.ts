@@ -5,14 +5,14 @@ import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 import { commonEngine, tellVolunteers, volunteersOf } from './volunteers.ts'
 import { standing } from './votes.ts'
 
-/** Whether some task has nobody who could help: volunteers are wanted. */
+/** Whether some task has no eligible node, so that the campaign needs more volunteers. */
 export function isStuck({ stuckSince, active, tasks }: CoordinatorState): boolean {
   if (stuckSince !== null) return true
   for (const index in active) if (tasks[Number(index)]?.stuckSince != null) return true
   return false
 }
 
-/** Notes since when a task waits for a replica that no node of the pool could take. */
+/** Tracks since when a task has needed a replica that no registered node could take. */
 export function watchForHelp(ctx: Context, index: number, task: TaskRecord): void {
   const { state, now } = ctx
   const barred = barredEngine(state, task)
@@ -25,7 +25,7 @@ export function watchForHelp(ctx: Context, index: number, task: TaskRecord): voi
   task.stuckSince = since
 }
 
-/** The same for tasks not handed out yet, once there was a pool. */
+/** Tracks since when the unassigned tasks have had no eligible node, once any node has registered. */
 export function watchFreshTasks(ctx: Context): void {
   const { state, now } = ctx
   const isWaiting = state.nextFresh < state.config.count && Object.keys(state.nodes).length > 0
@@ -38,14 +38,14 @@ export function watchFreshTasks(ctx: Context): void {
   state.stuckSince = since
 }
 
-/** What the task lacked until now, or null when it lacked nobody. */
+/** Describes which volunteers the task lacks, or returns null if it is not stuck. */
 export function shortageOf(ctx: Context, index: number, task: TaskRecord): string | null {
   const isFresh = index >= ctx.state.nextFresh
   if ((isFresh ? ctx.state.stuckSince : task.stuckSince) === null) return null
   return shortage(ctx, task, isFresh ? null : barredEngine(ctx.state, task))
 }
 
-/** @param barred the engine that the task can use no more */
+/** @param barred the engine that cannot contribute further votes to the task */
 function shortage(ctx: Context, task: TaskRecord, barred: EngineName | null): string {
   const { state, now } = ctx
   const { config } = state

@@ -8,42 +8,43 @@ import type { EngineName, EnginePolicy } from './engines.ts'
 import type { AdaptivePolicy } from './provisional.ts'
 
 /**
- * The coordinator's memory of one campaign. Each part is plain JSON data (fuel as decimal text). `step` updates it in place, because a copy
- * per event would cost more than the work itself, and names the parts that changed, which the journal writes (`records.ts`).
+ * The coordinator's state for one campaign. Each part is plain JSON data (fuel as decimal text). `step` mutates it,
+ * because a copy per event would cost more than the work itself, and reports the changed parts for the journal to write
+ * (`records.ts`).
  */
 export interface CoordinatorState {
   readonly config: CoordinatorConfig
   phase: 'running' | 'finished' | 'expired' | 'cancelled'
-  /** Why its requester ended it before its time; missing while it did not. */
+  /** The requester's reason for cancelling; absent unless cancelled. */
   cancelled?: string
   readonly tasks: TaskRecord[]
-  /** Live and revealed leases of tasks that are not settled: a map, as each turn looks through thousands. */
+  /** Unsettled leases. A map, because each step iterates over thousands. */
   readonly leases: Map<LeaseId, LeaseRecord>
   readonly nodes: Record<NodeId, NodeRecord>
-  /** Tasks below this index have been handed out at least once. */
+  /** Tasks below this index have been assigned at least once. */
   nextFresh: number
-  /** Handed-out tasks that want more replicas, oldest first. */
+  /** Assigned tasks that need more replicas, oldest first. */
   retry: number[]
-  /** Indices of undecided tasks that were handed out, for sweeps that must not visit all tasks. */
+  /** Indices of assigned, undecided tasks, so that sweeps need not visit all tasks. */
   readonly active: Record<string, true>
-  /** Undecided tasks. */
+  /** Number of undecided tasks. */
   open: number
   /** When the pool last gained a node, or 0. */
   poolChangedAt: Timestamp
-  /** Since when fresh tasks find nobody although nodes had joined. */
+  /** Since when unassigned tasks have had no eligible node, although nodes had registered. */
   stuckSince: Timestamp | null
-  /** The checker found an answer right, and so can do so; missing while it has not, and where there is none. */
+  /** Set once the checker has passed a result, which shows that it works. */
   isCheckerProven?: true
-  /** The longest that a node took for an answer that the checker found right; missing before the first. */
+  /** The longest turnaround of a result that passed the checker; absent before the first. */
   slowestRight?: Milliseconds
   /** When a task last advanced; missing unless the campaign has a `stallTimeout`. */
   advancedAt?: Timestamp
   readonly accusations: AccusationRecord[]
   /** Decimal fuel by node. */
   readonly credit: Record<NodeId, string>
-  /** Of each node the latest answers that others confirmed, as far as they count (`provisional.ts`), in order. */
+  /** Each node's latest results that other nodes confirmed, oldest first (see `provisional.ts`). */
   readonly confirmed: Record<NodeId, readonly AnswerTime[]>
-  /** Decisions whose workers have not been told yet. */
+  /** Settlements not yet delivered to their workers. */
   readonly unsettled: Record<LeaseId, SettlementRecord>
 }
 
@@ -62,51 +63,51 @@ export interface CoordinatorConfig {
   }
   readonly minReputation: number
   readonly wallTime: Milliseconds
-  /** Missing in journals from before it was kept, which means `any`. */
+  /** Absent in older journals, where it means `any`. */
   readonly engines?: EnginePolicy
   /** Missing where 2f+1 nodes get each task from the start. */
   readonly adaptive?: AdaptivePolicy
-  /** Only nodes work for it that sign that they contain tasks; missing where any may. */
+  /** If set, only nodes with a signed claim that they sandbox tasks get work. */
   readonly claims?: true
-  /** The module that looks at each answer here; missing where votes decide. */
+  /** Digest of the checker module that verifies each result locally; absent if votes decide. */
   readonly check?: Digest
-  /** Whether two nodes with different answers are asked how they came to them; missing where the module cannot say. */
+  /** If set, two different results are resolved by a dispute. Absent if the module cannot be traced. */
   readonly disputes?: true
   readonly policy: CoordinatorPolicy
 }
 
-/** Times in milliseconds. */
+/** Timeouts and limits for scheduling. Times are in milliseconds. */
 export interface CoordinatorPolicy {
   /** Added to a lease's computed length: fetching, queueing, a slow network. */
   readonly leaseSlack: Milliseconds
-  /** Least time that stragglers get once f+1 replicas have committed. */
+  /** Minimum wait for stragglers once f+1 replicas have committed. */
   readonly stragglerFloor: Milliseconds
-  /** Stragglers get this many times what the slowest of the others took. */
+  /** The wait for stragglers, as a multiple of the slowest committed replica's turnaround. */
   readonly stragglerFactor: number
-  /** A worker whose reveal is not here within this time, outputs fetched and all, has withheld it. */
+  /** A reveal that has not arrived within this time, including its outputs, counts as withheld. */
   readonly revealTimeout: Milliseconds
   /** With a small pool, how long it must be unchanged before tasks start on fewer than 2f+1 nodes. */
   readonly poolSettle: Milliseconds
-  /** A task at which nodes failed more often than this times 2f+1 waits longer and longer between replicas. */
+  /** After this multiple of 2f+1 failures, a task backs off exponentially between replicas. */
   readonly lossFactor: number
-  /** A task that has this many times 2f+1 votes without a decision is undecidable. */
+  /** After this multiple of 2f+1 votes without a decision, a task is undecidable. */
   readonly voteFactor: number
   /** Back-off of a node after its n-th loss in a row: base times 2^(n-1), at most the cap. */
   readonly backoffBase: Milliseconds
   readonly backoffCap: Milliseconds
-  /** Back-off of a node that said it is busy. */
+  /** Back-off of a node that reported being busy. */
   readonly busyBackoff: Milliseconds
   /** Leases beyond its slots that a node gets before it is known to be quick. */
   readonly prefetch: number
-  /** A commitment within this time of its lease says that the node could take more at once. */
+  /** A commitment within this time of the assignment grows the node's lease window. */
   readonly quickTurnaround: Milliseconds
-  /** One later than this says that it has too many. */
+  /** A commitment later than this shrinks the window. */
   readonly slowTurnaround: Milliseconds
   /** How long a task that failed on every volunteer waits for a new one. Missing in older journals, like the next two. */
   readonly failureGrace: Milliseconds
-  /** The same where it only exceeded the volunteers' own limits, or some volunteer completed it. */
+  /** The wait instead if the task only exceeded the volunteers' own limits, or some volunteer completed it. */
   readonly misfitGrace: Milliseconds
-  /** The same while a volunteer that has not failed at it is offline or paused. */
+  /** The wait instead while a volunteer that has not failed at the task is offline or paused. */
   readonly absenceGrace: Milliseconds
 }
 
@@ -132,26 +133,26 @@ export const DEFAULT_POLICY: CoordinatorPolicy = {
 export interface TaskRecord {
   /** Leases not yet judged or lost. */
   leases: LeaseId[]
-  /** Leases handed out so far. */
+  /** Number of leases assigned so far. */
   replicas: number
-  /** Leases that failed by their nodes' own doing. */
+  /** Number of leases lost through their nodes' own fault. */
   losses: number
-  /** No more replicas before this: too many nodes failed. */
+  /** No replica is assigned before this time, because too many nodes failed. */
   pausedUntil: Timestamp
-  /** Distinct nodes that are to vote. */
+  /** Number of distinct nodes that should vote. */
   wanted: number
-  /** Own failures by node, and until when it waits before it tries again. */
+  /** Each node's failure count for this task and the end of its backoff. */
   tried: Record<NodeId, { readonly failures: number; readonly until: Timestamp }>
-  /** Nodes that can never do it, each with the consent under which that is so; missing while there is none. */
+  /** Nodes whose consent rules this task out, each with the id of that consent. */
   misfits?: Record<NodeId, string>
   /** When stragglers are no longer waited for. */
   stragglersUntil: Timestamp | null
-  /** Since when nobody can take it. */
+  /** Since when no node has been eligible for the task. */
   stuckSince: Timestamp | null
   outcome: TaskOutcome | null
-  /** The answers that are compared step by step; `over` when nothing came out of it; missing while there was no reason to. */
+  /** The leases in an ongoing dispute, or `over` after an inconclusive one. */
   dispute?: Disputants | 'over'
-  /** The lease of a trusted node on whose word alone the task rests, or rested when it was accepted; missing where f+1 decide. */
+  /** The only lease of an unreplicated task, kept after acceptance; absent if f+1 votes decide. */
   single?: LeaseId
   /** The newest checkpoint from a node without the feature `long-tasks`. */
   checkpoint?: SavedProgress
@@ -184,15 +185,15 @@ export type TaskOutcome =
       readonly kind: 'accepted'
       readonly vote: Vote
       readonly receipts: readonly Digest[]
-      /** The checker found it right; missing where equal answers decided. */
+      /** Set if the checker passed the result; absent if equal votes decided. */
       readonly checked?: true
     }
   | { readonly kind: 'undecidable'; readonly reason: string }
 
-/** Why a task that the deadline ended is undecidable; what it lacked may follow. */
+/** The reason for a task that expired. A description of the volunteer shortage may follow it. */
 export const DEADLINE_PASSED = 'the deadline passed'
 
-/** What is voted on. */
+/** The parts of a result that replicas must agree on. */
 export interface Vote {
   readonly output: Digest
   readonly trap: TrapCode | null
@@ -212,15 +213,15 @@ export interface LeaseRecord {
   readonly id: LeaseId
   readonly task: number
   readonly node: NodeId
-  /** What the node said that it runs tasks in when the lease was handed out. */
+  /** The engine that the node reported when the lease was assigned. */
   readonly engine: EngineName | null
-  /** The consent that the assignment cites, and its receipt must. */
+  /** The consent that the assignment cites. The receipt must cite it too. */
   readonly consent: string
   readonly issued: Timestamp
   stage: LeaseStage
   /**
-   * Its node cannot be reached; missing while it can. The task wants another replica, and this one counts again when the node
-   * comes back before the decision.
+   * Set while the node is unreachable. The task needs another replica, but this one counts again if the node returns
+   * before the decision.
    */
   away?: true
   /** While it is away: no replacement is assigned before this time. */
@@ -240,13 +241,13 @@ export interface LeaseRecord {
   committedAt: Timestamp
   askedAt: Timestamp
   vote: Vote | null
-  /** What the checker says of it, and why it says nothing; missing while it has not looked. */
+  /** The checker's verdict and, if it gave none, the reason; absent until checked. */
   check?: { readonly verdict: CheckVerdict; readonly remark: string }
   /** The signed document with its receipt. */
   receipt: Digest | null
 }
 
-/** Where an answer stands among those of its node. */
+/** The fields that order a node's results in time. */
 export type AnswerTime = Pick<LeaseRecord, 'committedAt' | 'issued' | 'task'>
 
 export interface NodeRecord {
@@ -256,27 +257,27 @@ export interface NodeRecord {
   /** Who granted the consent: the operator of the node. */
   operator: NodeId
   reputation: number
-  /** What it says that it runs tasks in; null in journals from before it was kept. */
+  /** The engine that the node reports; null in older journals. */
   engine: EngineName | null
-  /** Features of the protocol that it knows; missing while there are none. */
+  /** Protocol features that the node supports; absent if there are none. */
   features?: readonly Feature[]
   slots: number
-  /** Most leases it takes before they are committed. */
+  /** Maximum number of uncommitted leases that the node accepts. */
   queue: number
   present: boolean
   accused: boolean
-  /** That it lied in this campaign is proven to anybody; missing while that is not so. */
+  /** Set if a fraud proof shows that the node cheated in this campaign. */
   isProven?: true
-  /** It never showed an answer of this adaptive campaign, or how it came to it; missing while that is not so. */
+  /** Set if the node failed to reveal a result, or to respond to a dispute, in this adaptive campaign. */
   isSecretive?: true
-  /** Leases handed out and not committed. */
+  /** Number of assigned, uncommitted leases. */
   inFlight: number
-  /** Leases it may hold uncommitted now. */
+  /** Current limit on `inFlight`. */
   window: number
   /** Losses since the last success. */
   strikes: number
   backoffUntil: Timestamp
-  /** Its consent allows too little disk for the last task that it tried; missing while that is not so. */
+  /** Set if its consent allows too little disk space for the last task that it tried. */
   cramped?: true
   /** It is not present because its owner or its rules paused it. */
   paused?: true
@@ -289,7 +290,7 @@ export interface AccusationRecord {
   readonly offence: 'wrong-result' | 'broken-commitment'
   /** Digests of signed documents: its commitment, its receipts, and those of the nodes that outvoted it. */
   readonly evidence: readonly Digest[]
-  /** A document that shows anybody that the answer is wrong; missing where others outvoted it. */
+  /** Digest of a publicly verifiable fraud proof; absent if the node was outvoted. */
   readonly proof?: Digest
 }
 
@@ -302,9 +303,9 @@ export interface SettlementRecord {
   readonly receipt: Digest | null
 }
 
-/** A campaign that has just been journaled. */
+/** The state of a newly submitted campaign. */
 export function initialState(config: CoordinatorConfig): CoordinatorState {
-  // Two engines need two nodes, also where no node is thought faulty.
+  // Two engines need two nodes, even with f = 0.
   const voters = config.adaptive === undefined ? 2 * config.f + 1 : config.f + 1
   const replicas = config.check === undefined ? voters : 1
   const wanted = Math.max(replicas, config.engines === 'diverse' ? 2 : 1)

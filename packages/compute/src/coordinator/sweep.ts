@@ -6,7 +6,7 @@ import { loseLease } from './leases.ts'
 import { isExpired, renewCampaign } from './progress.ts'
 import { watchForHelp, watchFreshTasks } from './shortage.ts'
 
-/** What time alone changes: the deadline, withheld reveals, stragglers, tasks that nobody can take. */
+/** Applies time-based transitions: the deadline, reveal timeouts, stragglers and tasks without an eligible node. */
 export function sweep(ctx: Context): void {
   const { state } = ctx
   if (state.advancedAt === undefined) renewCampaign(ctx)

@@ -4,23 +4,23 @@ import { isVolunteerLimit } from './failures.ts'
 import { isPotential } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 
-/** Who offered themselves for a campaign, and why some of them cannot be asked. */
+/** Counts of the nodes that offered to work on a campaign, by availability. */
 export interface Volunteers {
   /** Could be given work, now or after a pause. */
   readonly ready: number
-  /** The ready ones by the engine that they say they have. */
+  /** The ready nodes by reported engine. */
   readonly engines: Readonly<Partial<Record<EngineName, number>>>
-  /** Away, or without consent now; they may offer themselves again. */
+  /** Offline or currently without consent; they may offer again. */
   readonly gone: number
   /** Proven wrong in this campaign. */
   readonly accused: number
-  /** Whose consent ends before one task could, by its wall time. */
+  /** Nodes whose consent would expire within one task's time limit. */
   readonly ending: number
-  /** Whose consent allows too little disk for the last task that they were given. */
+  /** Nodes whose consent allows too little disk space for the last task that they were given. */
   readonly cramped: number
-  /** Known for less than the campaign asks of conduct. */
+  /** Nodes below the campaign's minimum reputation. */
   readonly disreputable: number
-  /** Who do not claim the software that the campaign asks for. */
+  /** Nodes without the software claims that the campaign requires. */
   readonly unattested: number
   /** Of those that are `gone`: paused by their owners or rules. Missing when 0, like the next two. */
   readonly paused?: number
@@ -30,10 +30,10 @@ export interface Volunteers {
   readonly limited?: number
 }
 
-/** Why a node was turned away that could work for other campaigns. */
+/** Why the offer of a node that could work for other campaigns was refused. */
 export type TurnedAway = 'disreputable' | 'unattested' | 'paused'
 
-/** @param turnedAway who offered themselves in vain */
+/** @param turnedAway nodes whose offers were refused */
 export function volunteersOf(
   state: CoordinatorState,
   now: Timestamp,
@@ -79,14 +79,14 @@ function standingOf(
   return node.reputation < state.config.minReputation ? 'disreputable' : 'ending'
 }
 
-/** The one engine that all volunteers have who could be asked, or, when none can, all who ever offered themselves. */
+/** The engine shared by all eligible nodes or, if none is eligible, by all registered nodes. */
 export function commonEngine(state: CoordinatorState, now: Timestamp): EngineName | null {
   const all = Object.values(state.nodes)
   const ready = all.filter((node) => isPotential(state, node, now))
   return onlyEngine(ready.length > 0 ? ready : all)
 }
 
-/** In words: `2 volunteers are here (wasmtime 2), 1 is gone`. */
+/** Formats the counts, as in `2 volunteers are here (wasmtime 2), 1 is gone`. */
 export function tellVolunteers(volunteers: Volunteers): string {
   const { ready, engines, gone, accused, ending, cramped, disreputable } = volunteers
   const names = Object.entries(engines).map(([engine, count]) => `${engine} ${count}`)

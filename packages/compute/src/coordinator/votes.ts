@@ -5,13 +5,13 @@ export function keyOf(vote: Vote): string {
   return `${vote.output}/${vote.trap ?? ''}/${vote.fuel}`
 }
 
-/** A task's leases by how far they are. */
+/** A task's leases grouped by stage. */
 export interface Standing {
   readonly live: LeaseRecord[]
   readonly committed: LeaseRecord[]
   readonly asked: LeaseRecord[]
   readonly revealed: LeaseRecord[]
-  /** Of nodes that cannot be reached, live or committed. */
+  /** Live or committed leases of unreachable nodes. */
   readonly away: LeaseRecord[]
 }
 
@@ -24,7 +24,7 @@ export function standing(state: CoordinatorState, task: TaskRecord): Standing {
   return out
 }
 
-/** Replicas that the task lacks, counting those on their way, and absent ones while they are awaited. */
+/** How many more replicas the task needs. Away replicas count as present while they are awaited. */
 export function missingReplicas(state: CoordinatorState, task: TaskRecord): number {
   const present = task.leases.filter((id) => {
     const lease = state.leases.get(id)
@@ -33,7 +33,7 @@ export function missingReplicas(state: CoordinatorState, task: TaskRecord): numb
   return task.wanted - present.length
 }
 
-/** Equal votes together, largest group first. */
+/** Groups equal votes, largest group first. */
 export function groupVotes(revealed: readonly LeaseRecord[]): LeaseRecord[][] {
   const groups = new Map<string, LeaseRecord[]>()
   for (const lease of revealed) {
