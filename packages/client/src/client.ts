@@ -2,7 +2,7 @@ import { AskeeError, fromUtf8, utf8 } from '@askee/core'
 import { type CampaignOverviewView, campaignOverviewSchema } from './api/campaigns.ts'
 import { paramNames, type Route } from './route.ts'
 import { ROUTES, type Routes } from './routes.ts'
-import type { HttpCall, Stream, Transport } from './transport.ts'
+import type { HttpCall, StreamedBody, Transport } from './transport.ts'
 
 type RouteMethods = { [Name in keyof Routes]: ReturnType<NonNullable<Routes[Name]['client']>> }
 
@@ -68,6 +68,6 @@ function urlOf(route: Route, { params = {}, query = {} }: RouteRequest): string 
 function encodeBody(route: Route, body: unknown): Pick<HttpCall, 'body' | 'contentType'> {
   if (route.body === undefined || body === undefined) return {}
   return typeof route.body === 'string'
-    ? { body: body as Uint8Array | Stream, contentType: 'application/octet-stream' }
+    ? { body: body as Uint8Array | StreamedBody, contentType: 'application/octet-stream' }
     : { body: utf8(JSON.stringify(body)) }
 }

@@ -1,10 +1,10 @@
 import { AskeeError } from '@askee/core'
 import { type ControlClient, createClient } from './client.ts'
-import { type HttpCall, problemOf, type Transport } from './transport.ts'
+import { type HttpCall, type Transport, toAskeeError } from './transport.ts'
 
 /**
- * The same client in a browser, for the page that the agent itself serves.
- * @param token what the agent gave for a login code
+ * Creates the client for the page that the agent serves to browsers.
+ * @param token the token that the agent returned for a login code
  */
 export function createBrowserClient(token: string): ControlClient {
   return createClient(fetchTransport(token))
@@ -27,12 +27,12 @@ function fetchTransport(token: string): Transport {
       throw new AskeeError('client/unreachable', 'the agent does not answer', {}, { cause })
     })
     const bytes = async (): Promise<Uint8Array> => new Uint8Array(await response.arrayBuffer())
-    if (!response.ok) throw problemOf(await bytes(), response.status)
+    if (!response.ok) throw toAskeeError(await bytes(), response.status)
     return { bytes, parts: () => partsOf(response) }
   }
 }
 
-/** Not every browser can send a stream. */
+/** Collects a streamed body, because not every browser can send a stream. */
 async function bodyOf(body: NonNullable<HttpCall['body']>): Promise<Uint8Array<ArrayBuffer> | Blob> {
   if (body instanceof Uint8Array) return new Uint8Array(body)
   const parts: Uint8Array<ArrayBuffer>[] = []
@@ -40,7 +40,7 @@ async function bodyOf(body: NonNullable<HttpCall['body']>): Promise<Uint8Array<A
   return new Blob(parts)
 }
 
-/** Not every browser can iterate over a stream. */
+/** Reads a response in chunks. Not every browser can iterate over a stream directly. */
 async function* partsOf(response: Response): AsyncGenerator<Uint8Array> {
   const reader = response.body?.getReader()
   if (reader === undefined) return

@@ -2,21 +2,21 @@ import { lstat } from 'node:fs/promises'
 import { type IncomingMessage, request } from 'node:http'
 import { pipeline } from 'node:stream/promises'
 import { AskeeError } from '@askee/core'
-import { type HttpCall, problemOf, type Transport } from './transport.ts'
+import { type HttpCall, type Transport, toAskeeError } from './transport.ts'
 
-/** Largest answer read from the agent. */
-const MAX_ANSWER_BYTES = 512 * 1024 * 1024
+/** The largest response that is read into memory. */
+const MAX_RESPONSE_BYTES = 512 * 1024 * 1024
 
 /**
- * Exchanges over the agent's unix socket. They throw, beside what every transport throws, `client/foreign-socket`.
- * @param socket its path
+ * A transport over the agent's unix socket. It also throws AskeeError `client/foreign-socket`.
+ * @param socket the socket's path
  */
 export function socketTransport(socket: string): Transport {
   return async (call) => {
     const response = await exchange(socket, call)
     if ((response.statusCode ?? 500) >= 400)
-      throw problemOf(await readAll(response), response.statusCode ?? 500)
-    return { bytes: () => readAll(response), parts: () => arriving(response) }
+      throw toAskeeError(await readAll(response), response.statusCode ?? 500)
+    return { bytes: () => readAll(response), parts: () => readChunks(response) }
   }
 }
 
@@ -45,16 +45,16 @@ async function exchange(socket: string, call: HttpCall): Promise<IncomingMessage
       reject(call.signal?.aborted === true ? call.signal.reason : unreachable(socket, cause)),
     )
     if (call.body === undefined) outgoing.end()
-    // As a Buffer: the Node of old Electrons takes nothing else.
+    // The Node of old Electron versions accepts only a Buffer.
     else if (!('pieces' in call.body)) outgoing.end(Buffer.from(call.body))
-    // What the agent makes of a body that breaks off, it says itself; a file that cannot be read is said here.
+    // The agent reports a truncated body itself. This reports errors of the source, such as an unreadable file.
     else pipeline(call.body.pieces, outgoing).catch(reject)
   })
 }
 
 /**
- * Passphrases pass: whoever laid a socket where the agent's is looked for would be told them. The entry itself is looked at:
- * where a link leads may be changed between this look and the connection.
+ * Refuses a socket of another user, because requests can contain passphrases. Symbolic links are refused too: their
+ * target could change between this check and the connection.
  */
 async function assertTrusted(path: string): Promise<void> {
   const self = process.geteuid?.() ?? 0
@@ -71,10 +71,10 @@ async function assertTrusted(path: string): Promise<void> {
 }
 
 function unreachable(path: string, cause: unknown): AskeeError {
-  const isClosed = ['EACCES', 'EPERM'].includes(String((cause as NodeJS.ErrnoException).code))
+  const isDenied = ['EACCES', 'EPERM'].includes(String((cause as NodeJS.ErrnoException).code))
   return new AskeeError(
     'client/unreachable',
-    isClosed
+    isDenied
       ? `${path}: this user has no permission for it. Only the user who runs the agent may talk to it.`
       : `no agent answers at ${path}. Is it running? Start it with: askee agent`,
     {},
@@ -82,8 +82,8 @@ function unreachable(path: string, cause: unknown): AskeeError {
   )
 }
 
-/** The answer piece by piece. */
-async function* arriving(response: IncomingMessage): AsyncGenerator<Uint8Array> {
+/** Yields the response body in chunks. */
+async function* readChunks(response: IncomingMessage): AsyncGenerator<Uint8Array> {
   try {
     yield* response as AsyncIterable<Uint8Array>
   } catch (cause) {
@@ -92,13 +92,13 @@ async function* arriving(response: IncomingMessage): AsyncGenerator<Uint8Array> 
   }
 }
 
-/** The whole answer. */
 async function readAll(response: IncomingMessage): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   let length = 0
-  for await (const part of arriving(response)) {
+  for await (const part of readChunks(response)) {
     length += part.byteLength
-    if (length > MAX_ANSWER_BYTES) throw new AskeeError('client/too-large', "the agent's answer is too large")
+    if (length > MAX_RESPONSE_BYTES)
+      throw new AskeeError('client/too-large', "the agent's answer is too large")
     parts.push(part)
   }
   return Buffer.concat(parts)

@@ -1,6 +1,6 @@
 /**
- * Floor 8: the typed client of the agent's control API, for the command line and every other shell. The schemas are the
- * API's only description; the agent validates with the same ones. Bundlers for a browser get `browser.ts` under the same name.
+ * The route table of the agent's control API, and the typed client derived from it. Bundlers for a browser resolve
+ * this package to `browser.ts` instead.
  */
 import { type ControlClient, createClient } from './client.ts'
 import { controlAddress } from './control-address.ts'
@@ -9,7 +9,7 @@ import { socketTransport } from './http.ts'
 export * from './browser.ts'
 export { controlAddress } from './control-address.ts'
 
-/** @param socket path of the agent's control socket; on Windows the pipe that stands for it is taken */
+/** @param socket the path of the agent's control socket. On Windows it selects the corresponding pipe. */
 export function createControlClient(socket: string): ControlClient {
   return createClient(socketTransport(controlAddress(socket)))
 }

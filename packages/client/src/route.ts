@@ -1,6 +1,6 @@
 /** The form of a route's definition, and the types that follow from it. The definitions are in `api/`. */
 import type { z } from 'zod'
-import type { Answer, Stream } from './transport.ts'
+import type { ResponseBody, StreamedBody } from './transport.ts'
 
 /** A JSON body's schema, or `application/octet-stream` that the agent reads whole (`bytes`) or in chunks (`stream`). */
 export type BodyFormat = z.ZodType | 'bytes' | 'stream'
@@ -42,13 +42,17 @@ type ParamNames<Path> = Path extends `${string}:${infer Name}/${infer Rest}`
 /** The values of a path's parameters, by name. */
 export type PathParams<Path> = Readonly<Record<ParamNames<Path>[number], string>>
 
-type BodyInput<Body> = Body extends z.ZodType ? z.input<Body> : Body extends 'bytes' ? Uint8Array : Stream
+type BodyInput<Body> = Body extends z.ZodType
+  ? z.input<Body>
+  : Body extends 'bytes'
+    ? Uint8Array
+    : StreamedBody
 
 type Result<Response> = Response extends z.ZodType
   ? Promise<z.output<Response>>
   : Response extends undefined
     ? Promise<void>
-    : Promise<Answer>
+    : Promise<ResponseBody>
 
 /** Sends one request to a route. A JSON response is parsed; any other is returned unread. */
 type Send<Path, Query, Body, Response> = (

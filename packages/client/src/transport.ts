@@ -1,9 +1,9 @@
 import { AskeeError, fromUtf8 } from '@askee/core'
 import { problemSchema } from './api/common.ts'
 
-/** A body that comes in pieces. */
-export interface Stream {
-  /** Of all pieces together. Bytes. */
+/** A request body that is sent in chunks. */
+export interface StreamedBody {
+  /** The total size in bytes. */
   readonly length: number
   readonly pieces: AsyncIterable<Uint8Array>
 }
@@ -11,27 +11,27 @@ export interface Stream {
 export interface HttpCall {
   readonly method: 'GET' | 'POST'
   readonly path: string
-  readonly body?: Uint8Array | Stream
+  readonly body?: Uint8Array | StreamedBody
   /** Default: application/json. */
   readonly contentType?: string
   readonly signal?: AbortSignal
 }
 
-/** The agent's answer, to be read once. */
-export interface Answer {
-  /** All of it. */
+/** A response body, which can be read only once. */
+export interface ResponseBody {
+  /** Reads the whole body. */
   bytes(): Promise<Uint8Array>
-  /** As it arrives. */
+  /** Yields the body in chunks. */
   parts(): AsyncIterable<Uint8Array>
 }
 
 /**
- * One exchange with the agent; resolves when the answer begins.
- * @throws AskeeError `client/unreachable`, or the agent's own code when it answers with a problem
+ * Sends one request, and resolves when the response's headers arrive.
+ * @throws AskeeError `client/unreachable`, or the code of the agent's error response
  */
-export type Transport = (call: HttpCall) => Promise<Answer>
+export type Transport = (call: HttpCall) => Promise<ResponseBody>
 
-/** Data fields of a server-sent event stream (WHATWG HTML, "Server-sent events"), one by one. */
+/** Yields the data of each server-sent event (WHATWG HTML, "Server-sent events"). */
 export async function* eventData(parts: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder()
   let pending = ''
@@ -49,7 +49,7 @@ export async function* eventData(parts: AsyncIterable<Uint8Array>): AsyncGenerat
   }
 }
 
-/** Lines of text, one by one. */
+/** Yields each complete line of text. */
 export async function* lines(parts: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder()
   let pending = ''
@@ -63,8 +63,8 @@ export async function* lines(parts: AsyncIterable<Uint8Array>): AsyncGenerator<s
   }
 }
 
-/** The error that an answer with `status` stands for. */
-export function problemOf(body: Uint8Array, status: number): AskeeError {
+/** Converts an error response to an AskeeError. */
+export function toAskeeError(body: Uint8Array, status: number): AskeeError {
   try {
     const problem = problemSchema.parse(JSON.parse(fromUtf8(body)))
     return new AskeeError(problem.code, problem.detail, { status })

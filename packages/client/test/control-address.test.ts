@@ -15,7 +15,7 @@ describe('the address of a control socket', () => {
     expect(controlAddress('\\\\.\\pipe\\mine', 'win32')).toBe('\\\\.\\pipe\\mine')
   })
 
-  it('CLI-1 is the path itself elsewhere', () => {
+  it('CLI-1 is the unchanged path on other systems', () => {
     expect(controlAddress('data/control.sock', 'darwin')).toBe('data/control.sock')
     expect(controlAddress('\\\\.\\pipe\\mine', 'linux')).toBe('\\\\.\\pipe\\mine')
   })

@@ -1,13 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http'
 
-/** What of a request decides whether it is looked at. */
+/** The parts of a request that the origin check reads. */
 export interface BrowserRequest {
   readonly method: string
   readonly path: string
   readonly headers: IncomingHttpHeaders
 }
 
-/** Why a request is refused; the code is stable. */
+/** Why a request is refused. `code` is stable. */
 export interface Refusal {
   readonly status: 401 | 403 | 404 | 405 | 421
   readonly code: string
@@ -15,15 +15,15 @@ export interface Refusal {
 }
 
 /**
- * Whether a request comes from the agent's own page. Any page that a person has open may send requests to this port; a browser says
- * of each where it comes from (Fetch Metadata, and Origin), and under which name it looked for the agent.
- * @param port at which the agent listens
+ * Returns a refusal unless the request comes from the agent's own page. Any open web page can send requests to this
+ * port, but browsers report each request's origin (Fetch Metadata, Origin) and the host name that it used.
+ * @param port the port that received the request
  */
-export function refusalOf({ method, path, headers }: BrowserRequest, port: number): Refusal | null {
+export function checkOrigin({ method, path, headers }: BrowserRequest, port: number): Refusal | null {
   const hosts = [`127.0.0.1:${port}`, `localhost:${port}`]
   const { host = '', origin } = headers
   if (!hosts.includes(host)) {
-    // A foreign name that was made to lead here: DNS rebinding.
+    // Prevents DNS rebinding.
     return refusal(421, 'browser/host', `the agent answers at ${hosts[0]} only`)
   }
   if (origin !== undefined && origin !== `http://${host}`) {
@@ -31,7 +31,7 @@ export function refusalOf({ method, path, headers }: BrowserRequest, port: numbe
   }
   const site = headers['sec-fetch-site']
   if (site === undefined || site === 'same-origin') return null
-  // Opened by a person or a link: the page alone, which holds nothing, and which no frame shows.
+  // A top-level navigation may load the page itself, which contains no data.
   const opens = headers['sec-fetch-mode'] === 'navigate' && headers['sec-fetch-dest'] === 'document'
   if (method === 'GET' && path === '/' && opens) return null
   return refusal(403, 'browser/site', 'the request comes from another site')
@@ -41,7 +41,10 @@ export function refusal(status: Refusal['status'], code: string, detail: string)
   return { status, code, detail }
 }
 
-/** For every answer: scripts and styles from this page's own files only, none inline, no frame around it, no other address. */
+/**
+ * Headers of every response. They allow only the page's own scripts and styles, and no inline code, framing or other
+ * origin.
+ */
 export const PAGE_HEADERS = {
   'content-security-policy': [
     "default-src 'none'",

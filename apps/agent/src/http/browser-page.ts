@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 /** Where `npm run build` puts the page. */
 export const PAGE_DIRECTORY = fileURLToPath(new URL('../../../dashboard/build/', import.meta.url))
 
-/** Its files, and no others: a path from outside names none of the disk. */
+/** The only files that are served. A request's path is never used as a file path. */
 const FILES: Readonly<Record<string, { readonly name: string; readonly type: string }>> = {
   '/': { name: 'index.html', type: 'text/html; charset=utf-8' },
   '/app.js': { name: 'app.js', type: 'text/javascript; charset=utf-8' },
@@ -18,8 +18,8 @@ export interface PageFile {
 }
 
 /**
- * A file of the page; null for a path that names none.
- * @throws the system's error when the page was not built
+ * Reads a file of the page, or returns null for an unknown path.
+ * @throws a file system error if the page was not built
  */
 export async function pageFile(directory: string, path: string): Promise<PageFile | null> {
   const file = Object.hasOwn(FILES, path) ? FILES[path] : undefined

@@ -2,45 +2,47 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net'
 import { AskeeError, type Clock, errorText, type Logger, type Random, type Startable } from '@askee/core'
 import { z } from 'zod'
-import { PAGE_HEADERS, type Refusal, refusal, refusalOf } from './browser-guard.ts'
+import { checkOrigin, PAGE_HEADERS, type Refusal, refusal } from './browser-guard.ts'
 import { PAGE_DIRECTORY, pageFile } from './browser-page.ts'
 import { createBrowserSessions } from './browser-sessions.ts'
 import { isOfAnotherUser } from './foreign-connection.ts'
 
-/** A login code, or what resumes a session: an id, a nonce and a proof. */
+/** The size limit of a login code, or of the ID, nonce and proof that resume a session. */
 const MAX_LOGIN_BYTES = 1024
 const resumeSchema = z.tuple([z.string().min(1), z.string().min(16), z.string().min(1)])
 
-export interface BrowserDoorParts {
-  /** Answers what passed: the routes of the control API. */
+export interface BrowserServerParts {
+  /** Handles an authenticated request to the control API. */
   readonly handle: (request: IncomingMessage, response: ServerResponse) => void
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
 }
 
-export interface BrowserDoorInit {
+export interface BrowserServerInit {
   /** `runtime.json` of the agent. */
   readonly runtime: string
   /** Folder of the built page. */
   readonly page?: string
 }
 
-export interface BrowserDoor extends Startable {
+export interface BrowserServer extends Startable {
   /**
-   * Address that logs a browser in, once, within a minute.
-   * @param isSeen other users may see it, as in the list of processes: it is good for browsers of this user alone
+   * Returns a URL that logs a browser in. It is valid once, for one minute.
+   * @param isSeen whether other users may see the URL, as in the process list. Only this user's browsers can then use
+   * it.
    */
   invite(isSeen?: boolean): Promise<string>
 }
 
 /**
- * The control API for browsers, and the page that uses it, at a loopback port. It is open once somebody asked for a window.
+ * Serves the window's page and the control API on a loopback port, which opens when the first window is requested.
  *
- * Each run of the agent has a port of its own. Another program may have had the last one in between, and what its page left in the browser
- * there, such as a service worker, would see all that a window does. At the last port the agent tells open windows where it is now.
+ * Each run of the agent uses a new port. Another program may have used the previous port in between, and could have
+ * left a service worker there that sees everything a window does. On the previous port, the agent directs open windows
+ * to the new one.
  */
-export function createBrowserDoor(parts: BrowserDoorParts, init: BrowserDoorInit): BrowserDoor {
+export function createBrowserServer(parts: BrowserServerParts, init: BrowserServerInit): BrowserServer {
   const sessions = createBrowserSessions(parts, init.runtime)
   const servers: Server[] = []
   let opening: Promise<number> | undefined
@@ -49,7 +51,7 @@ export function createBrowserDoor(parts: BrowserDoorParts, init: BrowserDoorInit
     const { method = 'GET', headers } = request
     const path = (request.url ?? '/').replace(/\?.*/s, '')
     for (const [name, value] of Object.entries(PAGE_HEADERS)) response.setHeader(name, value)
-    const refused = refusalOf({ method, path, headers }, request.socket.localPort ?? 0)
+    const refused = checkOrigin({ method, path, headers }, request.socket.localPort ?? 0)
     if (refused !== null) return refuse(response, refused)
     if (path.startsWith('/v1/') || path === '/metrics') {
       const token = /^Bearer ([0-9a-f]+\.[0-9a-f]+)$/.exec(headers.authorization ?? '')?.[1]
@@ -116,7 +118,7 @@ export function createBrowserDoor(parts: BrowserDoorParts, init: BrowserDoorInit
   return {
     async start() {
       if (sessions.port === 0) return
-      // Without a window the agent works all the same.
+      // The agent works without its windows, so this is not fatal.
       await listenAt(sessions.port).catch((error: unknown) =>
         parts.logger.warn({ error: errorText(error) }, 'open windows cannot find the agent again'),
       )
@@ -147,7 +149,7 @@ async function textOf(request: IncomingMessage): Promise<string> {
 
 function refuse(response: ServerResponse, { status, code, detail }: Refusal): void {
   const problem = { type: 'about:blank', title: code, status, code, detail }
-  // What follows of its body is not read.
+  // Closes the connection instead of reading the rest of the request's body.
   response.setHeader('connection', 'close')
   send(response, status, 'application/problem+json', JSON.stringify(problem))
 }

@@ -3,10 +3,10 @@ import { chmodSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node
 import { type Clock, type Milliseconds, type Random, toHex } from '@askee/core'
 import { z } from 'zod'
 
-/** From the command to the page that it opens. */
-const CODE_LIFE: Milliseconds = 60_000
-const SESSION_LIFE: Milliseconds = 7 * 24 * 3_600_000
-/** Open windows; one more ends the oldest. */
+/** How long a login code is valid. */
+const CODE_LIFETIME: Milliseconds = 60_000
+const SESSION_LIFETIME: Milliseconds = 7 * 24 * 3_600_000
+/** A login beyond this limit ends the oldest session. */
 const MAX_SESSIONS = 16
 
 const runtimeSchema = z.object({
@@ -18,31 +18,36 @@ const runtimeSchema = z.object({
 type Runtime = z.output<typeof runtimeSchema>
 
 /**
- * Who is logged in. Each session has two secrets:
+ * The login sessions of browsers. Each session has two secrets:
  *
- * - Its token opens the control API, and ends with this process. A browser stores it for the page, so a program that takes the port while
- *   the agent is away can read it there: it is worth nothing any more.
- * - Its resume secret logs an open page in again after a restart. It stays in the memory of the page, which sends no more than proofs of it.
- *   Here it is kept in `runtime.json` (mode 0600, beside the socket that opens the same to whoever can read it).
+ * - The token authorizes API requests until this process ends. The browser stores it, so a program that takes over the
+ *   port after the agent has stopped can read it, but by then it is invalid.
+ * - The resume secret logs an open page in again after a restart. The page holds it only in memory and sends only
+ *   proofs of it. The agent stores it in `runtime.json` with mode 0600, like the control socket, which grants the same
+ *   access.
  */
 export interface BrowserSessions {
-  /** Where the windows of the last run look for the agent; 0 when there are none. */
+  /** The port that the previous run's windows connect to, or 0 if there are none. */
   readonly port: number
-  /** New windows open at `port` from now on. */
+  /** Records the port that windows use from now on. */
   listenAt(port: number): void
-  /** A login code: good once, for a minute. One that other users may see is good for this user alone. */
+  /** Creates a login code that is valid once, for one minute. If other users may see it, only this user can redeem it. */
   invite(isSeen: boolean): string
-  /** The token for a code, or undefined when it is unknown, used, too old, or for another user. */
+  /**
+   * Exchanges a code for a token. Returns undefined if the code is unknown, used, expired, or restricted to another
+   * user.
+   */
   logIn(code: string, isOfAnotherUser: boolean): string | undefined
   isLoggedIn(token: string): boolean
-  /** `<id>.<resume secret>` for a page that was loaded with a good token. */
+  /** Returns `<id>.<resume secret>` for a valid token. */
   resumeSecretFor(token: string): string | undefined
   /**
-   * Logs in a page that was open before this process began. Nothing that is said can be used by who passes it on: the login code is
-   * HMAC(resume secret, `login <nonce>`), which both sides know and neither sends.
+   * Logs in a page that was open before this process started. A program that relays the exchange gains nothing: the
+   * login code is HMAC(resume secret, `login <nonce>`), which both sides compute and this exchange never transmits.
    * @param proof HMAC(resume secret, `page <nonce>`)
-   * @param port where the page finds this agent
-   * @returns HMAC(resume secret, `agent <nonce> <port>`), or undefined when the session is unknown or over, or the proof is wrong
+   * @param port the agent's current port
+   * @returns HMAC(resume secret, `agent <nonce> <port>`), or undefined if the session is unknown or expired, or the
+   * proof is wrong
    */
   resume(
     request: { readonly id: string; readonly nonce: string; readonly proof: string },
@@ -60,32 +65,40 @@ export function createBrowserSessions(
   >()
   let runtime: Runtime = read(file) ?? { port: 0, sessions: [] }
   const live = (): Runtime['sessions'] => runtime.sessions.filter(({ until }) => until > clock.now())
-  const keep = (next: Runtime): void => {
+  const save = (next: Runtime): void => {
     runtime = next
     write(file, next)
   }
   const secret = (): string => toHex(random.bytes(32))
-  /** Makes the tokens of this process. */
+  /** Tokens are derived from this key, so they end with the process. */
   const tokenKey = secret()
   const tokenOf = (id: string): string => `${id}.${hmac(tokenKey, id)}`
   const addCode = (code: string, isSeen: boolean, session?: string): void => {
     for (const [old, { until }] of codes) if (until <= clock.now()) codes.delete(old)
-    codes.set(code, { until: clock.now() + CODE_LIFE, isSeen, ...(session === undefined ? {} : { session }) })
+    codes.set(code, {
+      until: clock.now() + CODE_LIFETIME,
+      isSeen,
+      ...(session === undefined ? {} : { session }),
+    })
   }
   const begin = (): string => {
-    const session = { id: secret().slice(0, 16), resumeSecret: secret(), until: clock.now() + SESSION_LIFE }
-    keep({ ...runtime, sessions: [session, ...live()].slice(0, MAX_SESSIONS) })
+    const session = {
+      id: secret().slice(0, 16),
+      resumeSecret: secret(),
+      until: clock.now() + SESSION_LIFETIME,
+    }
+    save({ ...runtime, sessions: [session, ...live()].slice(0, MAX_SESSIONS) })
     return session.id
   }
   const sessionOf = (token: string): Runtime['sessions'][number] | undefined =>
-    live().find(({ id }) => isSame(token, tokenOf(id)))
+    live().find(({ id }) => constantTimeEqual(token, tokenOf(id)))
 
   return {
     get port() {
       return live().length === 0 ? 0 : runtime.port
     },
     listenAt(port) {
-      keep({ port, sessions: live() })
+      save({ port, sessions: live() })
     },
     invite(isSeen) {
       const code = secret()
@@ -94,7 +107,7 @@ export function createBrowserSessions(
     },
     logIn(code, isOfAnotherUser) {
       const known = codes.get(code)
-      // It stays good for whom it is.
+      // Another user's attempt does not use up the code.
       if (known === undefined || (known.isSeen && isOfAnotherUser)) return undefined
       codes.delete(code)
       if (known.until <= clock.now()) return undefined
@@ -107,7 +120,7 @@ export function createBrowserSessions(
     },
     resume({ id, nonce, proof }, port) {
       const session = live().find((one) => one.id === id)
-      if (session === undefined || !isSame(proof, hmac(session.resumeSecret, `page ${nonce}`)))
+      if (session === undefined || !constantTimeEqual(proof, hmac(session.resumeSecret, `page ${nonce}`)))
         return undefined
       addCode(hmac(session.resumeSecret, `login ${nonce}`), false, id)
       return hmac(session.resumeSecret, `agent ${nonce} ${port}`)
@@ -115,8 +128,8 @@ export function createBrowserSessions(
   }
 }
 
-/** How long it takes tells nothing of the secret. */
-function isSame(given: string, secret: string): boolean {
+/** Compares in constant time. */
+function constantTimeEqual(given: string, secret: string): boolean {
   const [a, b] = [Buffer.from(given), Buffer.from(secret)]
   return a.length === b.length && timingSafeEqual(a, b)
 }
@@ -125,7 +138,7 @@ function hmac(secret: string, text: string): string {
   return createHmac('sha256', secret).update(text).digest('hex')
 }
 
-/** Undefined when there is none, or none that can be read: everybody logs in again. */
+/** Returns undefined if the file is missing or corrupt. Every window must then log in again. */
 function read(file: string): Runtime | undefined {
   try {
     return runtimeSchema.parse(JSON.parse(readFileSync(file, 'utf8')))

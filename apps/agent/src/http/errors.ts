@@ -1,7 +1,7 @@
 import { AskeeError, errorCode, fileError } from '@askee/core'
 import type { FastifyReply } from 'fastify'
 
-/** HTTP status of our codes, longest prefix first; anything else is a fault of ours. */
+/** The HTTP status for each prefix of an error code. The first match wins; an error without a match is internal. */
 const STATUS: readonly [prefix: string, status: number][] = [
   ['compute/unknown-campaign', 404],
   ['control/not-found', 404],
@@ -38,20 +38,20 @@ const STATUS: readonly [prefix: string, status: number][] = [
   ['control/', 400],
 ]
 
-/** Our code for an error of a request. */
+/** Returns the stable error code for a failed request. */
 export function problemCode(thrown: unknown): string {
   const error = fileError(thrown) ?? thrown
   const { statusCode } = error as { statusCode?: number }
   return errorCode(error) ?? (isClientError(statusCode) ? 'control/bad-request' : 'control/internal')
 }
 
-/** Answers with an RFC 9457 problem that carries our stable code. */
+/** Responds with an RFC 9457 problem that includes the stable error code. */
 export function sendProblem(reply: FastifyReply, thrown: unknown): FastifyReply {
   const error = fileError(thrown) ?? thrown
   const failure = error as { statusCode?: number; message?: string }
   const code = problemCode(error)
   const status = STATUS.find(([prefix]) => code.startsWith(prefix))?.[1] ?? failure.statusCode ?? 500
-  // The text of an unforeseen error may carry anything; only ours were written to be read by others.
+  // An unexpected error's message may contain secrets, so it is not sent.
   const detail =
     error instanceof AskeeError || isClientError(failure.statusCode)
       ? String(failure.message)

@@ -1,14 +1,14 @@
-/** Events kept for clients that were away for a moment; whoever missed more reads everything anew. */
-const KEPT = 1000
+/** The minimum number of events retained for clients that reconnect. A client that missed more must reload its state. */
+const RETAINED_EVENTS = 1000
 
 export interface LoggedEvent {
   readonly id: string
   readonly event: object
 }
 
-/** The last events, each with an id, so that a stream goes on where it was cut. */
+/** A buffer of recent events with IDs, so that an interrupted stream can resume. */
 export class EventLog {
-  /** Ids of another run of the agent mean nothing here. */
+  /** The prefix of all IDs, which distinguishes them from those of earlier runs of the agent. */
   readonly #run: string
   readonly #listeners = new Set<(logged: LoggedEvent) => void>()
   #events: LoggedEvent[] = []
@@ -21,11 +21,11 @@ export class EventLog {
   add(event: object): void {
     const logged = { id: `${this.#run}-${++this.#count}`, event }
     this.#events.push(logged)
-    if (this.#events.length >= 2 * KEPT) this.#events = this.#events.slice(-KEPT)
+    if (this.#events.length >= 2 * RETAINED_EVENTS) this.#events = this.#events.slice(-RETAINED_EVENTS)
     for (const listener of this.#listeners) listener(logged)
   }
 
-  /** What came after the event with this id; undefined when some of it is not kept any more. */
+  /** Returns the events after `id`, or undefined if some of them are no longer retained. */
   after(id: string): readonly LoggedEvent[] | undefined {
     const [run, number] = id.split('-')
     const missed = this.#count - Number(number)

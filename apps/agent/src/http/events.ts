@@ -6,7 +6,7 @@ import type { GovernorService } from '../features/governor/service.ts'
 import { EventLog, type LoggedEvent } from './event-log.ts'
 import type { Handlers } from './register-routes.ts'
 
-/** A client that reads slower than this many bytes behind is cut off: events are news, not a journal. */
+/** A client that falls this far behind is disconnected. */
 const MAX_BACKLOG_BYTES = 1024 * 1024
 
 export interface EventRouteParts {
@@ -17,25 +17,25 @@ export interface EventRouteParts {
 }
 
 /**
- * What happens to campaigns, whether this machine works, and what speaks against a log, as a server-sent event stream. It goes on
- * after the event that `Last-Event-ID`, or `after` in the address, names; when too much was missed it begins with a `gap`.
+ * Streams campaign events, work state changes and audit alerts as server-sent events. The stream resumes after the
+ * event that `Last-Event-ID` or `after` names, or starts with a `gap` event if too many were missed.
  */
 export function eventsHandler(parts: EventRouteParts): Handlers<typeof nodeRoutes>['events'] {
-  let begun: EventLog | undefined
-  /** Kept from the first reader on: nobody else can have missed anything. */
-  const begin = (): EventLog => {
+  let eventLog: EventLog | undefined
+  /** The log starts with the first subscriber, because no client can have missed an event before that. */
+  const startLog = (): EventLog => {
     const log = new EventLog(toHex(parts.random.bytes(4)))
-    // Every right result would be told of twice: it is there, and now it counts.
+    // `agreed` is skipped because it would report each correct result a second time.
     parts.requester.onEvent((event) => event.type !== 'agreed' && log.add(eventView(event)))
-    parts.audit.watch.onAlert((news) => log.add({ campaign: '', ...news }))
+    parts.audit.watch.onAlert((alert) => log.add({ campaign: '', ...alert }))
     return log
   }
   let readers = 0
   let stopState = (): void => {}
 
   return (request, reply) => {
-    begun ??= begin()
-    const log = begun
+    eventLog ??= startLog()
+    const log = eventLog
     reply.hijack()
     const { raw } = reply
     raw.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
@@ -50,7 +50,7 @@ export function eventsHandler(parts: EventRouteParts): Handlers<typeof nodeRoute
       if (missed === undefined) raw.write('data: {"type":"gap","campaign":""}\n\n')
       for (const logged of missed ?? []) send(logged)
     }
-    // Nobody looks at the state every second for nobody.
+    // The state is polled only while there are subscribers.
     if (readers++ === 0) {
       stopState = parts.governorService.onState((state) => log.add({ type: 'state', campaign: '', ...state }))
     }

@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 
-/** Linux tells the owner of each connection of this machine there; a socket for both families stands in the second. */
+/** Linux lists each TCP connection's owner in these files. Dual-stack sockets are in the second. */
 const TABLES = ['/proc/net/tcp', '/proc/net/tcp6']
-/** Columns of a row: the own end, the other end, the user. */
+/** The columns of the local address, the remote address and the user ID. */
 const [LOCAL, REMOTE, USER] = [1, 2, 7]
 
-/** Whether another user of this machine, and not root, made a connection that came over IPv4. False where the system does not tell. */
+/** Whether a local user other than this one and root opened an IPv4 connection. False if the system does not reveal it. */
 export async function isOfAnotherUser(socket: Socket): Promise<boolean> {
   const { remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 } = socket
   const [from, to] = [endOf(remoteAddress, remotePort), endOf(localAddress, localPort)]
@@ -22,7 +22,7 @@ export async function isOfAnotherUser(socket: Socket): Promise<boolean> {
   return false
 }
 
-/** An address as the kernel writes it: the number as it lies in memory, and the port. */
+/** Formats an endpoint as /proc/net/tcp does: the address in host byte order and the port, in hexadecimal. */
 function endOf(address: string, port: number): string {
   const bytes = Uint8Array.from(address.split('.').map(Number))
   const [number = 0] = bytes.length === 4 ? new Uint32Array(bytes.buffer) : []

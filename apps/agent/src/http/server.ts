@@ -16,7 +16,7 @@ import { type FleetRouteParts, fleetHandlers } from '../features/fleet/routes.ts
 import { type WorkRouteParts, workHandlers } from '../features/governor/routes.ts'
 import { type InvitationRouteParts, invitationHandlers } from '../features/invitations/routes.ts'
 import { type KeyRouteParts, keyHandlers } from '../features/keys/routes.ts'
-import { watchKeys } from '../features/keys/usage-hook.ts'
+import { reportKeyUsage } from '../features/keys/usage-hook.ts'
 import { metricsHandler } from '../features/metrics/routes.ts'
 import { type NodeRouteParts, nodeHandlers } from '../features/node/routes.ts'
 import { type PersonalityRouteParts, personalityHandlers } from '../features/personality/routes.ts'
@@ -24,16 +24,16 @@ import { type RecoveryRouteParts, recoveryHandlers } from '../features/recovery/
 import { simulationHandlers } from '../features/simulation/routes.ts'
 import { type TrustRouteParts, trustHandlers } from '../features/trust/routes.ts'
 import { type UpdateRouteParts, updateHandlers } from '../features/updates/routes.ts'
-import { createBrowserDoor } from './browser-server.ts'
+import { createBrowserServer } from './browser-server.ts'
 import { problemCode, sendProblem } from './errors.ts'
 import { type EventRouteParts, eventsHandler } from './events.ts'
 import { openApiDocument } from './openapi.ts'
 import { type Handlers, registerRoutes } from './register-routes.ts'
 
-/** Largest JSON body: a campaign of 100,000 inputs names 64 characters for each. */
+/** The size limit of a request body on a route that sets none. */
 const MAX_JSON_BYTES = 8 * 1024 * 1024
 
-/** What a client asked for: the end, or another start. */
+/** Whether a client asked the agent to stop or to restart. */
 export type StopRequest = 'stop' | 'restart'
 
 export interface ControlServerParts
@@ -55,14 +55,14 @@ export interface ControlServerParts
   readonly requester: Requester
   readonly random: Random
   readonly logger: Logger
-  /** Who is logged in with a browser, and where. */
+  /** The path of the file that stores browser sessions. */
   readonly runtime: string
   readonly simulator?: readonly string[] | undefined
 }
 
 /**
- * The control API on a unix socket of mode 0600: who may open it is this user, so no further login is asked.
- * @param stop called when a client asks the agent to stop
+ * Serves the control API on a unix socket of mode 0600. Only this user can open it, so there is no login.
+ * @param stop called when a client asks the agent to stop or restart
  */
 export function createControlServer(
   parts: ControlServerParts,
@@ -72,9 +72,10 @@ export function createControlServer(
   const server = fastify({ logger: false, bodyLimit: MAX_JSON_BYTES, forceCloseConnections: true })
   server.setErrorHandler((error, request, reply) => {
     const code = problemCode(error)
-    // Texts name what was sent, purposes and people among it. An unforeseen one is told to nobody else.
-    const unforeseen = code === 'control/internal' ? { error: errorText(error) } : {}
-    parts.logger.warn({ path: request.routeOptions.url, code, ...unforeseen }, 'control request failed')
+    // Messages can quote the request, including purposes and names. Only an unexpected error's message is logged, because
+    // the client does not receive it.
+    const unexpected = code === 'control/internal' ? { error: errorText(error) } : {}
+    parts.logger.warn({ path: request.routeOptions.url, code, ...unexpected }, 'control request failed')
     return sendProblem(reply, error)
   })
   server.setNotFoundHandler((request, reply) =>
@@ -83,7 +84,7 @@ export function createControlServer(
       new AskeeError('control/not-found', `${request.method} ${request.url} does not exist`),
     ),
   )
-  const door = createBrowserDoor(
+  const browserServer = createBrowserServer(
     { ...parts, handle: (request, response) => server.routing(request, response) },
     parts,
   )
@@ -109,22 +110,22 @@ export function createControlServer(
     events: eventsHandler(parts),
     metrics: metricsHandler(parts),
     openApi: () => (openApi ??= openApiDocument(parts.version)),
-    openWindow: async ({ body }) => ({ url: await door.invite(body.isSeen) }),
+    openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),
   }
-  watchKeys(server, parts)
+  reportKeyUsage(server, parts)
   registerRoutes(server, handlers)
 
   return {
     async start(signal) {
-      if (process.platform !== 'win32') await clearPlace(socket)
+      if (process.platform !== 'win32') await removeStaleSocket(socket)
       await server.listen({ path: socket })
-      // Until then the mask of the process keeps others out, and the folder, which is this user's alone.
+      // Until now, the umask and the private folder have kept other users out.
       if (process.platform !== 'win32') await chmod(socket, 0o600)
-      await door.start(signal)
+      await browserServer.start(signal)
     },
     async stop() {
-      await door.stop()
-      // First: who loses the connection looks there whether the agent ended in order.
+      await browserServer.stop()
+      // Removed first, because a disconnected client checks for the socket to distinguish a clean stop from a crash.
       if (process.platform !== 'win32' && server.server.listening) await rm(socket, { force: true })
       await server.close()
     },
@@ -132,11 +133,11 @@ export function createControlServer(
 }
 
 /**
- * A socket file outlives kill -9 of its agent: it is removed when nobody listens at it. Nothing else is, and not where it only seems
- * so: an agent with too much to do takes no connection for a moment either.
+ * Removes a socket file that a killed agent left behind. Only a refused connection proves that the socket is stale: an
+ * overloaded agent can fail a connection in other ways.
  */
-async function clearPlace(path: string): Promise<void> {
-  // Node calls a folder that is not there a missing permission when it is to listen in it.
+async function removeStaleSocket(path: string): Promise<void> {
+  // Checked here because `listen` reports a missing folder as a permission error.
   await access(dirname(path), constants.W_OK)
   const found = await lstat(path).catch(() => undefined)
   if (found === undefined) return

@@ -22,7 +22,7 @@ export function campaignView(report: Omit<CampaignOverview, 'tasks'>): Omit<Camp
   }
 }
 
-/** One of its tasks, without the output. */
+/** A task as the control API shows it, without its output. */
 export function taskView(task: TaskOverview): CampaignOverviewView['tasks'][number] {
   return {
     id: task.id,
@@ -40,12 +40,12 @@ export function taskView(task: TaskOverview): CampaignOverviewView['tasks'][numb
   }
 }
 
-/** A map of 64-bit numbers as an object of decimal text. */
+/** Converts a map of 64-bit numbers to an object of decimal strings. */
 export function decimals(map: ReadonlyMap<string, bigint>): Record<string, string> {
   return Object.fromEntries([...map].map(([key, value]) => [key, value.toString()]))
 }
 
-/** A consent as the control API shows it: never the token itself. */
+/** A consent as the control API shows it. It never includes the token itself. */
 export function consentView(entry: ConsentEntry): ConsentView {
   const { id, phase, live, manifest, terms, claims, tokens, changed } = entry
   const { tasks, monitoring } = terms.permissions
@@ -70,8 +70,8 @@ export function consentView(entry: ConsentEntry): ConsentView {
   }
 }
 
-/** How many consents there are of each kind, and what the live ones allow to whom. */
-export async function consentStanding(
+/** Lists the live consents with their resource usage, and counts the others by phase. */
+export async function consentSummary(
   entries: readonly ConsentEntry[],
   worker: Pick<Worker, 'status' | 'use'>,
 ): Promise<StatusView['consents']> {
@@ -87,7 +87,7 @@ export async function consentStanding(
         purpose: terms.purposes.join('; '),
         expires: claims?.expires ?? manifest.until,
         running: leases.filter((lease) => tokens.includes(lease.consent) && lease.state === 'running').length,
-        use: useOf(await worker.use(tokens), limitsOf(terms.permissions)),
+        use: usageView(await worker.use(tokens), limitsOf(terms.permissions)),
       })),
     ),
     suspended: among('suspended'),
@@ -96,7 +96,7 @@ export async function consentStanding(
   }
 }
 
-function useOf(use: ConsentUse, limits: Limits): StatusView['consents']['live'][number]['use'] {
+function usageView(use: ConsentUse, limits: Limits): StatusView['consents']['live'][number]['use'] {
   return {
     processor: { used: use.processor, allowed: limits.cpuPercentMax },
     memoryBytes: { used: use.memoryBytes, allowed: limits.ramMbMax * 1_048_576 },
@@ -105,8 +105,8 @@ function useOf(use: ConsentUse, limits: Limits): StatusView['consents']['live'][
   }
 }
 
-/** The campaigns under way, whole, and how many are over. */
-export function campaignStanding(all: ReturnType<Requester['list']>): StatusView['campaigns'] {
+/** Lists the running campaigns and counts the others. */
+export function campaignSummary(all: ReturnType<Requester['list']>): StatusView['campaigns'] {
   const running = all.filter(({ state }) => state === 'running')
   return {
     running: running.map(({ volunteers, ...campaign }) => ({
@@ -117,7 +117,7 @@ export function campaignStanding(all: ReturnType<Requester['list']>): StatusView
   }
 }
 
-/** What runs the tasks, and every layer that holds them or does not. */
+/** The executor, and which of its containment layers are enforced. */
 export function executorView(description: EngineDescription): StatusView['executor'] {
   const { name, engine, engineVersion, tier, layers, report = [], reason } = description
   return {

@@ -7,20 +7,20 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { type Clock, silentLogger, systemRandom } from '@askee/core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type BrowserDoor, createBrowserDoor } from '../../src/http/browser-server.ts'
+import { type BrowserServer, createBrowserServer } from '../../src/http/browser-server.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'askee-door-'))
+const folder = mkdtempSync(join(tmpdir(), 'askee-browserServer-'))
 const page = join(folder, 'page')
 const runtime = join(folder, 'runtime.json')
 let now = 1_000_000
 const clock: Clock = { now: () => now, monotonic: () => now }
 const handled: string[] = []
 const isLinuxRoot = process.platform === 'linux' && process.getuid?.() === 0
-let door: BrowserDoor
+let browserServer: BrowserServer
 let port = 0
 
-const make = (): BrowserDoor =>
-  createBrowserDoor(
+const make = (): BrowserServer =>
+  createBrowserServer(
     {
       clock,
       random: systemRandom,
@@ -39,7 +39,7 @@ interface Reply {
   readonly text: string
 }
 
-/** As a browser would send it from the agent's own page; `headers` change that. */
+/** Sends a request as the agent's own page would. `headers` override the defaults. */
 function ask(path: string, headers: OutgoingHttpHeaders = {}, body?: string): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const method = body === undefined ? 'GET' : 'POST'
@@ -57,24 +57,24 @@ function ask(path: string, headers: OutgoingHttpHeaders = {}, body?: string): Pr
 
 const hmac = (secret: string, text: string): string => createHmac('sha256', secret).update(text).digest('hex')
 const codeOf = ({ text }: Reply): string => JSON.parse(text).code
-const loginCode = async (): Promise<string> => (await door.invite()).split('#login=')[1] as string
+const loginCode = async (): Promise<string> => (await browserServer.invite()).split('#login=')[1] as string
 const logIn = async (): Promise<string> => (await ask('/login', {}, await loginCode())).text
 
 beforeAll(async () => {
   mkdirSync(page)
   for (const name of ['index.html', 'app.js', 'style.css', 'icon.svg']) writeFileSync(join(page, name), name)
   writeFileSync(join(folder, 'secret'), 'secret')
-  door = make()
-  await door.start()
-  port = Number(new URL(await door.invite()).port)
+  browserServer = make()
+  await browserServer.start()
+  port = Number(new URL(await browserServer.invite()).port)
 })
 afterAll(async () => {
-  await door.stop()
+  await browserServer.stop()
   rmSync(folder, { recursive: true, force: true })
 })
 
-describe('the door for browsers', () => {
-  it('DSH-2 gives a token for a login code once, and opens the control API to it', async () => {
+describe('the browser server', () => {
+  it('DSH-2 exchanges a login code for an API token only once', async () => {
     const code = await loginCode()
     const { status, text: token } = await ask('/login', {}, code)
     expect(status).toBe(200)
@@ -84,9 +84,9 @@ describe('the door for browsers', () => {
   })
 
   it.runIf(isLinuxRoot)(
-    'DSH-2 gives another user nothing for a code from the list of processes (needs root)',
+    'DSH-2 refuses another user a login code that was visible in the process list (needs root)',
     async () => {
-      const code = (await door.invite(true)).split('#login=')[1] as string
+      const code = (await browserServer.invite(true)).split('#login=')[1] as string
       const asNobody = async (body: string): Promise<string> => {
         const text = `POST /login HTTP/1.1\\r\\nHost: 127.0.0.1:${port}\\r\\nContent-Length: ${body.length}\\r\\nConnection: close\\r\\n\\r\\n${body}`
         const script = `exec 3<>/dev/tcp/127.0.0.1/${port}; printf '${text}' >&3; head -1 <&3`
@@ -94,13 +94,13 @@ describe('the door for browsers', () => {
         return (await promisify(execFile)('bash', ['-c', script], options)).stdout
       }
       expect(await asNobody(code)).toContain(' 401 ')
-      // It is still good for whom it is, and one that nobody else can see for every user.
+      // The code still works for this user, and a code that was never formatMetric works for any user.
       expect((await ask('/login', {}, code)).status).toBe(200)
       expect(await asNobody(await loginCode())).toContain(' 200 ')
     },
   )
 
-  it('DSH-2 takes no code after a minute', async () => {
+  it('DSH-2 rejects a login code after one minute', async () => {
     const code = await loginCode()
     now += 60_000
     expect((await ask('/login', {}, code)).status).toBe(401)
@@ -110,27 +110,27 @@ describe('the door for browsers', () => {
     ['no token', undefined],
     ['a made-up token', 'Bearer 00.00'],
     ['another scheme', 'Basic YTpi'],
-  ])('DSH-2 refuses the control API to %s', async (_, authorization) => {
+  ])('DSH-2 refuses an API request with %s', async (_, authorization) => {
     const before = handled.length
     const reply = await ask('/v1/status', authorization === undefined ? {} : { authorization })
     expect([reply.status, codeOf(reply)]).toEqual([401, 'browser/login'])
     expect(handled.length).toBe(before)
   })
 
-  it('DSH-2 refuses the secret of another session', async () => {
+  it('DSH-2 refuses a token that combines two sessions', async () => {
     const [a, b] = [await logIn(), await logIn()]
     const mixed = `${a.split('.')[0]}.${b.split('.')[1]}`
     expect((await ask('/v1/status', { authorization: `Bearer ${mixed}` })).status).toBe(401)
   })
 
   it.each([
-    ['a name that was made to lead here', { host: 'rebound.example' }, 421, 'browser/host'],
+    ['a DNS-rebound host name', { host: 'rebound.example' }, 421, 'browser/host'],
     ['this address at another port', { host: '127.0.0.1:1' }, 421, 'browser/host'],
     ['another origin', { origin: 'https://other.example' }, 403, 'browser/origin'],
     ['a page without an origin', { origin: 'null' }, 403, 'browser/origin'],
     ['another site', { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'cors' }, 403, 'browser/site'],
     ['another port of this machine', { 'sec-fetch-site': 'same-site' }, 403, 'browser/site'],
-  ])('DSH-2 refuses requests from %s, with a good token too', async (_, headers, status, code) => {
+  ])('DSH-2 refuses requests from %s, even with a valid token', async (_, headers, status, code) => {
     const authorization = `Bearer ${await logIn()}`
     const before = handled.length
     const reply = await ask('/v1/status', { authorization, ...headers })
@@ -139,7 +139,7 @@ describe('the door for browsers', () => {
     expect((await ask('/login', headers, await loginCode())).status).toBe(status)
   })
 
-  it('DSH-1 serves the page and nothing else of the disk, under a policy without inline code', async () => {
+  it('DSH-1 serves only the page files, with a policy that forbids inline code', async () => {
     const open = { 'sec-fetch-site': 'none', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'document' }
     const { status, text, headers } = await ask('/', open)
     expect([status, text]).toEqual([200, 'index.html'])
@@ -153,21 +153,21 @@ describe('the door for browsers', () => {
     expect((await ask('/', framed)).status).toBe(403)
   })
 
-  it('DSH-2 ends each token with the agent, and logs an open page in again by a secret that is never sent', async () => {
+  it('DSH-2 invalidates tokens on restart and lets an open page log in again with its resume secret', async () => {
     const token = await logIn()
     const [id = '', secret = ''] = (await ask('/resume-secret', {}, token)).text.split('.')
     expect(statSync(runtime).mode & 0o777).toBe(0o600)
     expect(readFileSync(runtime, 'utf8')).not.toContain(token.split('.')[1])
     const last = port
-    await door.stop()
-    door = make()
-    await door.start()
+    await browserServer.stop()
+    browserServer = make()
+    await browserServer.start()
     const isOpenTo = async (given: string): Promise<boolean> =>
       (await ask('/v1/status', { authorization: `Bearer ${given}` })).status === 200
     expect(await isOpenTo(token)).toBe(false)
     expect((await ask('/resume-secret', {}, token)).status).toBe(401)
 
-    // The page looks for its agent where that was before.
+    // The page contacts the agent on its previous port.
     const nonce = 'a nonce of this page'.replaceAll(' ', '-')
     const resume = (proof: string) => ask('/resume', {}, `${id} ${nonce} ${proof}`)
     expect((await resume(hmac(secret, `agent ${nonce}`))).status).toBe(401)
@@ -183,14 +183,14 @@ describe('the door for browsers', () => {
   })
 
   it.each(['', 'one', 'id nonce proof', `id ${'n'.repeat(16)} proof more`, 'x'.repeat(5000)])(
-    'DSH-2 resumes nothing for %j',
+    'DSH-2 rejects the malformed resume request %j',
     async (text) => {
       expect(codeOf(await ask('/resume', {}, text))).toBe('browser/login')
     },
   )
 
-  it('DSH-2 opens no port before somebody asks for a window', async () => {
-    const quiet = createBrowserDoor(
+  it('DSH-2 opens no port until a window is requested', async () => {
+    const quiet = createBrowserServer(
       { clock, random: systemRandom, logger: silentLogger, handle: () => undefined },
       { runtime: join(folder, 'quiet.json'), page },
     )
@@ -199,8 +199,8 @@ describe('the door for browsers', () => {
     await quiet.stop()
   })
 
-  it('DSH-1 says how the window is built where it was not', async () => {
-    const none = createBrowserDoor(
+  it('DSH-1 names the build command if the page is missing', async () => {
+    const none = createBrowserServer(
       { clock, random: systemRandom, logger: silentLogger, handle: () => undefined },
       { runtime: join(folder, 'none.json'), page: join(folder, 'none') },
     )

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { EventLog } from '../../src/http/event-log.ts'
 
-describe('the log of events', () => {
-  it('DSH-2 goes on after any event that is kept, and says when too much was missed', () => {
+describe('the event log', () => {
+  it('DSH-2 resumes after any retained event, and reports a gap after an older one', () => {
     const log = new EventLog('ab12')
     const seen: string[] = []
     log.onEvent(({ id }) => seen.push(id))

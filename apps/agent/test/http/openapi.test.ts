@@ -41,19 +41,19 @@ function ask(method: string, path: string, body?: string): Promise<{ status: num
   })
 }
 
-describe('the description of the control API', () => {
-  it('DSH-2 gives each route a name of its own across features', () => {
+describe('the route table', () => {
+  it('DSH-2 has no route name in two features', () => {
     const names = Object.values(ROUTES_BY_FEATURE).flatMap((table) => Object.keys(table))
     expect(Object.keys(ROUTES)).toEqual(names)
   })
 
-  it('DSH-2 says of bodies what the routes take: each refuses what its schema refuses', async () => {
+  it('DSH-2 every route rejects a body that fails its schema', async () => {
     const strange = JSON.stringify({ 'no such field': 1 })
     for (const { method, path, body: schema } of routes) {
       if (schema === undefined || typeof schema === 'string') continue
       expect([path, schema.safeParse({ 'no such field': 1 }).success]).toEqual([path, false])
       const { status, text } = await ask(method, path.replace(/:\w+/, 'abcd'), strange)
-      // Where the id is looked at first, nobody gets as far as the body.
+      // Some handlers report an unknown ID before they read the body.
       expect([path, status, text]).toEqual([
         path,
         expect.any(Number),
@@ -62,7 +62,7 @@ describe('the description of the control API', () => {
     }
   })
 
-  it('DSH-2 says of answers what comes', async () => {
+  it('DSH-2 every GET route without parameters responds according to its schema', async () => {
     for (const { method, path, response } of routes) {
       if (method !== 'GET' || path.includes(':') || !(response instanceof z.ZodType)) continue
       const { status, text } = await ask(method, path)
@@ -71,7 +71,7 @@ describe('the description of the control API', () => {
     }
   })
 
-  it('DSH-2 is OpenAPI 3.1 with a schema for every body', async () => {
+  it('DSH-2 is served as OpenAPI 3.1 with parameters and body schemas', async () => {
     const { text } = await ask('GET', '/v1/openapi.json')
     const { openapi, paths } = JSON.parse(text)
     expect(openapi).toBe('3.1.1')
@@ -82,8 +82,8 @@ describe('the description of the control API', () => {
   })
 })
 
-describe('numbers for Prometheus', () => {
-  it('DSH-2 DSH-3 are in its text format, each with its type, and name nobody', async () => {
+describe('Prometheus metrics', () => {
+  it('DSH-2 DSH-3 use the text format, declare their types and contain no node ID', async () => {
     const { status, text } = await ask('GET', '/metrics')
     expect(status).toBe(200)
     for (const line of text.trimEnd().split('\n')) {

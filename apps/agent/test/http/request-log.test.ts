@@ -24,7 +24,7 @@ function post(socketPath: string, path: string, body: string): Promise<string> {
 }
 
 describe('the log of the control API', () => {
-  it('STO-1 names the code of what failed, and nothing that was sent: that is for who asked alone', async () => {
+  it('STO-1 records the error code of a failed request but none of its content', async () => {
     const lines: string[] = []
     const logger: Logger = { ...silentLogger, warn: (...line) => void lines.push(JSON.stringify(line)) }
     const socket = join(folder, 'control.sock')

@@ -3,13 +3,13 @@ import { get, post } from '../route.ts'
 import { hex, position } from './common.ts'
 
 const scalar = z.union([z.string(), z.number(), z.boolean(), z.null()])
-/** As it stands in an address. */
+/** An entry's index as text in a query string. */
 const positionText = z
   .string()
   .regex(/^\d{1,15}$/, 'expected a number')
   .transform(Number)
 
-/** Entries in one page at most. */
+/** The maximum number of entries in one page. */
 export const MAX_AUDIT_PAGE = 1_000
 
 export const auditPageSchema = z.strictObject({
@@ -32,8 +32,8 @@ export const auditEntrySchema = z.object({
   action: z.string(),
   outcome: z.enum(['done', 'refused', 'failed']),
   /**
-   * Whether its content can be read; else subject and content are null. That one is not here any more (`purged`) is not proof that
-   * a rule took it: the list of removals says that, and verification finds what is not in it.
+   * Unless the state is `readable`, subject and content are null. `purged` only means that the content is missing: the
+   * list of removals shows whether a rule removed it, and verification reports content that is missing without one.
    */
   state: z.enum(['readable', 'erased', 'purged', 'damaged']),
   subject: z.string().nullable(),
@@ -42,24 +42,24 @@ export const auditEntrySchema = z.object({
 export type AuditEntryView = z.output<typeof auditEntrySchema>
 
 export const auditEntriesSchema = z.object({
-  /** Entries in the log. */
+  /** The number of entries in the log. */
   size: position,
-  /** The newest that were asked for, oldest first. */
+  /** The newest matching entries, oldest first. */
   entries: z.array(auditEntrySchema),
-  /** Ask for those before this one; null when there are none. */
+  /** The value of `before` for the previous page, or null if there are no older entries. */
   before: position.nullable(),
 })
 export type AuditEntriesView = z.output<typeof auditEntriesSchema>
 
-/** Why the state of this node cannot be trusted as it is; open until the owner accepts it. */
+/** A reason to distrust this node's stored state. It stays open until the owner accepts the state. */
 const alarm = z.object({
   code: z.string(),
   text: z.string(),
-  /** Who showed it; null when it stands in the own checkpoints. */
+  /** The witness that supplied the evidence, or null if it comes from this node's own checkpoints. */
   witness: z.string().nullable(),
   at: z.number(),
 })
-/** A log of another node that has two histories; the proof is kept. */
+/** Another node's log that has two conflicting histories. The proof is stored. */
 const contradicted = z.object({
   node: z.string(),
   log: z.string(),
@@ -67,42 +67,42 @@ const contradicted = z.object({
   text: z.string(),
   /** SHA-256 of the proof. */
   digest: hex,
-  /** Who told it; the own id for what was found here. */
+  /** The node that reported the conflict, or this node's ID if it was found here. */
   source: z.string(),
   at: z.number(),
 })
-/** The newest checkpoint that another node cosigned; null when nobody has seen this log. */
+/** The newest checkpoint that another node cosigned, or null if the log has no witness yet. */
 const cosigned = z.object({ size: position, at: z.number(), by: z.array(z.string()) }).nullable()
 
-/** In short, for `status`. */
-export const auditStandingSchema = z.object({
-  /** `held`: an alarm is open, nothing new is granted or taken on. `unwitnessed`: nobody else has seen this log yet. */
+/** A summary of the audit log's health, for `status`. */
+export const auditHealthSchema = z.object({
+  /** `held`: an alarm is open, so no new consent or task is accepted. `unwitnessed`: no other node has seen the log yet. */
   state: z.enum(['good', 'unwitnessed', 'held']),
   entries: position,
-  /** Since when this log is written, and why it began. */
+  /** When and why the current log was started. */
   began: z.object({ log: z.string(), at: z.number(), reason: z.string() }),
   cosigned,
   alarms: z.array(alarm),
   contradicted: z.array(contradicted),
-  /** Nodes whose logs are watched here. */
+  /** The number of nodes whose logs this node witnesses. */
   watched: position,
 })
-export type AuditStandingView = z.output<typeof auditStandingSchema>
+export type AuditHealthView = z.output<typeof auditHealthSchema>
 
 export const auditAcceptSchema = z.strictObject({
-  /** Why: one line, which peers read. */
+  /** A one-line explanation, which peers can read. */
   reason: z.string().min(1).max(200),
 })
 export type AuditAcceptRequest = z.input<typeof auditAcceptSchema>
 
 export const auditAcceptedSchema = z.object({
-  audit: auditStandingSchema,
-  /** Consents that were live in what was accepted: one of them may have been revoked since. */
+  audit: auditHealthSchema,
+  /** The consents that were live in the accepted state. They are suspended because they may have been revoked since. */
   suspended: z.array(z.string()),
 })
 export type AuditAcceptedView = z.output<typeof auditAcceptedSchema>
 
-/** `key`: an audit key of this node that somebody noted elsewhere. */
+/** `key` is an earlier audit key of this node that the user recorded elsewhere. */
 export const auditVerifySchema = z.strictObject({
   key: z
     .string()
@@ -112,31 +112,31 @@ export const auditVerifySchema = z.strictObject({
 export type AuditVerifyRequest = z.input<typeof auditVerifySchema>
 
 export const auditVerificationSchema = z.object({
-  /** `unwitnessed` is no OK: nothing was found, and nobody but this machine says so, or a noted key does not. */
+  /** `unwitnessed` is not a pass: no fault was found, but no witness or recorded key confirms the log. */
   verdict: z.enum(['whole', 'unwitnessed', 'changed']),
   entries: position,
   checkpoints: position,
-  /** Seals of earlier audit keys that fit the log. Agents of version 0.1.0 say nothing of them. */
+  /** The number of seals by earlier audit keys that match the log. Agents of version 0.1.0 omit it. */
   seals: position.default(0),
   /**
-   * The first `size` entries are as the noted key, and those that follow from it, sealed them last at `at`; null without one. Where
-   * `next`, which had to seal then, is not `key`, nothing is proven of what came after.
+   * What the recorded key proves, or null if none was given: it and its successors sealed the first `size` entries,
+   * last at `at`. `next` is the key that had to seal next. If it differs from `key`, later entries are unproven.
    */
   sealed: z.object({ size: position, at: z.number().nullable(), next: z.string() }).nullable().default(null),
-  /** The audit key of today: whoever notes it elsewhere can have the log checked against it later. */
+  /** The current audit key. Record it elsewhere to verify the log against it later. */
   key: z.string().nullable().default(null),
-  /** `lost`: changed, damaged, or gone although no act of the log says so. */
+  /** `lost` counts contents that are changed, damaged, or missing without a logged removal. */
   contents: z.object({ readable: position, erased: position, purged: position, lost: position }),
-  /** The first hundred. */
+  /** The first 100 findings. */
   findings: z.array(z.object({ code: z.string(), from: z.number(), to: z.number(), text: z.string() })),
-  /** How many there are. */
+  /** The total number of findings. */
   found: position,
-  /** The newest checkpoint; null before the first. */
+  /** The newest checkpoint, or null if there is none yet. */
   latest: z.object({ size: position, cosignedBy: z.array(z.string()) }).nullable(),
-  /** Connected nodes that were asked what they keep of this log, and of these how many answered. */
+  /** How many connected nodes were asked for their checkpoints of this log, and how many responded. */
   asked: position,
   answered: position,
-  /** Those that keep something of it, and showed it. */
+  /** The nodes that returned checkpoints of this log. */
   witnesses: z.array(z.string()),
   cosigned,
   alarms: z.array(alarm),
@@ -147,7 +147,7 @@ export type AuditVerificationView = z.output<typeof auditVerificationSchema>
 export const auditProofSchema = z.object({
   index: position,
   size: position,
-  /** The entry's bytes: their leaf hash (RFC 6962) is what is proven. */
+  /** The encoded entry. The proof is about its leaf hash (RFC 6962). */
   entry: hex,
   hashes: z.array(hex),
   /** The signed checkpoint of `size` entries, with its cosignatures. */
@@ -156,10 +156,10 @@ export const auditProofSchema = z.object({
 export type AuditProofView = z.output<typeof auditProofSchema>
 
 export const auditExportSchema = z.strictObject({
-  /** Why: it stands in the file and in the log. */
+  /** The reason for the export, which is recorded in the file and in the log. */
   reason: z.string().min(1).max(500),
   from: position.optional(),
-  /** One after the last entry. */
+  /** The end of the range, exclusive. */
   to: position.optional(),
   content: z.enum(['included', 'withheld']).default('included'),
 })

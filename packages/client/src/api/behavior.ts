@@ -1,18 +1,21 @@
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
-/** Whether those with whom this node works behave as themselves. Times are milliseconds since 1970. */
+/** Whether each partner matches its known behavior. Times are milliseconds since 1970. */
 export const behaviorListSchema = z.array(
   z.object({
     peer: z.string(),
-    /** `genesis`: they share nothing yet; `baseline`: the first day, nothing is decided; `active`: impostors are noticed. */
+    /**
+     * `genesis`: no shared history yet. `baseline`: the first day, in which no alarm is raised. `active`: impostors
+     * are detected.
+     */
     phase: z.enum(['genesis', 'baseline', 'active']),
     since: z.number().nullable(),
-    /** `impostor`: it has the partner's keys and not its behavior; `copy`: two have both. */
+    /** `impostor`: a peer has the partner's keys but not its behavior. `copy`: two peers have both. */
     alarm: z.object({ at: z.number(), cause: z.enum(['impostor', 'copy']) }).nullable(),
-    /** Since when it sends other messages than usual, or more or fewer. Campaigns come and go, so this is no alarm. */
+    /** Set while the kinds or rate of its messages are unusual. This is not an alarm, because campaigns come and go. */
     odd: z.object({ since: z.number() }).nullable(),
-    /** How closely its work is held here: 1 as usual, 2 while it is odd, 3 for an hour after an alarm. */
+    /** How strictly its tasks are contained here: 1 by default, 2 while it is `odd`, 3 for an hour after an alarm. */
     tier: z.union([z.literal(1), z.literal(2), z.literal(3)]),
   }),
 )

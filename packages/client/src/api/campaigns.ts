@@ -22,10 +22,10 @@ export const resourcesSchema = z.strictObject({
 })
 
 export const submitSchema = z.strictObject({
-  /** Literally one of those that the volunteers' consents name, which have at most so many characters. */
+  /** Must equal one of the purposes in a volunteer's consent, so it has the same length limit. */
   purpose: purposeSchema,
   kind: kinds,
-  /** Digests of blocks sent before; small inputs may come along. */
+  /** `module` and `inputs` are digests of blocks that were sent before. Small inputs may be inline. */
   module: digest,
   inputs: z
     .array(z.union([digest, z.strictObject({ base64: z.base64().max(MAX_INLINE_CHARACTERS) })]))
@@ -35,15 +35,15 @@ export const submitSchema = z.strictObject({
   f: z.number().int().min(0).max(10),
   /** `diverse`: every result must come from nodes with at least two engines. */
   engines: enginePolicy.default('any'),
-  /** `adaptive`: f+1 nodes compute a task, or one that this requester trusts. */
+  /** `adaptive`: a task runs on f+1 nodes, or on a single node that this requester trusts. */
   assurance: assurance.default('strict'),
-  /** With `adaptive`: results that may rest on the word of one node each, at a time. */
+  /** With `adaptive`: the maximum number of unreplicated results that may be unverified at a time. */
   provisional: z.number().int().min(0).max(100_000).default(1000),
-  /** Digest of a module sent before that looks at each answer here: one that it finds right is final. */
+  /** The digest of a checker module that runs locally on each result. A result that passes is final. */
   check: digest.optional(),
-  /** `factors`: the inputs are numbers, and the results proofs that their nodes know factors of them. Excludes `check`. */
+  /** `factors`: each input is a number, and each result proves that the volunteer knows its factors. Excludes `check`. */
   prove: z.enum(['factors']).optional(),
-  /** Only volunteers that sign that they contain tasks, in this version or a newer one. */
+  /** Uses only volunteers that sign a claim that they sandbox tasks and run this version or a newer one. */
   claims: z.boolean().default(false),
   /** At most 90 days. */
   deadlineMs: z.number().int().positive(),
@@ -57,15 +57,15 @@ export const submitSchema = z.strictObject({
 })
 export type SubmitRequest = z.input<typeof submitSchema>
 
-/** In the address, beside a program as its compiler made it: the memory that its tasks will have. */
+/** The memory limit of the tasks that will run the uploaded program. */
 export const prepareProgramSchema = z.strictObject({
   memoryBytes: z.coerce.number().int().positive().max(4_294_967_296),
 })
-/** The module to name in a campaign. Tasks of a `program` take and give what @askee/wasi says, those of a `task` plain bytes. */
+/** The module to use in a campaign. A `program` encodes input and output as @askee/wasi does; a `task` uses plain bytes. */
 export const preparedProgramSchema = z.object({
   module: digest,
   kind: z.enum(['program', 'task']),
-  /** What it would use of a network, if a task had one. */
+  /** The network functions that the program imports. Tasks have no network. */
   networkFunctions: z.array(z.string()),
   /** Ways in which its tasks may give wrong results, each with its remedy. Older agents give none. */
   warnings: z.array(z.string()).optional(),
@@ -101,12 +101,12 @@ export const taskSchema = z.object({
   index: z.number().int(),
   state: z.enum(['pending', 'running', 'accepted', 'undecidable']),
   result: z.object({ output: z.string(), trap: z.string().nullable(), fuel: decimal }).nullable(),
-  /** Whether one trusted node has answered, and no later check of it is there yet. */
+  /** Whether the result comes from a single trusted node and has not been verified yet. */
   provisional: z.boolean().default(false),
-  /** Whether the requester's checker found the result right. */
+  /** Whether the requester's checker accepted the result. */
   checked: z.boolean().default(false),
   replicas: z.number().int(),
-  /** Votes for the accepted result by the engine that their nodes say they have. */
+  /** Votes for the accepted result, by the engine that each node reports. */
   engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()).default({}),
   reason: z.string().nullable(),
   /** Present while a task without a result has failed somewhere. The failure is final once the task is `undecidable`. */
@@ -119,18 +119,18 @@ export const taskSchema = z.object({
 
 export const campaignStateSchema = z.enum(['running', 'finished', 'expired', 'cancelled'])
 
-/** Who offered themselves for a campaign: how many could be asked, by engine, and how many cannot, and why. */
+/** The volunteers that offered to work on a campaign: how many are usable, by engine, and why the others are not. */
 const volunteers = z.object({
   ready: z.number().int(),
   engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()),
   gone: z.number().int(),
   accused: z.number().int(),
-  /** Whose consent ends before a task could. */
+  /** Volunteers whose consent ends before a task could finish. */
   ending: z.number().int(),
-  /** Whose consent allows too little disk. */
+  /** Volunteers whose consent allows too little disk space. */
   cramped: z.number().int().default(0),
   disreputable: z.number().int(),
-  /** Who do not claim the software that the campaign asks for. */
+  /** Volunteers that do not claim the software that the campaign requires. */
   unattested: z.number().int().default(0),
   /** Of those that are `gone`: paused by their owners or rules. Missing when 0, like the next two. */
   paused: z.number().int().optional(),
@@ -146,7 +146,7 @@ export const campaignSchema = z.object({
   purpose: z.string(),
   kind: kinds,
   state: campaignStateSchema,
-  /** Why its requester cancelled it, in its words; null when it did not. */
+  /** The requester's reason for cancelling, or null if the campaign was not cancelled. */
   cancelled: z.string().nullable(),
   volunteers,
   f: z.number().int(),
@@ -177,7 +177,7 @@ const campaignSummarySchema = z.object({
   tasks: z.number().int(),
   accepted: z.number().int(),
   provisional: z.number().int().default(0),
-  /** Answers that its checker did not find right, of tasks without a result. */
+  /** Results that the checker rejected, counted for tasks that have no accepted result. */
   refused: z.number().int().default(0),
   undecided: z.number().int(),
   /** Of the `undecided` tasks: those that ended with a failure. Missing when 0. */
@@ -190,31 +190,31 @@ const campaignSummarySchema = z.object({
 export type CampaignSummaryView = z.output<typeof campaignSummarySchema>
 export const campaignListSchema = z.array(campaignSummarySchema)
 
-/** Why a campaign is cancelled; whoever asks for its results reads it. */
+/** A request to cancel a campaign. The reason is shown with its results. */
 export const cancelSchema = z.strictObject({
   reason: z.string().min(1).max(200),
-  /** Whether outputs are in the answer. */
+  /** Whether the response includes outputs. */
   outputs: z.enum(['whole', 'omitted']).default('whole'),
 })
 
-/** A task whose result names its output instead of holding it. */
+/** A task whose result has the output's digest instead of the output. */
 const taskOverviewSchema = taskSchema.extend({
   result: taskSchema.shape.result.unwrap().extend({ output: digest }).nullable(),
 })
 
-/** A campaign without outputs: its size does not grow with them. */
+/** A campaign without its outputs, which can be large. */
 export const campaignOverviewSchema = campaignSchema.extend({ tasks: z.array(taskOverviewSchema) })
 export type CampaignOverviewView = z.output<typeof campaignOverviewSchema>
 
-/** One line of a campaign's results, as its tasks are decided. The last one is `over`; a stream that ends without it was cut. */
+/** One line of a campaign's result stream. The last line is `over`; a stream that ends without it was interrupted. */
 export const resultSchema = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('accepted'),
     index: z.number().int(),
-    /** How the task ended, if not by returning. */
+    /** The trap that ended the task, or null if it returned normally. */
     trap: z.string().nullable(),
     digest,
-    /** Base64; null when it is large: read it by its digest. */
+    /** Base64, or null if the output is large and must be fetched by its digest. */
     output: z.string().nullable(),
     /** Decimal. Older agents omit it. */
     fuel: z.string().optional(),

@@ -6,9 +6,9 @@ const region = z.enum(['EU', 'US', 'other'])
 const profile = z.string().regex(/^[a-z][a-z0-9-]{0,63}$/, 'expected a profile like gdpr')
 
 export const complianceRequestSchema = z.strictObject({
-  /** All that there are, when none is named. */
+  /** An empty list selects all profiles. */
   profiles: z.array(profile).max(16).default([]),
-  /** Of acts that do not say one themselves. */
+  /** The region of audit events that do not record one. */
   region: region.default('EU'),
 })
 export type ComplianceRequest = z.input<typeof complianceRequestSchema>
@@ -30,7 +30,7 @@ export const complianceSchema = z.object({
       ),
     }),
   ),
-  /** Subjects under legal hold. */
+  /** The number of subjects under legal hold. */
   holds: position,
 })
 export type ComplianceView = z.output<typeof complianceSchema>
@@ -38,7 +38,7 @@ export type ComplianceView = z.output<typeof complianceSchema>
 export const purgeRequestSchema = z.strictObject({ profile, region: region.default('EU') })
 export type PurgeRequest = z.input<typeof purgeRequestSchema>
 
-/** The entry that says what was done. */
+/** The audit entry that records the operation. */
 const receipt = z.object({ index: position, leaf: hex })
 
 export const purgedSchema = z.array(
@@ -47,48 +47,48 @@ export const purgedSchema = z.array(
     count: position,
     first: position,
     last: position,
-    /** All of them, `1-4,9`. */
+    /** The indexes of the purged entries, such as `1-4,9`. */
     positions: z.string(),
     receipt,
   }),
 )
 export type PurgedView = z.output<typeof purgedSchema>
 
-/** Acts that say which contents nobody can read any more, oldest first. */
+/** The logged removals of content, oldest first. */
 export const removalsSchema = z.array(
   z.object({
-    /** The act. */
+    /** The index of the entry that records the removal. */
     index: position,
     at: z.number(),
     kind: z.enum(['purged', 'erased']),
-    /** The profile and its rule, or the entry that asked for it. */
+    /** The profile and rule that required the removal, or the entry that requested it. */
     because: z.string(),
     count: position,
-    /** Entries whose contents went, `1-4,9`. */
+    /** The indexes of the entries whose content was removed, such as `1-4,9`. */
     positions: z.string(),
-    /** Of these, contents that can still be read: the removal was interrupted. */
+    /** How many of those contents are still readable, because the removal was interrupted. */
     left: position,
   }),
 )
 export type RemovalsView = z.output<typeof removalsSchema>
 
-/** Legal hold, erasure. */
+/** A request for a legal hold or an erasure. */
 export const subjectRequestSchema = z.strictObject({
   subject: z.string().min(1).max(255),
   reason: z.string().min(1).max(200),
 })
 export type SubjectRequest = z.input<typeof subjectRequestSchema>
 
-/** A hold ends by its own number; others on the same subject go on. */
+/** Releases one hold by its number. Other holds on the same subject remain. */
 export const releaseRequestSchema = subjectRequestSchema.extend({ hold: z.int().min(1) })
 export type ReleaseRequest = z.input<typeof releaseRequestSchema>
 
-export const heldSchema = z.object({
-  /** Its number, by which it is released. */
+export const legalHoldSchema = z.object({
+  /** The number that identifies the hold when it is released. */
   hold: z.int().min(1),
   receipt,
 })
-export type HeldView = z.output<typeof heldSchema>
+export type LegalHoldView = z.output<typeof legalHoldSchema>
 export const receiptSchema = z.object({ receipt })
 export type ReceiptView = z.output<typeof receiptSchema>
 export const erasedSchema = z.object({ contents: position, receipt })
@@ -115,7 +115,7 @@ export const complianceRoutes = {
   holdAudit: post('/v1/audit/holds', {
     summary: 'Puts a legal hold on the contents about a subject',
     body: subjectRequestSchema,
-    response: heldSchema,
+    response: legalHoldSchema,
   }),
   /** @throws AskeeError `audit/not-held` */
   releaseAudit: post('/v1/audit/releases', {

@@ -18,7 +18,7 @@ const renewals = z.number().int().min(0).max(MAX_RENEWALS)
 const lifetimeMs = z.number().int().min(1000)
 const reason = z.string().min(1).max(200)
 
-/** What a volunteer would allow a requester, in its own words; the agent makes the text of it. */
+/** Terms that a volunteer writes for a requester. The agent generates the consent text from them. */
 export const termsSchema = z.strictObject({
   /** Node id of the requester. */
   requester: z.string().max(64),
@@ -26,27 +26,27 @@ export const termsSchema = z.strictObject({
   kinds: kindsSchema.min(1),
   data: dataSchema.default(['task', 'machine']),
   lifetimeMs,
-  /** Times that it may be renewed. */
+  /** How many times the consent may be renewed. */
   maxRenewals: renewals.default(0),
   ...eachLimit((name) => LIMITS[name].schema),
 })
 export type TermsRequest = z.input<typeof termsSchema>
 export type Terms = z.output<typeof termsSchema>
 
-/** Terms and the SHA-256 of the very text that the person was shown for them. */
+/** Terms, with the SHA-256 digest of the exact text that the user was shown for them. */
 export const grantSchema = termsSchema.extend({ textDigest: digest })
 export type GrantRequest = z.input<typeof grantSchema>
 
-/** What a requester asks of volunteers: the agent signs it with its node's key. */
+/** The terms that a requester asks of volunteers. The agent signs them with the node's key. */
 export const manifestRequestSchema = termsSchema.omit({ requester: true }).extend({
   name: z.string().min(1).max(100).optional(),
   domain: z.string().max(253).optional(),
-  /** How long it stands. */
+  /** How long the manifest is valid. */
   validForMs: z.number().int().min(1000),
 })
 export type ManifestRequest = z.input<typeof manifestRequestSchema>
 
-/** What is narrowed or declined; what is not named stays as asked. */
+/** The terms that a volunteer narrows or declines. Omitted fields stay as requested. */
 export const choicesSchema = z.strictObject({
   ...eachLimit((name) => LIMITS[name].schema.optional()),
   kinds: kindsSchema.optional(),
@@ -61,7 +61,7 @@ export type Choices = z.output<typeof choicesSchema>
 export const invitationSchema = z.strictObject({ manifest: z.string().max(6144) })
 export const agreementSchema = z.strictObject({ textDigest: digest })
 export const reasonSchema = z.strictObject({ reason })
-/** A token, or the id of an own consent. */
+/** A token, or the ID of one of this node's consents. */
 export const verifySchema = z.union([
   z.strictObject({ token: z.string().max(8192) }),
   z.strictObject({ consent: z.string().max(64) }),
@@ -79,9 +79,9 @@ export const reviewSchema = z.object({
   id: z.string(),
   text: z.string(),
   textDigest: digest,
-  /** Against the live consent for the same requester; null when there is none. */
+  /** Differences from the live consent for the same requester, or null if there is none. */
   differences: z.array(differenceSchema).nullable(),
-  /** Whether the domain that the requester names has said itself, within a day, that this is so. */
+  /** Whether the requester's claimed domain has confirmed the requester within the last day. */
   domainConfirmed: z.boolean().default(false),
 })
 export type ReviewView = z.output<typeof reviewSchema>
@@ -108,12 +108,12 @@ export const consentSchema = z.object({
   purpose: z.string(),
   kinds: z.array(z.enum(TASK_KINDS)),
   data: z.array(z.enum(DATA_CATEGORIES)),
-  /** When the newest token ends; before the grant, when the invitation does. */
+  /** When the newest token expires or, before the grant, when the invitation expires. */
   expires: z.number(),
   renewalsLeft: z.number().int(),
   limits: z.object(eachLimit(() => z.number())),
   monitoring: z.object(eachMonitoring(() => z.boolean())),
-  /** Ids of its tokens, newest first: what receipts and assignments cite. */
+  /** The IDs of its tokens, newest first. Receipts and assignments refer to them. */
   tokens: z.array(z.string()),
   /** SHA-256 of the text that was agreed to; null before the grant. */
   textDigest: digest.nullable(),
@@ -121,10 +121,10 @@ export const consentSchema = z.object({
 })
 export type ConsentView = z.output<typeof consentSchema>
 
-/** One consent; `storage` is what its tasks have on disk now, null where nothing is counted for it. */
+/** A consent with the current disk usage of its tasks. `storage` is null if no usage is tracked. */
 export const consentInUseSchema = consentSchema.extend({
   storage: z.object({ usedBytes: z.number(), allowedBytes: z.number() }).nullable(),
-  /** The manifest as its author signed it, while it waits for an answer. */
+  /** The signed manifest, while the invitation is unanswered. */
   manifest: z.string().nullable().default(null),
 })
 export type ConsentInUseView = z.output<typeof consentInUseSchema>
@@ -136,15 +136,15 @@ export const historyEntrySchema = z.object({
   consent: z.string(),
   outcome: z.enum(['done', 'refused', 'failed']),
   content: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
-  /** Where it stands in the audit log. */
+  /** Its entry in the audit log. */
   receipt: z.object({ index: z.number().int(), leaf: z.string() }).nullable(),
 })
 export type HistoryEntryView = z.output<typeof historyEntrySchema>
 
-/** What a token says, and whether it is good as far as this node knows. */
+/** A token's claims, and whether it is valid as far as this node knows. */
 export const verdictSchema = z.object({
   valid: z.boolean(),
-  /** Why not; null when it is. */
+  /** The error code, or null if the token is valid. */
   code: z.string().nullable(),
   detail: z.string().nullable(),
   id: z.string().nullable(),
@@ -155,7 +155,7 @@ export const verdictSchema = z.object({
 })
 export type VerdictView = z.output<typeof verdictSchema>
 
-/** A consent that was just revoked, and how long its work took to die here. */
+/** The revoked consents, and how long it took to stop their tasks and erase their data. */
 export const revokedSchema = z.object({
   consents: z.array(consentSchema),
   /** Tasks that were running or waiting under it. */
@@ -165,7 +165,7 @@ export const revokedSchema = z.object({
   /** Milliseconds from the command to the erasure of the last block. */
   eraseMs: z.number(),
   erasedBlocks: z.number().int(),
-  /** Blocks that stay because other consents or own campaigns need them. */
+  /** Blocks that were not erased because other consents or this node's campaigns need them. */
   sharedBlocks: z.number().int(),
 })
 export type RevokedView = z.output<typeof revokedSchema>

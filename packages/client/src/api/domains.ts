@@ -4,11 +4,11 @@ import { consentSchema } from './consents.ts'
 
 const domain = z.string().min(1).max(253)
 
-/** A domain that is asked again by itself. */
+/** A domain that the agent looks up periodically. */
 export const watchedDomainSchema = z.object({
   domain: z.string(),
   next: z.number(),
-  /** Looks in a row that found nobody. */
+  /** Consecutive lookups that found no node. */
   misses: z.number().int(),
 })
 export type WatchedDomainView = z.output<typeof watchedDomainSchema>
@@ -16,35 +16,35 @@ export type WatchedDomainView = z.output<typeof watchedDomainSchema>
 export const discoverSchema = z.strictObject({ domain })
 export const announceSchema = z.strictObject({
   domain,
-  /** Addresses of first peers and relays. */
+  /** Addresses of bootstrap peers and relays. */
   peers: z.array(z.string().max(256)).max(4).default([]),
 })
 export type AnnounceRequest = z.input<typeof announceSchema>
 
-/** What the administrator of a domain has to publish, in one of the two places or better in both. */
+/** What a domain's administrator must publish: a DNS record, a line in a file, or preferably both. */
 export const announcementSchema = z.object({
   domain: z.string(),
   /** This node. */
   node: z.string(),
-  /** A TXT record; its value may have to be cut into strings of 255 characters. */
+  /** A TXT record. Its value may have to be split into strings of 255 characters. */
   record: z.object({ name: z.string(), value: z.string() }),
-  /** A line of a file. */
+  /** A line for the well-known file on the domain's website. */
   file: z.object({ url: z.string(), line: z.string() }),
-  /** The own invitation that it leads to: the newest that names the domain. */
+  /** The ID of the linked invitation, which is this node's newest one for the domain. */
   invitation: z.string().nullable(),
 })
 export type AnnouncementView = z.output<typeof announcementSchema>
 
 export const discoveredSchema = z.object({
-  /** As the internet writes it: letters beyond a to z as `xn--…`. */
+  /** The ASCII form, with international labels as `xn--…`. */
   domain: z.string(),
-  /** In its own letters, where it has some beyond a to z. Names that look alike differ only in `domain`. */
+  /** The Unicode form of an international name. Names that look alike can be distinguished only by `domain`. */
   written: z.string().nullable(),
-  /** Confirmed ones first. */
+  /** Confirmed participants come first. */
   participants: z.array(
     z.object({
       node: z.string(),
-      /** The website of the domain names this key, and DNS does not contradict it. */
+      /** Whether the domain's website lists this key and DNS does not contradict it. */
       confirmed: z.boolean(),
       sources: z.array(z.enum(['dns', 'wellknown'])),
       capabilities: z.array(z.enum(['volunteer', 'requester'])),
@@ -53,13 +53,13 @@ export const discoveredSchema = z.object({
       invitation: z
         .object({
           link: z.string(),
-          /** Null where only a code was published: `join` fetches the terms from that computer. */
+          /** Null if only a short code was published. `join` then fetches the terms from the node. */
           asks: consentSchema.pick({ name: true, purpose: true, kinds: true, expires: true }).nullable(),
         })
         .nullable(),
     }),
   ),
-  /** What was refused or is to be looked at. */
+  /** Rejected entries and warnings. */
   problems: z.array(z.object({ source: z.enum(['dns', 'wellknown']), code: z.string(), text: z.string() })),
 })
 export type DiscoveredView = z.output<typeof discoveredSchema>

@@ -4,19 +4,19 @@ import { get, post } from '../route.ts'
 export const fleetCodeSchema = z.strictObject({ code: z.string().min(1).max(1024) })
 
 export const fleetSchema = z.object({
-  /** Null when it belongs to none. */
+  /** Null if this machine belongs to no fleet. */
   fleet: z
     .object({
       name: z.string(),
       /** Host and port of its service. */
       at: z.string(),
-      /** The key by which it is known. */
+      /** The key that identifies the service. */
       service: z.string(),
-      /** What holds now; null before the first. */
+      /** The current policy, or null until the first arrives. */
       policy: z.object({ number: z.number(), at: z.number() }).nullable(),
-      /** When the service answered last; null before the first time. */
+      /** When the service last responded, or null if it never did. */
       seen: z.number().nullable(),
-      /** What of the policy could not be done here, or why the service cannot be asked, in words. */
+      /** Messages about parts of the policy that could not be applied, or about why the service is unreachable. */
       problems: z.array(z.string()),
     })
     .nullable(),

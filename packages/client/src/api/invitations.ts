@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { consentSchema, manifestRequestSchema } from './consents.ts'
 
-/** Longest text that is looked at as an invitation: a link with a whole manifest and first peers stays far below it. */
+/** The maximum length of an invitation link. A link with a whole manifest and bootstrap peers is far shorter. */
 export const MAX_LINK_LENGTH = 16_384
 
 const HOUR_MS = 3_600_000
@@ -17,16 +17,16 @@ export const inviteSchema = manifestRequestSchema.extend({
 })
 export type InviteRequest = z.input<typeof inviteSchema>
 
-/** An invitation of this node, to hand out. */
+/** An invitation that this node created. */
 export const ownInvitationSchema = z.object({
   id: z.string(),
-  /** `askee://join/…` with the signed manifest and first peers in it: it can be reviewed without asking anybody. */
+  /** `askee://join/…` with the signed manifest and bootstrap peers, so that it can be reviewed offline. */
   link: z.string(),
   /** The short link for a QR code, under 200 bytes: digest of the manifest and one address to fetch it from. */
   code: z.string(),
-  /** From where the address in the code can be reached: a volunteer elsewhere needs another one. */
+  /** Where the code's address is reachable from. A volunteer elsewhere needs another address. */
   reach: z.enum(['internet', 'network', 'machine']),
-  /** A volunteer must agree before. */
+  /** The deadline for accepting the invitation. */
   expires: z.number(),
   purpose: z.string(),
   kinds: consentSchema.shape.kinds,
@@ -41,9 +41,9 @@ export type OwnInvitationView = z.output<typeof ownInvitationSchema>
 /** A link or a code, as it was pasted, scanned or opened. */
 export const joinSchema = z.strictObject({ link: z.string().min(1).max(MAX_LINK_LENGTH) })
 
-/** An invitation that was opened here: a consent in phase `invited`, never a granted one. */
+/** An opened invitation: a consent in phase `invited`, never a granted one. */
 export const joinedSchema = consentSchema.extend({
-  /** The manifest as `author` signed it, a compact JWS: whoever shows it can check the signature by itself. */
+  /** The manifest as a compact JWS signed by `author`, so that a client can verify the signature itself. */
   manifest: z.string(),
 })
 export type JoinedView = z.output<typeof joinedSchema>

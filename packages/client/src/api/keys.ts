@@ -45,29 +45,29 @@ export const deviceKeySchema = z.object({
 
 const document = z.base64().max(2048)
 export const adoptRootSchema = z.strictObject({ root: z.string().max(64) })
-export const keepRootSchema = z.strictObject({ certificate: document, adoption: document })
-export const voidSchema = z.strictObject({ document })
+export const storeOwnerRootSchema = z.strictObject({ certificate: document, adoption: document })
+export const identityRevocationSchema = z.strictObject({ document })
 
-export const rootTieSchema = z.object({
+export const ownerRootSchema = z.object({
   /** The ID of the owner root. */
   root: z.string(),
   /** Milliseconds since 1970. */
   certifiedAt: z.number(),
 })
-export type RootTieView = z.output<typeof rootTieSchema>
+export type OwnerRootView = z.output<typeof ownerRootSchema>
 
-export const voidedSchema = z.object({
+export const revokedIdentitySchema = z.object({
   node: z.string(),
   root: z.string(),
   at: z.number(),
   reason: z.enum(['compromised', 'lost', 'ended']),
 })
-export type VoidedView = z.output<typeof voidedSchema>
+export type RevokedIdentityView = z.output<typeof revokedIdentitySchema>
 
 export const keysSchema = z.object({
   node: z.string(),
   /** The owner's root that certified this node, if there is one. */
-  root: rootTieSchema.nullable(),
+  root: ownerRootSchema.nullable(),
   deviceKey: deviceKeySchema,
   keys: z.array(
     z.object({
@@ -157,16 +157,16 @@ export const keyRoutes = {
   }),
   keepRoot: post('/v1/keys/root', {
     summary: 'Stores the statements that tie this node to its owner root',
-    body: keepRootSchema,
-    response: rootTieSchema,
+    body: storeOwnerRootSchema,
+    response: ownerRootSchema,
     client: (send) => (link: { certificate: Uint8Array; adoption: Uint8Array }) =>
       send({ body: { certificate: toBase64(link.certificate), adoption: toBase64(link.adoption) } }),
   }),
   /** Publishes an identity revocation that an owner root signed. */
   publishVoid: post('/v1/keys/void', {
     summary: 'Tells the mesh that a node is void',
-    body: voidSchema,
-    response: voidedSchema,
+    body: identityRevocationSchema,
+    response: revokedIdentitySchema,
     client: (send) => (document: Uint8Array) => send({ body: { document: toBase64(document) } }),
   }),
 }

@@ -2,27 +2,27 @@ import { fromUtf8 } from '@askee/core'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { eventData } from '../transport.ts'
-import { auditStandingSchema } from './audit.ts'
+import { auditHealthSchema } from './audit.ts'
 import { campaignListSchema } from './campaigns.ts'
 import { decimal } from './common.ts'
 import { deviceKeySchema } from './keys.ts'
 import { stateSchema } from './work.ts'
 
-const useSchema = z.object({ used: z.number(), allowed: z.number() })
+const usageSchema = z.object({ used: z.number(), allowed: z.number() })
 
 export const statusSchema = z.object({
   version: z.string(),
-  /** The version that is installed by now, where that is another one: it runs when the agent is started again. */
+  /** The installed version, if it differs from the running one. It takes effect when the agent restarts. */
   upgradedTo: z.string().optional(),
   node: z.string(),
   owner: z.string(),
-  /** What locks everything else on disk. */
+  /** The key that encrypts all other secrets on disk. */
   deviceKey: deviceKeySchema,
   addresses: z.array(z.string()),
   /** Why the agent does not listen on some of its configured addresses, each with a next step. Missing in older agents. */
   listenProblems: z.array(z.string()).optional(),
   peers: z.array(z.string()),
-  /** Requests of this node and their answers since its start, and the bytes in both. Older agents do not say. */
+  /** This node's requests and their responses since the agent started, and their size. Older agents omit it. */
   exchanged: z.object({ messages: z.number().int(), bytes: z.number().int() }).optional(),
   executor: z.object({
     name: z.string(),
@@ -30,11 +30,11 @@ export const statusSchema = z.object({
     engineVersion: z.string(),
     tier: z.string(),
     layers: z.array(z.string()),
-    /** Every layer the executor knows of, the missing ones too. */
+    /** Every containment layer that the executor knows, including the missing ones. */
     report: z
       .array(z.object({ name: z.string(), state: z.enum(['enforced', 'missing']), detail: z.string() }))
       .default([]),
-    /** Why no stronger executor was taken. */
+    /** Why no executor with stronger containment is in use. */
     reason: z.string().optional(),
   }),
   worker: z.object({
@@ -45,7 +45,7 @@ export const statusSchema = z.object({
         campaign: z.string(),
         task: z.string(),
         requester: z.string(),
-        /** The token that it runs under. */
+        /** The ID of the consent token that the task runs under. */
         consent: z.string(),
         state: z.string(),
       }),
@@ -54,58 +54,58 @@ export const statusSchema = z.object({
     failed: z.number().int(),
     refused: z.number().int(),
     credit: z.record(z.string(), decimal),
-    /** Per cent of all processors that all tasks together take now, and may. Older agents do not say. */
-    processor: useSchema.optional(),
-    /** Processor time of tasks by requester, in milliseconds, over restarts. Older agents do not say. */
+    /** CPU usage and limit of all tasks together, in percent of all CPUs. Older agents omit it. */
+    processor: usageSchema.optional(),
+    /** CPU time of tasks by requester in milliseconds, including earlier runs of the agent. Older agents omit it. */
     worked: z.record(z.string(), z.number()).optional(),
   }),
   storage: z.object({ bytes: z.number(), maxBytes: z.number() }),
-  /** Places with backups, when the newest was made, and what is wrong. Older agents do not say. */
+  /** The number of backup targets, the time of the newest backup, and problems. Older agents omit it. */
   backups: z
     .object({ places: z.number().int(), newest: z.number().nullable(), alarms: z.array(z.string()) })
     .optional(),
-  /** Unusual uses of the person's keys in the last week, in words. Older agents do not say. */
+  /** Messages about unusual uses of the user's keys in the last week. Older agents omit it. */
   keyAlarms: z.array(z.string()).optional(),
-  /** What this machine's owner allows. */
+  /** A summary of the owner's consents. */
   consents: z.object({
-    /** Under which work may be done now, the newest first. */
+    /** The consents that allow work now, newest first. */
     live: z.array(
       z.object({
         id: z.string(),
         requester: z.string(),
         purpose: z.string(),
         expires: z.number(),
-        /** Tasks under it that run at this moment. */
+        /** The number of tasks that are running under this consent. */
         running: z.number().int(),
-        /** What its work takes now, and may. Older agents do not say. */
+        /** Current resource usage and limits. Older agents omit it. */
         use: z
           .object({
-            /** Of the task that takes most: per cent of one processor, and memory. */
-            processor: useSchema,
-            memoryBytes: useSchema,
-            storageBytes: useSchema,
-            /** To and from the requester, averaged over some seconds. */
-            bytesPerSecond: useSchema,
+            /** `processor` (in percent of one CPU) and `memoryBytes` are those of the task that uses the most. */
+            processor: usageSchema,
+            memoryBytes: usageSchema,
+            storageBytes: usageSchema,
+            /** Traffic to and from the requester, averaged over a few seconds. */
+            bytesPerSecond: usageSchema,
           })
           .optional(),
       }),
     ),
     suspended: z.number().int(),
-    /** Invitations that nobody answered. */
+    /** Unanswered invitations. */
     open: z.number().int(),
     /** Revoked, expired or refused. */
     over: z.number().int(),
   }),
-  /** What this node asks of others. */
+  /** The campaigns that this node submitted. */
   campaigns: z.object({ running: campaignListSchema, over: z.number().int() }),
-  /** What others have seen of this node's log, and what speaks against it. */
-  audit: auditStandingSchema,
+  /** The audit log's witnesses and alarms. */
+  audit: auditHealthSchema,
 })
 export type StatusView = z.output<typeof statusSchema>
 
 /**
- * One line of the event stream. What is of no campaign (`state`, `audit-alarm`, `audit-evidence`, `gap`) has an empty one. `id` is for
- * `events` to go on after it.
+ * One event of the event stream. `campaign` is empty for `state`, `audit-alarm`, `audit-evidence` and `gap`. Pass `id`
+ * to `events` to resume after this event.
  */
 export const eventSchema = z.looseObject({
   type: z.string(),
@@ -114,7 +114,7 @@ export const eventSchema = z.looseObject({
 })
 export type EventView = z.output<typeof eventSchema>
 
-/** An address for a browser. One that other users may see, as in the list of processes, is good for browsers of this user alone. */
+/** `isSeen`: other users may see the login URL, for example in the process list, so only this user's browsers may use it. */
 export const windowSchema = z.strictObject({ isSeen: z.boolean().default(false) })
 
 /** The agent as a whole: status, events, metrics, peers and lifecycle. */

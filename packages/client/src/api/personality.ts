@@ -4,13 +4,13 @@ import { get, post } from '../route.ts'
 const trait = z.number().min(0).max(1)
 
 export const personalitySchema = z.object({
-  /** Of the key that signs for it; it stays when the personality moves to another node. */
+  /** The ID of the personality's signing key. It does not change when the personality moves to another node. */
   id: z.string(),
-  /** SHA-256 of its traits and quirks, as others are told. */
+  /** The SHA-256 digest of its traits and quirks, as announced to peers. */
   hash: z.string(),
-  /** Milliseconds since 1970; null where it came back and nobody has told yet. */
+  /** Milliseconds since 1970, or null after a restore until a peer reports the date. */
   birth: z.number().nullable(),
-  /** A continent, if the person said one. */
+  /** The continent, if the user set one. */
   place: z.string().nullable(),
   traits: z.object({
     precision: trait,
@@ -19,34 +19,37 @@ export const personalitySchema = z.object({
     formality: trait,
     creativity: trait,
   }),
-  /** A reader shows a habit that it does not know. */
+  /** Clients display unknown quirks unchanged. */
   quirks: z.record(z.string(), z.string()),
-  /** After a loss: what those say who had known it. Null where nothing was lost. */
+  /** What former partners reported after this agent lost its state, or null if nothing was lost. */
   recovery: z
     .object({
       since: z.number(),
-      /** `new`: fewer than ten interactions are remembered. `restored`: they are proven. `hybrid`: some of them are. */
+      /**
+       * `new`: partners remember fewer than ten interactions. `restored`: the interactions are proven. `hybrid`: only
+       * some are.
+       */
       outcome: z.enum(['new', 'restored', 'hybrid']),
       observations: z.number().int(),
       confidence: z.number(),
     })
     .nullable(),
   fragments: z.object({
-    /** `on` and `off`: the person said so. `with-consent`: while a consent is live. */
+    /** `on` and `off` are the user's choice. `with-consent` exchanges fragments while a consent is live. */
     setting: z.enum(['on', 'off', 'with-consent']),
     /** Whether fragments are exchanged now. */
     active: z.boolean(),
-    /** What others keep of this agent. */
+    /** This agent's fragments that peers store. */
     own: z.array(
       z.object({
         kind: z.string(),
         holders: z.array(z.string()),
         wanted: z.number().int(),
-        /** When they were last given it; null while nobody has it. */
+        /** When the fragment was last distributed, or null while no peer stores it. */
         at: z.number().nullable(),
       }),
     ),
-    /** What this machine keeps for others, in memory. */
+    /** The fragments that this machine stores for peers, in memory. */
     others: z.object({ count: z.number().int(), bytes: z.number().int(), maxBytes: z.number().int() }),
   }),
 })
@@ -54,31 +57,31 @@ export type PersonalityView = z.output<typeof personalitySchema>
 
 const partnerSchema = z.object({
   node: z.string(),
-  /** Null where it told none. */
+  /** Null if the partner announced no personality. */
   personality: z.string().nullable(),
   since: z.number(),
   seen: z.number(),
   /** 0 to 1. */
   comfort: z.number(),
   trust: z.number(),
-  /** How often each kind of interaction happened; a reader shows one that it does not know. */
+  /** The number of interactions of each kind. Clients display unknown kinds unchanged. */
   counts: z.record(z.string(), z.number().int()),
 })
 export type PartnerView = z.output<typeof partnerSchema>
 export const partnerListSchema = z.array(partnerSchema)
 
-/** The oldest first. */
+/** A partner with its history, oldest first. */
 export const partnerHistorySchema = partnerSchema.extend({
   history: z.array(z.object({ at: z.number(), interaction: z.string(), count: z.number().int() })),
 })
 export type PartnerHistoryView = z.output<typeof partnerHistorySchema>
 
-export const placeSchema = z.strictObject({
+export const continentSchema = z.strictObject({
   place: z
     .enum(['Africa', 'Antarctica', 'Asia', 'Europe', 'North America', 'Oceania', 'South America'])
     .nullable(),
 })
-export type PlaceRequest = z.input<typeof placeSchema>
+export type ContinentRequest = z.input<typeof continentSchema>
 
 export const splitPersonalitySchema = z.strictObject({
   total: z.number().int().min(2).max(16),
@@ -89,21 +92,21 @@ export const personalitySharesSchema = z.strictObject({
   shares: z.array(z.string().max(1024)).min(1).max(64),
 })
 
-/** What a node told the mesh of its personality. */
+/** The personality that another node announced. */
 export const announcedPersonalitySchema = personalitySchema
   .pick({ id: true, hash: true, birth: true })
   .extend({
     node: z.string(),
-    /** What it says that it remembers of this agent; null where it knows nothing, is away or does not say. */
+    /** The history that the node reports with this agent, or null if it has none, is unreachable or declines. */
     remembers: z.object({ since: z.number(), interactions: z.number().int() }).nullable(),
-    /** What it lets this agent see, for which it works. */
+    /** The behavior that the node discloses because it works for this agent. */
     behavior: z.object({ interactions: z.number().int(), patience: z.number() }).nullable(),
   })
 export type AnnouncedPersonalityView = z.output<typeof announcedPersonalitySchema>
 
-/** `with-consent` takes the person's choice back. */
-export const exchangeSchema = z.strictObject({ setting: z.enum(['on', 'off', 'with-consent']) })
-export type ExchangeRequest = z.input<typeof exchangeSchema>
+/** `with-consent` restores the default. */
+export const fragmentExchangeSchema = z.strictObject({ setting: z.enum(['on', 'off', 'with-consent']) })
+export type FragmentExchangeRequest = z.input<typeof fragmentExchangeSchema>
 
 /** This agent's personality and its partners. */
 export const personalityRoutes = {
@@ -118,12 +121,12 @@ export const personalityRoutes = {
   }),
   exchangeFragments: post('/v1/personality/fragments', {
     summary: 'Sets whether this machine keeps fragments for others, and others keep its fragments',
-    body: exchangeSchema,
+    body: fragmentExchangeSchema,
     response: personalitySchema,
   }),
   placePersonality: post('/v1/personality/place', {
     summary: 'Sets or clears the continent of this node',
-    body: placeSchema,
+    body: continentSchema,
     response: personalitySchema,
   }),
   splitPersonality: post('/v1/personality/shares', {

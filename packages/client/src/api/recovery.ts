@@ -5,12 +5,12 @@ import { get, post } from '../route.ts'
 
 const place = z.string().min(1).max(4096)
 
-export const backupPlaceSchema = z.strictObject({
+export const backupTargetSchema = z.strictObject({
   /** The absolute path of a folder, or the ID or address of a node that hosts backups. */
   place,
 })
 
-export const keepForSchema = z.strictObject({
+export const backupHostingSchema = z.strictObject({
   node: z.string().max(64),
   /** The quota in bytes. 0 deletes the hosted backups. */
   maxBytes: z.number().int().min(0),
@@ -77,14 +77,14 @@ export const recoveryRoutes = {
   /** @throws AskeeError `recovery/place` */
   useBackupPlace: post('/v1/recovery/places', {
     summary: 'Backs up to a folder or node now, and automatically from then on',
-    body: backupPlaceSchema,
+    body: backupTargetSchema,
     response: recoverySchema,
     client: (send) => (place: string) => send({ body: { place } }),
   }),
   /** Leaves the target's existing backups. @throws AskeeError `recovery/unknown-place` */
   forgetBackupPlace: post('/v1/recovery/places/forget', {
     summary: 'Stops backing up to a place',
-    body: backupPlaceSchema,
+    body: backupTargetSchema,
     response: recoverySchema,
     client: (send) => (place: string) => send({ body: { place } }),
   }),
@@ -101,7 +101,7 @@ export const recoveryRoutes = {
   /** @throws AskeeError `recovery/unknown-node` */
   keepFor: post('/v1/recovery/keeping', {
     summary: 'Starts or stops keeping backups for another node',
-    body: keepForSchema,
+    body: backupHostingSchema,
     response: recoverySchema,
     client: (send) => (node: string, maxBytes: number) => send({ body: { node, maxBytes } }),
   }),

@@ -2,7 +2,7 @@ import { CONTRADICTIONS, MAX_RULES_LENGTH, rulesSchema } from '@askee/governor/r
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
-/** As data, or as the file that a person writes. */
+/** Rules as structured data, or as the text of a rules file. */
 export const rulesRequestSchema = z.union([
   z.strictObject({ rules: rulesSchema }),
   z.strictObject({ text: z.string().max(MAX_RULES_LENGTH) }),
@@ -11,18 +11,18 @@ export type RulesRequest = z.input<typeof rulesRequestSchema>
 
 export const rulesViewSchema = z.object({
   rules: rulesSchema,
-  /** The same as a file. */
+  /** The same rules as the text of a rules file. */
   text: z.string(),
-  /** `default`: the person has set none. */
+  /** `default`: the user has set no rules. */
   origin: z.enum(['default', 'person']),
-  /** Rules that fight each other or leave no work; a reader shows a code that it does not know. */
+  /** Codes for rules that conflict or leave no time to work. Clients display unknown codes unchanged. */
   contradictions: z.array(z.union([z.enum(CONTRADICTIONS), z.string()])),
-  /** How long these rules would have let this machine work in the last seven days, of the time that was recorded. Milliseconds. */
+  /** Milliseconds that were recorded in the last seven days, and in which these rules would have allowed work. */
   lastWeek: z.object({ allowed: z.number(), recorded: z.number() }),
 })
 export type RulesView = z.output<typeof rulesViewSchema>
 
-/** The next 24 hours, if they go as the same hours a week ago; where nothing was recorded, by the hours alone. */
+/** The next 24 hours, predicted from the same hours last week, or from the schedule alone if nothing was recorded. */
 export const forecastSchema = z.object({
   basis: z.enum(['last-week', 'hours']),
   stretches: z.array(z.object({ from: z.number(), to: z.number(), reasons: z.array(z.string()) })),
@@ -34,18 +34,18 @@ const measure = z.number().nullable()
 
 export const signalsSchema = z.object({
   at,
-  /** When the person used this machine last; `nobody`: no screen has anybody logged in. */
+  /** The time of the user's last input, or `nobody` if no user is logged in at a screen. */
   input: z.union([at, z.literal('nobody')]).nullable(),
-  /** Per cent of all processors, Mbit/s and per cent of the memory that other programs take. */
+  /** Usage by other programs: percent of all CPUs, Mbit/s, and percent of memory. Null means unknown. */
   processor: measure,
   network: measure,
   memory: measure,
-  /** Per cent that is left; `mains` while plugged in, or without a battery. */
+  /** The remaining charge in percent, or `mains` if the machine is plugged in or has no battery. */
   battery: z.union([z.number(), z.literal('mains')]).nullable(),
   /** Degrees Celsius. */
   temperature: measure,
   metered: z.boolean().nullable(),
-  /** Each way to notice the person, and what it told last; `absent`: this machine has nothing of that kind. Empty where nobody looks. */
+  /** Each idle detector and its last reading; `absent` if this machine lacks it. Empty if idle detection is off. */
   sources: z.array(
     z.object({ name: z.string(), input: z.union([at, z.enum(['nobody', 'absent'])]).nullable() }),
   ),

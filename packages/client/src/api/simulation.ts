@@ -2,19 +2,19 @@ import { z } from 'zod'
 import { post } from '../route.ts'
 import { eventData } from '../transport.ts'
 
-/** More computers than this are for the command line: each is a process of 100 MB. */
+/** The limit for the window, because each node is a process of 100 MB. The command line allows more. */
 export const MAX_SIMULATED_NODES = 16
 
-/** Never an option of the command that it is handed to. */
+/** Cannot start with a hyphen, so it is never taken for a command-line option. */
 const name = z.string().regex(/^[a-z][a-z0-9-]{0,39}$/)
 
 export const simulationRequestSchema = z
   .strictObject({
     nodes: z.number().int().min(3).max(MAX_SIMULATED_NODES),
-    /** How many of them misbehave. */
+    /** The number of nodes that misbehave. */
     faulty: z.number().int().min(0).max(5),
     faults: z.array(name).max(16).default([]),
-    /** Names of workloads; none means all. */
+    /** Names of workloads. An empty list selects all. */
     workloads: z.array(name).max(16).default([]),
   })
   .refine(({ nodes, faulty }) => nodes >= 2 * Math.max(1, faulty) + 1, 'too few computers for so many liars')
@@ -30,9 +30,9 @@ const workloadVerdict = z.object({
   actual: z.string().nullable(),
 })
 
-/** What happens in a simulation, in order; `report` is the last. */
+/** An event of a simulation. `report` is the last one. */
 export const simulationEventSchema = z.discriminatedUnion('type', [
-  /** All that take part, told again when more have joined. */
+  /** All participating nodes. It is sent again when more join. */
   z.object({ type: z.literal('workers'), nodes: z.array(z.string()) }),
   z.object({ type: z.literal('campaign'), campaign: z.string(), workload: z.string(), tasks: z.number() }),
   z.object({
@@ -50,7 +50,7 @@ export const simulationEventSchema = z.discriminatedUnion('type', [
       workloads: z.array(workloadVerdict),
     }),
   }),
-  /** It ended without a verdict; `text` is its own last word. */
+  /** The simulation ended without a report. `text` is the last line of its error output. */
   z.object({ type: z.literal('failed'), text: z.string() }),
 ])
 export type SimulationEventView = z.output<typeof simulationEventSchema>

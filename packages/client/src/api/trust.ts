@@ -7,12 +7,12 @@ export type ZoneView = z.output<typeof zone>
 const trustedNodeSchema = z.object({
   node: z.string(),
   zone,
-  /** Since when it is in its zone, and when it gets work again; null while it does. */
+  /** When the node entered its zone. `until` is when it gets work again, or null if it gets work now. */
   since: z.number(),
   until: z.number().nullable(),
-  /** 0 to 1: what is left after all doubt. */
+  /** A conservative estimate of the node's reliability, from 0 to 1. */
   reputation: z.number(),
-  /** How often each was seen. A reader passes over what it does not know. */
+  /** The number of observations of each kind. Clients ignore unknown kinds. */
   seen: z.object({
     right: z.number().int(),
     wrong: z.number().int(),
@@ -21,9 +21,9 @@ const trustedNodeSchema = z.object({
     absent: z.number().int(),
     declined: z.number().int(),
   }),
-  /** What the median of others saw whose own results were right here; none where these are too few. Agents of version 0.1 do not say it. */
+  /** The median report of observers whose own results were correct here. Missing if they are too few, and in version 0.1. */
   heard: z.object({ observers: z.number().int(), right: z.number(), wrong: z.number() }).optional(),
-  /** Whether there is a proof that anybody can check. */
+  /** Whether there is a fraud proof that anybody can verify. */
   proven: z.boolean().optional(),
 })
 export type TrustedNodeView = z.output<typeof trustedNodeSchema>
@@ -33,30 +33,33 @@ export const trustListSchema = z.array(trustedNodeSchema)
 const changeSchema = z.object({
   at: z.number(),
   zone,
-  /** `first-seen`, `right-results`, `time`, `wrong-result`, `broken-commitment`, `unlike-itself`, `accepted`, `pardoned`; a reader shows a code that it does not know. */
+  /**
+   * `first-seen`, `right-results`, `time`, `wrong-result`, `broken-commitment`, `unlike-itself`, `accepted` or
+   * `pardoned`. Clients display unknown codes unchanged.
+   */
   cause: z.string(),
-  /** Of a fault: where it was found, what for, and how many others agreed on another result. */
+  /** For a fault: the task, its campaign's purpose, and how many other nodes agreed on a different result. */
   task: z.string().nullable(),
   purpose: z.string().nullable(),
   against: z.number().int().nullable(),
 })
 export type TrustChangeView = z.output<typeof changeSchema>
 
-const askedSchema = z.object({
-  /** How many of so many others are asked after it. */
+const rankSchema = z.object({
+  /** The node ranks before `before` of `others` volunteers when tasks are assigned. */
   before: z.number().int(),
   others: z.number().int(),
-  /** `reliable`, `unreliable`, `reputable`, `unproven`, `quick`, `slow`; a reader passes over what it does not know. */
+  /** `reliable`, `unreliable`, `reputable`, `unproven`, `quick` or `slow`. Clients ignore unknown codes. */
   reasons: z.array(z.string()),
-  /** Times that it gave no answer, in a row: as long as there are any it gets one task at a time. */
+  /** Consecutive unanswered requests. While there are any, the node gets one task at a time. */
   failures: z.number().int(),
 })
 
 export const trustHistorySchema = trustedNodeSchema.extend({
-  /** The oldest change first. */
+  /** Zone changes, oldest first. */
   changes: z.array(changeSchema),
-  /** When it gets its turn; null when it did not offer itself since the agent started, and missing where an older agent answers. */
-  asked: askedSchema.nullish(),
+  /** Its rank for assignments, or null if it has not volunteered since the agent started. Older agents omit it. */
+  asked: rankSchema.nullish(),
 })
 export type TrustHistoryView = z.output<typeof trustHistorySchema>
 

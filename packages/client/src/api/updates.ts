@@ -1,20 +1,20 @@
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
-/** When the agent looks for new versions. */
-export const updateLookSchema = z.strictObject({ look: z.enum(['daily', 'never']) })
+/** How often the agent checks for new versions. */
+export const updateCheckSchema = z.strictObject({ look: z.enum(['daily', 'never']) })
 
-/** New versions of Askee, as the agent knows them. */
+/** The result of the last check for updates. */
 export const updateViewSchema = z.object({
-  /** Null where this Askee was built without the root that releases are signed under. */
-  look: updateLookSchema.shape.look.nullable(),
-  /** The newest version, where it is newer than this one. */
+  /** Null if this build has no root key to verify releases with. */
+  look: updateCheckSchema.shape.look.nullable(),
+  /** The newest version, if it is newer than the running one. */
   newest: z
     .object({
       version: z.string(),
-      /** What it brings, in the words of its maintainers. */
+      /** The release notes. */
       notes: z.string(),
-      /** Whether the agent can install it by itself; else `askee update` says what to type. */
+      /** Whether the agent can install it. Otherwise `askee update` prints the command to run. */
       installs: z.boolean(),
     })
     .nullable(),
@@ -24,7 +24,7 @@ export const updateViewSchema = z.object({
 })
 export type UpdateView = z.output<typeof updateViewSchema>
 
-/** New versions of Askee. */
+/** Checking for and installing new versions. */
 export const updateRoutes = {
   updates: get('/v1/updates', {
     summary: 'Whether there is a newer version of Askee',
@@ -32,7 +32,7 @@ export const updateRoutes = {
   }),
   lookForUpdates: post('/v1/updates', {
     summary: 'Sets whether the agent looks for new versions',
-    body: updateLookSchema,
+    body: updateCheckSchema,
     response: updateViewSchema,
     client: (send) => (look: NonNullable<UpdateView['look']>) => send({ body: { look } }),
   }),

@@ -4,43 +4,40 @@ import { get, post } from '../route.ts'
 const at = z.number()
 const measure = z.union([z.number(), z.string()]).nullable()
 
-/**
- * One reason for the state, the one that decides first. Texts are the reader's: switch on `code`.
- * A code that a reader does not know is shown as it is.
- */
+/** One reason for the work state. Clients choose the text by `code`, and display unknown codes unchanged. */
 export const stateReasonSchema = z.object({
   /** For instance `consent/none`, `person/paused`, `person/finishing`, `safety/log-held`, `work/none`. */
   code: z.string(),
-  /** Who or what decided it; also its rank: an earlier one wins over a later one. */
+  /** The origin of the reason, in order of precedence: an earlier source overrides a later one. */
   source: z.enum(['consent', 'stop', 'person', 'safety', 'rules', 'work']),
   since: at,
-  /** When it ends by itself; null when it does not, or nobody knows. */
+  /** When the reason ends automatically, or null if it does not or the time is unknown. */
   until: at.nullable(),
-  /** What was measured and what it was compared with, where something was. */
+  /** The measured value and its threshold, if the reason has them. */
   measured: measure,
   threshold: measure,
   /**
-   * What it does to the work: `stop` ends what runs, `freeze` lets it stand still, `finish` lets it end, `wait` only takes nothing new.
-   * `work` objects to nothing: it says why this machine works.
+   * The effect on tasks: `stop` ends them, `freeze` suspends them, `finish` lets them complete, and `wait` only
+   * declines new ones. `work` restricts nothing: it explains why the machine works.
    */
   action: z.enum(['stop', 'freeze', 'finish', 'wait', 'work']),
 })
 export type StateReasonView = z.output<typeof stateReasonSchema>
 
-/** A task that runs at this moment. */
+/** A running task. */
 export const runningTaskSchema = z.object({
   lease: z.string(),
   campaign: z.string(),
-  /** Node id of the requester, and what it calls itself; not verified. */
+  /** The requester's node ID. `name` is its own claim and is not verified. */
   requester: z.string(),
   name: z.string().nullable(),
   purpose: z.string(),
   kind: z.string(),
   since: at,
-  /** Longest time that it may run, and when it will have run so long; null until it runs. Older agents do not say. */
+  /** The task's time limit, and when it will be reached (null until the task runs). Older agents omit both. */
   limitMs: z.number().optional(),
   ends: at.nullable().optional(),
-  /** Id of the consent, as `/v1/consents/:id` knows it. */
+  /** The consent's ID for `/v1/consents/:id`. */
   consent: z.string(),
 })
 export type RunningTaskView = z.output<typeof runningTaskSchema>
@@ -49,20 +46,20 @@ export const stateSchema = z.object({
   /** `unused`: no consent is live, so nobody may use this machine. */
   state: z.enum(['working', 'waiting', 'paused', 'finishing', 'unused']),
   since: at,
-  /** When a pause ends by itself; null when it does not. */
+  /** When a pause ends automatically, or null if it does not. */
   until: at.nullable(),
-  /** When work is expected to go on; null when that is not known. */
+  /** When work is expected to resume, or null if that is unknown. */
   next: at.nullable(),
-  /** Why it works, or does not, or not fully; the deciding one first. Never empty. */
+  /** The reasons for the state, the decisive one first. Never empty. */
   reasons: z.array(stateReasonSchema),
   running: z.array(runningTaskSchema),
 })
 export type StateView = z.output<typeof stateSchema>
 
-/** Longest pause: who wants a longer one pauses until resumed. */
+/** The longest timed pause. For a longer one, pause until resumed. */
 export const MAX_PAUSE_MS = 31 * 24 * 3_600_000
 
-/** `tomorrow`: until 06:00 of the next day by this machine's clock. `resumed`: until somebody resumes. */
+/** `tomorrow`: until 06:00 local time on the next day. `resumed`: until the user resumes. */
 export const pauseSchema = z.union([
   z.strictObject({ forMs: z.number().int().min(1000).max(MAX_PAUSE_MS) }),
   z.strictObject({ until: z.enum(['tomorrow', 'resumed']) }),
@@ -70,25 +67,26 @@ export const pauseSchema = z.union([
 export type PauseRequest = z.input<typeof pauseSchema>
 
 /**
- * What this machine did in a quarter of an hour. What is missing of it, the agent did not run, the machine slept, or nobody had a consent.
+ * The machine's activity in a quarter of an hour. In uncounted time, the agent was not running, the machine slept, or
+ * no consent was live.
  */
 const quarterSchema = z.object({
-  /** When it began. */
+  /** The start of the interval. */
   at: z.number(),
-  /** Milliseconds in which tasks ran, in which the person had paused them, and in which there was a consent and no task. */
+  /** Milliseconds in which tasks ran, in which the user had paused work, and in which a consent was live but no task ran. */
   worked: z.number(),
   paused: z.number(),
   waited: z.number(),
-  /** What it waited for, by the code of the deciding reason, together as long as `waited`. Older agents do not say. */
+  /** `waited`, broken down by the code of the decisive reason. Older agents omit it. */
   reasons: z.record(z.string(), z.number()).optional(),
 })
-export type QuarterView = z.output<typeof quarterSchema>
+export type QuarterHourView = z.output<typeof quarterSchema>
 
-/** The last 24 hours, oldest first; quarters in which nothing was counted are missing. */
+/** The last 24 hours, oldest first. Intervals without counted time are omitted. */
 export const activitySchema = z.object({ quarters: z.array(quarterSchema) })
 export type ActivityView = z.output<typeof activitySchema>
 
-/** Work that no rule forbids, for a time. */
+/** How long to work regardless of the rules. */
 export const runAnywaySchema = z.strictObject({
   forMs: z
     .number()

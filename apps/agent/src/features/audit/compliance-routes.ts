@@ -9,7 +9,6 @@ export interface ComplianceRouteParts {
   readonly audit: AuditParts
 }
 
-/** Rules over the log, and what is held or forgotten by them. */
 export function complianceHandlers({
   audit,
   clock,
@@ -30,7 +29,8 @@ export function complianceHandlers({
     },
     purgeAudit: ({ body }) => {
       const { profile, region } = body
-      // What goes now may be evidence, and no act that says so is signed: it would look as if somebody had taken it away.
+      // While an alarm is open, content may be evidence and the removal could not be signed, so it would look like
+      // tampering.
       watch.standing.assertGood()
       return retention.purge(profileNamed(profile), region)
     },

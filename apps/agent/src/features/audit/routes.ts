@@ -16,7 +16,7 @@ import { z } from 'zod'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { NodeKeys } from '../keys/service.ts'
 import type { AuditMonitor } from './monitor.ts'
-import { standingView, verdictOf, watchedView } from './views.ts'
+import { auditHealthView, verdictOf, witnessView } from './views.ts'
 
 export interface AuditRouteParts {
   readonly identity: Identity
@@ -37,15 +37,14 @@ export interface AuditParts {
   readonly timers: Timers
 }
 
-/** Opened between two turns of the event loop: what a revoked consent runs must be killed meanwhile. */
-const ENTRIES_A_TURN = 32
+/** How many entries are decrypted before yielding to the event loop, so that a revocation can still kill tasks promptly. */
+const ENTRIES_PER_YIELD = 32
 
 const indexSchema = z
   .string()
   .regex(/^\d{1,15}$/, 'expected the number of an entry')
   .transform(Number)
 
-/** What was done on this node, and the proof of it. */
 export function auditHandlers(parts: AuditRouteParts): Handlers<typeof auditRoutes> {
   const { log, watch, exporter } = parts.audit
   const { checkpointing, standing } = watch
@@ -54,7 +53,7 @@ export function auditHandlers(parts: AuditRouteParts): Handlers<typeof auditRout
     auditLog: async ({ query: { about, limit, before } }) => {
       const size = log.size()
       const end = Math.min(before ?? size, size)
-      // One more than is shown says whether there are older ones.
+      // Fetching one extra entry shows whether there are older ones.
       const positions =
         about === undefined
           ? Array.from({ length: Math.min(limit + 1, end) }, (_, i) => end - Math.min(limit + 1, end) + i)
@@ -62,7 +61,7 @@ export function auditHandlers(parts: AuditRouteParts): Handlers<typeof auditRout
       const shown = positions.slice(-limit)
       const entries: AuditEntryView[] = []
       for (const index of shown) {
-        if (entries.length % ENTRIES_A_TURN === ENTRIES_A_TURN - 1) await parts.audit.timers.sleep(0)
+        if (entries.length % ENTRIES_PER_YIELD === ENTRIES_PER_YIELD - 1) await parts.audit.timers.sleep(0)
         entries.push(entryView(readEntry(log, index)))
       }
       return { size, entries, before: positions.length > shown.length ? (shown[0] ?? null) : null }
@@ -71,14 +70,14 @@ export function auditHandlers(parts: AuditRouteParts): Handlers<typeof auditRout
     acceptAudit: async ({ body }) => {
       const { reason } = body
       standing.assertHeld()
-      // First: once the state is accepted the gate is open, and one that was revoked since may be live in it.
+      // Suspend first: accepting the state allows work again, and it may contain a live consent that was revoked since.
       const suspended = parts.consents.suspendAfterRestore(
         'its record comes from an older state of this node',
       )
       await standing.accept(reason)
       checkpointing.sign()
       await checkpointing.cosign()
-      return { audit: standingView(log, watch), suspended: suspended.map(({ id }) => id) }
+      return { audit: auditHealthView(log, watch), suspended: suspended.map(({ id }) => id) }
     },
     exportAudit: ({ body }) => {
       const { reason, content, from, to } = body
@@ -97,7 +96,7 @@ export function auditHandlers(parts: AuditRouteParts): Handlers<typeof auditRout
 
 type ShownEntry = Omit<ReadEntry, 'event'> & { readonly event: ReadEntry['event'] | 'damaged' }
 
-/** One content that was damaged must not keep the page from its reader; `verify` says what is wrong with it. */
+/** Reads an entry, marking damaged content instead of failing the whole page. Verification reports the cause. */
 function readEntry(log: AuditLog, index: number): ShownEntry {
   try {
     return log.read(index)
@@ -115,31 +114,37 @@ function entryView({ index, entry, event }: ShownEntry): AuditEntryView {
     : { index, at, action, outcome, state: 'readable', subject: event.subject, content: { ...event.content } }
 }
 
-/** The log against itself, its own checkpoints, what connected witnesses keep of it, and a key that the owner noted. */
+/**
+ * Verifies the log against itself, its checkpoints, the checkpoints of connected witnesses, and a key that the owner
+ * recorded.
+ */
 async function verification(
   { audit, identity, nodeKeys }: AuditRouteParts,
-  noted: string | undefined,
+  recordedKey: string | undefined,
 ): Promise<AuditVerificationView> {
   const { log, watch } = audit
   const { checkpointing, inquiry, beginnings, standing } = watch
-  // What others keep, before anything new is signed.
+  // Ask the witnesses before signing anything new.
   const { asked, answered, kept } = await inquiry.askAll()
   if (log.size() > 0 && !standing.isHeld()) checkpointing.sign()
   await checkpointing.cosign()
   const latest = checkpointing.latest()
-  const known = kept.flatMap(({ notes }) => notes).filter((note) => isOf(note, beginnings.current().log))
+  const known = kept
+    .flatMap(({ notes }) => notes)
+    .filter((note) => isCheckpointOf(note, beginnings.current().log))
   const key = nodeKeys.keys().find(({ use, state }) => use === 'audit' && state === 'active')?.kid ?? null
-  // The key of today seals when its day is over.
+  // The current key has sealed nothing yet: it seals the log when it is rotated.
   const verified = await verifyLog(
     { ...audit, origin: identity.id },
     known,
-    noted === key ? undefined : noted,
+    recordedKey === key ? undefined : recordedKey,
   )
-  const sealed = noted !== undefined && noted === key ? { size: 0, at: null, next: key } : verified.sealed
-  const watched = watchedView(watch)
+  const sealed =
+    recordedKey !== undefined && recordedKey === key ? { size: 0, at: null, next: key } : verified.sealed
+  const watched = witnessView(watch)
   const verdict = verdictOf(verified.found, watched, sealed, key)
   const { alarms, cosigned } = watched
-  // That somebody looked, and what was found, is itself evidence.
+  // The verification and its result are evidence too.
   await log.append({
     action: 'audit.verified',
     subject: 'audit-verifications',
@@ -173,8 +178,8 @@ async function verification(
   }
 }
 
-/** Of a log that ended, what others keep says nothing of the one that is written now. */
-function isOf(note: string, log: string): boolean {
+/** Whether a checkpoint belongs to the given log. Checkpoints of an earlier log prove nothing about the current one. */
+function isCheckpointOf(note: string, log: string): boolean {
   try {
     return openCheckpoint(note).log === log
   } catch {

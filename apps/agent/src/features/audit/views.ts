@@ -1,33 +1,33 @@
 import { type AuditLog, evidenceDigest } from '@askee/audit'
-import type { AuditStandingView, AuditVerificationView } from '@askee/client'
+import type { AuditHealthView, AuditVerificationView } from '@askee/client'
 import type { AuditMonitor } from './monitor.ts'
 
-/** Proofs against others shown at once; the newest. */
-const SHOWN = 20
+/** How many of the newest proofs against other nodes' logs are shown. */
+const MAX_PROOFS_SHOWN = 20
 
-type Watched = Pick<AuditStandingView, 'cosigned' | 'alarms' | 'contradicted'>
+type WitnessView = Pick<AuditHealthView, 'cosigned' | 'alarms' | 'contradicted'>
 
-/** What speaks for this node's log and against it, and against those of others. */
-export function watchedView({ standing, checkpointing, evidence }: AuditMonitor): Watched {
+/** The cosignatures and alarms of this node's log, and the evidence against other nodes' logs. */
+export function witnessView({ standing, checkpointing, evidence }: AuditMonitor): WitnessView {
   const seen = checkpointing.cosigned()
   const by = seen?.cosignatures.map(({ witness }) => witness) ?? []
   const at = Math.max(0, ...(seen?.cosignatures.map((cosignature) => cosignature.at) ?? []))
   return {
     cosigned: seen === undefined ? null : { size: seen.size, at, by },
     alarms: standing.alarms().map(({ code, text, witness, at }) => ({ code, text, witness, at })),
-    contradicted: evidence.list(SHOWN).map((kept) => {
-      const { node, log, kind, text, source, at } = kept
-      return { node, log, kind, text, source, at, digest: evidenceDigest(kept) }
+    contradicted: evidence.list(MAX_PROOFS_SHOWN).map((proof) => {
+      const { node, log, kind, text, source, at } = proof
+      return { node, log, kind, text, source, at, digest: evidenceDigest(proof) }
     }),
   }
 }
 
-export function standingView(log: AuditLog, watch: AuditMonitor): AuditStandingView {
-  const view = watchedView(watch)
+export function auditHealthView(log: AuditLog, watch: AuditMonitor): AuditHealthView {
+  const view = witnessView(watch)
   const { log: name, at, reason } = watch.beginnings.current()
-  const unheld = view.cosigned === null ? 'unwitnessed' : 'good'
+  const stateWithoutAlarms = view.cosigned === null ? 'unwitnessed' : 'good'
   return {
-    state: view.alarms.length > 0 ? 'held' : unheld,
+    state: view.alarms.length > 0 ? 'held' : stateWithoutAlarms,
     entries: log.size(),
     began: { log: name, at, reason },
     watched: watch.witness.watched(),
@@ -36,14 +36,15 @@ export function standingView(log: AuditLog, watch: AuditMonitor): AuditStandingV
 }
 
 /**
- * Nothing found is an OK only when something outside of this machine says so too: another node, or a key that was noted. A key whose
- * seals do not reach the one of today outweighs other nodes: whoever has the machine can have new ones cosign.
- * @param sealed what a noted key proves
- * @param key the audit key of today
+ * A log without findings is `whole` only if outside evidence confirms it: a witness, or a recorded key. A recorded key
+ * whose seals do not lead to the current key outweighs witnesses, because an attacker who controls the machine can
+ * recruit new ones.
+ * @param sealed what the recorded key proves
+ * @param key the current audit key
  */
 export function verdictOf(
   findings: number,
-  { alarms, cosigned }: Watched,
+  { alarms, cosigned }: WitnessView,
   sealed: AuditVerificationView['sealed'],
   key: string | null,
 ): AuditVerificationView['verdict'] {

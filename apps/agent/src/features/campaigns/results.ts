@@ -7,7 +7,7 @@ import type { FastifyReply } from 'fastify'
 import { disconnectSignal } from '../../http/disconnect-signal.ts'
 import { campaignView, taskView } from '../../http/views.ts'
 
-/** Larger outputs do not come along with the news of them. Bytes. */
+/** The largest output that is included in the result stream. */
 const INLINE_BYTES = 64 * 1024
 
 /** Streams a campaign's results as lines of JSON. Only one output is in memory at a time. */
@@ -16,44 +16,44 @@ export function sendResults(reply: FastifyReply, requester: Requester, id: Campa
   return reply.type('application/x-ndjson').send(Readable.from(linesOf(results)))
 }
 
-/** What is decided, in order, then each task when it is, then the end. */
+/** Yields the decided tasks in order, then each further task when it is decided, then the campaign's end. */
 async function* resultsOf(
   requester: Requester,
   id: CampaignId,
-  gone: AbortSignal,
+  signal: AbortSignal,
 ): AsyncGenerator<ResultView> {
-  // Small: outputs are read when it is their turn.
+  // The queue stays small, because an output is read only when it is sent.
   let decided: TaskOverview[] = []
   let end: { readonly error?: unknown } | undefined
-  let news = Promise.withResolvers<void>()
+  let wakeUp = Promise.withResolvers<void>()
   const unsubscribe = requester.onEvent((event) => {
     if (event.campaign !== id || (event.type !== 'accepted' && event.type !== 'undecidable')) return
     decided.push(requester.task(id, Number(event.task.slice(id.length + 1))))
-    news.resolve()
+    wakeUp.resolve()
   })
-  const ended = (how: typeof end): void => {
-    end = how
-    news.resolve()
+  const ended = (outcome: typeof end): void => {
+    end = outcome
+    wakeUp.resolve()
   }
-  requester.ended(id, gone).then(
+  requester.ended(id, signal).then(
     () => ended({}),
     (error: unknown) => ended({ error }),
   )
   try {
-    const told = new Set<number>()
+    const sent = new Set<number>()
     for (const task of (await requester.overview(id)).tasks) {
       if (task.result === null && task.reason === null) continue
-      told.add(task.index)
+      sent.add(task.index)
       yield await resultOf(requester, id, task)
     }
     while (decided.length > 0 || end === undefined) {
       const next = decided
       decided = []
-      // What was decided while the overview was made is in both.
-      for (const task of next) if (!told.has(task.index)) yield await resultOf(requester, id, task)
-      await news.promise
-      news = Promise.withResolvers()
-      if (end !== undefined) news.resolve()
+      // A task that was decided while the overview was built is in both lists.
+      for (const task of next) if (!sent.has(task.index)) yield await resultOf(requester, id, task)
+      await wakeUp.promise
+      wakeUp = Promise.withResolvers()
+      if (end !== undefined) wakeUp.resolve()
     }
     if (end.error !== undefined) throw end.error
     const { state = 'finished' } = requester.list().find((campaign) => campaign.id === id) ?? {}
@@ -84,7 +84,7 @@ async function resultOf(
   }
 }
 
-/** Answers with a campaign as JSON in pieces: no text is long enough for what a large one has, and making it takes a while. */
+/** Streams a campaign as JSON, because a large one exceeds the maximum string length and would block the event loop. */
 export async function sendCampaign(
   reply: FastifyReply,
   requester: Requester,
@@ -111,7 +111,7 @@ async function* linesOf(results: AsyncIterable<ResultView>): AsyncGenerator<stri
   for await (const result of results) yield `${JSON.stringify(result)}\n`
 }
 
-/** Fewer and larger pieces; between two of them others have their turn. */
+/** Joins small strings into larger chunks, and yields to the event loop between chunks. */
 async function* joined(pieces: AsyncIterable<string>): AsyncGenerator<string> {
   let pending = ''
   for await (const piece of pieces) {

@@ -9,13 +9,12 @@ import { sendCampaign, sendResults } from './results.ts'
 /** The largest task input that can be streamed. */
 const MAX_STREAM_BYTES = 256 * 1024 * 1024
 
-/** Blocks in, campaigns out. An id may be cut short while it names one campaign alone. */
 export function campaignHandlers(parts: {
   requester: Requester
   blocks: BlockStore
 }): Handlers<typeof campaignRoutes> {
   const { requester, blocks } = parts
-  const held = async (digest: string): Promise<Uint8Array> => {
+  const requireBlock = async (digest: string): Promise<Uint8Array> => {
     const bytes = await blocks.get(digest as Digest)
     if (bytes === undefined) {
       throw new AskeeError(
@@ -40,7 +39,7 @@ export function campaignHandlers(parts: {
       const id = await requester.submit({
         purpose: body.purpose,
         kind: body.kind,
-        module: await held(body.module),
+        module: await requireBlock(body.module),
         inputs: body.inputs.map((input) =>
           typeof input === 'string' ? (input as Digest) : new Uint8Array(Buffer.from(input.base64, 'base64')),
         ),
@@ -54,7 +53,7 @@ export function campaignHandlers(parts: {
         engines: body.engines,
         assurance: body.assurance,
         provisional: body.provisional,
-        ...(body.check !== undefined && { check: await held(body.check) }),
+        ...(body.check !== undefined && { check: await requireBlock(body.check) }),
         ...(body.prove !== undefined && { prove: body.prove }),
         claims: body.claims,
         deadline: body.deadlineMs,

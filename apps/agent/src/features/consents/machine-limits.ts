@@ -4,30 +4,30 @@ import { usableMemory } from '../compute/slots.ts'
 
 const MIB = 1_048_576
 
-/** What there is to give. Bytes. */
-export interface Machine {
+/** The machine's total memory and disk space. */
+export interface MachineCapacity {
   readonly memoryBytes: number
   readonly diskBytes: number
 }
 
-/** @param directory on the disk that tasks use */
-export function machineAt(directory: string): Machine {
+/** @param directory a folder on the disk that tasks use */
+export function machineCapacity(directory: string): MachineCapacity {
   const { blocks, bsize } = statfsSync(directory)
-  // A disk of no blocks is one that does not say: a tmpfs without a limit, and some network disks.
+  // A tmpfs without a limit and some network disks report zero blocks, which means that the size is unknown.
   return { memoryBytes: usableMemory(), diskBytes: blocks * bsize || Number.POSITIVE_INFINITY }
 }
 
 /**
- * Whoever writes terms of their own is told when this machine does not have so much: it would be no limit. An invitation may name more: it is
- * made for many machines.
+ * Rejects limits in the owner's own terms that exceed the machine, because they would limit nothing. Invitations are
+ * exempt, since they are written for many machines.
  * @throws AskeeError `consent/above-machine`
  */
-export function assertWithin(
-  { memoryBytes, diskBytes }: Machine,
+export function assertWithinMachine(
+  { memoryBytes, diskBytes }: MachineCapacity,
   { ramMbMax, storageGbMax }: { readonly ramMbMax: number; readonly storageGbMax: number },
 ): void {
   const memory = Math.floor(memoryBytes / MIB)
-  // To the hundredth: a small disk has less than one.
+  // Rounded to hundredths, because a small disk has less than 1 GB.
   const disk = Math.floor(diskBytes / 1e7) / 100
   const wrong = [
     ...(ramMbMax > memory ? [`${ramMbMax} MiB of memory, because this computer has ${memory} MiB`] : []),

@@ -17,11 +17,11 @@ import type { TrustBook } from '@askee/trust'
 import type { Handlers } from '../../http/register-routes.ts'
 import { consentView } from '../../http/views.ts'
 import { requesterReputation } from '../trust/requester-reputation.ts'
-import { assertWithin, machineAt } from './machine-limits.ts'
+import { assertWithinMachine, machineCapacity } from './machine-limits.ts'
 import { assertReputationReached, choicesOf, signOwnManifest, termsOf } from './terms.ts'
 
 export interface ConsentRouteParts {
-  /** This node, which signs what it asks of others. */
+  /** This node's identity, which signs its manifests. */
   readonly identity: Identity
   readonly consents: ConsentRegistry
   readonly revocations: RevocationBook
@@ -29,23 +29,20 @@ export interface ConsentRouteParts {
   readonly executor: Executor
   readonly worker: Worker
   readonly trust: TrustBook
-  /** Looks for those who asked as soon as the owner has agreed. */
+  /** Connects to a requester as soon as the owner has granted consent. */
   readonly invitations: Invitations
   readonly domains: Domains
   readonly clock: Clock
   readonly random: Random
-  /** Revokes one consent, or all, and waits until nothing of it is left. */
+  /** Revokes one consent or all, and resolves when their tasks are stopped and their data is erased. */
   readonly revoke: (which: string | 'all', reason: string) => Promise<RevokedView>
-  /** @throws AskeeError `audit/*`, `store/*` while what is on this disk is known to be older than what was here */
+  /** @throws AskeeError `audit/*`, `store/*` while the stored state is known to have been rolled back */
   readonly assertMayGrant: () => void
   /** A file in the data directory. */
   readonly runtime: string
 }
 
-/**
- * What this machine's owner allows. The agent writes every text, and signs only under a text that it wrote and that was
- * asked for before.
- */
+/** The agent generates every consent text, and signs a consent only for a text that was reviewed before. */
 export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof consentRoutes> {
   const { consents, executor, invitations, domains } = parts
   const checkedChoices = (id: string, body: Choices): ConsentChoices => {
@@ -54,7 +51,7 @@ export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof conse
     assertReputationReached(choices.minReputation, requesterReputation(parts.trust, requester))
     return choices
   }
-  // What holds tasks on this machine is part of the text that the owner agrees to.
+  // This machine's containment is part of the text that the owner agrees to.
   const review = (
     id: string,
     choices: ConsentChoices,
@@ -70,7 +67,7 @@ export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof conse
   return {
     consentText: ({ body }) => {
       const { requester, ...terms } = body
-      assertWithin(machineAt(dirname(parts.runtime)), terms)
+      assertWithinMachine(machineCapacity(dirname(parts.runtime)), terms)
       assertReputationReached(terms.minReputation, requesterReputation(parts.trust, requester as NodeId))
       const { id } = consents.propose(requester as NodeId, termsOf(terms))
       return review(id, {})
@@ -133,29 +130,29 @@ export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof conse
   }
 }
 
-/** What a token, or an own consent, is worth to anybody who holds it, whomever it is for. */
-async function verdictOf(parts: ConsentRouteParts, asked: VerifyRequest): Promise<VerdictView> {
+/** Checks whether a token, or one of this node's consents, is valid, regardless of its audience. */
+async function verdictOf(parts: ConsentRouteParts, request: VerifyRequest): Promise<VerdictView> {
   const { clock, revocations, lookup, consents } = parts
-  const nothing = { id: null, grantor: null, subject: null, audience: null, expires: null }
-  let said: Omit<VerdictView, 'valid' | 'code' | 'detail'> = nothing
+  const noClaims = { id: null, grantor: null, subject: null, audience: null, expires: null }
+  let claims: Omit<VerdictView, 'valid' | 'code' | 'detail'> = noClaims
   try {
-    const token = 'token' in asked ? asked.token : consents.show(asked.consent).token
+    const token = 'token' in request ? request.token : consents.show(request.consent).token
     if (token === null) throw new AskeeError('consent/unknown', 'nothing was granted, so there is no token')
     const consent = inspectToken(token)
     const { id, grantor, subject, audience, expires } = consent
-    said = { id, grantor, subject, audience, expires }
+    claims = { id, grantor, subject, audience, expires }
     inspectToken(token, clock.now())
     const own = consents.list().find(({ tokens }) => tokens.includes(id))
     if (own?.phase === 'revoked') throw new AskeeError('consent/revoked', 'you revoked this consent')
-    // Of what is not the own, this node may have missed the end.
+    // This node may have missed the revocation of another node's consent.
     if (own === undefined) await lookup.look(consent)
     revocations.check(consent)
     if (own?.phase === 'suspended') throw new AskeeError('consent/suspended', 'you suspended this consent')
-    return { valid: true, code: null, detail: null, ...said }
+    return { valid: true, code: null, detail: null, ...claims }
   } catch (error) {
     const code = errorCode(error)
-    // The code stands beside it.
+    // The code has a field of its own, so the detail omits it.
     const detail = code === undefined ? errorText(error) : (error as Error).message
-    return { valid: false, code: code ?? 'consent/internal', detail, ...said }
+    return { valid: false, code: code ?? 'consent/internal', detail, ...claims }
   }
 }

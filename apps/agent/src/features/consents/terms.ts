@@ -5,7 +5,7 @@ import { AskeeError, type Clock, type Random, toHex } from '@askee/core'
 import { isDomainLike, readDomain } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 
-/** The terms of a request. */
+/** Converts the API's flat terms to consent terms. */
 export function termsOf(terms: Omit<Terms, 'requester'>): ConsentTerms {
   return {
     permissions: permissionsWith(
@@ -20,7 +20,7 @@ export function termsOf(terms: Omit<Terms, 'requester'>): ConsentTerms {
   }
 }
 
-/** Without the fields that were not given: to name one as undefined would be to choose. */
+/** Converts the API's choices. It drops undefined fields, which would otherwise count as choices. */
 export function choicesOf({ lifetimeMs, ...choices }: Choices): ConsentChoices {
   const all = { ...choices, ...(lifetimeMs === undefined ? {} : { lifetime: lifetimeMs }) }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
@@ -35,7 +35,7 @@ export function assertReputationReached(minimum: number | undefined, reputation:
   )
 }
 
-/** Signs what this node asks of volunteers. */
+/** Signs a manifest with the terms that this node asks of volunteers. */
 export function signOwnManifest(
   { identity, clock, random }: { identity: Identity; clock: Clock; random: Random },
   {

@@ -16,10 +16,10 @@ import {
 import type { Identity } from '@askee/keys'
 import { disconnectSignal } from '../../http/disconnect-signal.ts'
 import type { Handlers } from '../../http/register-routes.ts'
-import { inWords } from '../invitations/routes.ts'
+import { toInvitationError } from '../invitations/routes.ts'
 
 export interface DomainRouteParts {
-  /** This node, which signs what it says of itself. */
+  /** This node's identity, which signs its announcements. */
   readonly identity: Identity
   readonly domains: Domains
   readonly domainWatch: DomainWatch
@@ -29,7 +29,6 @@ export interface DomainRouteParts {
 
 type Participant = DiscoveredView['participants'][number]
 
-/** Computers found by the name of a domain, and what a domain publishes so that this one is found. */
 export function domainHandlers(parts: DomainRouteParts): Handlers<typeof domainRoutes> {
   const { identity, domains, domainWatch, invitations, clock } = parts
 
@@ -37,11 +36,11 @@ export function domainHandlers(parts: DomainRouteParts): Handlers<typeof domainR
     announce: ({ body }) => {
       const { domain: name, peers } = body
       const domain = readDomain(name)
-      const strange = peers.find((peer) => !isPeer(peer))
-      if (strange !== undefined) {
+      const invalid = peers.find((peer) => !isPeer(peer))
+      if (invalid !== undefined) {
         throw new AskeeError(
           'control/bad-request',
-          `${strange} is not a peer address. An address ends with the peer's id: /ip4/…/tcp/…/p2p/12D3KooW…`,
+          `${invalid} is not a peer address. An address ends with the peer's id: /ip4/…/tcp/…/p2p/12D3KooW…`,
         )
       }
       const invitation = invitations
@@ -94,7 +93,7 @@ function discoveredView({ domain, participants, problems }: DomainFindings, now:
       try {
         return { ...base, invitation: invitationView(one, now) }
       } catch (error) {
-        const { code, message } = inWords(error)
+        const { code, message } = toInvitationError(error)
         all.push({ source: 'wellknown', code, text: message })
         return { ...base, invitation: null }
       }
@@ -103,7 +102,7 @@ function discoveredView({ domain, participants, problems }: DomainFindings, now:
   }
 }
 
-/** @throws AskeeError `invitation/*`, `consent/*` for one that cannot be agreed to */
+/** @throws AskeeError `invitation/*`, `consent/*` if the invitation cannot be accepted */
 function invitationView(
   { node, invitation }: DomainFindings['participants'][number],
   now: number,

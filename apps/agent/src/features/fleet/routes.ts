@@ -6,7 +6,6 @@ export interface FleetRouteParts {
   readonly membership: FleetMembership
 }
 
-/** The fleet of an organisation, whose operator decides for this machine. */
 export function fleetHandlers({ membership }: FleetRouteParts): Handlers<typeof fleetRoutes> {
   return {
     fleet: () => membership.view(),

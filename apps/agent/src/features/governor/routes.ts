@@ -11,10 +11,9 @@ export interface WorkRouteParts {
   readonly clock: Clock
 }
 
-/** When "tomorrow" begins, by the clock on the wall. */
+/** The local hour at which a pause until "tomorrow" ends. */
 const MORNING_HOUR = 6
 
-/** Whether this machine works now, and the person's word on it. */
 export function workHandlers({
   governorService,
   activity,

@@ -17,7 +17,7 @@ import { consentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
 
 export interface InvitationRouteParts {
-  /** This node, which signs what it asks of others. */
+  /** This node's identity, which signs its invitations. */
   readonly identity: Identity
   readonly invitations: Invitations
   readonly domains: Domains
@@ -26,7 +26,7 @@ export interface InvitationRouteParts {
   readonly random: Random
 }
 
-/** Invitations to hand out, and those of others to be read. Nothing here grants anything. */
+/** Creates and opens invitations. No handler here grants consent. */
 export function invitationHandlers(parts: InvitationRouteParts): Handlers<typeof invitationRoutes> {
   const { invitations, domains, consents } = parts
 
@@ -60,8 +60,8 @@ function invitationView({ manifest, until, ...invitation }: OwnInvitation): OwnI
   return { id, link, code, reach, created, expires: until, ...asked, name, domain }
 }
 
-/** What is wrong with a manifest, in the words of somebody who was given a code. */
-const IN_SHORT: Readonly<Record<string, readonly [InvitationErrorCode, string]>> = {
+/** Errors of a manifest, reworded for a user who opened an invitation. */
+const USER_MESSAGES: Readonly<Record<string, readonly [InvitationErrorCode, string]>> = {
   'consent/signature': [
     'invitation/forged',
     'This invitation is not from the sender it names: its signature is wrong. It was changed or forged. Ask for it again through another channel.',
@@ -82,15 +82,15 @@ function invited(consents: ConsentRegistry, manifest: string): ReturnType<Consen
   try {
     return consents.invite(manifest)
   } catch (error) {
-    throw inWords(error)
+    throw toInvitationError(error)
   }
 }
 
-/** What is wrong with a manifest, for people. @throws what is no such error */
-export function inWords(error: unknown): AskeeError {
+/** Rewords a manifest's error for the user. Rethrows anything that is not an AskeeError. */
+export function toInvitationError(error: unknown): AskeeError {
   if (!(error instanceof AskeeError)) throw error
-  const said = IN_SHORT[error.code]
-  if (said !== undefined) return refuseInvitation(...said, error)
+  const reworded = USER_MESSAGES[error.code]
+  if (reworded !== undefined) return refuseInvitation(...reworded, error)
   if (!DAMAGED.includes(error.code)) return error
   const text =
     'This invitation is damaged: a part of it is missing or was changed. Copy or scan all of it again.'

@@ -29,7 +29,6 @@ export function deviceKeyView({ provider }: Pick<DeviceKey, 'provider'>): KeysVi
   return { provider, protects: PROTECTS[provider] }
 }
 
-/** Routes that list, rotate and revoke this node's keys, and show the known keys of peers. */
 export function keyHandlers(parts: KeyRouteParts): Handlers<typeof keyRoutes> {
   const { identity, nodeKeys, ownerRoot } = parts
   const { conversations } = nodeKeys

@@ -2,7 +2,7 @@ import { ROUTES } from '@askee/client'
 import type { FastifyInstance } from 'fastify'
 import type { KeyUsageMonitor } from './usage-monitor.ts'
 
-/** Routes that sign with the person's keys, or give them away, and what was done then. */
+/** The POST routes that sign with the user's keys or export them, each with a description for alarms. */
 const USES: Readonly<Record<string, string>> = {
   [ROUTES.grant.path]: 'a consent was given',
   [ROUTES.agree.path]: 'a consent was given',
@@ -14,8 +14,8 @@ const USES: Readonly<Record<string, string>> = {
   [ROUTES.joinFleet.path]: 'this computer joined a fleet',
 }
 
-/** Tells of each use that succeeded. */
-export function watchKeys(
+/** Reports each successful use of the user's keys to the monitor. */
+export function reportKeyUsage(
   server: FastifyInstance,
   { keyUsage }: { readonly keyUsage: KeyUsageMonitor },
 ): void {

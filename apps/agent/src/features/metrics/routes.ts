@@ -2,7 +2,7 @@ import type { Markers } from '@askee/behavior'
 import type { nodeRoutes } from '@askee/client'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { BehaviorRouteParts } from '../behavior/routes.ts'
-import { backupStanding, type NodeRouteParts } from '../node/routes.ts'
+import { backupSummary, type NodeRouteParts } from '../node/routes.ts'
 import type { PersonalityRouteParts } from '../personality/routes.ts'
 import type { PersonalityService } from '../personality/service.ts'
 
@@ -18,10 +18,10 @@ interface Metric {
 const PHASES = ['genesis', 'baseline', 'active'] as const
 const STATES = ['working', 'waiting', 'paused', 'finishing', 'unused'] as const
 
-/** Numbers of this node for Prometheus. No purposes and no names: only what can be counted. */
+/** Serves Prometheus metrics. They contain counts only, never purposes or names. */
 export function metricsHandler(parts: MetricsRouteParts): Handlers<typeof nodeRoutes>['metrics'] {
   return (_request, reply) =>
-    reply.type('text/plain; version=0.0.4; charset=utf-8').send(metricsOf(parts).map(exposed).join(''))
+    reply.type('text/plain; version=0.0.4; charset=utf-8').send(metricsOf(parts).map(formatMetric).join(''))
 }
 
 function metricsOf(parts: MetricsRouteParts): readonly Metric[] {
@@ -91,7 +91,7 @@ function metricsOf(parts: MetricsRouteParts): readonly Metric[] {
       ]),
     },
     ...personalityMetrics(parts.personality),
-    ...backupMetrics(backupStanding(parts.backups)),
+    ...backupMetrics(backupSummary(parts.backups)),
     one(
       'askee_key_alarms',
       'gauge',
@@ -103,7 +103,7 @@ function metricsOf(parts: MetricsRouteParts): readonly Metric[] {
   ]
 }
 
-/** Of who this node is, and how well it is kept. */
+/** Metrics of the personality and the replication of its fragments. */
 function personalityMetrics(personality: PersonalityService): readonly Metric[] {
   const { found, changes, loading } = personality.counts()
   const { own, others } = personality.view().fragments
@@ -147,8 +147,8 @@ function personalityMetrics(personality: PersonalityService): readonly Metric[] 
   ]
 }
 
-/** None where nothing is backed up. */
-function backupMetrics({ places, newest, alarms }: ReturnType<typeof backupStanding>): readonly Metric[] {
+/** Empty if there is no backup target. */
+function backupMetrics({ places, newest, alarms }: ReturnType<typeof backupSummary>): readonly Metric[] {
   if (places === 0) return []
   const gauge = (name: string, help: string, value: number): Metric => ({
     name: `askee_backup_${name}`,
@@ -162,7 +162,7 @@ function backupMetrics({ places, newest, alarms }: ReturnType<typeof backupStand
   ]
 }
 
-/** Of messages in which partners know each other; none where that is switched off. */
+/** Metrics of behavioral markers. Empty if they are disabled. */
 function behaviorMetrics(markers: Markers | null): readonly Metric[] {
   if (markers === null) return []
   const { marked, verified, unusual, alarms, falseAlarms, seconds } = markers.counts()
@@ -208,7 +208,7 @@ function behaviorMetrics(markers: Markers | null): readonly Metric[] {
 }
 
 /** The text format of Prometheus, version 0.0.4. */
-function exposed({ name, type, help, samples }: Metric): string {
+function formatMetric({ name, type, help, samples }: Metric): string {
   const lines = samples.map(([labels, value]) => {
     const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text)}"`)
     return `${name}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${value}\n`

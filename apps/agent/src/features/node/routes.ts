@@ -6,9 +6,9 @@ import type { DeviceKey, Identity } from '@askee/keys'
 import type { Libp2pMesh } from '@askee/network'
 import type { Executor } from '@askee/sandbox'
 import type { Handlers } from '../../http/register-routes.ts'
-import { campaignStanding, consentStanding, decimals, executorView } from '../../http/views.ts'
+import { campaignSummary, consentSummary, decimals, executorView } from '../../http/views.ts'
 import type { AuditParts } from '../audit/routes.ts'
-import { standingView } from '../audit/views.ts'
+import { auditHealthView } from '../audit/views.ts'
 import type { GovernorService } from '../governor/service.ts'
 import { deviceKeyView } from '../keys/routes.ts'
 import type { KeyUsageMonitor } from '../keys/usage-monitor.ts'
@@ -30,18 +30,17 @@ export interface NodeRouteParts {
   readonly backups: BackupService
   readonly keyUsage: KeyUsageMonitor
   readonly governorService: GovernorService
-  /** @throws AskeeError when the agent would not come back */
+  /** @throws AskeeError if the agent could not start again after a restart */
   readonly assertStartsAgain: () => Promise<void>
 }
 
-/** In one look: how many places, how new, and what is wrong. */
-export function backupStanding(backups: Pick<BackupService, 'view'>): NonNullable<StatusView['backups']> {
+/** The number of backup targets, the time of the newest backup, and the alarms. */
+export function backupSummary(backups: Pick<BackupService, 'view'>): NonNullable<StatusView['backups']> {
   const { places, alarms } = backups.view()
   const times = places.flatMap(({ last }) => (last === null ? [] : [last.at]))
   return { places: places.length, newest: times.length === 0 ? null : Math.max(...times), alarms }
 }
 
-/** What this node is and does, its consents, and its peers. */
 export function nodeHandlers(
   parts: NodeRouteParts,
   stop: (request: 'stop' | 'restart') => void,
@@ -70,11 +69,11 @@ export function nodeHandlers(
           worked: Object.fromEntries(worked),
         },
         storage: { bytes: parts.blocks.size(), maxBytes: parts.storageBytes },
-        backups: backupStanding(parts.backups),
+        backups: backupSummary(parts.backups),
         keyAlarms: parts.keyUsage.alarms(),
-        consents: await consentStanding(parts.consents.list(), parts.worker),
-        campaigns: campaignStanding(parts.requester.list()),
-        audit: standingView(parts.audit.log, parts.audit.watch),
+        consents: await consentSummary(parts.consents.list(), parts.worker),
+        campaigns: campaignSummary(parts.requester.list()),
+        audit: auditHealthView(parts.audit.log, parts.audit.watch),
       }
     },
     dial: async ({ body }) => ({

@@ -8,14 +8,13 @@ export interface PersonalityRouteParts {
   readonly personality: PersonalityService
 }
 
-/** Who this agent is, and whom it knows. */
 export function personalityHandlers({
   personality,
 }: PersonalityRouteParts): Handlers<typeof personalityRoutes> {
   return {
     personality: () => personality.view(),
     personalityOf: ({ params }) => {
-      // Refuses what is no id.
+      // Throws for an invalid node ID.
       publicKeyFromNodeId(params.node)
       return personality.of(params.node as NodeId)
     },

@@ -8,7 +8,7 @@ export interface RecoveryRouteParts {
   readonly backupHosting: BackupHosting
 }
 
-/** Routes for this agent's backups and for those that it hosts. Restoring needs no agent: `askee recovery restore`. */
+/** There is no route for restoring, because `askee recovery restore` runs without an agent. */
 export function recoveryHandlers({
   backups,
   backupHosting,

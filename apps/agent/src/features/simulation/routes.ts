@@ -4,19 +4,20 @@ import type { SimulationRequest, simulationRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { Handlers } from '../../http/register-routes.ts'
 
-/** Last words of a failed simulation that are told. */
-const MAX_WORDS = 2000
+/** How much of the end of a simulation's error output is retained. */
+const MAX_STDERR_LENGTH = 2000
 
 /**
- * A simulation for the window, in a process of its own: its events as a server-sent stream, its life that of the request.
- * @param simulator program and first arguments of `askee simulate`; undefined where this agent was started without the command
+ * Runs a simulation in a child process for as long as the request lasts, and streams its events.
+ * @param simulator the program and first arguments of `askee simulate`, or undefined if the command line did not start
+ * this agent
  */
 export function simulationHandlers({
   simulator,
 }: {
   readonly simulator?: readonly string[] | undefined
 }): Handlers<typeof simulationRoutes> {
-  /** Until its process has ended. */
+  /** The current simulation, until its process has ended. */
   let current: { isStopped: boolean; readonly ended: Promise<void> } | undefined
 
   return {
@@ -27,7 +28,7 @@ export function simulationHandlers({
       while (current !== undefined) {
         if (!current.isStopped)
           throw new AskeeError('control/simulation-runs', 'a simulation is already running: stop it first')
-        // Its agents take a moment.
+        // A stopped simulation needs a moment to shut down its agents.
         await current.ended
       }
       reply.hijack()
@@ -39,9 +40,9 @@ export function simulationHandlers({
       raw.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
       raw.flushHeaders()
       const child = spawn(program, [...first, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
-      let words = ''
+      let stderr = ''
       child.stderr.setEncoding('utf8').on('data', (text: string) => {
-        words = `${words}${text}`.slice(-MAX_WORDS)
+        stderr = `${stderr}${text}`.slice(-MAX_STDERR_LENGTH)
       })
       let last = ''
       createInterface({ input: child.stdout }).on('line', (line) => {
@@ -57,8 +58,8 @@ export function simulationHandlers({
         raw.end()
       }
       child.once('error', (error) => end(error.message))
-      child.once('close', () => end(words.trim().split('\n').at(-1) ?? ''))
-      // It stops its agents and removes what they wrote.
+      child.once('close', () => end(stderr.trim().split('\n').at(-1) ?? ''))
+      // On SIGTERM the simulator stops its agents and removes their files.
       raw.once('close', () => {
         run.isStopped = true
         child.kill('SIGTERM')

@@ -11,9 +11,8 @@ export interface TrustRouteParts {
   readonly routes: Pick<Routes, 'placeOf'>
 }
 
-/** What this node's own campaigns saw of others. */
 export function trustHandlers({ trust, requester, routes }: TrustRouteParts): Handlers<typeof trustRoutes> {
-  // Of others there is only a proof, and anybody can make up nodes and convict them.
+  // Nodes known only from a fraud proof are not listed, because anybody can invent nodes and convict them.
   const hasWorked = ({ counts }: KnownNode): boolean => Object.keys(counts).length > 0
 
   return {
@@ -54,7 +53,7 @@ async function newestProof(requester: Requester, node: NodeId): Promise<Uint8Arr
   return undefined
 }
 
-/** Shows nodes as they are known at this moment. */
+/** Returns a function that formats nodes from one snapshot of the proofs and reports. */
 function viewer(trust: TrustBook): (known: KnownNode) => TrustedNodeView {
   const proven = new Set(trust.convicted())
   const { observers, of } = trust.reports.heard()

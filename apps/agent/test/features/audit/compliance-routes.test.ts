@@ -23,7 +23,7 @@ import { registerRoutes } from '../../../src/http/register-routes.ts'
 const parts = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
 const PLAIN = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
 
-/** The routes over a log of its own, as the agent puts it together. */
+/** Serves the compliance routes over a new audit log, wired as in the agent. */
 async function served(folder: string) {
   const sealing = { key: systemRandom.bytes(32) }
   const database = openDatabase(join(folder, 'audit.db'), AUDIT_MIGRATIONS, sealing)
@@ -58,7 +58,7 @@ async function served(folder: string) {
   return { identity, log, watch, post, close }
 }
 
-it('AUD-2 AUD-1 removes nothing while an alarm is open, and does when the owner has accepted the state', async () => {
+it('AUD-2 AUD-1 refuses to remove audit content until the owner accepts an open alarm', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-compliance-'))
   const { identity, log, watch, post, close } = await served(folder)
   try {

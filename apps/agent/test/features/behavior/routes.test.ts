@@ -8,7 +8,7 @@ import { speaker, talk } from '../../../../../packages/behavior/test/pair.ts'
 import { behaviorHandlers } from '../../../src/features/behavior/routes.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
-it('TRU-2 MON-3 gives a partner work again as soon as a person says that the alarm about it was none', async () => {
+it('TRU-2 MON-3 lets a suspected partner work again once the user marks the alarm as false', async () => {
   const time = new VirtualTime()
   const [alice, bob] = [await speaker('alice', time), await speaker('bob', time)]
   const database = openDatabase(':memory:', TRUST_MIGRATIONS)

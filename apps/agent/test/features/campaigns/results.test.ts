@@ -7,10 +7,10 @@ import { registerRoutes } from '../../../src/http/register-routes.ts'
 const cluster = new Cluster()
 afterAll(() => cluster.stop())
 
-it('CMP-9 a result that is accepted while the list of results is made comes once', async () => {
+it('CMP-9 streams a result only once if it is accepted while the stream starts', async () => {
   const requester = await cluster.requester()
   const id = await requester.submit(campaignOf(4))
-  // Asked before the first result, told after the last.
+  // The overview is requested before the first result and returned after the last.
   const overview = requester.overview.bind(requester)
   requester.overview = async (campaign) => {
     await cluster.volunteers(3)

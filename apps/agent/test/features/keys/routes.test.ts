@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { type KeyRouteParts, keyHandlers } from '../../../src/features/keys/routes.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
-it('MSG-2 signs alerts above the last one although the clock was set back, at the time that it shows', async () => {
+it('MSG-2 gives paranoid-mode alerts increasing sequence numbers after the clock is set back', async () => {
   const taken: Alert[] = []
   const conversations = {
     mode: () => 'normal' as const,

@@ -20,7 +20,7 @@ let agent: Agent
 let prometheus: ChildProcess
 let address = ''
 
-/** What Prometheus may see of the agent, on a port of its own: it speaks to no socket. */
+/** Exposes the agent's metrics on a TCP port, because Prometheus cannot scrape a unix socket. */
 const door = createServer((_, response) => {
   request({ socketPath: agent.socket, path: '/metrics' }, (metrics) => {
     response.setHeader('content-type', metrics.headers['content-type'] ?? '')
@@ -46,7 +46,7 @@ beforeAll(async () => {
     rule_files: [join(FILES, 'alerts.yml')],
     scrape_configs: [{ job_name: 'askee', static_configs: [{ targets: [`127.0.0.1:${port}`] }] }],
   }
-  // YAML has JSON in it.
+  // JSON is valid YAML.
   writeFileSync(join(folder, 'prometheus.yml'), JSON.stringify(config))
   prometheus = spawn(
     'prometheus',
@@ -57,7 +57,7 @@ beforeAll(async () => {
     ],
     { stdio: ['ignore', 'ignore', 'pipe'] },
   )
-  // Of a port that was free a moment ago nobody knows whether it still is.
+  // Prometheus chooses its own port, because one that was free a moment ago may be taken.
   const log = createInterface({ input: prometheus.stderr as Readable })
   address = await new Promise((tell) => {
     log.on('line', (line) => {
@@ -95,7 +95,7 @@ const query = (expression: string): Promise<Answer | undefined> =>
 
 describe.skipIf(isMissing)('a real Prometheus (Debian package prometheus)', () => {
   it.each(['check rules alerts.yml', 'test rules alerts.test.yml'])(
-    'DSH-3 takes the alert rules: %s',
+    'DSH-3 accepts the alert rules: %s',
     (call) => {
       const { status, stdout, stderr } = spawnSync('promtool', call.split(' '), {
         cwd: FILES,
@@ -105,7 +105,7 @@ describe.skipIf(isMissing)('a real Prometheus (Debian package prometheus)', () =
     },
   )
 
-  it('DSH-3 reads the numbers of an agent, and has an answer to everything that the dashboard asks', async () => {
+  it('DSH-3 scrapes an agent and returns data for every dashboard query', async () => {
     const text = readFileSync(join(FILES, 'dashboard.json'), 'utf8')
     const { panels } = JSON.parse(text) as { panels: { targets: { expr: string }[] }[] }
     const asked = panels.flatMap(({ targets }) =>
@@ -121,7 +121,7 @@ describe.skipIf(isMissing)('a real Prometheus (Debian package prometheus)', () =
     await expect.poll(unanswered, { timeout: 60_000, interval: 200 }).toEqual([])
   })
 
-  it('DSH-3 reads no number that the docs leave out', async () => {
+  it('DSH-3 scrapes only documented metrics', async () => {
     const names = async () =>
       ((await query('group by (__name__) ({__name__=~"askee_.+"})'))?.data?.result ?? []).map(
         ({ metric }) => metric.__name__,

@@ -12,7 +12,10 @@ const program = join(folder, 'simulator.mjs')
 const server = fastify({ forceCloseConnections: true })
 let address = ''
 
-/** Says how it was called; with three computers it waits to be ended, and takes its time then, with five it ends without a verdict. */
+/**
+ * A fake simulator that prints its arguments. With three nodes it runs until SIGTERM and exits slowly; with five it
+ * fails.
+ */
 const SIMULATOR = `
 import { writeFileSync } from 'node:fs'
 const args = process.argv.slice(2)
@@ -50,7 +53,7 @@ afterAll(async () => {
 })
 
 describe('a simulation for the window', () => {
-  it('SIM-1 tells what happens, and the report last', async () => {
+  it('SIM-1 streams its events and ends with the report', async () => {
     const events = await eventsOf(
       await simulate({ nodes: 7, faulty: 1, faults: ['liar'], workloads: ['primes'] }),
     )
@@ -61,12 +64,12 @@ describe('a simulation for the window', () => {
     ])
   })
 
-  it('SIM-1 tells the last word of one that ended without a verdict', async () => {
+  it('SIM-1 reports the last error line if it ends without a report', async () => {
     const events = await eventsOf(await simulate({ nodes: 5, faulty: 0 }))
     expect(events.at(-1)).toEqual({ type: 'failed', text: 'no room' })
   })
 
-  it('SIM-1 runs one at a time, and ends it when nobody listens any more', async () => {
+  it('SIM-1 runs one at a time, and stops when the client disconnects', async () => {
     const gone = new AbortController()
     const first = await simulate({ nodes: 3, faulty: 0 }, gone.signal)
     await first.body?.getReader().read()
@@ -75,13 +78,13 @@ describe('a simulation for the window', () => {
     })
     gone.abort()
     await expect.poll(() => existsSync(join(folder, 'ending'))).toBe(true)
-    // As whoever presses Stop, and then Start.
+    // Like a user who presses Stop and then Start.
     const next = await simulate({ nodes: 7, faulty: 0 })
     expect((await eventsOf(next)).at(-1)).toMatchObject({ type: 'report' })
   })
 
   it.each([
-    ['options of their own', { nodes: 7, faulty: 0, workloads: ['--module'] }],
+    ['a workload name that is a command-line option', { nodes: 7, faulty: 0, workloads: ['--module'] }],
     ['a hundred computers', { nodes: 100, faulty: 0 }],
     ['more cheats than can be outvoted', { nodes: 3, faulty: 2 }],
   ])('SIM-1 refuses %s', async (_, request) => {
