@@ -10,23 +10,23 @@ export interface AnnouncerComponents {
 }
 
 export interface AnnouncerInit {
-  /** Shortest and longest time between two announcements of one campaign. */
+  /** Minimum and maximum interval between announcements of one campaign. */
   readonly first: Milliseconds
   readonly longest: Milliseconds
 }
 
-/** An announcement that goes on until it is ended. */
+/** A campaign's periodic announcement. */
 export interface Announcement {
-  /** Starts over with short intervals. */
+  /** Resets the interval to its minimum. */
   hurry(): void
-  /** Whether volunteers are wanted; hurries when they begin to be. */
+  /** Sets whether the campaign needs more volunteers. The interval resets when it starts to need them. */
   want(volunteers: 'more' | 'no-more'): void
-  /** A node connected, perhaps one that slept: hurries when volunteers are wanted. */
+  /** Called when a peer connects, possibly after sleeping. Resets the interval if volunteers are needed. */
   joined(): void
   end(): void
 }
 
-/** A third of the time since the start lies between two announcements: soon at first, rarely later. */
+/** Announces a campaign repeatedly. The interval is a third of the time since the start, within the given bounds. */
 export function announce(
   { mesh, clock, timers, logger }: AnnouncerComponents,
   { first, longest }: AnnouncerInit,

@@ -1,8 +1,11 @@
-/** Fetches of the same bytes from several holders at once: the first that ends ends all. */
+/** Races concurrent downloads of the same block from different peers: the first to finish completes them all. */
 export class Arrivals {
   readonly #waiting = new Map<string, Set<(bytes: Uint8Array) => void>>()
 
-  /** @param fetch one holder's; its signal aborts when another one was quicker. When it fails, this fails. */
+  /**
+   * Returns the bytes from `fetch` or from a concurrent call with the same name, whichever finishes first.
+   * @param fetch downloads from one peer and is aborted if another is faster; if it fails, this call fails
+   */
   async first(
     name: string,
     signal: AbortSignal,

@@ -1,7 +1,7 @@
 import type { Digest, NodeId, Timestamp } from '@askee/core'
 import type { Campaign } from './campaign.ts'
 
-/** Which running campaigns a block belongs to, as module, list of inputs or input. */
+/** Maps each block (module, input list or input) to the running campaigns that use it. */
 export class Artefacts {
   readonly #owners = new Map<Digest, readonly Campaign[]>()
 
@@ -32,7 +32,7 @@ export class Artefacts {
     return (this.#owners.get(digest) ?? []).some(({ state }) => {
       const node = Object.hasOwn(state.nodes, peer) ? state.nodes[peer] : undefined
       if (node === undefined || state.phase !== 'running') return false
-      // Who takes no more work still fetches the inputs of what it has begun.
+      // A node that takes no new work still needs the inputs of the tasks that it holds.
       const isAtWork = node.present || node.inFlight > 0
       return isAtWork && !node.accused && now < node.consentExpires
     })

@@ -7,9 +7,9 @@ import type { Campaign } from './campaign.ts'
 import type { Campaigns } from './campaigns.ts'
 import type { Loop } from './loop.ts'
 
-/** Why leases under a revoked consent are lost. */
+/** The loss reason for leases under a revoked consent. */
 const REVOKED = 'consent/revoked'
-/** A timer that comes later than this was not kept waiting by work: the machine slept, or the process stood still. */
+/** A timer that fires later than this indicates that the machine slept or the process was suspended. */
 const STANDSTILL: Milliseconds = 1000
 
 export interface AttendanceComponents {
@@ -23,17 +23,17 @@ export interface AttendanceComponents {
 
 export interface AttendanceInit {
   readonly sweepPeriod: Milliseconds
-  /** How long a disconnected worker has to come back. */
+  /** How long a disconnected worker has to reconnect. */
   readonly disconnectGrace: Milliseconds
 }
 
-/** Notices who no longer works for the running campaigns: silent nodes, lost ones, and those whose consent ended. */
+/** Detects workers that drop out of running campaigns: by silence, disconnection or a revoked consent. */
 export class Attendance {
   readonly #components: AttendanceComponents
   readonly #init: AttendanceInit
   readonly #waits = new Set<() => void>()
   #endSweeps: (() => void) | null = null
-  /** By both clocks: only one of them goes on while some machines sleep. */
+  /** Time of the last sweep on both clocks, because on some machines only one of them advances during sleep. */
   #swept: { readonly wall: number; readonly monotonic: number } | null = null
 
   constructor(components: AttendanceComponents, init: AttendanceInit) {
@@ -41,7 +41,7 @@ export class Attendance {
     this.#init = init
   }
 
-  /** Sweeps until no campaign runs: who only volunteers is not woken up for it. */
+  /** Starts periodic sweeps. They stop when no campaign is running, so that a node that only volunteers stays idle. */
   begin(): void {
     this.#endSweeps ??= this.#components.timers.every(this.#init.sweepPeriod, () => {
       if (this.#running().length > 0) this.#sweep()
@@ -68,12 +68,12 @@ export class Attendance {
       const losses = checkLiveness(campaign.liveness, clock.monotonic())
       if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
       loop.post(campaign, { type: 'sweep', now })
-      // Nodes that are there and could help offer themselves when they hear of the campaign, which must be in time.
+      // Eligible nodes offer only in response to an announcement, so a stuck campaign must announce soon.
       announcementOf(campaign)?.want(isStuck(campaign.state) ? 'more' : 'no-more')
     }
   }
 
-  /** Nobody was silent, and nobody withheld a result, while this node could not hear them. */
+  /** Discounts the time in which this node was suspended from workers' silence and reveal timeouts. */
   #forgive(campaign: Campaign, span: Milliseconds): void {
     const { clock, loop } = this.#components
     standStill(campaign.liveness, span, clock.monotonic())
@@ -82,7 +82,7 @@ export class Attendance {
       loop.post(campaign, { type: 'progressed', now: clock.now(), node })
   }
 
-  /** Nodes whose consent has ended are gone until they offer again; nobody is to blame (CON-5). */
+  /** Marks nodes with a revoked consent as departed until they offer again, without blame (CON-5). */
   revoked(tokens: readonly RevokedToken[]): void {
     const { clock, loop, announcementOf } = this.#components
     const isRevoked = (consent: string, node: NodeId): boolean =>

@@ -7,7 +7,7 @@ import type { TurnedAway } from '../coordinator/volunteers.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
 import type { JournalEntry } from './journal.ts'
 
-/** What comes with an event and must be on disk with it. */
+/** Data that must be written to disk in the same transaction as an event. */
 export type Attachments = Partial<Pick<JournalEntry, 'outputs' | 'files' | 'documents'>>
 
 export interface PendingEvent {
@@ -16,7 +16,7 @@ export interface PendingEvent {
   readonly done: PromiseWithResolvers<void>
 }
 
-/** One campaign in the requester's memory. */
+/** A campaign's in-memory state on the requester. */
 export interface Campaign {
   readonly signed: SignedManifest
   readonly submitted: number
@@ -24,11 +24,11 @@ export interface Campaign {
   readonly inputs: readonly Digest[]
   state: CoordinatorState
   readonly liveness: LivenessState
-  /** Nodes whose offers were refused; they offer themselves again after a restart. */
+  /** Nodes whose offers were refused. Not journaled: they offer again after a restart. */
   readonly turnedAway: Map<NodeId, TurnedAway>
   readonly routes: CampaignRoutes
   pending: PendingEvent[]
-  /** Ends what is under way for it. */
+  /** Aborts the campaign's pending operations. */
   readonly abort: AbortController
   /** Makes its blocks evictable again. */
   readonly unpin: (() => void)[]
@@ -50,7 +50,7 @@ export function createCampaign(
   }
 }
 
-/** The block that lists the inputs: 32 bytes each, in order. */
+/** Encodes the input list block: the 32-byte digests in order. */
 export function encodeInputList(inputs: readonly Digest[]): Uint8Array {
   return fromHex(inputs.join(''))
 }

@@ -6,7 +6,7 @@ import type { Journal } from './journal.ts'
 import { findCampaign, type Named } from './lookup.ts'
 import { type Reported, summaryOf } from './report.ts'
 
-/** What stays in memory of a campaign that is over and whose workers were told: the rest is in the journal. */
+/** What stays in memory of a campaign that has ended and is fully settled. The rest is in the journal. */
 interface EndedCampaign extends Named {
   readonly summary: CampaignSummary
 }
@@ -19,7 +19,7 @@ export class Campaigns {
     this.#all.set(campaign.signed.id, campaign)
   }
 
-  /** Nothing is left to be done for it: its memory is given back. */
+  /** Replaces a fully settled campaign with its summary to free memory. */
   end(campaign: Campaign, now: Timestamp): void {
     const { id, manifest } = campaign.signed
     const signed = { id, manifest: { purpose: manifest.purpose } }
@@ -30,7 +30,7 @@ export class Campaigns {
     this.#all.clear()
   }
 
-  /** One that something is still to be done for. Constant time. */
+  /** The campaign, if it is still running or has undelivered settlements. Constant time. */
   current(id: CampaignId): Campaign | undefined {
     const campaign = this.#all.get(id)
     return campaign === undefined || isEnded(campaign) ? undefined : campaign
@@ -40,12 +40,15 @@ export class Campaigns {
     return [...this.#all.values()].filter((campaign): campaign is Campaign => !isEnded(campaign))
   }
 
-  /** By its id, or the beginning of it. @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign` */
+  /**
+   * Resolves an id or id prefix.
+   * @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign`
+   */
   find(id: string): CampaignId {
     return findCampaign(this.#all, id).signed.id
   }
 
-  /** What is known of a campaign: from memory while it is under way, then from the journal, some of it at a time. */
+  /** Reads a campaign from memory if it is active, otherwise from the journal, page by page. */
   *read(id: CampaignId, journal: Journal): Generator<void, Reported> {
     const found = findCampaign(this.#all, id)
     if (!isEnded(found)) return found
@@ -53,7 +56,7 @@ export class Campaigns {
     return { ...held, signed: verifyManifest(manifest) }
   }
 
-  /** The newest first. */
+  /** Summaries of all campaigns, newest first. */
   list(now: Timestamp): CampaignSummary[] {
     return [...this.#all.values()]
       .reverse()

@@ -24,11 +24,11 @@ import type { Loop } from './loop.ts'
 import type { Outputs } from './outputs.ts'
 
 const PAGE_BYTES = 65_536
-/** Room for a verdict. Bytes. */
+/** Output limit of a checker, in bytes. */
 const VERDICT_BYTES = 1024
-/** Of one proof, when this machine fails at it. */
+/** Attempts to verify one proof when the local verifier fails. */
 const VERIFY_ATTEMPTS = 3
-/** Checkers at once, of all campaigns. */
+/** Maximum concurrent checks across all campaigns. */
 const AT_ONCE = 2
 
 type Check = CoordinatorEffect & { type: 'check' }
@@ -44,12 +44,12 @@ export interface CheckingComponents {
   readonly loop: Loop
   readonly clock: Clock
   readonly logger: Logger
-  /** Started when the first answer is to be checked. */
+  /** Started when the first result needs a check. */
   readonly checkExecutor?: Executor
   readonly prover?: Prover
 }
 
-/** Runs the checkers of this requester's campaigns on the answers that come. */
+/** Runs each campaign's checker or proof verifier on revealed results. */
 export class Checking {
   readonly #components: CheckingComponents
   readonly #turns = new Budget(AT_ONCE)
@@ -60,12 +60,12 @@ export class Checking {
     this.#components = components
   }
 
-  /** Takes the effects that are meant for a checker; leaves the others. */
+  /** Runs the `check` effects and ignores all others. */
   carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
     for (const effect of effects) if (effect.type === 'check') void this.#check(campaign, effect)
   }
 
-  /** The campaign is over. */
+  /** Releases the checker of a campaign that has ended. */
   forget({ signed: { id } }: Campaign): void {
     if (!this.#modules.delete(id)) return
     void this.#started?.then((executor) => executor.endSeries?.(id)).catch(() => undefined)
@@ -76,7 +76,7 @@ export class Checking {
     await executor?.stop()
   }
 
-  /** Never rejects: whatever goes wrong here is no verdict. */
+  /** Never rejects: any error becomes the verdict `none`. */
   async #check(campaign: Campaign, { lease, node, task, output }: Check): Promise<void> {
     const { loop, clock, logger } = this.#components
     const { signal } = campaign.abort
@@ -98,7 +98,7 @@ export class Checking {
       this.#inputOf(campaign, task),
       this.#components.outputs.read(id, output),
     ])
-    // What is started once the requester has stopped, nobody ends.
+    // An executor started after the requester has stopped would never be shut down.
     campaign.abort.signal.throwIfAborted()
     if (input === undefined || answer === undefined) throw new Error('the input or the answer is not here')
     if (!isProven(manifest)) return this.#run(campaign, input, answer)
@@ -117,7 +117,7 @@ export class Checking {
       } catch (error) {
         if (errorCode(error) === 'proofs/refused')
           return { verdict: 'wrong', remark: (error as Error).message }
-        // This machine may be short of memory: who gave the answer must not be blamed for that.
+        // This machine may be short of memory, which must not count against the worker.
         if (signal.aborted || attempt === VERIFY_ATTEMPTS) throw error
         logger.warn({ node: claim.node, error: errorText(error) }, 'a proof is verified again')
       }
@@ -144,7 +144,10 @@ export class Checking {
     }
   }
 
-  /** Started when it is needed first. @throws Error where there is none */
+  /**
+   * Returns the checker's executor, starting it on first use.
+   * @throws Error if none is configured
+   */
   executor(): Promise<Executor> {
     const { checkExecutor: executor } = this.#components
     if (executor === undefined) return Promise.reject(new Error('this node has no sandbox for checkers'))
@@ -168,7 +171,10 @@ export class Checking {
   }
 }
 
-/** @throws AskeeError `compute/spec`, `wasm/*` for a module that could check nothing */
+/**
+ * Validates and instruments a checker module.
+ * @throws AskeeError `compute/spec`, `wasm/*` if the module cannot run
+ */
 export async function admitChecker(
   module: Uint8Array,
 ): Promise<{ readonly bytes: Uint8Array; readonly memoryBytes: number }> {
@@ -184,14 +190,14 @@ function memoryOf({ memory }: Admission): number {
   return Math.max(1, memory?.max ?? 1) * PAGE_BYTES
 }
 
-/** Bytes of the task's input (four, little-endian), the input, and the answer. */
+/** Encodes a checker's input: the length of the task's input (4 bytes, little-endian), that input, then the result. */
 export function checkerInput(input: Uint8Array, answer: Uint8Array): Uint8Array {
   const length = new Uint8Array(4)
   new DataView(length.buffer).setUint32(0, input.byteLength, true)
   return concat(length, input, answer)
 }
 
-/** Only a checker that came to its end and wrote one of the two words has a verdict: a crash finds nothing right. */
+/** Only a checker that completed and wrote `right` or `wrong` has a verdict, so a crash never passes a result. */
 function verdictOf(outcome: ExecutionOutcome): Verdict {
   if (outcome.kind === 'fault') return noVerdict(`${outcome.code}: ${outcome.message}`)
   if (outcome.kind !== 'completed') return noVerdict(outcome.kind)

@@ -35,16 +35,16 @@ export interface CheckpointsComponents {
  */
 export class Checkpoints {
   readonly #components: CheckpointsComponents
-  /** Lets the block store drop the checkpoint of each task. */
+  /** Unpin functions for each task's checkpoint. */
   readonly #pins = new Map<string, () => void>()
-  /** Who was told to go on from which block. */
+  /** The `node/digest` pairs of checkpoints that nodes were assigned to resume from. */
   readonly #given = new Set<string>()
 
   constructor(components: CheckpointsComponents) {
     this.#components = components
   }
 
-  /** Answers workers; the returned function ends it. */
+  /** Handles checkpoint messages until the returned function is called. */
   open(): () => void {
     const { mesh } = this.#components
     const limits = PROTOCOL_LIMITS.checkpoint
@@ -69,12 +69,12 @@ export class Checkpoints {
     }
   }
 
-  /** Whether the node was told to go on from this block. Constant time. */
+  /** Whether the peer was assigned to resume from this block. Constant time. */
   isFor(peer: NodeId, digest: Digest): boolean {
     return this.#given.has(`${peer}/${digest}`)
   }
 
-  /** Where others left those of the tasks that the node can go on with; it may fetch their checkpoints from now on. */
+  /** Returns the checkpoints of these tasks that the node can resume from, and allows it to fetch them. */
   async give(
     campaign: Campaign,
     node: NodeId,
@@ -92,14 +92,14 @@ export class Checkpoints {
     return given
   }
 
-  /** Never rejects: without it the task begins anew elsewhere. */
+  /** Downloads and pins a checkpoint. Never rejects: without it, a replacement restarts the task. */
   async #take(campaign: Campaign, { id, node, task }: LeaseRecord, saved: SavedProgress): Promise<void> {
     const { mesh, blocks, clock, loop, logger } = this.#components
     try {
       const { signal } = campaign.abort
       const options = { providers: [node], maxBytes: MAX_CHECKPOINT_BYTES, signal }
       await mesh.getBlock(saved.checkpoint, options)
-      // Over meanwhile: nobody would let go of it.
+      // The campaign ended meanwhile, so nothing would unpin the block.
       if (campaign.state.phase !== 'running') return
       const unpin = blocks.pin(saved.checkpoint)
       campaign.unpin.push(unpin)

@@ -8,7 +8,7 @@ import type { Sealing } from '@askee/store'
 import type { ConsentListener } from './doors.ts'
 import type { ReputationSource } from './reputation.ts'
 
-/** What a requester stands on. */
+/** The dependencies of a requester. */
 export interface RequesterComponents {
   readonly mesh: Mesh
   readonly identity: Identity
@@ -18,29 +18,32 @@ export interface RequesterComponents {
   readonly logger: Logger
   /** Checks the consent in each offer. */
   readonly verifyToken: TokenVerifier
-  /** Tells of consents that were revoked: their nodes get no more work, and what they had is given to others. */
+  /** Reports revoked consents. Their nodes get no more work, and their leases are reassigned. */
   readonly revocations?: RevocationNews
   /** The store that the mesh serves blocks from: modules and large inputs are pinned in it while they are needed. */
   readonly blocks: BlockStore
-  /** Where outputs above 64 KiB are kept, for this requester alone and without a limit; without it the journal takes them. */
+  /** Private, unbounded store for outputs above 64 KiB. Without it they go into the journal. */
   readonly results?: BlockStore
-  /** Counts where it is higher than the requester's own evidence in its journal. */
+  /** External reputation scores, used where they exceed the score from the requester's own journal. */
   readonly reputation?: ReputationSource
-  /** Whose word may stand alone for a while; default: nobody's. */
+  /** Nodes whose results may stay unreplicated for a while. Default: none. */
   readonly trusted?: ReadonlySet<NodeId>
-  /** Who computed before: a task goes to no two strangers while others have room. Default: nobody is a stranger. */
+  /**
+   * Nodes that have computed for this requester before. A task goes to at most one unknown node while known nodes have
+   * capacity. Default: all nodes count as known.
+   */
   readonly familiar?: ReadonlySet<NodeId>
-  /** Who is asked first, over all campaigns; default: learns from nothing but answers. */
+  /** Ranks nodes for assignment across all campaigns. Default: learns only from this requester's leases. */
   readonly routes?: Routes
-  /** Whether a node gets new work, whatever the campaign; default: all do. */
+  /** Whether to accept a node's offers, for any campaign. Default: all are accepted. */
   readonly mayWork?: (node: NodeId) => boolean
-  /** Those that get none in campaigns for which they offered themselves before. */
+  /** Nodes that get no new work even in campaigns for which they are already registered. */
   readonly stopped?: ReadonlySet<NodeId>
   readonly onConsent?: ConsentListener
-  /** Runs the checkers of campaigns, on this machine; started here when one is needed first. Without it there are none. */
+  /** Runs campaigns' checkers locally and is started on first use. Without it, campaigns cannot have a checker. */
   readonly checkExecutor?: Executor
-  /** Verifies what nodes prove; without it no campaign asks for proofs. */
+  /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */
   readonly prover?: Prover
-  /** Encrypts the journal; without it the file is plain. */
+  /** Encrypts the journal. Without it, the file is plaintext. */
   readonly sealing?: Sealing
 }

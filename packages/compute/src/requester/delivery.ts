@@ -47,7 +47,7 @@ export interface DeliveryComponents {
 export interface DeliveryInit {
   /** How long a worker may take to answer one request. */
   readonly requestTimeout: Milliseconds
-  /** How long reveals and settlements are tried again. */
+  /** How long reveals and settlements are retried. */
   readonly retryFor: Milliseconds
   readonly retryDelay: Milliseconds
 }
@@ -65,7 +65,7 @@ interface Lanes {
   readonly settle: Lane<Settle>
 }
 
-/** Carries the coordinator's effects to the workers: a lane a node and kind, batches in each. */
+/** Sends the coordinator's effects to workers in batches, with one queue per node and message type. */
 export class Delivery {
   readonly #components: DeliveryComponents
   readonly #init: DeliveryInit
@@ -82,7 +82,7 @@ export class Delivery {
     this.#revealing = new Revealing({ ...components, loop, ask }, init)
   }
 
-  /** Takes the effects that are meant for workers; leaves the others. */
+  /** Runs the effects that concern workers and their liveness, and ignores all others. */
   carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
     const inputs = new Map<number, Uint8Array | null>()
     for (const effect of effects) {
@@ -99,12 +99,12 @@ export class Delivery {
     }
   }
 
-  /** The campaign is over: its lanes are forgotten. */
+  /** Drops the queues of a campaign that has ended. */
   forget(campaign: Campaign): void {
     this.#lanes.delete(campaign)
   }
 
-  /** @param inputs those already read for the other replicas of the same tasks; null: too large to travel along */
+  /** @param inputs cache of inputs already read for other replicas; null if an input is not sent inline */
   #assign(campaign: Campaign, effect: Assign, inputs: Map<number, Uint8Array | null>): void {
     const now = this.#components.clock.monotonic()
     watch(campaign.liveness, effect.lease, effect.node, now, now + effect.expiresIn)
@@ -139,7 +139,7 @@ export class Delivery {
   async #sendAssign(campaign: Campaign, node: NodeId, queued: QueuedAssign[]): Promise<void> {
     const tasks = queued.map(({ effect }) => effect.task)
     const saved = await this.#components.checkpoints.give(campaign, node, tasks)
-    // What was taken back while it waited is not sent.
+    // Skip leases that ended while they were queued.
     const batch = queued.filter(({ effect }) => campaign.state.leases.get(effect.lease)?.stage === 'live')
     const first = batch[0]
     if (first === undefined) return
@@ -202,7 +202,7 @@ export class Delivery {
         await this.#request(campaign, node, PROTOCOLS.settle, { v: 1, document })
         break
       } catch (error) {
-        // The credit stands in the requester's books; the worker forgets the lease by itself when it expires.
+        // The requester has recorded the credit, and the worker drops the lease when it expires.
         if (this.#components.clock.monotonic() >= until || refusalCode(error).startsWith('compute/')) break
         await this.#pause(campaign)
       }
@@ -221,7 +221,7 @@ export class Delivery {
       signal: campaign.abort.signal,
       timeout: this.#init.requestTimeout,
       maxResponseBytes: MAX_MESSAGE_BYTES,
-      // Leases have names: one that comes twice is one.
+      // Idempotent, because workers deduplicate by lease id.
       repeatable: true,
     })
   }
@@ -231,7 +231,7 @@ export class Delivery {
   }
 }
 
-/** A batch has one consent, and inputs within the size of a message. */
+/** The size of the next batch, whose leases must share one consent and fit into one message. */
 function assignBatch(queue: readonly QueuedAssign[]): number {
   const consent = queue[0]?.effect.consent
   let size = 0

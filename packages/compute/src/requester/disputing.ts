@@ -32,13 +32,13 @@ import type { Journal, SignedEvidence } from './journal.ts'
 import type { Loop } from './loop.ts'
 
 /**
- * Both compute the task once more, and parts of it again: they get so many times what the slower one took for it, but no longer than
- * another node would get for the task, and some time to begin.
+ * Both nodes recompute the task, and parts of it repeatedly. Their timeout is this multiple of the slower node's
+ * turnaround, capped at the task's time limit, plus a start-up allowance.
  */
 const PATIENCE_FACTOR = 3
 const PATIENCE_FLOOR: Milliseconds = 20_000
 const STRAGGLER_FLOOR: Milliseconds = 3000
-/** Longest wait for the dispute before it; then another node decides the task. */
+/** Maximum wait for earlier disputes. After that, another replica decides the task. */
 const TURN_WITHIN: Milliseconds = 20_000
 
 type Dispute = CoordinatorEffect & { type: 'dispute' }
@@ -52,24 +52,24 @@ export interface DisputingComponents {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  /** What runs the step in question here. */
+  /** Provides the executor that runs the disputed step locally. */
   readonly executor: () => Promise<Executor>
 }
 
 export interface DisputingInit {
   readonly requestTimeout: Milliseconds
-  /** How long a node that gives no sign of life is asked again, and how often. */
+  /** How long an unresponsive node is retried, and the delay between attempts. */
   readonly retryFor: Milliseconds
   readonly retryDelay: Milliseconds
 }
 
-/** One side of a quarrel. */
+/** One side of a dispute. */
 interface Party {
   readonly lease: LeaseRecord
   readonly receipts: Uint8Array
-  /** Until when it may compute, all its answers together. */
+  /** Monotonic deadline for all its responses. */
   readonly patience: Milliseconds
-  /** The same for the question that it is asked now. */
+  /** Monotonic deadline for the current request. */
   until: Milliseconds
 }
 
@@ -79,7 +79,7 @@ interface Answer {
   readonly state: Uint8Array | null
 }
 
-/** The party gave no answer: nothing is known about who is right. */
+/** Thrown when a party does not respond, which leaves the dispute inconclusive. */
 class Silence extends Error {
   readonly end: DisputeEnd['silent'][number]
   constructor(end: DisputeEnd['silent'][number]) {
@@ -89,13 +89,13 @@ class Silence extends Error {
 }
 
 /**
- * Finds out which of two nodes lies about a task: asks both where it stood on the way, until one step is left on whose beginning they
- * agree and on whose end they do not, and runs that step here.
+ * Determines which of two nodes cheated on a task. It narrows their execution traces down to one step where they agree
+ * on the start state but not on the end state, and runs that step locally.
  */
 export class Disputing {
   readonly #components: DisputingComponents
   readonly #init: DisputingInit
-  /** Each may hold some states in memory. */
+  /** One dispute at a time, because each may hold several task states in memory. */
   readonly #turns = new Budget(1)
 
   constructor(components: DisputingComponents, init: DisputingInit) {
@@ -103,12 +103,12 @@ export class Disputing {
     this.#init = init
   }
 
-  /** Takes the effects that are meant for it; leaves the others. */
+  /** Runs the `dispute` effects and ignores all others. */
   carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
     for (const effect of effects) if (effect.type === 'dispute') void this.#settle(campaign, effect)
   }
 
-  /** Never rejects: where nothing comes out, others compute the task too. */
+  /** Never rejects: after an inconclusive dispute the task gets more replicas. */
   async #settle(campaign: Campaign, dispute: Dispute): Promise<void> {
     const { loop, clock, timers, logger } = this.#components
     const { signal } = campaign.abort
@@ -136,7 +136,7 @@ export class Disputing {
   }
 
   async #judge(campaign: Campaign, { task, leases }: Dispute, kept: SignedEvidence[]): Promise<DisputeEnd> {
-    // While it waited for its turn, another dispute may have shown what is left of this one.
+    // Another dispute may have made this one obsolete while it was queued.
     if (campaign.state.tasks[task]?.dispute?.toString() !== leases.toString()) throw new Error('it is over')
     const input = await this.#inputOf(campaign, task)
     const parties = this.#partiesOf(campaign, leases)
@@ -197,13 +197,16 @@ export class Disputing {
     })
     if (found.length < leases.length) throw new Error('the task was decided meanwhile')
     const slowest = Math.max(...found.map(({ lease }) => lease.committedAt - lease.issued))
-    // What the slower one took includes its queue.
+    // The slower node's turnaround includes its queueing time.
     const allowed = Math.min(PATIENCE_FACTOR * slowest, campaign.state.config.wallTime)
     const patience = clock.monotonic() + allowed + PATIENCE_FLOOR
     return found.map((party) => ({ ...party, patience, until: patience })) as unknown as Pair<Party>
   }
 
-  /** When one has answered, the other is not waited for much longer: who promised a result and has none would hold up the task. */
+  /**
+   * Queries both parties. The first response shortens the other party's deadline, so that a node that committed without
+   * computing cannot stall the task.
+   */
   #askBoth(
     campaign: Campaign,
     parties: Pair<Party>,
@@ -223,7 +226,7 @@ export class Disputing {
     return Promise.all(asked)
   }
 
-  /** The state at a place that both named. */
+  /** Fetches the task's state at a trace point on which both parties agree. */
   async #stateAt(
     campaign: Campaign,
     parties: Pair<Party>,
@@ -241,7 +244,10 @@ export class Disputing {
     return state as Uint8Array
   }
 
-  /** @throws Silence */
+  /**
+   * Requests trace points from one party, with retries.
+   * @throws UnresponsiveError
+   */
   async #ask(
     campaign: Campaign,
     party: Party,
@@ -279,7 +285,7 @@ export class Disputing {
       } catch (error) {
         signal.throwIfAborted()
         reason = refusalCode(error)
-        // Nobody's fault: others answer too.
+        // Nobody is at fault; more replicas decide the task.
         if (reason === 'compute/large-state') throw error
         const isBusy = reason === 'compute/busy'
         if (isBusy) heard = clock.monotonic()
@@ -302,7 +308,10 @@ function fail(what: string): never {
   throw new Error(`${what} is not here any more`)
 }
 
-/** @throws AskeeError when it is no answer to the question */
+/**
+ * Verifies a signed trace.
+ * @throws AskeeError if it does not match the request
+ */
 function opened(
   document: Uint8Array,
   state: Uint8Array | null,

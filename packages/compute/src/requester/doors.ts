@@ -36,7 +36,7 @@ import type { Campaign } from './campaign.ts'
 import type { Loop } from './loop.ts'
 import type { ReputationSource } from './reputation.ts'
 
-/** Hears under which consent a node offers itself, and whether others may be told how reliable it is. */
+/** Receives the consent under which a node offers, and whether it allows its reliability to be shared (`told`). */
 export type ConsentListener = (
   node: NodeId,
   agreed: { readonly consent: string; readonly expires: Timestamp; readonly conduct: 'told' | 'kept' },
@@ -54,13 +54,13 @@ export interface DoorComponents {
   readonly find: (id: CampaignId) => Campaign | undefined
   readonly maxNodes: number
   readonly random: Random
-  /** Of Askee: where claims are wanted, an older node gets no work. */
+  /** This node's Askee version. Older nodes get no work in campaigns that require software claims. */
   readonly version: string
   /** Whether the node registered for any campaign here. Constant time. */
   readonly isRegistered: (node: NodeId) => boolean
 }
 
-/** Opens the requester's doors to workers; the returned function closes them. */
+/** Registers the handlers for workers' messages. The returned function unregisters them. */
 export function openRequesterDoors(components: DoorComponents): () => void {
   const { mesh } = components
   const closers = [
@@ -145,7 +145,7 @@ async function takeOffer(
     kind: manifest.kind,
     purpose: manifest.purpose,
     ...required,
-    // What the volunteer thinks of the requester is for the volunteer to judge.
+    // The volunteer checks the requester's reputation itself.
     requesterReputation: 1,
   })
   const reputation = components.reputation.of(from)
@@ -168,7 +168,7 @@ async function takeOffer(
   campaign.turnedAway.delete(from)
   const { id: consent, expires } = claims
   const conduct = offer.features.includes(CONDUCT_TOLD) ? 'told' : 'kept'
-  // Once more: others may have taken the last place meanwhile.
+  // Check again: another offer may have reached the node limit meanwhile.
   const replaces = place()
   components.onConsent(from, { consent, expires, conduct })
   contacted(campaign.liveness, from, components.clock.monotonic())
@@ -190,7 +190,10 @@ async function takeOffer(
   })
 }
 
-/** UPD-2: what the node says of its software, signed. @throws AskeeError `compute/claims` */
+/**
+ * UPD-2: requests and verifies the node's signed software claims.
+ * @throws AskeeError `compute/claims`
+ */
 async function assertSoftware(
   { mesh, random, version }: DoorComponents,
   from: NodeId,
@@ -207,7 +210,7 @@ async function assertSoftware(
 }
 
 /**
- * The node to be forgotten for one more, or null while there are places.
+ * The node to evict so that another can register, or null while the campaign is below its node limit.
  * @throws AskeeError `compute/enough-nodes`
  */
 function placeFor({ state }: Campaign, maxNodes: number): NodeId | null {
@@ -218,7 +221,7 @@ function placeFor({ state }: Campaign, maxNodes: number): NodeId | null {
   throw new AskeeError('compute/enough-nodes', `${maxNodes} nodes work for this campaign already`)
 }
 
-/** Acknowledged once it is on disk, so that a worker may rely on it. */
+/** Handles a commit message. It is acknowledged only once it is on disk, so that the worker can rely on it. */
 async function takeCommit(components: DoorComponents, from: NodeId, body: Uint8Array): Promise<Uint8Array> {
   assertKnown(components, from)
   const message = decode(body, commitSchema, MAX_MESSAGE_BYTES)
@@ -257,7 +260,7 @@ async function takeCommit(components: DoorComponents, from: NodeId, body: Uint8A
   return encode({ drop: strangers(campaign, from, named) })
 }
 
-/** Whoever breaks a commitment is proven wrong only if it says truly what it is about. */
+/** Checks a commitment's deadline and inputs. A broken commitment is provable only if they are correct. */
 function assertAbout(
   { state, signed, inputs }: Campaign,
   { deadline, commitments }: ProvableCommitment,
@@ -270,7 +273,7 @@ function assertAbout(
   throw new AskeeError('compute/campaign', 'the commitment names another deadline or input than its task has')
 }
 
-/** What a message about a campaign that is over, or unknown, speaks of: nothing is awaited from it. */
+/** The leases that the worker should drop, from a commit message for an ended or unknown campaign. */
 function namedIn(message: Commit, from: NodeId, campaign: Campaign | undefined): LeaseId[] {
   const failed = message.failed.map(({ lease }) => lease)
   if (message.document === null) return failed
@@ -303,7 +306,7 @@ function takeHeartbeat(components: DoorComponents, from: NodeId, body: Uint8Arra
   return encode({ drop })
 }
 
-/** Tasks that stand still are not lost: others may take them meanwhile, and an answer in time still counts. */
+/** Handles a notice of frozen tasks. Other nodes may take them over, but a result that arrives in time still counts. */
 function takeFrozen(components: DoorComponents, from: NodeId, body: Uint8Array): Uint8Array {
   assertKnown(components, from)
   const message = decode(body, heartbeatSchema, MAX_MESSAGE_BYTES)
@@ -325,7 +328,7 @@ function takeFrozen(components: DoorComponents, from: NodeId, body: Uint8Array):
   return encode({ drop })
 }
 
-/** A look that costs next to nothing, before a message of up to 1 MiB is decoded (NET-5). */
+/** A cheap admission check before a message of up to 1 MiB is decoded (NET-5). */
 function assertKnown({ isRegistered }: DoorComponents, from: NodeId): void {
   if (!isRegistered(from)) {
     throw new AskeeError('compute/not-registered', `${from} has not offered itself for any campaign`)
@@ -338,7 +341,7 @@ function assertRegistered(campaign: Campaign, from: NodeId): void {
   }
 }
 
-/** Leases that are not, or no longer, this node's. One whose settlement is on its way stays until that arrives. */
+/** The leases that this node does not hold. A lease with an undelivered settlement still counts as held. */
 function strangers(campaign: Campaign, from: NodeId, leases: readonly LeaseId[]): LeaseId[] {
   const { state } = campaign
   return leases.filter(

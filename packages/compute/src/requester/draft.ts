@@ -19,23 +19,23 @@ import {
   provable,
 } from './submit.ts'
 
-/** A campaign that nobody knows of yet. */
+/** A signed campaign that has not been journaled or announced yet. */
 export interface Draft {
   readonly signed: SignedManifest
   readonly submitted: Timestamp
   readonly config: CoordinatorConfig
-  /** In order. */
+  /** Digests of the inputs, in order. */
   readonly inputs: readonly Digest[]
-  /** For the journal. */
+  /** Blobs to write to the journal. */
   readonly blobs: readonly (readonly [Digest, Uint8Array])[]
-  /** Lets go of its blocks. */
+  /** Functions that unpin its blocks. */
   readonly unpin: readonly (() => void)[]
 }
 
 /**
- * Looks at what is asked for, keeps its blocks and signs its manifest.
- * @param admissions modules that are looked at at once
- * @throws AskeeError as `Requester.submit`; then nothing is kept
+ * Validates a request, stores its blocks and signs its manifest.
+ * @param admissions limits how many modules are validated at once
+ * @throws AskeeError as `Requester.submit`, leaving nothing pinned
  */
 export async function draftCampaign(
   components: RequesterComponents,

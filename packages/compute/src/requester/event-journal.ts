@@ -14,9 +14,9 @@ import { verifyReceipts } from '../protocol/documents.ts'
 type Of<Type extends CoordinatorEvent['type']> = CoordinatorEvent & { type: Type }
 
 /**
- * Version 1 of the journal kept the events of each running campaign, and every start decided anew from them. Which lease was for
- * which task stands in the receipts that workers signed, so that every accepted result is found again whatever the rules of
- * assignment are now. Leases without a receipt are given out again.
+ * Migrates version 1 of the journal, which stored events and replayed them at every start. The workers' signed receipts
+ * map leases to tasks, so every accepted result is recovered regardless of the current assignment rules. Leases without
+ * a receipt are reassigned.
  */
 export function convertEvents(database: Database): void {
   const campaigns = database.prepare('SELECT id, config FROM campaigns WHERE snapshot IS NULL').all()
@@ -71,13 +71,13 @@ class EventReader {
       case 'cancelled':
         break
       default:
-        // Leases were handed out and lost, which left nothing to keep.
+        // The other events assigned or lost leases, and left no state worth recovering.
         return
     }
     for (const key of step(this.state, event).changes) this.changes.add(key)
   }
 
-  /** Puts back the leases that the event reveals, as they were before it. */
+  /** Recreates the leases that the event reveals, in their state just before it. */
   #restoreLeases({ node, document, now, reveals }: Of<'revealed'>): void {
     const tasks = this.#tasksIn(document, node)
     for (const { lease: id } of reveals) {
@@ -86,7 +86,7 @@ class EventReader {
       const task = index === undefined ? undefined : this.state.tasks[index]
       if (index === undefined || task === undefined || committed === undefined || this.#revealed.has(id))
         continue
-      // One that was lost, and whose node had the task again: a node has one vote.
+      // The node lost a lease and was given the task again. It still has only one vote.
       if (task.leases.some((other) => this.state.leases.get(other)?.node === node)) continue
       this.#revealed.add(id)
       const { engine = null, consent = '' } = this.state.nodes[node] ?? {}

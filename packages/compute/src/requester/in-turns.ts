@@ -1,9 +1,9 @@
 import { AskeeError, type Clock, type Timers, TurnLimit } from '@askee/core'
 
 /**
- * Does long work at the journal step by step, so that everybody else has their turn in between.
- * @param isOpen whether the journal is still there
- * @throws AskeeError `compute/stopped` when it is not any more, or what a step throws
+ * Runs a long journal operation step by step, yielding to the event loop in between.
+ * @param isOpen whether the journal is still open
+ * @throws AskeeError `compute/stopped` if the journal was closed, or the error of a step
  */
 export async function inTurns<T>(
   components: { readonly clock: Clock; readonly timers: Timers },
@@ -19,7 +19,7 @@ export async function inTurns<T>(
   }
 }
 
-/** The same work in one turn, where it is short. */
+/** Runs a generator to completion synchronously and returns its result. For short operations. */
 export function atOnce<T>(steps: Generator<void, T>): T {
   for (;;) {
     const { done, value } = steps.next()

@@ -5,27 +5,27 @@ import { type CoordinatorPolicy, DEFAULT_POLICY } from '../coordinator/state.ts'
 export interface RequesterInit {
   /** File of the journal, or `:memory:`. */
   readonly journal: string
-  /** Of Askee: where a campaign asks for claims, older nodes get no work. Default 0.0. */
+  /** This node's Askee version. Older nodes get no work in campaigns that require software claims. Default 0.0. */
   readonly version?: string
-  /** How the coordinator assigns, waits and gives up; kept with each campaign from its submission on. */
+  /** Scheduling timeouts and limits. Each campaign keeps the policy that it was submitted with. */
   readonly policy?: Partial<CoordinatorPolicy>
-  /** How long events gather before they are journaled together. Default 5. */
+  /** How long events are batched before they are journaled. Default 5. */
   readonly commitPeriod?: Milliseconds
-  /** Between two looks at deadlines and silent workers. Default 200. */
+  /** Interval between checks for deadlines and silent workers. Default 200. */
   readonly sweepPeriod?: Milliseconds
-  /** A lease not heard of for this long is lost. Default 5,000: five heartbeats. */
+  /** A lease without a heartbeat for this long is lost. Default 5,000: five heartbeats. */
   readonly silence?: Milliseconds
-  /** How long a disconnected worker has to come back. Default 1,500. */
+  /** How long a disconnected worker has to reconnect. Default 1,500. */
   readonly disconnectGrace?: Milliseconds
   /** How long a worker may take to answer one request. Default 5,000. */
   readonly requestTimeout?: Milliseconds
-  /** How long reveals and settlements are tried again, and how often. Defaults 8,000 and 300. */
+  /** How long reveals and settlements are retried, and the delay between attempts. Defaults 8,000 and 300. */
   readonly retryFor?: Milliseconds
   readonly retryDelay?: Milliseconds
-  /** Shortest and longest time between two announcements of a campaign. Defaults 1,000 and 60,000. */
+  /** Minimum and maximum interval between announcements of a campaign. Defaults 1,000 and 60,000. */
   readonly announceFirst?: Milliseconds
   readonly announceLongest?: Milliseconds
-  /** Nodes registered for one campaign at most. Default 10,000. */
+  /** Maximum number of registered nodes per campaign. Default 10,000. */
   readonly maxNodes?: number
   /** Bytes of the block store that checkpoints may take; beyond that tasks keep their older ones. Default 512 MiB. */
   readonly checkpointBytes?: number
@@ -33,7 +33,7 @@ export interface RequesterInit {
 
 type Resolved = Required<Omit<RequesterInit, 'policy'>> & { readonly policy: CoordinatorPolicy }
 
-/** The options with their defaults. */
+/** Fills in the defaults of the requester's options. */
 export function resolveRequesterInit(init: RequesterInit): Resolved {
   return {
     version: '0.0',

@@ -11,23 +11,23 @@ import {
 import { putPinned } from '../pinned-block.ts'
 import { INLINE_INPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 
-/** Small inputs go into the journal, to travel along with their assignments; beyond so many bytes they are fetched as blocks. */
+/** Total bytes of small inputs that are journaled and sent inline with assignments. The rest are fetched as blocks. */
 const JOURNALED_BYTES = 32 * 1024 * 1024
 
-/** The inputs of a campaign, kept until it is over. */
+/** A campaign's inputs, stored until it ends. */
 export interface KeptInputs {
-  /** In order. */
+  /** Digests of all inputs, in order. */
   readonly digests: readonly Digest[]
-  /** For the journal. */
+  /** The inputs to write to the journal. */
   readonly small: ReadonlyMap<Digest, Uint8Array>
   readonly unpin: (() => void)[]
-  /** Bytes of the largest one. */
+  /** Size of the largest input, in bytes. */
   readonly largest: number
 }
 
 /**
- * Keeps inputs: all of them or none. One at a time is in memory beside the small ones.
- * @param inputs bytes, or the digest of a block that is held here
+ * Stores and pins all inputs, or none on failure. Apart from the small ones, only one is in memory at a time.
+ * @param inputs bytes, or the digest of a block in the local store
  * @throws AskeeError `compute/spec`, `compute/unknown-input`, `blocks/full`
  */
 export async function keepInputs(

@@ -4,19 +4,19 @@ import { restoreState, type StateRecord } from '../coordinator/records.ts'
 import type { CoordinatorConfig, CoordinatorState } from '../coordinator/state.ts'
 import { atOnce } from './in-turns.ts'
 
-/** What one tick adds, for one campaign. Written whole or not at all. */
+/** One campaign's changes in one group commit. Written atomically. */
 export interface JournalEntry {
   readonly campaign: CampaignId
-  /** Parts of its state as they are now. */
+  /** The current values of the changed parts of its state. */
   readonly records: readonly StateRecord[]
   readonly outputs: readonly Uint8Array[]
-  /** Outputs that are on disk already, as files of their own. */
+  /** Digests of outputs that are already on disk as separate files. */
   readonly files: readonly Digest[]
   readonly documents: readonly SignedEvidence[]
   readonly judgements: readonly { readonly node: NodeId; readonly verdict: 'agreed' | 'dissented' }[]
 }
 
-/** A signed document of a worker, or a proof made of some. */
+/** A worker's signed document, or a fraud proof built from such documents. */
 export interface SignedEvidence {
   readonly kind: 'commitment' | 'receipts' | 'proof'
   readonly bytes: Uint8Array
@@ -27,22 +27,25 @@ export interface JournaledCampaign {
   readonly manifest: Uint8Array
   readonly submitted: Timestamp
   readonly state: CoordinatorState
-  /** It is over, and what only a running one needs was dropped. */
+  /** Whether the campaign has ended and the data that only a running campaign needs was deleted. */
   readonly isTidy: boolean
 }
 
-/** Bytes under their digest. */
+/** A digest and its content. */
 type Blob = readonly [Digest, Uint8Array]
 
-/** Rows that are looked at or written in one transaction. */
+/** Rows read or written per transaction. */
 const PAGE = 500
 
 /**
- * The requester's memory on disk: what was decided, before its effects, and the bytes that it speaks of. Reading it decides
- * nothing again, so that a version with other rules keeps what was assigned and accepted.
+ * The requester's durable state: decisions, written before their effects run, and the data that they refer to. Reading
+ * recomputes no decision, so assignments and accepted results survive a change of rules between versions.
  */
 export interface Journal {
-  /** Some at a time: there is no campaign before the last of them is written. @yields between two transactions */
+  /**
+   * Writes a new campaign in pages. It exists only once the last page is written.
+   * @yields between transactions
+   */
   create(
     campaign: Omit<JournaledCampaign, 'state' | 'isTidy'>,
     config: CoordinatorConfig,
@@ -50,26 +53,32 @@ export interface Journal {
   ): Generator<void>
   /** One transaction for all entries: a group commit. */
   append(entries: readonly JournalEntry[]): void
-  /** All campaigns, the oldest first, each read when it is asked for: together they may be more than the memory holds. */
+  /** All campaigns, oldest first. They are read lazily, because together they may not fit in memory. */
   load(): Iterable<JournaledCampaign>
   read(campaign: CampaignId): JournaledCampaign
-  /** The same for long ones. @yields between two pages of its records */
+  /**
+   * Like `read`, for large campaigns.
+   * @yields after each page of records
+   */
   reading(campaign: CampaignId): Generator<void, JournaledCampaign>
   state(campaign: CampaignId): CoordinatorState
   blob(campaign: CampaignId, digest: Digest): Uint8Array | undefined
   holds(campaign: CampaignId, digest: Digest): boolean
-  /** Bytes of a blob. */
+  /** Size of a blob, in bytes. */
   blobSize(campaign: CampaignId, digest: Digest): number | undefined
-  /** Whether this output of the campaign is a file of its own. */
+  /** Whether this output of the campaign is stored as a separate file. */
   hasFile(campaign: CampaignId, digest: Digest): boolean
-  /** Outputs of all campaigns that are files of their own. */
+  /** Digests of all outputs that are stored as separate files. */
   files(): Iterable<Digest>
   document(campaign: CampaignId, digest: Digest): Uint8Array | undefined
-  /** Drops what only a running campaign needs of one that is over. @yields between two transactions */
+  /**
+   * Deletes an ended campaign's data, except its results and evidence.
+   * @yields between transactions
+   */
   tidy(campaign: CampaignId, state: CoordinatorState): Generator<void>
 }
 
-/** Blobs without a campaign. Steps from one campaign's to the next's, and so does not look at them all. */
+/** Deletes blobs without a campaign. It seeks from one campaign id to the next instead of scanning all blobs. */
 const FORGET_UNBEGUN = `
   WITH RECURSIVE named (id) AS (
     SELECT min(campaign) FROM blobs
@@ -175,7 +184,7 @@ export function createJournal(database: Database): Journal {
       for (const entry of entries) writeEntry(entry)
     }),
     *load() {
-      // What a crash left of a campaign that was not wholly written.
+      // Clean up after a crash during `create`.
       database.exec(FORGET_UNBEGUN)
       const rows = database.prepare('SELECT id FROM campaigns ORDER BY submitted, id').all()
       for (const { id } of rows as { id: CampaignId }[]) yield read(id)

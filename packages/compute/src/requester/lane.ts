@@ -1,6 +1,6 @@
 /**
- * Items for one peer, sent in batches one after the other. While one batch is under way the next one fills, so that
- * batches grow with load and a single item waits for nobody.
+ * A queue that sends items to one peer in sequential batches. The next batch fills while one is in flight, so batches
+ * grow with load and a single item is sent without delay.
  */
 export class Lane<T> {
   readonly #send: (batch: T[]) => Promise<void>
@@ -21,7 +21,7 @@ export class Lane<T> {
     this.#queue.push(item)
     if (this.#running) return
     this.#running = true
-    // Everything pushed in the same task goes together.
+    // Items pushed in the same tick share a batch.
     queueMicrotask(() => void this.#drain())
   }
 

@@ -3,10 +3,10 @@ import type { CampaignRoutes } from '@askee/routing'
 import { type Blame, blameOf, isBlameless } from '../coordinator/blame.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 
-/** Losses after which others are asked first, whoever is at fault: somebody waited for an answer that did not come. */
+/** Losses that lower a node's routing score, whoever is at fault, because the task waited in vain. */
 const IN_VAIN: ReadonlySet<Blame> = new Set(['failure', 'strike', 'away'])
 
-/** Tells the routes of a campaign what came of the leases that they led to. */
+/** Reports lease assignments and outcomes to the campaign's router. */
 export function learnFrom(
   routes: CampaignRoutes,
   effects: readonly CoordinatorEffect[],

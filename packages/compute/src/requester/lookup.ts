@@ -1,18 +1,18 @@
 import { AskeeError, type CampaignId } from '@askee/core'
 
-/** What a campaign is found by, and called in an error. */
+/** The fields used to look up a campaign and to name it in errors. */
 export interface Named {
   readonly signed: { readonly id: CampaignId; readonly manifest: { readonly purpose: string } }
 }
 
-/** Fewer characters of an id are more likely a slip than a choice. */
+/** Minimum length of an id prefix. A shorter one is probably a typo. */
 const LEAST_PREFIX = 4
-/** Named in an error, at most. */
+/** Maximum number of matches listed in an error. */
 const NAMED = 5
 const NAMED_CHARACTERS = 12
 
 /**
- * The campaign of this id, or the only one whose id begins so.
+ * Finds a campaign by its id or a unique prefix of it.
  * @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign`
  */
 export function findCampaign<C extends Named>(campaigns: ReadonlyMap<CampaignId, C>, id: string): C {

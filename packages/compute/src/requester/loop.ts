@@ -21,13 +21,13 @@ import { learnFrom } from './learning.ts'
 
 export interface LoopComponents {
   readonly journal: Journal
-  /** Of the journal's database. */
+  /** The write-ahead log of the journal's database, which is synced asynchronously. */
   readonly log: LateLog
-  /** Whose word may stand alone for a while. */
+  /** Nodes whose results may stay unreplicated for a while. */
   readonly trusted: ReadonlySet<NodeId>
-  /** Who computed for this requester before; missing where nobody keeps count. */
+  /** Nodes that have computed for this requester before; absent if that is not tracked. */
   readonly familiar?: ReadonlySet<NodeId>
-  /** Who gets nothing now. */
+  /** Nodes that get no new work. */
   readonly stopped?: ReadonlySet<NodeId>
   readonly clock: Clock
   readonly timers: Timers
@@ -35,15 +35,15 @@ export interface LoopComponents {
   readonly logger: Logger
 }
 
-/** Tells developers what the machines do: nobody listens in life. */
+/** Diagnostics channel for coordinator steps. It has no subscribers in production. */
 const steps = channel('askee:campaign')
 
-/** How long a disk that refused is left alone. */
+/** Delay before retrying a failed disk sync. */
 const SYNC_AGAIN: Milliseconds = 1000
 
 /**
- * Feeds events to the machines of all campaigns. Events gather for a moment, are stepped, written in one transaction,
- * and carried out and acknowledged only when the disk has it.
+ * Feeds events to the coordinators of all campaigns. Events are batched briefly, applied and journaled in one
+ * transaction. Their effects run, and they are acknowledged, only once that transaction is on disk.
  */
 export class Loop {
   readonly #components: LoopComponents
@@ -51,11 +51,11 @@ export class Loop {
   readonly #carryOut: (campaign: Campaign, effects: readonly CoordinatorEffect[]) => void
   readonly #dirty = new Set<Campaign>()
   #cancel: (() => void) | null = null
-  /** What was written is on its way to the disk; what comes meanwhile is written together after it. */
+  /** Whether a disk sync is in progress. Events that arrive meanwhile form the next batch. */
   #isWriting = false
   #stopped = false
 
-  /** @param period how long events gather before a group commit */
+  /** @param period how long events are batched before a group commit */
   constructor(
     components: LoopComponents,
     period: Milliseconds,
@@ -75,12 +75,12 @@ export class Loop {
     return done.promise
   }
 
-  /** As `feed`, for who need not know when. */
+  /** Like `feed`, without waiting for the write and ignoring its errors. */
   post(campaign: Campaign, event: CoordinatorEvent, attachments: Attachments = {}): void {
     this.feed(campaign, event, attachments).catch(() => undefined)
   }
 
-  /** Gives the campaign a chance to hand out leases. */
+  /** Schedules a step in which the campaign can assign leases. */
   touch(campaign: Campaign): void {
     this.#dirty.add(campaign)
     if (!this.#isWriting) this.#flushIn(this.#period)
@@ -108,7 +108,7 @@ export class Loop {
       this.#dirty.delete(campaign)
       stepped.push(this.#step(campaign, turn))
     }
-    // Behind those that had no turn yet.
+    // Campaigns with events left queue behind those that were not stepped yet.
     for (const { campaign } of stepped) if (campaign.pending.length > 0) this.#dirty.add(campaign)
     const entries = stepped.map(({ entry }) => entry).filter(({ records }) => records.length > 0)
     try {
@@ -127,12 +127,17 @@ export class Loop {
     this.#cancel = this.#components.timers.after(delay, () => this.#flush())
   }
 
-  /** @param delay for what came meanwhile: more of the same kind may come */
+  /**
+   * Schedules the next flush if events are pending.
+   * @param delay time for more events to join the batch
+   */
   #goOn(delay: Milliseconds = 0): void {
     if (this.#dirty.size > 0) this.#flushIn(delay)
   }
 
-  /** What is committed cannot be taken back: its effects wait until the disk has it. */
+  /**
+   * Waits until a committed transaction is on disk, retrying because it cannot be rolled back, then runs its effects.
+   */
   async #written(stepped: readonly Stepped[]): Promise<void> {
     const { log, timers } = this.#components
     const isInTurns = this.#dirty.size > 0
@@ -142,7 +147,7 @@ export class Loop {
         await log.synced()
         isOnDisk = true
       } catch (error) {
-        // The database is closed, or closes soon and writes it then.
+        // The database is closed, or is about to close and sync.
         if (this.#stopped) break
         this.#refused(error)
         await timers.sleep(SYNC_AGAIN)
@@ -202,12 +207,12 @@ export class Loop {
       apply({ type: 'assign', now: clock.now(), entropy, ...who }, {})
     }
     learnFrom(campaign.routes, effects, this.#components.clock.now())
-    // What several events changed is written once.
+    // A record that several events changed is written once.
     const records = recordsOf(campaign.state, changes)
     return { campaign, effects, entry: { campaign: campaign.signed.id, records, ...entry }, pending }
   }
 
-  /** The disk refused: memory goes back to what the disk holds, and nothing of this tick is carried out. */
+  /** After a failed write, reloads the state from the journal and rejects the batch without running its effects. */
   #undo(stepped: readonly Stepped[], cause: unknown): void {
     this.#refused(cause)
     for (const { campaign, pending } of stepped) {

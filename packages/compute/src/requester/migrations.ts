@@ -42,7 +42,7 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     `,
   },
   {
-    // The state itself instead of the events that led to it, which another version may judge otherwise.
+    // Stores the state instead of the events, which another version might replay differently.
     version: 2,
     sql: `
       CREATE TABLE records (
@@ -55,7 +55,7 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     convert: convertEvents,
   },
   {
-    // Outputs that are files of their own.
+    // Outputs stored as separate files.
     version: 3,
     sql: `
       CREATE TABLE files (
@@ -66,7 +66,7 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     `,
   },
   {
-    // Whether what only a running campaign needs was dropped: a campaign may end, and the agent before that is done.
+    // Records whether an ended campaign was cleaned up, because the agent may stop before that is done.
     version: 4,
     sql: `
       ALTER TABLE campaigns ADD COLUMN tidy INTEGER NOT NULL DEFAULT 0;
@@ -74,7 +74,7 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     `,
   },
   {
-    // Nobody reads it any more: `@askee/trust` knows whom to trust.
+    // No longer read: `@askee/trust` tracks trust.
     version: 5,
     sql: 'ALTER TABLE conduct ADD COLUMN streak INTEGER NOT NULL DEFAULT 0;',
   },

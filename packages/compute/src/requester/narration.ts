@@ -4,7 +4,7 @@ import type { AccusationRecord } from '../coordinator/state.ts'
 import { taskIdOf } from '../protocol/task-id.ts'
 import type { Campaign } from './campaign.ts'
 
-/** An effect as people and programs follow it, or undefined when it is nobody else's business. */
+/** Converts an effect to a public campaign event, or returns undefined if the effect is internal. */
 export function narrate(
   { signed: { id: campaign } }: Campaign,
   effect: CoordinatorEffect,
@@ -22,7 +22,7 @@ export function narrate(
     case 'undecidable':
       return { type: 'undecidable', campaign, task: taskIdOf(campaign, effect.task), reason: effect.reason }
     case 'judged':
-      // Who was wrong is accused, which says more.
+      // A dissenting node is reported by the more detailed `accused` event.
       return effect.verdict === 'agreed' ? { type: 'agreed', campaign, node: effect.node } : undefined
     case 'accused':
       return { type: 'accused', campaign, accusation: accusation(effect.accusation) }

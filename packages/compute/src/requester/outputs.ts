@@ -3,29 +3,32 @@ import { putPinned } from '../pinned-block.ts'
 import type { Attachments } from './campaign.ts'
 import type { Journal } from './journal.ts'
 
-/** Larger outputs are files of their own, and the journal has their digests. Bytes. */
+/** Outputs above this many bytes are stored as separate files, and the journal holds only their digests. */
 const FILED_BYTES = 64 * 1024
 
-/** An output that is on disk, or goes there with its event. */
+/** An output that is already on disk, or is written with its event. */
 interface KeptOutput {
-  /** What the journal takes of it. */
+  /** What to journal with the event. */
   readonly attachments: Attachments
-  /** To be called when the journal has that: from then on its entry holds the file. */
+  /** Call once the event is journaled. From then on the journal entry retains the file. */
   readonly release: () => void
 }
 
-/** Outputs of all campaigns, wherever they stand. */
+/** Stores the outputs of all campaigns: small ones in the journal, large ones as files. */
 export class Outputs {
   readonly #journal: Journal
   readonly #files: BlockStore | undefined
 
-  /** @param files never full; without it the journal takes every output */
+  /** @param files an unbounded store; without it every output goes into the journal */
   constructor(journal: Journal, files?: BlockStore) {
     this.#journal = journal
     this.#files = files
   }
 
-  /** Writes a large output to its file. @throws AskeeError `compute/journal` when the disk refuses */
+  /**
+   * Writes a large output to its file.
+   * @throws AskeeError `compute/journal` if the write fails
+   */
   async keep(bytes: Uint8Array, digest: Digest): Promise<KeptOutput> {
     if (this.#files === undefined || bytes.byteLength <= FILED_BYTES) {
       return { attachments: { outputs: [bytes] }, release: () => undefined }
@@ -42,13 +45,13 @@ export class Outputs {
     return this.#journal.blob(campaign, digest)
   }
 
-  /** Reads nothing of the output. */
+  /** Size of an output in bytes, without reading it. */
   async sizeOf(campaign: CampaignId, digest: Digest): Promise<number | undefined> {
     if (this.#journal.hasFile(campaign, digest)) return this.#files?.sizeOf(digest)
     return this.#journal.blobSize(campaign, digest)
   }
 
-  /** Drops files that no campaign has any more. */
+  /** Deletes files that no campaign refers to. */
   async tidy(): Promise<void> {
     await this.#files?.removeAllBut(() => this.#journal.files())
   }

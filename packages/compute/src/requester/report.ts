@@ -19,11 +19,11 @@ import { taskIdOf } from '../protocol/task-id.ts'
 import type { Campaign } from './campaign.ts'
 import type { Journal } from './journal.ts'
 
-/** What reports are made of, in memory or from the journal. */
+/** The campaign data that reports need, from memory or from the journal. */
 export type Reported = Pick<Campaign, 'signed' | 'state' | 'submitted'> &
   Partial<Pick<Campaign, 'turnedAway'>>
 
-/** A campaign in a list: no outputs, no evidence. */
+/** Summarizes a campaign for a list, without outputs or evidence. */
 export function summaryOf(
   { signed, state, submitted, turnedAway }: Reported,
   now: Timestamp,
@@ -52,7 +52,10 @@ export function summaryOf(
   }
 }
 
-/** Everything known of a campaign. @param outputOf the bytes of an output */
+/**
+ * Builds the full report by adding outputs to an overview.
+ * @param outputOf returns the bytes of an output
+ */
 export function reportOf(
   overview: CampaignOverview,
   outputOf: (digest: Digest) => Uint8Array | undefined,
@@ -65,7 +68,7 @@ export function reportOf(
   return { ...overview, tasks }
 }
 
-/** Everything but the outputs. */
+/** Builds a campaign's report without its outputs. */
 export function overviewOf(journal: Journal, campaign: Reported, now: Timestamp): CampaignOverview {
   const { signed, state, submitted, turnedAway } = campaign
   return {
@@ -87,7 +90,7 @@ export function overviewOf(journal: Journal, campaign: Reported, now: Timestamp)
   }
 }
 
-/** One task without its output. */
+/** Builds one task's report without its output. */
 export function taskOf(
   campaign: Pick<Reported, 'signed' | 'state'>,
   task: TaskRecord,

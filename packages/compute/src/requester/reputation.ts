@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
 
-/** What a requester knows of a node's conduct, 0 to 1. A port: a trust package can take this place. */
+/** Provides a reputation score from 0 to 1 for each node. A trust package can implement it. */
 export interface ReputationSource {
   of(node: NodeId): number
 }
@@ -10,9 +10,8 @@ export interface ReputationSource {
 const Z = 1.96
 
 /**
- * Lower bound of the Wilson score interval: what the share of agreement is at least, given how little was seen.
- * Nothing seen gives 0; ten of ten give 0.72. E. B. Wilson, "Probable Inference, the Law of Succession, and
- * Statistical Inference", 1927.
+ * Lower bound of the Wilson score interval for a node's agreement rate. No observations give 0; ten of ten give 0.72.
+ * E. B. Wilson, "Probable Inference, the Law of Succession, and Statistical Inference", 1927.
  */
 export function wilsonLowerBound(agreed: number, decided: number): number {
   if (decided === 0) return 0
@@ -23,8 +22,9 @@ export function wilsonLowerBound(agreed: number, decided: number): number {
 }
 
 /**
- * The requester's own evidence: how often a node's votes agreed with the decision, over all its campaigns.
- * @param other what else is known of nodes. The higher counts: version 0.1 knew the journal alone, and whom it had found reliable stays so
+ * Reputation from the requester's journal: how often a node's votes agreed with the decision, over all campaigns.
+ * @param other a second source. The higher score counts, so that nodes keep the reputation that they earned under
+ *   version 0.1, which used only the journal
  */
 export function createJournalReputation(database: Database, other?: ReputationSource): ReputationSource {
   const select = database.prepare('SELECT agreed, decided FROM conduct WHERE node = ?')

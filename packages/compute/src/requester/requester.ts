@@ -38,7 +38,7 @@ import { Outputs } from './outputs.ts'
 import { accusationOf, overviewOf, type Reported, reportOf, taskOf } from './report.ts'
 import { createJournalReputation } from './reputation.ts'
 
-/** The requester's side of replicated computation. See Requester. */
+/** Creates the requester's side of replicated computation. See {@link Requester}. */
 export function createRequester(components: RequesterComponents, init: RequesterInit): Requester {
   return new JournalingRequester(components, init)
 }
@@ -47,7 +47,7 @@ class JournalingRequester implements Requester {
   readonly #components: RequesterComponents
   readonly #init: ReturnType<typeof resolveRequesterInit>
   readonly #listeners = new Set<(event: CampaignEvent) => void>()
-  /** Modules that are looked at: each may take a thread and much memory. */
+  /** Validates one module at a time, because each may take a thread and much memory. */
   readonly #admissions = new Budget(1)
   readonly #campaigns = new Campaigns()
   readonly #announcements = new Map<Campaign, Announcement>()
@@ -106,7 +106,7 @@ class JournalingRequester implements Requester {
     )
     const parts = { delivery, checkpoints, agreedCheckpoints, attendance, checking, disputing }
     this.#live = { database, log, journal, outputs, loop, ...parts }
-    // What a crash left between an output and its entry in the journal.
+    // Delete output files that a crash left without a journal entry.
     await outputs.tidy()
     for (const held of journal.load()) await this.#resume(held)
     const reputation = createJournalReputation(database, this.#components.reputation)
@@ -281,7 +281,7 @@ class JournalingRequester implements Requester {
     return atOnce(this.#campaigns.read(id, this.#started().journal))
   }
 
-  /** A campaign from the journal goes on where its last durable event left it. */
+  /** Resumes a journaled campaign from its last durable state. */
   async #resume(held: JournaledCampaign): Promise<void> {
     const { journal, loop, agreedCheckpoints } = this.#started()
     const signed = verifyManifest(held.manifest)
@@ -310,7 +310,7 @@ class JournalingRequester implements Requester {
       const now = this.#components.clock.monotonic()
       for (const lease of state.leases.values()) {
         if (lease.stage !== 'live' && !lease.away) continue
-        // The time that this node was away is not taken from its workers.
+        // This node's downtime does not count against its workers' leases.
         const span = state.config.wallTime + state.config.policy.leaseSlack
         watch(campaign.liveness, lease.id, lease.node, now, now + span, 'unknown')
       }
@@ -351,7 +351,7 @@ class JournalingRequester implements Requester {
     if (isOver && this.#campaigns.current(campaign.signed.id) === campaign) this.#end(campaign, false)
   }
 
-  /** Nothing is left to be done for it: its memory is given back, and what only a running one needs of the disk. */
+  /** Frees a fully settled campaign's memory, and deletes the stored data that only a running campaign needs. */
   #end(campaign: Campaign, isTidy: boolean): void {
     const { journal, outputs, delivery, checking } = this.#started()
     delivery.forget(campaign)
@@ -361,7 +361,7 @@ class JournalingRequester implements Requester {
     this.#inTurns(journal.tidy(campaign.signed.id, campaign.state))
       .then(() => outputs.tidy())
       .catch((error: unknown) => {
-        // The next start goes on with it.
+        // The cleanup is retried at the next start.
         this.#components.logger.debug({ error: errorText(error) }, 'some data of a campaign was not deleted')
       })
   }
@@ -390,7 +390,7 @@ class JournalingRequester implements Requester {
   }
 }
 
-/** What exists between start and stop. */
+/** The resources and services that exist between `start` and `stop`. */
 interface Live {
   readonly attendance: Attendance
   readonly database: Database

@@ -25,30 +25,30 @@ export interface RevealingComponents {
   readonly timers: Timers
   readonly loop: Loop
   readonly outputs: Outputs
-  /** Asks the worker to reveal; its answer. */
+  /** Sends a reveal request to the worker and returns its response. */
   readonly ask: (campaign: Campaign, node: NodeId, leases: readonly LeaseId[]) => Promise<Uint8Array>
 }
 
 export interface RevealingInit {
-  /** How long a worker that gives no sign of life is tried again; one that does has the time of the policy. */
+  /** How long an unresponsive worker is retried. A responsive one gets the policy's `revealTimeout`. */
   readonly retryFor: Milliseconds
   readonly retryDelay: Milliseconds
 }
 
-/** Large outputs on their way to this node at once, of all workers together. Bytes. */
+/** Maximum bytes of large outputs being downloaded at once, across all workers. */
 const FETCH_BUDGET_BYTES = 64 * 1024 * 1024
-/** The slowest line that is waited for. Bytes a millisecond (1 Mbit/s). */
+/** The lowest bandwidth that timeouts allow for, in bytes per millisecond (1 Mbit/s). */
 const SLOWEST_LINE = 125
 
 /**
- * Asks workers to reveal and brings their outputs home: large ones one after the other for each worker, each journaled
- * before the next is fetched, within a budget for all. Time runs only while nothing arrives.
+ * Requests reveals and downloads their outputs. Large outputs are fetched sequentially per worker, each journaled
+ * before the next, within a shared byte budget. The reveal timeout runs only while nothing arrives.
  */
 export class Revealing {
   readonly #components: RevealingComponents
   readonly #init: RevealingInit
   readonly #budget = new Budget(FETCH_BUDGET_BYTES)
-  /** By campaign and digest: who is slow holds up no output that another worker has, too. */
+  /** Keyed by campaign and digest, so that a slow worker cannot delay an output that another worker also has. */
   readonly #arrivals = new Arrivals()
 
   constructor(components: RevealingComponents, init: RevealingInit) {
@@ -56,7 +56,7 @@ export class Revealing {
     this.#init = init
   }
 
-  /** Never rejects: what cannot be had is reported as lost. */
+  /** Never rejects: leases that cannot be revealed are reported as lost. */
   async reveal(campaign: Campaign, node: NodeId, batch: readonly LeaseId[]): Promise<void> {
     const { clock, timers, ask } = this.#components
     let left = batch
@@ -74,11 +74,11 @@ export class Revealing {
         left = [...round.left, ...missing.leases]
         if (left.length < before) since = clock.monotonic()
         else if (missing.error !== null) throw missing.error
-        // A worker that gives nothing of what it was asked would otherwise be asked for ever.
+        // A worker that reveals nothing would otherwise be asked forever.
         else if (before > 0) throw new AskeeError('compute/withheld', 'the worker revealed nothing')
       } catch (error) {
         const code = refusalCode(error)
-        // The end of this node is not the worker's doing.
+        // This node is shutting down, which is not the worker's fault.
         if (code === 'mesh/stopped' || code === 'compute/stopped') return
         if (this.#isFinal(campaign, node, code, clock.monotonic() - since)) {
           const reason = this.#reasonOf(campaign, node, code)
@@ -94,9 +94,9 @@ export class Revealing {
     }
   }
 
-  /** Whether it is of no use to ask again. */
+  /** Whether to stop retrying. */
   #isFinal(campaign: Campaign, node: NodeId, code: string, waited: Milliseconds): boolean {
-    // A line or a disk that is full says nothing about the worker.
+    // A full local disk is not the worker's fault.
     if (code === 'compute/journal') return false
     if (code !== 'compute/busy' && !code.startsWith('mesh/')) return true
     const patience = this.#isThere(campaign, node)
@@ -114,13 +114,13 @@ export class Revealing {
     return code === 'mesh/not-found' || code === 'mesh/too-large' ? 'output-missing' : 'withheld'
   }
 
-  /** A machine that fell asleep may look connected for a while, but sends no heartbeats. */
+  /** Whether the worker is reachable. A sleeping machine may appear connected for a while, but sends no heartbeats. */
   #isThere({ liveness }: Campaign, node: NodeId): boolean {
     const { mesh, clock } = this.#components
     return mesh.peers().includes(node) && isInContact(liveness, node, clock.monotonic())
   }
 
-  /** The large outputs of one answer; those that were not fetched, and why not. */
+  /** Downloads the large outputs of one response. Returns the leases that were not fetched, and the error. */
   async #fetchAll(
     campaign: Campaign,
     node: NodeId,
@@ -129,7 +129,7 @@ export class Revealing {
     const missing: { leases: LeaseId[]; error: unknown } = { leases: [], error: null }
     if (round.large.length === 0) return missing
     const { clock, loop, timers } = this.#components
-    // Whoever delivers does not withhold, and what waits behind it is not withheld either.
+    // While a download is running, none of this worker's reveals counts as withheld.
     const progress = (): void => loop.post(campaign, { type: 'progressed', now: clock.now(), node })
     const { revealTimeout } = campaign.state.config.policy
     const stop = timers.every(Math.max(1, Math.floor(revealTimeout / 3)), progress)
@@ -154,7 +154,7 @@ export class Revealing {
     return missing
   }
 
-  /** Fetches and journals one output; its size. */
+  /** Fetches and journals one output, and returns its size. */
   #fetch(campaign: Campaign, node: NodeId, round: RevealRound, reveal: Reveal): Promise<number> {
     const { mesh, timers, outputs } = this.#components
     const maxBytes = campaign.signed.manifest.resources.outputBytes
@@ -174,7 +174,7 @@ export class Revealing {
           ))
         const kept = await outputs.keep(bytes, output)
         try {
-          // The time that a fetch takes is not held against what comes after it.
+          // The download time does not count against later reveals.
           await this.#feed(campaign, node, round, [reveal], kept.attachments)
         } finally {
           kept.release()

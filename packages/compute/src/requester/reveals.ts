@@ -6,24 +6,24 @@ import { MAX_MESSAGE_BYTES } from '../protocol/names.ts'
 import { claimDigest } from '../protocol/result.ts'
 import type { Campaign } from './campaign.ts'
 
-/** One answer to a reveal, opened. */
+/** A parsed and verified response to a reveal request. */
 export interface RevealRound {
   /** The signed receipts. */
   readonly document: Uint8Array
-  /** Reveals whose outputs came along, and these outputs. */
+  /** Reveals with inline outputs, and those outputs. */
   readonly shown: { readonly reveals: Reveal[]; readonly outputs: Uint8Array[] }
   /** Reveals whose outputs are to be fetched. */
   readonly large: Reveal[]
-  /** Reveals that are not what was asked. */
+  /** Leases that the worker refused, does not know, or revealed with an invalid output. */
   readonly lost: { lease: LeaseId; reason: string }[]
-  /** Asked and neither revealed nor denied: to be asked again. */
+  /** Requested leases that the response does not cover. They are requested again. */
   readonly left: LeaseId[]
 }
 
 /**
- * What a worker's answer is worth: receipts signed by it and about the leases, tasks, module and inputs that it was
- * given, citing the consent that the assignment cited, each output that came along the bytes that its receipt names.
- * @throws AskeeError `codec/*`, `signature/*` when the answer is no such thing
+ * Parses and verifies a worker's reveal response. Receipts must be signed by the worker and match the assignment's
+ * lease, task, module, input and consent. Each inline output must match the digest in its receipt.
+ * @throws AskeeError `codec/*`, `signature/*` if the response is malformed or wrongly signed
  */
 export function openReveals(
   campaign: Campaign,
@@ -44,7 +44,7 @@ export function openReveals(
     if (left.delete(lease)) out.lost.push({ lease, reason: 'unknown-to-worker' })
   }
   for (const { lease, code } of answer.refused) {
-    // Whatever else a worker says here, it shows nothing.
+    // Any refusal other than a consent error counts as withholding.
     const reason = code.startsWith('consent/') ? code : 'withheld'
     if (left.delete(lease)) out.lost.push({ lease, reason })
   }

@@ -29,13 +29,16 @@ import { COMMON_INPUT_BYTES, MAX_MODULE_BYTES } from '../protocol/names.ts'
 
 type Spec = Omit<CampaignSpec, 'inputs'>
 
-/** The slowest line that an input is sent over. Bytes a millisecond (1 Mbit/s). */
+/** The lowest bandwidth that timeouts allow for, in bytes per millisecond (1 Mbit/s). */
 const SLOWEST_LINE = 125
 
 /** Nodes without the feature `long-tasks` offer no more memory than this. */
 const OLDER_NODE_MEMORY = 1024 ** 3
 
-/** @throws AskeeError `compute/spec`, or what admission says of a module that no node would run */
+/**
+ * Validates a task module.
+ * @throws AskeeError `compute/spec`, or the admission error of a module that no node would run
+ */
 export async function checkModule({
   module,
   resources,
@@ -49,8 +52,8 @@ export async function checkModule({
 }
 
 /**
- * The signed manifest of a request.
- * @param secret of an adaptive campaign
+ * Builds and signs the manifest for a request.
+ * @param secret the spot-check secret of an adaptive campaign
  * @throws AskeeError `compute/spec` naming what is out of range
  */
 export function prepare(
@@ -106,15 +109,15 @@ function baselineOf(
 }
 
 /**
- * Sixteen bytes as in any manifest, so that every version of this program takes it. They bind the requester to the secret that
- * decides which results are checked.
+ * Derives the manifest's nonce from the spot-check secret, which commits the requester to that secret. It has the usual
+ * 16 bytes, so that every Askee version accepts the manifest.
  */
 export function nonceOf(secret: string): Uint8Array {
   return fromHex(digestOf(fromHex(secret))).subarray(0, 16)
 }
 
 /**
- * A checked result comes from one node, so that nothing else can be asked of who computes it.
+ * Rejects options that conflict with a checker, under which each result comes from a single node.
  * @throws AskeeError `compute/spec`
  */
 export function assertCheckable(
@@ -129,8 +132,8 @@ export function assertCheckable(
 }
 
 /**
- * The same request as one with a checker: what checks its proofs. It has room for them, of memory where they are made and of length.
- * @throws AskeeError `compute/spec`, `proofs/unavailable` where no proof could be verified
+ * Converts a request for proofs into a checked campaign, with enough memory for proving and enough output for a proof.
+ * @throws AskeeError `compute/spec`, `proofs/unavailable` if this node cannot verify proofs
  */
 export function provable(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefined): Spec {
   if (spec.check !== undefined) {
@@ -148,7 +151,10 @@ export function provable(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefin
   return { ...spec, check: utf8(FACTORS_STATEMENT), resources: { ...resources, memoryBytes, outputBytes } }
 }
 
-/** @throws AskeeError `proofs/number` naming the first input that nothing can be proven of */
+/**
+ * Checks that every input is a number that proofs support.
+ * @throws AskeeError `proofs/number` naming the first invalid input
+ */
 export async function assertNumbers(
   inputs: readonly Digest[],
   read: (input: Digest) => Promise<Uint8Array | undefined> | Uint8Array | undefined,
@@ -164,8 +170,8 @@ export async function assertNumbers(
 }
 
 /**
- * Whether two nodes with different answers can show step by step who is right. Where f+1 equal answers are promised, and where the
- * engines are compared, votes alone decide.
+ * Whether different results can be resolved by a dispute. Votes alone decide in strict campaigns, which promise f+1
+ * equal results, and in campaigns that compare engines.
  */
 export function isDisputable(
   { assurance, engines }: Pick<CampaignSpec, 'assurance' | 'engines'>,
@@ -177,13 +183,19 @@ export function isDisputable(
   )
 }
 
-/** Provisional results at a time, where the request does not say. */
+/** Default limit on provisional results at a time. */
 const PROVISIONAL = 1000
 
-/** Volunteers keep a result until it is accepted. Larger ones would fill the disk that their consents allow. Bytes. */
+/**
+ * Maximum output bytes for provisional results. Volunteers store a result until it is accepted, so larger ones would
+ * fill their storage quota.
+ */
 const PROVISIONAL_OUTPUT = 1_048_576
 
-/** @throws AskeeError `compute/spec` */
+/**
+ * The adaptive policy for a request, or undefined if it is not adaptive.
+ * @throws AskeeError `compute/spec`
+ */
 export function adaptivePolicyOf(
   random: Random,
   {
@@ -204,8 +216,8 @@ export function adaptivePolicyOf(
 }
 
 /**
- * What the coordinator needs to know of a manifest.
- * @param largest bytes of the largest input, which has to reach its worker within the time of its lease
+ * Derives the coordinator's configuration from a manifest.
+ * @param largest size in bytes of the largest input, which must reach its worker within the lease
  */
 export function configOf(
   { id, manifest, base }: SignedManifest,
