@@ -1,8 +1,14 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
-import { afterAll, expect, it } from 'vitest'
+import { afterAll, expect, it, vi } from 'vitest'
 import { expandInputs } from '../src/commands/input-files.ts'
+import { printNote } from '../src/terminal/output.ts'
+
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+}))
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-input-files-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -28,6 +34,8 @@ it.each([
   ['may/*.txt', ['may/01.txt', 'may/02.txt']],
   ['may/{02..01}.txt', ['may/02.txt', 'may/01.txt']],
   ['{may,linked}/?2.*', ['may/02.txt', 'linked/02.txt']],
+  ['x/{y..x}/z.txt', ['x/y/z.txt']],
+  ['may/0{0..2..2}.txt', ['may/02.txt']],
   ['run [1]/*.txt', ['run [1]/a.txt']],
   ['x/**/z.txt', ['x/y/z.txt']],
   ['x/y/*.txt', ['x/y/*.txt']],
@@ -37,9 +45,46 @@ it.each([
 
 it.each([
   ['jnue/*.txt', /no file matches .*jnue/],
-  ['{may,jnue}/*.txt', /no file matches .*jnue/],
-  ['may/{01..03}.txt', /03\.txt: there is no such file/],
+  ['may/*.{csv,tsv}', /no file matches .*csv,tsv/],
+  ['may/03.txt', /03\.txt: there is no such file/],
   ['x', /x: it is a directory/],
 ])('CMP-9 reports %s beside a good input', async (name, message) => {
   await expect(expand('may/01.txt', name)).rejects.toThrow(message)
 })
+
+it.each([
+  ['may/*.{txt,tsv}', /no file matches \S*may\/\*\.tsv$/],
+  ['may/{01..03}.txt', /no file matches \S*03\.txt$/],
+])('CMP-9 warns of the alternative in %s that matches nothing', async (pattern, warning) => {
+  expect(await expand(pattern)).toEqual(['may/01.txt', 'may/02.txt'])
+  expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(warning))
+})
+
+it.runIf(process.platform === 'linux').each(['x/*/z.txt', 'x/**/z.txt'])(
+  'CMP-9 warns of a folder in %s whose name is not UTF-8',
+  async (pattern) => {
+    mkdirSync(Buffer.concat([Buffer.from(join(directory, 'x/caf')), Buffer.of(0xe9)]), { recursive: true })
+    vi.mocked(printNote).mockClear()
+    expect(await expand(pattern)).toEqual(['x/y/z.txt'])
+    expect(printNote).toHaveBeenCalledWith(expect.stringMatching(/x\/caf.*not in UTF-8/))
+  },
+)
+
+it.skipIf(process.platform === 'win32')(
+  'CMP-9 warns of an unreadable folder, and matches the rest',
+  async () => {
+    const locked = join(directory, 'may/lost+found')
+    mkdirSync(locked, 0)
+    chmodSync(directory, 0o755)
+    // Root can read every folder.
+    const user = process.geteuid?.() ?? 0
+    process.seteuid?.(user || 65534)
+    try {
+      expect(await expand('may/**/*.txt')).toEqual(['may/01.txt', 'may/02.txt'])
+    } finally {
+      process.seteuid?.(user)
+      chmodSync(locked, 0o700)
+    }
+    expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(/skipped the folder .*lost\+found/))
+  },
+)

@@ -2,19 +2,19 @@ import { globSync, readdirSync, type Stats, statSync } from 'node:fs'
 import { join, parse, sep } from 'node:path'
 import { hindranceText } from '@askee/core'
 import { usageError } from '../exit.ts'
-import { printable } from '../terminal/output.ts'
+import { printable, printNote } from '../terminal/output.ts'
 import { cannotRead } from './files.ts'
 
 const WILDCARD = /[*?[]|[@!+]\(/
-/** An innermost `{a,b}` or `{1..9}`. */
-const BRACES = /\{(?:([^{}]*,[^{}]*)|(\d{1,6})\.\.(\d{1,6}))\}/
+/** An innermost `{a,b}`, `{1..9}` or `{a..z}`. A range may have a step: `{0..8..2}`. */
+const BRACES = /\{(?:([^{}]*,[^{}]*)|(-?\d{1,6}\.\.-?\d{1,6}|[a-z]\.\.[a-z])(?:\.\.-?(\d{1,6}))?)\}/i
 const SEPARATORS = sep === '/' ? '/' : /[/\\]/
 
 /**
  * The files that names and quoted patterns stand for, in the order given; the matches of a pattern are sorted.
  * A name that exists stands for itself, whatever characters it has, because the shell may have expanded it already.
  * @param onFolder called for each folder among them; by default a folder is an error
- * @throws AskeeError `cli/usage` for a missing file, an unreadable folder, or a pattern that matches nothing
+ * @throws AskeeError `cli/usage` for a missing file, or a pattern that matches nothing
  */
 export async function expandInputs(
   names: readonly string[],
@@ -22,9 +22,7 @@ export async function expandInputs(
 ): Promise<string[]> {
   const files: string[] = []
   for (const name of names) {
-    for (const path of statOf(name) === undefined
-      ? [...new Set(expandBraces(name))].flatMap(matchesOf)
-      : [name]) {
+    for (const path of statOf(name) === undefined ? expandPattern(name) : [name]) {
       // A broken link stays in the list: reading it reports that its data is missing.
       if (statOf(path)?.isDirectory() === true) onFolder(path)
       else files.push(path)
@@ -46,47 +44,78 @@ function refuseFolder(path: string): never {
   throw cannotRead(path, { code: 'EISDIR' })
 }
 
-function expandBraces(pattern: string): string[] {
-  const found = BRACES.exec(pattern)
-  if (found === null) return [pattern]
-  const [whole, list, first = '', last = ''] = found
-  const [before, after] = [pattern.slice(0, found.index), pattern.slice(found.index + whole.length)]
-  return (list?.split(',') ?? range(first, last)).flatMap((item) => expandBraces(before + item + after))
-}
-
-function range(first: string, last: string): string[] {
-  const width = /^0\d/.test(first) || /^0\d/.test(last) ? Math.max(first.length, last.length) : 0
-  const [from, to] = [Number(first), Number(last)]
-  return Array.from({ length: Math.abs(to - from) + 1 }, (_, i) =>
-    String(from < to ? from + i : from - i).padStart(width, '0'),
-  )
-}
-
-/** Matches one path segment at a time: given a whole pattern, `fs.glob` skips linked and unreadable folders. */
-function matchesOf(pattern: string): string[] {
-  if (!WILDCARD.test(pattern)) {
+/** Alternatives in braces that match nothing are reported, and are an error only if all are. */
+function expandPattern(pattern: string): string[] {
+  if (!WILDCARD.test(pattern) && !BRACES.test(pattern)) {
     try {
       statSync(pattern)
-      return [pattern]
     } catch (error) {
       throw cannotRead(pattern, error)
     }
   }
+  const alternatives = [...new Set(expandBraces(pattern))]
+  const matches = alternatives.map(matchesOf)
+  const unmatched = alternatives.filter((_, i) => matches[i]?.length === 0)
+  if (unmatched.length === alternatives.length) throw usageError(`no file matches ${printable(pattern)}`)
+  if (unmatched.length > 0) {
+    const names = unmatched.slice(0, 10).map(printable).join(', ')
+    printNote(
+      `warning: no file matches ${names}${unmatched.length > 10 ? ` and ${unmatched.length - 10} more` : ''}`,
+    )
+  }
+  return matches.flat()
+}
+
+function expandBraces(pattern: string): string[] {
+  const found = BRACES.exec(pattern)
+  if (found === null) return [pattern]
+  const [whole, list, ends = '', step] = found
+  const [before, after] = [pattern.slice(0, found.index), pattern.slice(found.index + whole.length)]
+  return (list?.split(',') ?? range(ends, Number(step) || 1)).flatMap((item) =>
+    expandBraces(before + item + after),
+  )
+}
+
+function range(ends: string, step: number): string[] {
+  const [first = '', last = ''] = ends.split('..')
+  const isLetters = Number.isNaN(Number(first))
+  const width = /^0\d/.test(first) || /^0\d/.test(last) ? Math.max(first.length, last.length) : 0
+  const [from, to] = isLetters ? [first.charCodeAt(0), last.charCodeAt(0)] : [Number(first), Number(last)]
+  return Array.from({ length: Math.floor(Math.abs(to - from) / step) + 1 }, (_, i) => {
+    const value = from + (from < to ? i : -i) * step
+    return isLetters ? String.fromCharCode(value) : String(value).padStart(width, '0')
+  })
+}
+
+/** Matches one path segment at a time: given a whole pattern, `fs.glob` silently skips linked and unreadable folders. */
+function matchesOf(pattern: string): string[] {
+  if (!WILDCARD.test(pattern)) return statOf(pattern) === undefined ? [] : [pattern]
   const { root } = parse(pattern)
   let paths = [root || '.']
-  for (const segment of pattern.slice(root.length).split(SEPARATORS)) {
-    const folders = paths.filter((path) => statOf(path)?.isDirectory() === true)
-    paths = folders.flatMap((folder) => childrenOf(folder, segment))
-  }
-  if (paths.length === 0) throw usageError(`no file matches ${printable(pattern)}`)
+  for (const segment of pattern.slice(root.length).split(SEPARATORS))
+    paths = paths.filter(isSearchable).flatMap((folder) => childrenOf(folder, segment))
   return [...new Set(paths)].sort()
+}
+
+function isSearchable(path: string): boolean {
+  const found = statOf(path)
+  // Node replaces the bytes of other encodings, and then finds nothing under that name.
+  if (found === undefined && path.includes('\u{fffd}'))
+    printNote(`warning: skipped ${printable(path)}: its name is not in UTF-8. Rename it if it holds inputs`)
+  return found?.isDirectory() === true
 }
 
 function childrenOf(folder: string, segment: string): string[] {
   const literal = join(folder, segment)
   // A folder called `run [1]` is meant literally.
   if (statOf(literal) !== undefined) return [literal]
-  const entries = entriesOf(folder)
+  let entries: string[]
+  try {
+    entries = readdirSync(folder)
+  } catch (error) {
+    printNote(`warning: skipped the folder ${printable(folder)}: ${hindranceText(error)}`)
+    return []
+  }
   if (!WILDCARD.test(segment)) return entries.includes(segment) ? [literal] : []
   return globSync(segment, { cwd: folder }).map((name) => join(folder, name))
 }
