@@ -1,8 +1,9 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { type NameRules, probeNameRules } from '../src/commands/run/file-system.ts'
+import { RunRecord } from '../src/commands/run/record.ts'
 import { nameResults } from '../src/commands/run/result-names.ts'
 
 const LINUX: NameRules = { ignoresCase: false, normalizesUnicode: false, hasReservedNames: false }
@@ -43,5 +44,21 @@ it('CMP-9 puts no result inside the files of another', () => {
 it.runIf(process.platform === 'linux')('CMP-9 probes a folder and leaves nothing in it', () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-probe-'))
   expect([probeNameRules(directory), readdirSync(directory)]).toEqual([LINUX, []])
+  rmSync(directory, { recursive: true })
+})
+
+it('CMP-9 gives an input a new name once another has taken its name in another case', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'askee-names-'))
+  const record = new RunRecord(directory)
+  const entry = (source: string) => ({ source, key: 'k', campaign: 'c', index: 0, failure: null })
+  record.save([
+    ['a', entry('/w/a')],
+    ['A', entry('/x/A')],
+    ['a', entry('/y/a')],
+  ])
+  writeFileSync(join(directory, 'a.out'), '')
+  const inputs = ['/x/A', '/y/a'].map((path) => ({ path, isTaskOf: () => false }))
+  const names = nameResults(inputs, directory, record.entries, { ...LINUX, ignoresCase: true })
+  expect(names.map(({ name }) => name)).toEqual(['x/A', 'a'])
   rmSync(directory, { recursive: true })
 })

@@ -34,11 +34,14 @@ const names = async (options: Parameters<typeof findInputs>[0]) =>
   (await findInputs(options)).map(({ path }) => basename(path ?? ''))
 
 it('CMP-9 skips hidden files, and earlier results beside their inputs', async () => {
+  const all = ['a.csv', 'a.csv.err', 'a.csv.out', 'b.csv', 'b.out']
+  // No run has written them yet.
+  expect(await names({ inputDir: [directory], outputDir: directory })).toEqual(all)
+  writeFileSync(join(directory, '.askee-run.json'), '{"a.csv":{"key":"k","campaign":"c","index":0}}')
   const inputs = ['a.csv', 'b.csv', 'b.out']
   expect(await names({ inputDir: [directory], outputDir: directory })).toEqual(inputs)
   expect(await names({ each: [join(directory, '*.*')], outputDir: directory })).toEqual(inputs)
   // Outside of the output folder they are ordinary inputs.
-  const all = ['a.csv', 'a.csv.err', 'a.csv.out', 'b.csv', 'b.out']
   expect(await names({ inputDir: [directory], outputDir: join(directory, 'empty') })).toEqual(all)
 })
 

@@ -47,6 +47,32 @@ describe('result names of askee run', () => {
     expect(results()).toEqual({ 'a.out': '2' })
   })
 
+  it('CMP-9 follow a moved input also when the task has changed, but not a namesake', async () => {
+    const { run, at, results } = await researcher({ 'x/a': '1', 'x/b': '2', 'y/b': '3' })
+    await run(['x/a', 'x/b'])
+    renameSync(at('x'), at('moved'))
+    await run(['moved/a'], '--', 'other')
+    await run(['y/b'])
+    expect(results()).toEqual({ 'a.out': '1', 'b.out': '2', 'y/b.out': '3' })
+  })
+
+  it('CMP-9 stay reserved while any file of the result exists', async () => {
+    const { run, at, results, agent } = await researcher({ 'x/a': '1', 'y/a': '2' })
+    agent.answer = (stdin) => ({ output: concat(fileRecord('f', stdin), programOutput('')) })
+    await run(['x/a'])
+    rmSync(at('out/a.out'))
+    await run(['y/a'])
+    expect(results()).toMatchObject({ 'a.files/f': '1', 'y/a.files/f': '2' })
+  })
+
+  it('CMP-9 exclude only real results from the inputs of the same command', async () => {
+    const inputs = ['out/j/job', 'out/j/job.out', 'out/j/job.err']
+    const { run, agent } = await researcher(Object.fromEntries(inputs.map((name) => [name, name])))
+    await run(['out/**/job*'])
+    await run(['out/**/job*'])
+    expect(agent.requests.map((request) => request.inputs.length)).toEqual([3])
+  })
+
   it('CMP-9 never replace a file that no run has written', async () => {
     const { run, results, agent } = await researcher({ a: '1', 'out/a.out': 'mine' })
     await expect(run(['a'])).rejects.toThrow(/a\.out already exists.* Nothing was sent or changed/)
@@ -99,10 +125,26 @@ describe('askee run with an existing output folder', () => {
       'x/a.out': 'old',
       'y/a.out': 'old',
       'y/b.out': '3',
-      'y/c.failed/stdout': 'old',
+      'y/c.out': 'old',
     })
+    expect(await run(Object.keys(texts), '--ok-exit', '2', '--memory-mb', '512')).toMatchObject({ code: 0 })
+    expect(agent.requests).toHaveLength(1)
     await run(Object.keys(texts), '--memory-mb', '512')
     expect(results()).toEqual({ 'x/a.out': 'old', 'y/a.out': 'old', 'y/b.out': '3', 'y/c.out': '4' })
+  })
+
+  it("CMP-9 keeps a first release's result for another key, and the user's NAME.failed", async () => {
+    const { run, at, results } = await researcher({
+      'y/a': '2',
+      'out/a.out': 'of x/a',
+      'out/a.failed/notes': 'mine',
+      'out/.askee-run.json': JSON.stringify({ a: { key: 'k', campaign: 'c', index: 0, failure: null } }),
+    })
+    await expect(run(['y/a'])).rejects.toThrow(/a\.failed already exists/)
+    expect(results()).toEqual({ 'a.out': 'of x/a', 'a.failed/notes': 'mine' })
+    rmSync(at('out/a.failed'), { recursive: true })
+    const [, aside] = /moved \S*a\.out to \S*out\/(\S+):/.exec((await run(['y/a'])).notes) ?? []
+    expect(results()).toEqual({ 'a.out': '2', [`${aside}/a.out`]: 'of x/a' })
   })
 
   it('CMP-9 resumes an interrupted campaign, and names it once the arguments have changed', async () => {
@@ -152,6 +194,20 @@ describe('failed tasks of askee run', () => {
       'a.failed/stdout': 'half',
       'a.failed/files/f': 'F',
     })
+  })
+
+  it('CMP-4 exclude the codes of --ok-exit, which can change without recomputing', async () => {
+    const { run, results, agent } = await researcher({ a: '10', b: '20' })
+    agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), programOutput(stdin, Number(stdin))) })
+    const first = await run(['a', 'b'], '--ok-exit', '10')
+    expect(first).toEqual({ code: 1, notes: expect.stringMatching(/b: exit code 20\n.*--ok-exit 10,20\n/) })
+    const partly = { 'a.out': '10', 'a.files/f': 'F', 'b.failed/stdout': '20', 'b.failed/files/f': 'F' }
+    expect(results()).toEqual(partly)
+    expect(await run(['a', 'b'], '--ok-exit', '10,20')).toMatchObject({ code: 0 })
+    expect(results()).toEqual({ 'a.out': '10', 'a.files/f': 'F', 'b.out': '20', 'b.files/f': 'F' })
+    await run(['a', 'b'], '--ok-exit', '10')
+    expect([results(), agent.requests.length]).toEqual([partly, 1])
+    await expect(run(['a'], '--ok-exit', '1-3')).rejects.toThrow('such as 10,20')
   })
 
   it('CMP-4 are sent again, alone, once a limit is raised', async () => {

@@ -2,7 +2,8 @@ import { buffer } from 'node:stream/consumers'
 import type { ControlClient, ResultView } from '@askee/client'
 import { errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
-import { type Ending, endingOf, failureOf, writeEnding } from './outputs.ts'
+import type { RunOptions } from './index.ts'
+import { type Ending, endingOf, failureOf, unlessAccepted, writeEnding } from './outputs.ts'
 import type { RunRecord } from './record.ts'
 
 type Accepted = ResultView & { type: 'accepted' }
@@ -15,6 +16,7 @@ export class Collector {
   readonly #kind: PreparedTask['kind']
   readonly #directory: string | undefined
   readonly #record: RunRecord
+  readonly #okExit: readonly number[] | undefined
   /** By result name. Kept only if there is no output folder. */
   readonly endings = new Map<string, Ending>()
   /** The CPU time of a task that ran out of fuel, if a volunteer reported it. */
@@ -22,9 +24,14 @@ export class Collector {
   /** Whether a program that exited with an error said that it lacked memory. */
   lackedMemory = false
 
-  constructor(kind: PreparedTask['kind'], directory: string | undefined, record: RunRecord) {
+  constructor(
+    kind: PreparedTask['kind'],
+    { outputDir, okExit }: Pick<RunOptions, 'outputDir' | 'okExit'>,
+    record: RunRecord,
+  ) {
     this.#kind = kind
-    this.#directory = directory
+    this.#directory = outputDir
+    this.#okExit = okExit
     this.#record = record
   }
 
@@ -69,8 +76,8 @@ export class Collector {
 
   /** @returns why the task failed, or null */
   #store(name: string, ending: Ending): string | null {
-    this.lackedMemory ||= lacksMemory(ending)
-    if (this.#directory !== undefined) return writeEnding(this.#directory, name, ending)
+    this.lackedMemory ||= unlessAccepted(failureOf(ending), this.#okExit) !== null && lacksMemory(ending)
+    if (this.#directory !== undefined) return writeEnding(this.#directory, name, ending, this.#okExit)
     this.endings.set(name, ending)
     return failureOf(ending)
   }

@@ -1,7 +1,7 @@
 import { INVITATION_LIMITS } from '@askee/consent/terms'
 import { errorText } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
-import { Command } from 'commander'
+import { Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { asTyped } from '../../terminal/hints.ts'
 import { printable, printNote } from '../../terminal/output.ts'
@@ -26,6 +26,8 @@ const LEGACY_DEADLINE_MINUTES = 480
 
 export interface RunOptions extends CampaignOptions, InputOptions {
   readonly placeholder: string
+  /** Nonzero exit codes that count as success. */
+  readonly okExit?: readonly number[]
   readonly local?: boolean
   readonly executor: ExecutorPolicy
 }
@@ -48,10 +50,18 @@ export function runCommand(): Command {
     .option('--files <file...>', 'small files that every task finds in its folder: scripts, parameters')
     .option('--output-dir <directory>', 'writes NAME.out for each input as its result is accepted')
     .option('--placeholder <text>', 'the text in the arguments that stands for the input file', '{}')
+    .option('--ok-exit <list>', 'exit codes besides 0 that count as success, such as 10,20', exitCodes)
     .option('--local', 'run the first input here, in the same sandbox, and send nothing')
     .addOption(executorOption())
     .action(run)
   return campaignOptions(running, 'invitation')
+}
+
+function exitCodes(list: string, earlier: readonly number[] = []): number[] {
+  const codes = list.split(',').map((code) => code.trim())
+  if (!codes.every((code) => /^-?\d{1,10}$/.test(code)))
+    throw new InvalidArgumentError('Expected exit codes separated by commas, such as 10,20.')
+  return [...earlier, ...codes.map(Number)]
 }
 
 async function run(program: string, args: readonly string[], options: RunOptions): Promise<void> {
@@ -132,6 +142,8 @@ async function prepare(
         : 'only standard input and output are checked'
     throw usageError(`${why}: leave out arguments and --files`)
   }
+  if (task.kind === 'task' && options.okExit !== undefined)
+    throw usageError('--ok-exit needs a WASI program and no checker: other tasks report no exit code')
   if (task.networkFunctions.length > 0) {
     printNote(
       `${program} can use a network (${task.networkFunctions.join(', ')}); as a task it has no network access`,

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { existsSync, fstatSync, readFileSync, realpathSync, type Stats } from 'node:fs'
-import { basename, dirname, join, resolve, sep } from 'node:path'
+import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import type { PreparedTask, ProgramFile } from '@askee/wasi'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
@@ -9,6 +9,7 @@ import { cannotRead, readNamedFile } from '../files.ts'
 import { entriesOf, expandInputs, statOf } from '../input-files.ts'
 import { assertInputSize, sizeOf } from '../inputs.ts'
 import { SUFFIXES } from './outputs.ts'
+import { type Entry, RunRecord } from './record.ts'
 
 /** Absent on Windows. */
 const STANDARD_INPUT = '/dev/stdin'
@@ -78,17 +79,33 @@ export async function findInputs({ each, inputDir, outputDir }: InputOptions): P
   }
   const named = new Set(found.map((path) => resolve(path)))
   const output = outputDir === undefined ? undefined : realFolder(outputDir)
-  // The same command must not take the results of its earlier run for more inputs.
-  const isResult = (path: string): boolean =>
-    output !== undefined &&
-    RESULT_PATH.test(path) &&
-    named.has(path.replace(RESULT_PATH, '')) &&
-    realFolder(dirname(path)).startsWith(output)
+  const isResult = resultTest(named, output)
   reportFolders(folders.filter((path) => realFolder(path) !== output && !isResult(resolve(path))))
   return [...named]
     .filter((path) => !isResult(path))
     .sort()
     .map((path) => ({ path, read: readerOf(path) }))
+}
+
+/**
+ * Returns the test for what an earlier run wrote for one of the `named` inputs. The same command must not take those
+ * results for more inputs.
+ * @param output the real path of the output folder
+ */
+function resultTest(named: ReadonlySet<string>, output: string | undefined): (path: string) => boolean {
+  let entries: ReadonlyMap<string, Entry> | undefined
+  return (path) => {
+    if (output === undefined || !RESULT_PATH.test(path)) return false
+    const real = realFolder(dirname(path)) + basename(path)
+    if (!real.startsWith(output)) return false
+    const inside = relative(output, real)
+    const name = inside.replace(RESULT_PATH, '')
+    entries ??= RunRecord.read(output)
+    const entry = name === inside ? undefined : entries.get(name)
+    if (entry === undefined) return false
+    const beside = path.slice(0, name.length - inside.length)
+    return named.has(beside) || (entry.source !== undefined && named.has(resolve(output, entry.source)))
+  }
 }
 
 /** Ends in a separator. */

@@ -9,7 +9,7 @@ import { withExecutor } from '../local-executor.ts'
 import { lacksMemory } from './collect.ts'
 import { type InputFile, type Invocation, inputEncoder } from './inputs.ts'
 import type { RunPlan } from './mesh.ts'
-import { type Ending, endingOf, failureOf, writeEnding } from './outputs.ts'
+import { type Ending, endingOf, failureOf, okExitLines, unlessAccepted, writeEnding } from './outputs.ts'
 import { RunRecord } from './record.ts'
 import { readTasks, reserveResults } from './tasks.ts'
 
@@ -24,7 +24,7 @@ export async function runFirst(
   const {
     task,
     limits,
-    options: { outputDir },
+    options: { outputDir, okExit },
   } = plan
   const first = files[0] as InputFile
   const record = new RunRecord(outputDir)
@@ -37,12 +37,15 @@ export async function runFirst(
   const failure =
     named === undefined || outputDir === undefined
       ? failureOf(ending)
-      : writeEnding(outputDir, named.name, ending)
+      : writeEnding(outputDir, named.name, ending, okExit)
   printText(ending.output.stdout)
   printNoteText(ending.output.stderr)
   if (failure !== failureOf(ending)) printNote(failure ?? '')
   for (const line of trapLines([ending.trap], { limits, cpuTimeMs })) printNote(line)
-  if (lacksMemory(ending)) printNote(`The program reports a lack of memory. ${memoryAdvice({ limits })}`)
+  const isSuccess = unlessAccepted(failure, okExit) === null
+  if (!isSuccess) for (const line of okExitLines([failure], okExit)) printNote(line)
+  if (!isSuccess && lacksMemory(ending))
+    printNote(`The program reports a lack of memory. ${memoryAdvice({ limits })}`)
   if (files.length > 1) printNote(`--local runs only the first of the ${files.length} inputs`)
   const unnamed =
     first.read().byteLength > 0
@@ -51,7 +54,7 @@ export async function runFirst(
   printNote(
     `${printable(first.path ?? unnamed)} (${cpuTimeText(cpuTimeMs)} of CPU time): ${fuel} units of fuel`,
   )
-  process.exitCode = ending.output.exitCode || (failure === null ? EXIT.ok : EXIT.failure)
+  process.exitCode = isSuccess ? EXIT.ok : ending.output.exitCode || EXIT.failure
 }
 
 /**

@@ -19,10 +19,17 @@ import { waitReporting } from '../waiting.ts'
 import { Collector } from './collect.ts'
 import type { RunOptions } from './index.ts'
 import type { InputFile, Invocation } from './inputs.ts'
-import { hasOutput, markFailed } from './outputs.ts'
+import { hasOutput, markFailed, markSucceeded, okExitLines, unlessAccepted } from './outputs.ts'
 import { type Entry, RunRecord } from './record.ts'
 import { throughRestarts } from './restarts.ts'
-import { hasOtherLimits, type RunTask, readTasks, reserveResults, touchResults } from './tasks.ts'
+import {
+  assertNoForeignFailed,
+  hasOtherLimits,
+  type RunTask,
+  readTasks,
+  reserveResults,
+  touchResults,
+} from './tasks.ts'
 
 export interface RunPlan extends CampaignPlan {
   readonly options: RunOptions
@@ -71,14 +78,17 @@ class MeshRun {
     this.#plan = plan
     this.#record = record
     this.#tasks = tasks
-    this.#collector = new Collector(plan.task.kind, plan.options.outputDir, record)
+    this.#collector = new Collector(plan.task.kind, plan.options, record)
   }
 
   /** Collects what earlier runs' campaigns have finished since, and finds the tasks that must be sent. */
   async resume(): Promise<void> {
-    const { outputDir } = this.#plan.options
-    if (outputDir !== undefined)
+    const { outputDir, okExit } = this.#plan.options
+    if (outputDir !== undefined) {
       this.#record.save(this.#tasks.flatMap((task) => this.#repaired(task, outputDir)))
+      for (const task of this.#tasks)
+        if (this.#entryOf(task)?.failure === undefined) assertNoForeignFailed(outputDir, task.name)
+    }
     const states = new Map((await this.#client.campaigns()).map(({ id, state }) => [id, state]))
     for (const task of this.#tasks) {
       const entry = this.#entryOf(task)
@@ -97,7 +107,7 @@ class MeshRun {
       const entry = this.#entryOf(task)
       if (entry?.failure === undefined)
         return this.#awaited.get(entry?.campaign ?? '')?.has(entry?.index ?? 0) !== true
-      return entry.failure !== null && hasOtherLimits(entry, this.#plan)
+      return unlessAccepted(entry.failure, okExit) !== null && hasOtherLimits(entry, this.#plan)
     })
     for (const { name } of this.#unsent) {
       const entry = this.#record.entries.get(name)
@@ -107,16 +117,25 @@ class MeshRun {
 
   /** The task's entry, if it must change to match the folder. */
   #repaired(task: RunTask, outputDir: string): [string, Entry][] {
-    const { name, source } = task
+    const { name, source, sourceDigest } = task
     const entry = this.#entryOf(task)
     if (entry === undefined) return []
     const { failure, ...unfinished } = entry
-    const hasResult = existsSync(join(outputDir, `${name}.out`))
-    // Earlier versions stored the output of a failed task like a result.
-    if (typeof failure === 'string' && hasResult) markFailed(outputDir, name)
+    if (typeof failure === 'string') {
+      const hasResult = existsSync(join(outputDir, `${name}.out`))
+      if (unlessAccepted(failure, this.#plan.options.okExit) === null) {
+        if (!hasResult) markSucceeded(outputDir, name)
+      } else if (hasResult && entry.limits !== undefined) {
+        // `--ok-exit` has changed. Earlier versions, which recorded no limits, stored every output as a result: it stays.
+        assertNoForeignFailed(outputDir, name)
+        markFailed(outputDir, name)
+      }
+    }
     // A deleted result is fetched again.
-    if (failure !== undefined && !hasOutput(outputDir, name)) return [[name, { ...unfinished, source }]]
-    return entry.source === source ? [] : [[name, { ...entry, source }]]
+    if (failure !== undefined && !hasOutput(outputDir, name))
+      return [[name, { ...unfinished, source, sourceDigest }]]
+    const isCurrent = entry.source === source && entry.sourceDigest === sourceDigest
+    return isCurrent ? [] : [[name, { ...entry, source, sourceDigest }]]
   }
 
   async send(): Promise<void> {
@@ -131,9 +150,9 @@ class MeshRun {
     for (const batch of batchesOf(this.#unsent)) {
       const campaign = await sendCampaign(this.#client, this.#plan, batch)
       this.#record.save(
-        batch.map(({ name, source, key }, index) => [
+        batch.map(({ name, source, sourceDigest, key }, index) => [
           name,
-          { source, key, campaign, index, limits: recorded },
+          { source, sourceDigest, key, campaign, index, limits: recorded },
         ]),
       )
       this.#awaited.set(campaign, new Map(batch.map(({ name }, index) => [index, name])))
@@ -174,19 +193,25 @@ class MeshRun {
       printText(output.stdout)
       printNoteText(output.stderr)
     }
-    const ended = this.#tasks.map((task) => ({ name: task.name, failure: this.#entryOf(task)?.failure }))
+    const ended = this.#tasks.map((task) => ({
+      name: task.name,
+      failure: unlessAccepted(this.#entryOf(task)?.failure, options.okExit),
+    }))
     const failed = ended.filter(({ failure }) => typeof failure === 'string')
     const undecided = ended.filter(({ failure }) => failure === undefined).length
     for (const { name, failure } of failed.slice(0, 10)) printNote(`${printable(name)}: ${failure}`)
     if (failed.length > 10) printNote(`… and ${failed.length - 10} more that failed`)
     const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
-    for (const line of trapLines(
-      failed.map(({ failure }) => failure ?? null),
-      context,
-    ))
-      printNote(line)
+    const failures = failed.map(({ failure }) => failure ?? null)
+    for (const line of trapLines(failures, context)) printNote(line)
     if (lackedMemory) printNote(`The program reports a lack of memory. ${memoryAdvice(context)}`)
-    const where = options.outputDir === undefined ? '' : ` in ${printable(options.outputDir)}`
+    for (const line of okExitLines(failures, options.okExit)) printNote(line)
+    const { outputDir } = options
+    if (outputDir !== undefined && failed.some(({ name }) => existsSync(join(outputDir, `${name}.out`))))
+      printNote(
+        'warning: an earlier version wrote NAME.out for failed tasks too. Those files are left as they are',
+      )
+    const where = outputDir === undefined ? '' : ` in ${printable(outputDir)}`
     const counts = [`${ended.length - undecided - failed.length} of ${count(ended.length, 'result')}${where}`]
     if (failed.length > 0) counts.push(`${failed.length} failed${where && ' (see NAME.err and NAME.failed)'}`)
     if (undecided > 0) counts.push('the same command retries the others')

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { hindranceText } from '@askee/core'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
@@ -30,26 +30,53 @@ export function failureOf({ trap, output }: Ending): string | null {
   return output.exitCode === 0 ? null : `exit code ${output.exitCode}`
 }
 
+/** The failure that is left if the exit codes of `--ok-exit` count as success. */
+export function unlessAccepted<T extends string | null | undefined>(
+  failure: T,
+  okExit: readonly number[] = [],
+): T | null {
+  return okExit.some((code) => failure === `exit code ${code}`) ? null : failure
+}
+
+/** How to accept the exit codes among the failures, or nothing if there are none. */
+export function okExitLines(
+  failures: readonly (string | null | undefined)[],
+  okExit: readonly number[] = [],
+): string[] {
+  const codes = failures
+    .flatMap((failure) => /^exit code (-?\d+)$/.exec(failure ?? '')?.[1] ?? [])
+    .map(Number)
+  if (codes.length === 0) return []
+  const all = [...new Set([...okExit, ...codes])].sort((a, b) => a - b)
+  return [`If such an exit code is an answer and not an error, accept it with --ok-exit ${all.join(',')}`]
+}
+
 /** Errors that the names of a program's files cause. They fail that task only. */
 const NAME_ERRORS = ['EEXIST', 'EISDIR', 'ENAMETOOLONG', 'ENOTDIR', 'EINVAL', 'EILSEQ', 'ENOENT']
 
 /**
  * Replaces the files of a result. `NAME.out` has the standard output, `NAME.err` the standard error, if any, and `NAME.files`
  * the files that the program created. `NAME.out` appears last, whole, and only on success; see {@link markFailed}.
- * @returns why the task failed, or null
+ * @returns why the task failed, or null. An exit code is returned even if `okExit` accepts it
  */
-export function writeEnding(directory: string, name: string, ending: Ending): string | null {
+export function writeEnding(
+  directory: string,
+  name: string,
+  ending: Ending,
+  okExit?: readonly number[],
+): string | null {
   const { stdout, stderr, files } = ending.output
   const path = join(directory, name)
   removeOutput(directory, name)
   mkdirSync(dirname(path), { recursive: true })
   const problem = writeFiles(`${path}.files`, files)
-  const failure = failureOf(ending) ?? problem
+  // No exit code excuses a missing file.
+  const failure = ending.trap ?? ([failureOf(ending), problem].filter(Boolean).join('; ') || null)
   if (stderr.byteLength > 0) writeFileSync(`${path}.err`, stderr)
   const part = join(dirname(path), `.askee-${process.pid}.part`)
   try {
     writeFileSync(part, stdout)
-    if (failure === null) renameSync(part, `${path}.out`)
+    if (unlessAccepted(failure, okExit) === null) renameSync(part, `${path}.out`)
     else markFailed(directory, name, part)
   } catch (error) {
     rmSync(part, { force: true })
@@ -64,6 +91,25 @@ export function markFailed(directory: string, name: string, stdout = join(direct
   mkdirSync(`${path}.failed`, { recursive: true })
   if (existsSync(`${path}.files`)) renameSync(`${path}.files`, join(`${path}.failed`, 'files'))
   renameSync(stdout, join(`${path}.failed`, 'stdout'))
+}
+
+/** Undoes {@link markFailed}, if the task's output is in `NAME.failed`. */
+export function markSucceeded(directory: string, name: string): void {
+  const path = join(directory, name)
+  const [stdout, files] = [join(`${path}.failed`, 'stdout'), join(`${path}.failed`, 'files')]
+  if (!existsSync(stdout)) return
+  if (existsSync(files)) renameSync(files, `${path}.files`)
+  renameSync(stdout, `${path}.out`)
+  if (isFailedFolder(`${path}.failed`)) rmSync(`${path}.failed`, { recursive: true })
+}
+
+/** Whether the path is a folder with nothing but what {@link markFailed} writes, and the file that macOS adds. */
+function isFailedFolder(path: string): boolean {
+  try {
+    return readdirSync(path).every((name) => ['stdout', 'files', '.DS_Store'].includes(name))
+  } catch {
+    return false
+  }
 }
 
 /** @returns the first file that the disk refused, with the reason, or null */
@@ -88,11 +134,19 @@ export function outputPaths(directory: string, name: string): string[] {
   return SUFFIXES.map((suffix) => join(directory, name + suffix)).filter((path) => existsSync(path))
 }
 
+/** A `NAME.failed` of the user's. Earlier versions did not use that name, so it may stand beside their results. */
+export function foreignFailedPath(directory: string, name: string): string | undefined {
+  const path = join(directory, `${name}.failed`)
+  return existsSync(path) && !isFailedFolder(path) ? path : undefined
+}
+
 /** Whether a task's standard output is in the folder, as a result or as that of a failure. */
 export function hasOutput(directory: string, name: string): boolean {
-  return existsSync(join(directory, `${name}.out`)) || existsSync(join(directory, `${name}.failed`))
+  return existsSync(join(directory, `${name}.out`)) || existsSync(join(directory, `${name}.failed`, 'stdout'))
 }
 
 export function removeOutput(directory: string, name: string): void {
-  for (const path of outputPaths(directory, name)) rmSync(path, { recursive: true, force: true })
+  const foreign = foreignFailedPath(directory, name)
+  for (const path of outputPaths(directory, name))
+    if (path !== foreign) rmSync(path, { recursive: true, force: true })
 }

@@ -14,6 +14,8 @@ const LEGACY_FILE = '.askee-run.json'
 const entrySchema = z.object({
   /** The input's path, relative to the output folder. Earlier versions did not record it. */
   source: z.string().optional(),
+  /** Digest of the input's content, by which it is recognised after a move. */
+  sourceDigest: z.string().optional(),
   /** Digest of everything that the result follows from. */
   key: z.string(),
   /** Empty until the task is sent. */
@@ -24,7 +26,7 @@ const entrySchema = z.object({
   limits: z
     .object({ fuel: z.number(), memoryBytes: z.number(), outputBytes: z.number(), wallTime: z.number() })
     .optional(),
-  /** Set once the result is written: why the program failed, or null. */
+  /** Set once the result is written: why the program failed, or null. `--ok-exit` does not change it. */
   failure: z.string().nullable().optional(),
 })
 const lineSchema = z.tuple([z.string(), entrySchema])
@@ -57,6 +59,13 @@ export class RunRecord {
     this.refresh()
   }
 
+  /** The entries of a folder, which is not created if it has none. */
+  static read(directory: string): ReadonlyMap<string, Entry> {
+    const isUsed = [LOG, LEGACY_FILE].some((name) => existsSync(join(directory, name)))
+    return new RunRecord(isUsed ? directory : undefined).entries
+  }
+
+  /** In the order in which they were last written. */
   get entries(): ReadonlyMap<string, Entry> {
     return this.#entries
   }
@@ -96,8 +105,9 @@ export class RunRecord {
   #load(pair: unknown): void {
     const { data } = lineSchema.safeParse(pair)
     // A name leads to files that are replaced, so it must stay inside the folder.
-    if (data !== undefined && !data[0].replaceAll(sep, '/').split('/').includes('..'))
-      this.#entries.set(...data)
+    if (data === undefined || data[0].replaceAll(sep, '/').split('/').includes('..')) return
+    this.#entries.delete(data[0])
+    this.#entries.set(...data)
   }
 }
 

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { statOf } from '../input-files.ts'
 import { escapeReserved, foldName, type NameRules } from './file-system.ts'
-import { hasOutput, SUFFIXES } from './outputs.ts'
+import { SUFFIXES } from './outputs.ts'
 import type { Entry } from './record.ts'
 
 /** File systems allow 255 bytes; the rest is for the suffix. */
@@ -11,6 +12,7 @@ const MAX_SEGMENT_BYTES = 255 - Math.max(...SUFFIXES.map((suffix) => suffix.leng
 export interface UnnamedInput {
   /** Absolute. */
   readonly path: string
+  readonly sourceDigest?: string
   /** Whether the entry is for the same program, arguments and content. */
   readonly isTaskOf: (entry: Entry) => boolean
 }
@@ -41,11 +43,12 @@ export function nameResults(
   const fill = (find: (input: UnnamedInput) => ResultName | undefined): void => {
     for (const [i, input] of inputs.entries()) names[i] ??= find(input)
   }
-  // The same file under another path, or the same task after its file was moved.
-  fill(({ path, isTaskOf }) =>
+  // The same file under another path, or the same content after the file or the output folder was moved.
+  fill(({ path, sourceDigest, isTaskOf }) =>
     table.adopt(path, (entry, source) => {
       const [old, now] = [source && statOf(source), statOf(path)]
-      return old ? old.ino === now?.ino && old.dev === now.dev : isTaskOf(entry)
+      if (old) return old.ino === now?.ino && old.dev === now.dev
+      return isTaskOf(entry) || (sourceDigest !== undefined && entry.sourceDigest === sourceDigest)
     }),
   )
   // Earlier versions recorded no path: the longest matching name is the best evidence.
@@ -78,11 +81,17 @@ class NameTable {
 
   constructor(directory: string, entries: ReadonlyMap<string, Entry>, rules: NameRules) {
     this.#rules = rules
-    for (const [name, entry] of entries) {
+    // Of names that the disk takes for one, the files belong to the entry that was written last.
+    const owners = new Map([...entries].map((pair) => [this.#fold(pair[0]), pair]))
+    for (const [folded, [name, entry]] of owners) {
       const source = entry.source === undefined ? undefined : resolve(directory, entry.source)
-      this.#unclaimed.set(this.#fold(name), { name, entry, source })
-      // Deleting a result frees its name.
-      if (entry.failure === undefined || hasOutput(directory, name)) this.#reserve(name)
+      this.#unclaimed.set(folded, { name, entry, source })
+      // Deleting all files of a result frees its name.
+      if (
+        entry.failure === undefined ||
+        SUFFIXES.some((suffix) => existsSync(join(directory, name + suffix)))
+      )
+        this.#reserve(name)
       if (source === undefined) continue
       this.#bySource.set(source, name)
       if (!source.endsWith(sep + name)) continue

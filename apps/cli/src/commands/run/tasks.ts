@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import { existsSync, realpathSync, utimesSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, utimesSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
 import { digestOf, systemClock } from '@askee/core'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
@@ -12,7 +12,7 @@ import { FIXED_DEFAULTS, requestedOf } from '../limits.ts'
 import type { CampaignPlan } from '../send-campaign.ts'
 import { probeNameRules } from './file-system.ts'
 import { type InputFile, type Invocation, inputEncoder } from './inputs.ts'
-import { outputPaths, removeOutput } from './outputs.ts'
+import { foreignFailedPath, outputPaths, removeOutput } from './outputs.ts'
 import type { Entry, RunRecord } from './record.ts'
 import { commonFolder, nameResults } from './result-names.ts'
 
@@ -25,6 +25,7 @@ export interface RunTask extends Input {
   readonly name: string
   /** See {@link Entry}. */
   readonly source: string
+  readonly sourceDigest: string
   readonly key: string
   /** Whether the entry is for the same program, arguments, input and assurance. */
   readonly isTaskOf: (entry: Entry) => boolean
@@ -44,7 +45,8 @@ export async function readTasks(
   const tasks = await withProgress(async (progress) =>
     files.map((file, i) => {
       progress.update(() => `${i} of ${count(files.length, 'input')} read`)
-      const bytes = encode(file)
+      const source = file.read()
+      const bytes = encode({ path: file.path, read: () => source })
       const [digest, length] = [digestOf(bytes), bytes.byteLength]
       const readAgain = async function* (): AsyncGenerator<Uint8Array> {
         const again = encode(file)
@@ -53,7 +55,7 @@ export async function readTasks(
       }
       kept += length
       const content = length <= SMALL_BYTES && kept <= INLINE_BYTES ? bytes : readAgain
-      return { path: file.path, digest, length, content, ...keysOf(digest) }
+      return { path: file.path, sourceDigest: digestOf(source), digest, length, content, ...keysOf(digest) }
     }),
   )
   if (outputDir === undefined) {
@@ -65,7 +67,7 @@ export async function readTasks(
     }))
   }
   const directory = realpathSync(outputDir)
-  const unnamed = tasks.map(({ path, isTaskOf }) => ({ path: path ?? join(directory, UNNAMED), isTaskOf }))
+  const unnamed = tasks.map((task) => ({ ...task, path: task.path ?? join(directory, UNNAMED) }))
   const names = nameResults(unnamed, directory, record.entries, probeNameRules(directory))
   const renamed = names.filter(({ insteadOf }) => insteadOf !== undefined)
   for (const { name, insteadOf } of renamed.slice(0, 10)) {
@@ -142,14 +144,50 @@ export function reserveResults(
   if (outputDir === undefined) return
   const known = tasks.filter(({ name }) => record.entries.has(name))
   for (const { name } of tasks) {
+    assertNoForeignFailed(outputDir, name)
     const [foreign] = record.entries.has(name) ? [] : outputPaths(outputDir, name)
-    if (foreign === undefined) continue
-    throw usageError(
-      `${printable(foreign)} already exists, and askee run did not write it: name another --output-dir. Nothing was sent or changed.`,
-    )
+    if (foreign !== undefined) throw foreignError(foreign)
   }
+  const unattributed = known.filter(({ name }) => record.entries.get(name)?.source === undefined)
+  setAside(
+    unattributed.flatMap(({ name }) => outputPaths(outputDir, name)),
+    outputDir,
+  )
   for (const { name } of known) removeOutput(outputDir, name)
-  record.save(tasks.map(({ name, source }) => [name, { source, key: '', campaign: '', index: 0 }]))
+  record.save(
+    tasks.map(({ name, source, sourceDigest }) => [
+      name,
+      { source, sourceDigest, key: '', campaign: '', index: 0 },
+    ]),
+  )
+}
+
+/** @throws AskeeError `cli/usage` if the task's failure would be written over a file of the user's */
+export function assertNoForeignFailed(outputDir: string, name: string): void {
+  const foreign = foreignFailedPath(outputDir, name)
+  if (foreign !== undefined) throw foreignError(foreign)
+}
+
+function foreignError(path: string): Error {
+  return usageError(
+    `${printable(path)} already exists, and askee run did not write it: move it, or name another --output-dir. Nothing was sent or changed.`,
+  )
+}
+
+/** Earlier versions did not record a result's input, so it may be the only result of a namesake in another folder. */
+function setAside(paths: readonly string[], outputDir: string): void {
+  const [first] = paths
+  if (first === undefined) return
+  const folder = mkdtempSync(join(outputDir, '.askee-replaced-'))
+  for (const path of paths) {
+    const target = join(folder, relative(outputDir, path))
+    mkdirSync(dirname(target), { recursive: true })
+    renameSync(path, target)
+  }
+  const others = paths.length > 1 ? ` and ${paths.length - 1} more` : ''
+  printNote(
+    `warning: moved ${printable(first)}${others} to ${printable(folder)}: an earlier version wrote that result, possibly for another input with the same name`,
+  )
 }
 
 /**
@@ -163,6 +201,7 @@ export function touchResults(tasks: readonly RunTask[], shared: readonly string[
   for (const { name, path } of tasks) {
     const result = join(outputDir, `${name}.out`)
     if (!existsSync(result) || modified(result) > Math.max(newestShared, modified(path))) continue
-    for (const one of outputPaths(outputDir, name)) utimesSync(one, now, now)
+    const foreign = foreignFailedPath(outputDir, name)
+    for (const one of outputPaths(outputDir, name)) if (one !== foreign) utimesSync(one, now, now)
   }
 }
