@@ -37,7 +37,9 @@ export function normalizePathArguments(command: Command): void {
   const normalized = (value: unknown, kind: PathKind, name: string): unknown => {
     if (Array.isArray(value)) return value.map((item) => normalized(item, kind, name))
     if (value === '' && kind !== 'file-or-text') throw usageError(`${name} is empty; expected a path`)
-    return typeof value === 'string' ? normalizePath(value, kind) : value
+    return typeof value === 'string'
+      ? normalizePath(value, kind, command.getOptionValue('erase') === true)
+      : value
   }
   for (const option of command.options) {
     const kind = pathKindOf(placeholderOf(option.flags))
@@ -57,9 +59,11 @@ export function normalizePathArguments(command: Command): void {
  * Rewrites a path that a user typed so that `path.join` and the operating system agree on its meaning.
  * It expands `~` and `~user`, which shells leave alone in `--option=~/x` and in quotes, and resolves `..` after a
  * symbolic link. A directory also loses `./` and its trailing separator. A relative path stays relative.
+ * @param isErasing whether the command deletes what the path names
+ * @throws AskeeError `cli/usage` if it does, and `~/x` and `./~/x` both exist
  */
-export function normalizePath(typed: string, kind: PathKind = 'file'): string {
-  const path = resolveParentOfLink(expandHome(typed))
+export function normalizePath(typed: string, kind: PathKind = 'file', isErasing = false): string {
+  const path = resolveParentOfLink(expandHome(typed, isErasing))
   if (kind !== 'directory') return path
   const plain = normalize(path)
   const trimmed = plain.endsWith(sep) && plain !== parse(plain).root ? plain.slice(0, -1) : plain
@@ -67,15 +71,25 @@ export function normalizePath(typed: string, kind: PathKind = 'file'): string {
   return /^[-~]/.test(trimmed) ? `.${sep}${trimmed}` : trimmed
 }
 
-function expandHome(path: string): string {
+function expandHome(path: string, isErasing: boolean): string {
   const [prefix, user] = HOME_PREFIX.exec(path) ?? []
   const home = user ? homeOf(user) : user === '' ? homedir() : undefined
   if (prefix === undefined || home === undefined) return path
   const expanded = home + path.slice(prefix.length)
-  if (existsSync(expanded) || !existsSync(path)) return expanded
+  if (!existsSync(path)) return expanded
   // Earlier versions created a folder named `~`, which may hold keys or results.
-  printNote(`warning: using ${printable(resolve(path))}, because ${printable(expanded)} does not exist`)
-  return `.${sep}${path}`
+  const [inHome, literal] = [printable(expanded), printable(resolve(path))]
+  if (!existsSync(expanded)) {
+    printNote(`warning: using ${literal}, because ${inHome} does not exist`)
+    return `.${sep}${path}`
+  }
+  if (realpathSync(path) === realpathSync(expanded)) return expanded
+  if (isErasing)
+    throw usageError(
+      `both ${inHome} and ${literal} exist: name one by its full path. Nothing was ended or deleted.`,
+    )
+  printNote(`warning: using ${inHome}. Earlier versions used ${literal}, which also exists`)
+  return expanded
 }
 
 function homeOf(user: string): string | undefined {

@@ -5,6 +5,12 @@ import type { Command } from 'commander'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { normalizePath, pathKindOf, placeholderOf } from '../src/paths.ts'
 import { createProgram } from '../src/program.ts'
+import { printNote } from '../src/terminal/output.ts'
+
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+}))
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), 'askee-paths-')))
 const home = join(root, 'home')
@@ -53,6 +59,14 @@ test.each([
 
 test('CLI-1 a folder that an earlier version created under a literal ~ is still used', () => {
   expect(normalizePath('~/old', 'directory')).toBe('./~/old')
+})
+
+test('CLI-1 a folder that exists both at home and under a literal ~ is reported, and never erased', async () => {
+  for (const parent of [home, join(root, '~')]) mkdirSync(join(parent, 'both'))
+  const [, options] = await received('leave', '--data=~/both')
+  expect(options.data).toBe(join(home, 'both'))
+  expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(/~\/both, which also exists/))
+  await expect(received('leave', '--data=~/both', '--erase')).rejects.toThrow('name one by its full path')
 })
 
 test.each(['-', './-', 'data/*.csv', '~$report.docx', 'a~/b', 'https://example.org/a/../b/'])(
