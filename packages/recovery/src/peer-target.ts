@@ -101,8 +101,17 @@ export function peerTarget(
   }
 }
 
+/** Whether a target's error means that the host's quota is used up. */
+export function isOverQuota(error: unknown): boolean {
+  return error instanceof AskeeError && remoteCode(error.cause) === 'recovery/full'
+}
+
+function remoteCode(error: unknown): unknown {
+  return error instanceof AskeeError ? (error.details as { code?: unknown }).code : undefined
+}
+
 function refusalText(error: unknown, self: NodeId): string {
-  const code = error instanceof AskeeError ? (error.details as { code?: unknown }).code : undefined
+  const code = remoteCode(error)
   if (code === 'recovery/not-kept') {
     return `keeps nothing for this node. Its owner has to agree on that computer: askee recovery keep-for ${self}`
   }

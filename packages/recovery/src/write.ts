@@ -10,6 +10,7 @@ import {
   readGeneration,
   readHead,
 } from './generation.ts'
+import { isOverQuota } from './peer-target.ts'
 import { retainedGenerations } from './retention.ts'
 import { type BackupSealing, PIECE_BYTES } from './sealing.ts'
 import { type BackupTarget, generationName } from './target.ts'
@@ -46,7 +47,7 @@ export interface BackupStats {
 
 /**
  * Writes a generation, then prunes expired generations and unreferenced pieces. A crash leaves at most unreferenced
- * pieces, which the next run reuses or removes.
+ * pieces, which the next run reuses or removes. If a host's quota is used up, it prunes first and retries once.
  * @throws AskeeError `recovery/place`, `recovery/elsewhere`
  */
 export async function writeGeneration(init: WriteInit): Promise<BackupStats> {
@@ -55,11 +56,28 @@ export async function writeGeneration(init: WriteInit): Promise<BackupStats> {
   const existing = new Set(await place.list())
   let bytes = 0
   let sent = 0
+  const used = new Set<string>()
+  let hasPruned = false
   const keep = async (name: string, plain: Uint8Array): Promise<void> => {
+    used.add(name)
     if (existing.has(name)) return
     signal?.throwIfAborted()
     const object = await sealing.seal(name, plain)
-    await place.put(name, object)
+    await place.put(name, object).catch(async (error: unknown) => {
+      if (hasPruned || !isOverQuota(error)) throw error
+      hasPruned = true
+      await assertNotSuperseded(init)
+      const times = generationTimes(existing)
+      const retained = retainedGenerations([...times, init.at])
+      // The newest generation stays until its successor is complete.
+      await prune(
+        init,
+        existing,
+        times.filter((at, i) => i === 0 || retained.has(at)),
+        used,
+      )
+      await place.put(name, object)
+    })
     existing.add(name)
     sent += object.byteLength
   }
@@ -94,10 +112,7 @@ export async function writeGeneration(init: WriteInit): Promise<BackupStats> {
   // Later than every existing generation, even if the clock was set back.
   const at = Math.max(init.at, (times[0] ?? 0) + 1)
   await keep(generationName(at), encodeHead({ node, machine, at }, contents))
-  const unreadable = await prune(place, sealing, existing).catch((error: unknown) => {
-    if (error instanceof AskeeError && error.code === 'recovery/damaged') return error
-    throw error
-  })
+  const unreadable = await prune(init, existing, retainedGenerations(generationTimes(existing)), used)
   return { at, bytes, sent, unreadable }
 }
 
@@ -128,17 +143,29 @@ export async function assertNotSuperseded({
   )
 }
 
+/**
+ * Removes everything but the `retained` generations, their pieces and `used` from the target and from `existing`.
+ * @returns the error of a retained generation that is unreadable; then nothing is removed
+ */
 async function prune(
-  place: BackupTarget,
-  sealing: BackupSealing,
-  existing: ReadonlySet<string>,
-): Promise<undefined> {
-  const needed = new Set<string>()
-  for (const at of retainedGenerations(generationTimes(existing))) {
-    needed.add(generationName(at))
-    for (const piece of (await readGeneration(place, sealing, at)).pieces) needed.add(piece)
+  { place, sealing }: Pick<WriteInit, 'place' | 'sealing'>,
+  existing: Set<string>,
+  retained: Iterable<Timestamp>,
+  used: ReadonlySet<string>,
+): Promise<AskeeError | undefined> {
+  const needed = new Set(used)
+  try {
+    for (const at of retained) {
+      needed.add(generationName(at))
+      for (const piece of (await readGeneration(place, sealing, at)).pieces) needed.add(piece)
+    }
+  } catch (error) {
+    if (error instanceof AskeeError && error.code === 'recovery/damaged') return error
+    throw error
   }
   const rest = [...existing].filter((name) => !needed.has(name))
   // Delete generations before pieces, so that no generation with missing pieces is ever visible.
   await place.remove(rest.sort((a, b) => Number(b.startsWith('g')) - Number(a.startsWith('g'))))
+  for (const name of rest) existing.delete(name)
+  return undefined
 }

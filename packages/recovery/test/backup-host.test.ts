@@ -37,7 +37,7 @@ function allocatedBytes(directory: string): number {
   return names.reduce((sum, name) => sum + statSync(join(directory, name)).blocks * 512, 0)
 }
 
-async function write(owner: Mesh, place: BackupTarget, bytes: Uint8Array) {
+async function write(owner: Mesh, place: BackupTarget, bytes: Uint8Array, day = 0) {
   const source = {
     name: 'data',
     async *read() {
@@ -47,7 +47,7 @@ async function write(owner: Mesh, place: BackupTarget, bytes: Uint8Array) {
   return writeGeneration({
     place,
     sealing,
-    at: clock.now(),
+    at: clock.now() + day * 86_400_000,
     node: owner.self,
     machine: { id: 'm', since: 0 },
     sources: [source],
@@ -166,4 +166,22 @@ it.each([0, 1])('REC-1 limits hosted objects of %i bytes by the disk space that 
   await expect(fill()).rejects.toThrow('no more room')
   expect(allocatedBytes(join(folder, owner.self))).toBeLessThanOrEqual(100_000)
   expect(host.list()[0]?.bytes).toBeGreaterThan(85_000)
+})
+
+it('REC-1 prunes expired generations when the quota is used up, and never the newest', async () => {
+  const [holder, owner] = [await newNode(), await newNode()]
+  const host = createBackupHost({ mesh: holder, folder })
+  await host.start(new Map([[owner.self, 10_000_000]]))
+  const place = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const first = systemRandom.bytes(300_000)
+  for (let day = 0; day < 7; day++) await write(owner, place, day === 0 ? first : Uint8Array.of(day), day)
+  await host.allow(owner.self, (host.list()[0]?.bytes ?? 0) - 10_000)
+  // A part of it is already there, but only in the generation that expires.
+  const bytes = Buffer.concat([first.subarray(0, 131_072), systemRandom.bytes(1000)])
+  await write(owner, place, bytes, 7)
+  await expect(write(owner, place, systemRandom.bytes(600_000), 7)).rejects.toThrow('no more room')
+  expect((await place.generations()).size).toBe(7)
+  const found = await findNewestBackup([place], sealing)
+  const pieces = await Array.fromAsync(readEntry(found, sealing, found.generation.entries[0]!))
+  expect(Buffer.concat(pieces).equals(bytes)).toBe(true)
 })
