@@ -1,4 +1,4 @@
-import { existsSync, lstatSync, readdirSync, realpathSync, rmdirSync, rmSync } from 'node:fs'
+import { existsSync, lstatSync, readdirSync, realpathSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { AskeeError, errorCode, shellQuote } from '@askee/core'
 import { lockDirectory } from '@askee/store'
@@ -16,15 +16,23 @@ const OWN_NAMES = new Set([
 /** Suffixes of SQLite's auxiliary files, and of a temporary file that was not renamed yet. */
 const AUXILIARY_SUFFIX = /(?:-(?:wal|shm|journal)|\.next)$/
 
-/** Whether `directory` holds the keys or data of an agent, even if it never started there or files are missing. */
+/**
+ * Whether `directory` holds the keys or data of an agent, even if it never started there or files are missing.
+ * It takes two of the agent's files: any one of these names may also occur in a user's project.
+ */
 export function isDataDirectory(directory: string): boolean {
-  const { generations, storeKey, rawNodeKey, consents } = RELATIVE
-  return [generations, storeKey, rawNodeKey, consents].some((path) => existsSync(join(directory, path)))
+  const { generations, storeKey, deviceKey, passphraseKey, consents, audit } = RELATIVE
+  const markers = [generations, storeKey, deviceKey, passphraseKey, consents, audit]
+  return markers.filter((path) => isFile(join(directory, path))).length >= 2
+}
+
+function isFile(path: string): boolean {
+  return existsSync(path) && statSync(path).isFile()
 }
 
 /** Whether an agent holds the lock of this data directory. */
 export function isInUse(directory: string): boolean {
-  if (!existsSync(join(directory, RELATIVE.generations))) return false
+  if (!isFile(join(directory, RELATIVE.generations))) return false
   try {
     lockDirectory(directory)()
     return false

@@ -9,11 +9,11 @@ import fs, {
 } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { errorCode } from '@askee/core'
 import { lockDirectory } from '@askee/store'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { eraseData } from '../../src/runtime/erase-data.ts'
+import { eraseData, isDataDirectory } from '../../src/runtime/erase-data.ts'
 
 let root: string
 beforeEach(() => {
@@ -78,4 +78,19 @@ it('DSK-2 fails and names the target when the keys are behind a symbolic link', 
   symlinkSync('../stick', join(root, 'v/keys'))
   expect(() => eraseData(join(root, 'v'))).toThrow(/was not erased: .*v\/keys\..* rm -r \S*stick$/)
   expect(readdirSync(join(root, 'v'))).toEqual(['keys'])
+})
+
+it.each([
+  [['keys/node.key', 'results/run.csv'], false],
+  [['keys/node.key', 'generations'], false],
+  [['keys/store.key', 'generations/1.csv'], false],
+  [['keys/store.key', 'generations'], true],
+  [['keys/store.key', 'keys/device.passphrase'], true],
+  [['keys/node.key', 'consents.db', 'audit.db'], true],
+])('DSK-2 takes a folder with %j for a data directory: %s', (files, expected) => {
+  for (const file of files) {
+    mkdirSync(dirname(join(root, file)), { recursive: true })
+    writeFileSync(join(root, file), '')
+  }
+  expect(isDataDirectory(root)).toBe(expected)
 })
