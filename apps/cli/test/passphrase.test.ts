@@ -1,4 +1,13 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chownSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
@@ -49,8 +58,19 @@ describe('askee keys passphrase', () => {
     expect(opened).toEqual(Uint8Array.of(2))
   })
 
+  it.runIf(process.geteuid?.() === 0)(
+    'KEY-2 keeps the owner of the file under sudo (needs root)',
+    async () => {
+      const locked = await lockWithPassphrase(Uint8Array.of(2), LOSSY, 'askee/key-backup/1', systemRandom)
+      const backup = fileOf('owned', locked)
+      chownSync(backup, 65534, 65533)
+      await change(latin1, decomposed, { backup })
+      expect(statSync(backup)).toMatchObject({ uid: 65534, gid: 65533, mode: 0o100600 })
+    },
+  )
+
   it('KEY-2 refuses a new passphrase that is not Unicode', async () => {
-    await expect(change(decomposed, latin1, { backup: latin1 })).rejects.toThrow('Save it as UTF-8')
+    await expect(change(decomposed, latin1, { backup: latin1 })).rejects.toThrow('new file in UTF-8')
   })
 
   it('KEY-2 reports a directory that has no passphrase', async () => {

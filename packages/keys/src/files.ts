@@ -1,4 +1,4 @@
-import { chmod, link, mkdir, open, readFile, rename, unlink } from 'node:fs/promises'
+import { chmod, link, mkdir, open, readFile, rename, stat, unlink } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { type Random, toHex } from '@askee/core'
 
@@ -41,6 +41,9 @@ async function writeTemporary(path: string, bytes: Uint8Array, random: Random): 
   const temporary = `${path}.${toHex(random.bytes(8))}${TEMPORARY_SUFFIX}`
   const file = await open(temporary, 'wx', 0o600)
   try {
+    // Under sudo, the file would become root's, and its owner could no longer read it.
+    const replaced = process.geteuid?.() === 0 ? await stat(path).catch(() => undefined) : undefined
+    if (replaced !== undefined && replaced.uid !== 0) await file.chown(replaced.uid, replaced.gid)
     await file.writeFile(bytes)
     await file.sync()
   } catch (error) {
@@ -52,7 +55,7 @@ async function writeTemporary(path: string, bytes: Uint8Array, random: Random): 
   return temporary
 }
 
-/** Replaces a file atomically and durably, with mode 0600. */
+/** Replaces a file atomically and durably, with mode 0600 and the same owner. */
 export async function replaceFile(path: string, bytes: Uint8Array, random: Random): Promise<void> {
   const temporary = await writeTemporary(path, bytes, random)
   try {

@@ -4,8 +4,9 @@ import { AskeeError, errorCode, hindranceText, shellWord } from '@askee/core'
 import { decodeFirstLine } from '@askee/keys'
 
 const MAX_SECRET_FILE_BYTES = 2048
+/** Converting the file in place would lock its owner out of keys that an earlier version locked with it. */
 const NOT_UNICODE =
-  'is not text in UTF-8 or UTF-16, so some of its characters cannot be read. Save it as UTF-8'
+  'is not text in UTF-8 or UTF-16, so some of its characters cannot be read. Keep it unchanged, because keys that were locked with it open only with it, and write a new file in UTF-8. To switch such keys to the new file: askee keys passphrase --passphrase-file OLD --new-passphrase-file NEW'
 
 /**
  * The first line of a UTF-8 or UTF-16 file that only its owner can read: a passphrase or a PIN.
@@ -47,10 +48,12 @@ export async function unlockWithPassphraseFile<T>(
       firstError ??= error
     }
   }
-  if (line !== undefined) throw firstError
-  throw new AskeeError('keys/wrong-passphrase', `this is not the passphrase: ${path} ${NOT_UNICODE}`, {
-    path,
-  })
+  if (line !== undefined && /^\p{ASCII}*$/u.test(line)) throw firstError
+  const hint =
+    line === undefined
+      ? `${path} is not text in UTF-8 or UTF-16. Keep it unchanged, and try a copy in UTF-8`
+      : `if an earlier version locked these keys with a file in another encoding, such as Windows-1252, try a copy of ${path} in that original encoding`
+  throw new AskeeError('keys/wrong-passphrase', `this is not the passphrase: ${hint}`, { path })
 }
 
 function legacyWarning(path: string, passphrase: string): string {

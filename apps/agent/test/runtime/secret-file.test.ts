@@ -35,7 +35,7 @@ describe('readSecretFile', () => {
     ['Windows-1251', WINDOWS_1251],
     ['UTF-16 with a lone surrogate', utf16('\ufeffa\ud800b')],
   ])('KEY-2 refuses a secret in %s instead of dropping characters', async (_name, contents) => {
-    await expect(readSecretFile(fileOf(contents))).rejects.toThrow('Save it as UTF-8')
+    await expect(readSecretFile(fileOf(contents))).rejects.toThrow(/Keep it unchanged.*askee keys passphrase/)
   })
 })
 
@@ -66,6 +66,11 @@ describe('unlockWithPassphraseFile', () => {
   )
 
   it('KEY-2 names the encoding when a file that is not Unicode does not unlock', async () => {
-    await expect(warningsOf('моя фраза', WINDOWS_1251)).rejects.toThrow('Save it as UTF-8')
+    await expect(warningsOf('моя фраза', WINDOWS_1251)).rejects.toThrow('try a copy in UTF-8')
+  })
+
+  it('KEY-2 suggests the original encoding only when a passphrase that is not ASCII fails', async () => {
+    await expect(warningsOf('geh\ufffdim', 'gehäim')).rejects.toThrow('original encoding')
+    await expect(warningsOf('secret', 'other')).rejects.toThrow(/^wrong$/)
   })
 })
