@@ -47,15 +47,15 @@ export interface Agent {
   readonly socket: string
   /** Why the agent does not listen on some of its configured addresses, each with a next step. It still dials out. */
   readonly listenProblems?: readonly string[]
-  /** Resolves when a client of the control API asked the agent to stop, or to start again. */
+  /** Resolves when the agent should stop or restart, for example because a client of the control API asked for it. */
   readonly stopRequested: Promise<StopRequest>
   stop(): Promise<void>
 }
 
 /**
- * The composition root: makes the areas by hand (`areas/`), starts their parts in order, stops them in reverse.
- * @param environment what the machine gives: time, entropy and the network
- * @param signal ends the start: what was opened is closed, the directory given back, and the reason thrown
+ * Creates all features, starts them in order, and returns an agent that stops them in reverse.
+ * @param environment the clock, timers, randomness and network
+ * @param signal aborts the start, which closes everything, unlocks the directory and throws the abort reason
  * @throws AskeeError `store/in-use`, `agent/already-running`, `agent/socket-path`, `agent/socket-taken`,
  * `agent/foreign-directory`, `agent/superseded`, `agent/waits`, `store/*`, `keys/*`
  */
@@ -67,7 +67,7 @@ export async function startAgent(
 ): Promise<Agent> {
   const paths = agentPaths(init.dataDirectory, init.controlSocket)
   await prepareDataDirectory(init.dataDirectory)
-  // Before anything is opened: two agents on one journal would destroy it.
+  // Lock first, because two agents would corrupt one journal.
   const release = lockDataDirectory(init.dataDirectory)
   const opened: Closable[] = []
   try {
@@ -90,7 +90,7 @@ export async function startAgent(
       try {
         await stopParts()
       } catch (error) {
-        // It signs the end of its log when it knows that it is the node.
+        // Without the lease the final checkpoint cannot be signed. It is signed once this machine is the primary again.
         if (errorCode(error) !== 'agent/not-the-node') throw error
       } finally {
         release()
@@ -99,26 +99,26 @@ export async function startAgent(
     const listenProblems = agent.mesh.listenFailures?.().map(({ message }) => message) ?? []
     return { ...agent, listenProblems, stop }
   } catch (error) {
-    // Of what a failed start opened nothing may still be written when somebody else has the directory.
+    // Close first, so that nothing is still being written when another process takes the lock.
     await closeAll(opened).catch(() => undefined)
     release()
-    // Its standby may have taken over while it started: it begins again, and waits until it knows.
+    // The lease expired during the start, so the standby may have taken over. Start again and compete for the lease.
     if (errorCode(error) === 'agent/not-the-node') return startAgent(init, decorators, signal, environment)
-    // The system does not say which disk is full.
-    const hindrance = fileError(error)
-    throw hindrance !== undefined && !('path' in hindrance.details)
+    // The system's error does not name the disk that is full.
+    const fileProblem = fileError(error)
+    throw fileProblem !== undefined && !('path' in fileProblem.details)
       ? fileError(error, init.dataDirectory)
       : error
   }
 }
 
 /**
- * Whether this version can go on with an agent's data: opens and upgrades them as a start does, starts nothing and tells nobody.
- * @param copy of the data directory of `init`; no older version opens it afterwards
+ * Checks that this version can open and migrate an agent's data. Nothing is started or sent.
+ * @param copy a copy of the data directory of `init`, which older versions cannot open afterwards
  * @throws AskeeError as `startAgent`
  */
 export async function tryData(init: AgentInit, copy: string): Promise<void> {
-  // The keychain knows the device key by the directory that the copy stands for. No socket is made, so that none can have too long a path.
+  // The keychain entry is named after the original directory. No socket is opened, so its path must not hit the length limit.
   const paths = { ...agentPaths(copy, 'control.sock'), directory: init.dataDirectory }
   const opened: Closable[] = []
   try {
@@ -128,7 +128,10 @@ export async function tryData(init: AgentInit, copy: string): Promise<void> {
   }
 }
 
-/** The last opened first, each whatever becomes of the others. @throws the first error */
+/**
+ * Closes everything in reverse order, even if some parts fail.
+ * @throws the first error
+ */
 async function closeAll(opened: Closable[]): Promise<void> {
   const errors: unknown[] = []
   for (const part of opened.splice(0).reverse()) {
@@ -142,7 +145,8 @@ async function closeAll(opened: Closable[]): Promise<void> {
 }
 
 /**
- * @param opened takes what is to be closed, also when this fails
+ * The composition root: creates each part after the parts that it depends on, and starts none. @param opened collects what must
+ * be closed, also if this fails
  * @param acquireLease resolves when this machine is the primary; nothing is signed or sent before that
  */
 async function compose(
@@ -282,14 +286,14 @@ async function compose(
     paths.socket,
     requestStop,
   )
-  // Before the last checkpoint is signed: it covers all that was done until now.
+  // Flushes the consent history on stop, so that the last signed checkpoint covers all of it.
   const historySettled: Startable = { start: async () => {}, stop: () => consents.history.settled() }
   const databases: Startable = {
     start: async () => {},
     stop: async () => {
       await consents.history.settled()
       await closeAll(opened)
-      // After its database: a closed vault has no key to seal with.
+      // Close the vault after its database, which needs the vault's key until then.
       vault.close()
     },
   }
@@ -310,7 +314,7 @@ async function compose(
     personality,
     requester,
     worker,
-    // After those who are to hear of what it brings.
+    // Started after the listeners for the revocations that it receives.
     revocationExchange,
     consentService,
     invitations,

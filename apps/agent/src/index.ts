@@ -1,5 +1,5 @@
 export { hasPublicAddress, isPrivateHost } from '@askee/network'
-/** Floor 9: the node agent. `startAgent` is the composition root; the control API is how everything else talks to it. */
+/** The node agent. `startAgent` starts one; everything else communicates with it through the control API. */
 export { type Agent, type AgentDecorators, startAgent, tryData } from './agent.ts'
 export {
   type AcceptedState,

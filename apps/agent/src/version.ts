@@ -1,2 +1,2 @@
-/** Version of this release; a meta test holds it against the root package.json. */
+/** The version of this release. A test checks that it matches the root package.json. */
 export const VERSION = '0.1.0'

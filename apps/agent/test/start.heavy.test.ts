@@ -6,7 +6,7 @@ import type { Executor } from '@askee/sandbox'
 import { expect, it } from 'vitest'
 import { DEFAULT_INIT, startAgent } from '../src/index.ts'
 
-it('REC-1 starts anew, and waits for its turn, when it started for so long that its standby may have taken over', async () => {
+it('REC-1 restarts and competes for the lease when the lease expires during a slow start', async () => {
   const lease = 3000
   const own = mkdtempSync(join(tmpdir(), 'askee-start-slow-'))
   const place = join(own, 'place')
@@ -27,7 +27,7 @@ it('REC-1 starts anew, and waits for its turn, when it started for so long that 
 
   let starts = 0
   const executor = (made: Executor): Executor => {
-    // As on a machine that has much else to do.
+    // Simulates a heavily loaded machine.
     if (++starts === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, lease)
     return made
   }

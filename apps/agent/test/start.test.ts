@@ -12,7 +12,7 @@ const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-start-'))
 afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))
 
 describe('an agent that cannot start', () => {
-  it('STO-2 closes in order what it had opened before it lets go of the directory', async () => {
+  it('STO-2 closes what it opened before it unlocks the directory', async () => {
     writeFileSync(join(dataDirectory, 'witness.db'), Buffer.alloc(8192, 7))
     const start = startAgent({ ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' })
     expect(await start.catch((error) => errorCode(error))).toBe('store/wrong-key')
@@ -23,14 +23,14 @@ describe('an agent that cannot start', () => {
     lockDirectory(dataDirectory)()
   })
 
-  it('STO-2 stops cleanly when it is told to while it starts, and starts again', async () => {
+  it('STO-2 stops cleanly when aborted during the start, and can start again', async () => {
     const own = mkdtempSync(join(tmpdir(), 'askee-start-told-'))
     const init = { ...DEFAULT_INIT, dataDirectory: own, localDiscovery: 'off', logLevel: 'silent' } as const
     const told = new Error('told to stop')
     await expect(startAgent(init, {}, AbortSignal.abort(told))).rejects.toBe(told)
     lockDirectory(own)()
     const controller = new AbortController()
-    // When everything is open, and nothing has started.
+    // Abort when everything is open but nothing has started.
     const executor = (made: Executor): Executor => {
       controller.abort(told)
       return made
@@ -44,14 +44,14 @@ describe('an agent that cannot start', () => {
     rmSync(own, { recursive: true })
   })
 
-  it('STO-1 takes no consents that somebody laid there, whatever else is deleted', async () => {
+  it('STO-1 refuses a planted consents database, whichever other files are deleted', async () => {
     const started = () =>
       startAgent({ ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' }).catch((error) => errorCode(error))
     const consents = join(dataDirectory, 'consents.db')
     rmSync(join(dataDirectory, 'witness.db'))
     rmSync(consents)
     openDatabase(consents, CONSENT_MIGRATIONS).close()
-    // Known to have been encrypted, then with nothing known of it, then alone.
+    // First it is recorded as encrypted, then it has no record, then it is the only file.
     expect(await started()).toBe('store/not-encrypted')
     rmSync(join(dataDirectory, 'generations'))
     expect(await started()).toBe('agent/generations-missing')

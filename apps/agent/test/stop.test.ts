@@ -28,7 +28,7 @@ const TERMS = {
 }
 
 describe('an agent that stops', () => {
-  it('AUD-1 signs its log last: what was done until then stands below the newest checkpoint', async () => {
+  it('AUD-1 signs a final checkpoint that covers every log entry', async () => {
     const agent = await startAgent({
       ...DEFAULT_INIT,
       dataDirectory,
@@ -39,7 +39,7 @@ describe('an agent that stops', () => {
       logLevel: 'silent',
     })
     const client = createControlClient(agent.socket)
-    // Each goes to the log by itself, one after the other.
+    // Each is appended to the log separately, in sequence.
     for (let i = 0; i < 5; i++) await client.consentText({ ...TERMS, purpose: `${i}`, requester: agent.node })
     await agent.stop()
 
@@ -55,7 +55,7 @@ describe('an agent that stops', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'DSK-1 has no socket any more when it ends connections, by which the app knows that it did not crash',
+    'DSK-1 removes its socket before closing connections, so that the desktop app can tell a stop from a crash',
     async () => {
       const socket = join(dataDirectory, 'other.sock')
       const parts = { logger: silentLogger, random: systemRandom, nodeKeys: {}, audit: { watch: {} } }

@@ -4,22 +4,25 @@ import type { AgentInit } from './init.ts'
 import type { AgentPaths } from './paths.ts'
 import { openSecrets, type Secrets } from './secrets.ts'
 
-/** Something that is closed when the agent stops, or when its start fails. */
+/** A resource that is closed when the agent stops or fails to start. */
 export interface Closable {
   close(): unknown
 }
 
-/** What every area of the agent is made from. */
+/** The configuration, keys and system ports that every feature receives. */
 export interface AgentContext extends AgentEnvironment {
   readonly init: AgentInit
   readonly paths: AgentPaths
   readonly secrets: Secrets
   readonly logger: Logger
-  /** Takes what is to be closed, in the order in which it was opened. */
+  /** The resources to close, in the order in which they were opened. */
   readonly opened: Closable[]
 }
 
-/** Unlocks who this node is. @throws AskeeError `keys/*`, `store/*`, `agent/*` as `openSecrets` */
+/**
+ * Unlocks the node's keys and creates its logger.
+ * @throws AskeeError `keys/*`, `store/*`, `agent/*` as `openSecrets`
+ */
 export async function openContext(
   environment: AgentEnvironment,
   init: AgentInit,

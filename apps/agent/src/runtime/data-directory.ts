@@ -6,8 +6,8 @@ import { lockDirectory } from '@askee/store'
 import { waiting } from '../features/recovery/backup-state.ts'
 
 /**
- * Makes the data directory, or closes the one that is there to others: who can write in it could put another socket or older files in
- * place of the agent's.
+ * Creates the data directory, or restricts an existing one to its owner. Anyone with write access could replace the socket or
+ * roll files back.
  * @throws AskeeError `agent/foreign-directory` when it belongs to another user, `file/*`
  */
 export async function prepareDataDirectory(path: string): Promise<void> {
@@ -20,7 +20,7 @@ export async function prepareDataDirectory(path: string): Promise<void> {
   if (uid === process.geteuid?.() && (mode & 0o077) !== 0) await chmod(path, 0o700)
 }
 
-/** @throws AskeeError `agent/foreign-directory` when a directory of user `uid` is no place for this user's agent */
+/** @throws AskeeError `agent/foreign-directory` unless the current user is `uid` or root */
 export function assertOwnedByUser(path: string, uid: number): void {
   const user = process.geteuid?.() ?? 0
   if (uid === user || user === 0) return
@@ -32,9 +32,9 @@ export function assertOwnedByUser(path: string, uid: number): void {
 }
 
 /**
- * Keeps other agents away from a data directory.
- * @returns gives it back
- * @throws AskeeError `store/in-use`, or `agent/waits` when the agent that has it waits for its places
+ * Locks a data directory against other agents.
+ * @returns a function that releases the lock
+ * @throws AskeeError `store/in-use`, or `agent/waits` if the agent that holds the lock is waiting for the leader lease
  */
 export function lockDataDirectory(path: string): () => void {
   try {

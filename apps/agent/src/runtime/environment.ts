@@ -1,7 +1,7 @@
 import { type Clock, type Random, systemClock, systemRandom, systemTimers, type Timers } from '@askee/core'
 import { createLibp2pMesh } from '@askee/network'
 
-/** What the machine gives an agent: time, entropy and the network. A simulated machine gives its own. */
+/** The system ports of an agent: clock, timers, randomness and network. Tests and simulations supply their own. */
 export interface AgentEnvironment {
   readonly clock: Clock
   readonly timers: Timers
@@ -9,7 +9,7 @@ export interface AgentEnvironment {
   readonly createMesh: typeof createLibp2pMesh
 }
 
-/** The machine that this process runs on. */
+/** The real clock, timers, randomness and network. */
 export const systemEnvironment: AgentEnvironment = {
   clock: systemClock,
   timers: systemTimers,

@@ -1,45 +1,45 @@
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { DeviceKeyChoice } from './device-key.ts'
 
-/** Everything that makes one agent differ from another. */
+/** The configuration of an agent. */
 export interface AgentInit {
-  /** Keys, consents, journal, blocks and remembered peers; made with mode 0700 when missing. */
+  /** The directory for keys, consents, journal, blocks and known peers. It is created with mode 0700 if missing. */
   readonly dataDirectory: string
-  /** Multiaddrs to listen at. */
+  /** Multiaddrs to listen on. */
   readonly listen: readonly string[]
-  /** Multiaddrs of peers to meet first, each ending in `/p2p/<id>`. */
+  /** Multiaddrs of bootstrap peers, each ending in `/p2p/<id>`. */
   readonly bootstrap: readonly string[]
   /** Unix socket (or Windows pipe) of the control API. Default: `control.sock` in the data directory. */
   readonly controlSocket?: string
-  /** `local` takes private addresses from peers, for a laboratory or one machine; `public` does not. */
+  /** `local` accepts private addresses from peers, as in a laboratory or on one machine; `public` ignores them. */
   readonly network: 'local' | 'public'
-  /** How peers nearby are found. */
+  /** How peers on the local network are discovered. */
   readonly localDiscovery: 'mdns' | 'off'
-  /** Whether this node relays for others and answers their STUN requests; its owner says so. */
+  /** Whether this node relays traffic for others and answers their STUN requests. Only its owner turns this on. */
   readonly relay: 'on' | 'off'
-  /** Tasks run at once; `by-rules`: as many as keep the processors busy that the rules allow. */
+  /** The number of concurrent tasks. `by-rules` derives it from the CPU share that the user's rules allow. */
   readonly slots: number | 'by-rules'
-  /** Bytes of blocks kept at most. */
+  /** The capacity of the block store, in bytes. */
   readonly storageBytes: number
   /**
-   * `watch`: the person's rules count, and by default work waits until they are away. `none`: nobody uses this machine, and nothing of
-   * it is looked at.
+   * `watch` applies the user's rules, which by default allow work only while the user is away. `none` is for an unattended
+   * machine, whose use is not monitored.
    */
   readonly signals: 'watch' | 'none'
   /**
-   * Whether messages carry the behavior by which partners know each other. `watch`, the default, reports who has a partner's keys and not
-   * its behavior; `enforce` also ends its conversations.
+   * Whether messages carry the behavioral markers by which partners recognize each other. `watch`, the default, reports a peer
+   * that has a partner's keys but not its markers; `enforce` also ends that peer's sessions.
    */
   readonly behavior?: 'off' | 'watch' | 'enforce'
-  /** What runs the tasks: `best` takes native containment where this machine has it. */
+  /** The sandbox for tasks. `best` uses native containment if this machine supports it. */
   readonly executor: ExecutorPolicy
-  /** Where the key lives that locks all others. */
+  /** The provider of the device key, which wraps all other keys. */
   readonly deviceKey: DeviceKeyChoice
-  /** A file with the code of a fleet, which a machine without one joins by itself. */
+  /** A file with a join code. The agent joins that fleet automatically unless it belongs to one. */
   readonly fleetCodeFile?: string
-  /** Program and first arguments of a local simulation, for the window; without them it offers none. */
+  /** The command line that starts a local simulation. Without it the window offers none. */
   readonly simulator?: readonly string[]
-  /** Program and first arguments of `askee update`; without them no new versions are looked for. */
+  /** The command line of `askee update`. Without it the agent does not check for updates. */
   readonly updater?: readonly string[]
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'silent'
 }

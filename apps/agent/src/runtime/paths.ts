@@ -2,10 +2,10 @@ import { join } from 'node:path'
 import { controlAddress } from '@askee/client'
 import { AskeeError } from '@askee/core'
 
-/** Longest path of a unix socket that every system takes (sockaddr_un holds 104 bytes on macOS, 108 on Linux). */
+/** The longest portable path of a unix socket (sockaddr_un holds 104 bytes on macOS, 108 on Linux). */
 const MAX_SOCKET_PATH = 103
 
-/** Where things stand in a data directory. */
+/** The paths of the files in a data directory. */
 export function agentPaths(dataDirectory: string, controlSocket?: string) {
   const socket = controlAddress(controlSocket ?? join(dataDirectory, 'control.sock'))
   if (process.platform !== 'win32' && Buffer.byteLength(socket) > MAX_SOCKET_PATH) {
@@ -34,16 +34,16 @@ export function agentPaths(dataDirectory: string, controlSocket?: string) {
     proofs: join(dataDirectory, 'proofs'),
     remembered: join(dataDirectory, 'remembered'),
     updates: join(dataDirectory, 'updates'),
-    // A person's word that no standby runs (`areas/tenure.ts`).
+    // Created when the user confirms that no standby runs (`features/recovery/leader-lease.ts`).
     alone: join(dataDirectory, 'alone'),
-    // There while an agent waits until it is sure that its standby did not take over.
+    // Exists while the agent waits to learn whether its standby has taken over.
     unsure: join(dataDirectory, 'unsure'),
     runtime: join(dataDirectory, 'runtime.json'),
     socket,
   }
 }
 
-/** Where the keys stand in their folder. */
+/** The paths of the files in a keys folder. */
 export function keyPaths(keys: string) {
   return {
     keys,
@@ -51,7 +51,7 @@ export function keyPaths(keys: string) {
     passphraseKey: join(keys, 'device.passphrase'),
     secrets: join(keys, 'secrets'),
     storeKey: join(keys, 'store.key'),
-    // Of versions that kept seeds in clear.
+    // Plaintext seeds of earlier versions.
     rawNodeKey: join(keys, 'node.key'),
     rawOwnerKey: join(keys, 'owner.key'),
   }

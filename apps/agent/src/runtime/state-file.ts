@@ -7,15 +7,18 @@ import type { AgentContext } from './context.ts'
 
 const MAX_BYTES = 4 * 1024 * 1024
 
-/** A small value kept beyond the process, sealed and written whole each time. */
+/** A small persistent value in an encrypted file, which each write replaces whole. */
 export interface StateFile<T> {
-  /** Undefined when nothing was written yet, `damaged` when it cannot be read, until the next write. */
+  /** Returns undefined if nothing was written yet, and `damaged` if the file is unreadable. */
   read(): T | undefined | 'damaged'
-  /** It is on disk when this returns. @throws AskeeError `agent/not-written` */
+  /**
+   * Writes the value durably before it returns.
+   * @throws AskeeError `agent/not-written`
+   */
   write(value: T): void
 }
 
-/** @param name of the file, and of what it is about */
+/** @param name the file's base name, to which the encryption is also bound */
 export function stateFile<S extends z.ZodType>(
   { paths, secrets, random, logger }: Pick<AgentContext, 'paths' | 'secrets' | 'random' | 'logger'>,
   name: string,

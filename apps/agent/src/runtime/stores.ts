@@ -12,7 +12,7 @@ import { type BlockStore, errorText } from '@askee/core'
 import { createBlockStore, createVault, type Database, openDatabase, type Vault } from '@askee/store'
 import type { AgentContext } from './context.ts'
 
-/** What this node has on disk: the audit log, the consents, and blocks of data. */
+/** The storage that several features share: the audit log, the consents and the block stores. */
 export interface AgentStores {
   readonly auditDatabase: Database
   readonly vault: Vault
@@ -22,11 +22,11 @@ export interface AgentStores {
   readonly revocations: RevocationBook
   readonly holdings: ConsentHoldings
   readonly blocks: BlockStore
-  /** Large results of this node's own campaigns: they make room for nothing. */
+  /** Large results of this node's own campaigns, which are never evicted. */
   readonly results: BlockStore
 }
 
-/** Opens them. @throws AskeeError `store/*`, `audit/*` */
+/** @throws AskeeError `store/*`, `audit/*` */
 export async function openStores(base: AgentContext): Promise<AgentStores> {
   const { clock, random, timers, logger, paths, opened, secrets, init } = base
   const { sealing, subjectKey, vaultKey } = secrets

@@ -34,9 +34,9 @@ const init = (name: string, more: Partial<AgentInit> = {}): AgentInit => ({
   ...more,
 })
 
-describe('the places of an agent', () => {
+describe('the data directory and control socket', () => {
   it.skipIf(process.platform === 'win32')(
-    'STO-1 are its own: a data directory that stood open to others is closed, and the socket is of this user alone',
+    'STO-1 are restricted to their owner, even if the directory was open to others',
     async () => {
       const open = init('open')
       mkdirSync(open.dataDirectory)
@@ -48,7 +48,7 @@ describe('the places of an agent', () => {
     },
   )
 
-  it.skipIf(!isRoot)('STO-1 are not those of another user, who could put other files there', async () => {
+  it.skipIf(!isRoot)('STO-1 are refused if the directory belongs to another user', async () => {
     chmodSync(folder, 0o711)
     const foreign = init('foreign')
     mkdirSync(foreign.dataDirectory)
@@ -61,7 +61,7 @@ describe('the places of an agent', () => {
     }
   })
 
-  it('STO-2 are made without changing the mask of the process, under which a folder made meanwhile could not be used', async () => {
+  it('STO-2 are created without changing the umask, which would affect concurrently created folders', async () => {
     const umask = vi.spyOn(process, 'umask')
     const agent = await startAgent(init('meanwhile'))
     expect(umask.mock.calls).toEqual([])
@@ -70,7 +70,7 @@ describe('the places of an agent', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'STO-2 are cleared of a dead socket, and of nothing else: a file or a living socket stays',
+    'STO-2 replace a stale socket, but never a regular file or a live socket',
     async () => {
       const note = join(folder, 'note.txt')
       writeFileSync(note, 'of the person')

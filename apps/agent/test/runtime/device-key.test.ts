@@ -26,12 +26,12 @@ const software = { provider: 'software' } as const
 const PARTIALS = ['device.key.0123456789abcdef.partial', 'device.passphrase.0123456789abcdef.partial']
 
 describe('the device key of an agent', () => {
-  it('KEY-2 leaves no copy of a key that a kill -9 left half made, and touches nothing else', async () => {
+  it('KEY-2 deletes temporary key files left by kill -9, and no other files', async () => {
     const paths = agentPaths(join(folder, 'partials'))
     const key = await openDeviceKey(software, paths, systemRandom)
     const wrapped = await key.wrap(Uint8Array.of(1), 'a')
     await key.close()
-    // Killed before the key got its name, and after: then both names are of one file.
+    // Killed before and after the key was linked to its final name. Afterwards both names refer to one file.
     writeFileSync(join(paths.keys, PARTIALS[1] as string), 'half')
     linkSync(paths.deviceKey, join(paths.keys, PARTIALS[0] as string))
     writeFileSync(join(paths.keys, 'device.key.copy'), 'kept by its owner')
@@ -41,7 +41,7 @@ describe('the device key of an agent', () => {
     await again.close()
   })
 
-  it('KEY-2 leaves one that another process may be writing', async () => {
+  it('KEY-2 keeps a temporary key file that another process may be writing', async () => {
     const dataDirectory = join(folder, 'busy')
     const { keys } = agentPaths(dataDirectory)
     const release = lockDirectory(dataDirectory)
@@ -54,7 +54,7 @@ describe('the device key of an agent', () => {
     release()
   })
 
-  it('KEY-2 says that a passphrase opens a directory, where it is left out', async () => {
+  it('KEY-2 reports that the directory needs a passphrase when none is given', async () => {
     const paths = agentPaths(join(folder, 'passphrase'))
     const passphraseFile = join(folder, 'secret')
     writeFileSync(passphraseFile, 'correct horse battery staple', { mode: 0o600 })
@@ -66,7 +66,7 @@ describe('the device key of an agent', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'OPS-1 reads a credential as systemd gives it to a service, and no other file that a group can read',
+    'OPS-1 reads a systemd credential, but no other group-readable file',
     async () => {
       const credential = join(folder, 'credential')
       writeFileSync(credential, 'correct horse\n')
@@ -80,14 +80,14 @@ describe('the device key of an agent', () => {
     },
   )
 
-  it('KEY-2 has one name in the keychain, however the directory is typed', async () => {
+  it('KEY-2 uses one keychain account for every spelling of the directory', async () => {
     const real = join(folder, 'data')
     mkdirSync(real)
     symlinkSync(real, join(folder, 'link'))
     const typed = [real, `${real}/`, join(folder, 'link'), relative(process.cwd(), real), `${folder}/./data`]
     for (const directory of typed) {
       const none = { account: real, formerAccounts: [] }
-      // Without secrets an old entry is of another directory that was called the same.
+      // Without secrets, an old entry belongs to an earlier directory with the same name.
       expect([directory, await keychainAccounts(agentPaths(directory))]).toEqual([directory, none])
     }
     mkdirSync(join(real, 'keys', 'secrets'), { recursive: true })

@@ -13,7 +13,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const YEAR_MS = 365 * 24 * 3_600_000
 
 describe('an agent in a simulated environment', () => {
-  it('SIM-2 takes its clock and its network from there', async () => {
+  it('SIM-2 uses the environment’s clock and network', async () => {
     const network = createMemoryMeshNetwork()
     const clock = { now: () => Date.now() + 20 * YEAR_MS, monotonic: () => performance.now() }
     const environment: AgentEnvironment = {

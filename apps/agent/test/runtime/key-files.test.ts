@@ -20,7 +20,7 @@ const bytes = (fill: number) => new Uint8Array(40).fill(fill)
 
 async function open(paths: AgentPaths, random: Random = systemRandom) {
   const secrets = await openSecrets(software, paths, random)
-  // As every agent does.
+  // Every agent does this at its start.
   openDatabase(paths.consents, CONSENT_MIGRATIONS, secrets.sealing).close()
   return secrets
 }
@@ -45,7 +45,7 @@ async function used() {
 }
 
 describe('the key store of a data directory', () => {
-  it('STO-1 is refused by name when one secret of it was put back, removed, or is there again', async () => {
+  it('STO-1 is refused, naming the file, when a secret was rolled back, removed or resurrected', async () => {
     const { paths, oldFile } = await used()
     const mode = fileOf(paths, 'mode')
     const newest = readFileSync(mode)
@@ -64,7 +64,7 @@ describe('the key store of a data directory', () => {
     expect(await refused(paths)).toBe('opened')
   })
 
-  it('STO-1 is refused when all of it was put back, also with the file of generations', async () => {
+  it('STO-1 is refused when all of it was rolled back, even with the generations file', async () => {
     const { paths, copy } = await used()
     rmSync(paths.keys, { recursive: true })
     cpSync(copy, paths.keys, { recursive: true })
@@ -75,7 +75,7 @@ describe('the key store of a data directory', () => {
     expect(refusal.message).toContain('generations is older than consents.db')
   })
 
-  it('STO-1 tells a damaged secret from an older one', async () => {
+  it('STO-1 distinguishes a damaged secret from a rolled-back one', async () => {
     const { paths } = await used()
     const damaged = readFileSync(fileOf(paths, 'mode'))
     damaged[damaged.byteLength - 1]! ^= 1
@@ -83,13 +83,13 @@ describe('the key store of a data directory', () => {
     expect(await refused(paths)).toMatch(/^keys\//)
   })
 
-  it('STO-2 opens wherever a change of it was interrupted: before the file was written, and after', async () => {
+  it('STO-2 opens after a crash before or after a secret is written', async () => {
     const { paths } = await used()
     let recorded: Buffer | undefined
     const watched = (then: () => void): Random => ({
       ...systemRandom,
       bytes(length) {
-        // The name of a draft: what is to stand there was written down, and the file is not there yet.
+        // A temporary name: the change is recorded, but the file is not in place yet.
         if (length === 8) then()
         return systemRandom.bytes(length)
       },
@@ -111,7 +111,7 @@ describe('the key store of a data directory', () => {
     expect(await (await open(paths)).keyStore.read('mode')).toEqual(bytes(8))
   })
 
-  it('STO-1 opens again when its owner says that the copy is the own one, with every key that rotates made anew', async () => {
+  it('STO-1 opens with new rotating keys after the user accepts a restored copy', async () => {
     const { paths, copy } = await used()
     rmSync(paths.keys, { recursive: true })
     cpSync(copy, paths.keys, { recursive: true })
@@ -128,13 +128,13 @@ describe('the key store of a data directory', () => {
     const { keyStore } = await open(paths)
     expect(await keyStore.read('mode')).toEqual(bytes(1))
     expect((await keyStore.names()).filter((name) => name.startsWith('chain.'))).not.toEqual([])
-    // Once: the next copy is refused again.
+    // The acceptance applies once, so the next copy is refused again.
     await keyStore.replace('mode', bytes(5))
     writeFileSync(fileOf(paths, 'mode'), readFileSync(join(copy, 'secrets', 'mode.secret')))
     expect(await refused(paths)).toBe('store/rolled-back')
   })
 
-  it('STO-1 opens when it came from a backup of the keys beside databases that knew others', async () => {
+  it('STO-1 opens when restored from a key backup beside databases that recorded other keys', async () => {
     const { paths } = await used()
     const { keyStore, sealing, node } = await open(paths)
     const backup = await backUpSecrets(keyStore, sealing.key, 'correct horse battery staple')
@@ -145,7 +145,7 @@ describe('the key store of a data directory', () => {
     expect(readdirSync(paths.secrets).length).toBeGreaterThan(5)
   })
 
-  it('STO-1 is refused when it is of the time before a restore, whole with its device key', async () => {
+  it('STO-1 is refused when it predates a restore, even with its device key', async () => {
     const { paths, copy } = await used()
     const { keyStore, sealing } = await open(paths)
     await keyStore.replace(`sealing.${'0'.repeat(32)}`, bytes(1))

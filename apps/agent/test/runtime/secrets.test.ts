@@ -14,7 +14,7 @@ const home = () => agentPaths(join(folder, `${homes++}`))
 const software = { provider: 'software' } as const
 const open = (paths: ReturnType<typeof home>, random = systemRandom) => openSecrets(software, paths, random)
 
-/** Entropy that ends after so many calls, as a process does: between any two steps of making keys there is one. */
+/** A random source that throws after a number of calls, to simulate a crash between any two steps of key creation. */
 function endingAfter(calls: number): Random {
   let left = calls
   return {
@@ -34,8 +34,8 @@ async function used() {
   return { paths, node }
 }
 
-describe('the secrets of a data directory', () => {
-  it('STO-2 come up again wherever their first making was interrupted, and are the same from then on', async () => {
+describe('openSecrets', () => {
+  it('STO-2 recovers from an interruption at any step of the first start, and then returns the same keys', async () => {
     let interrupted = 0
     for (let calls = 0; ; calls++) {
       const paths = home()
@@ -55,7 +55,7 @@ describe('the secrets of a data directory', () => {
   })
 
   it.each(['node.secret', 'owner.secret', 'audit-subjects.secret', '../store.key'])(
-    'STO-2 are never made anew for data that is there: without %s nothing starts and nothing is written',
+    'STO-2 refuses to start and writes nothing when data exists but %s is missing',
     async (name) => {
       const { paths, node } = await used()
       const path = join(paths.secrets, name)
@@ -68,7 +68,7 @@ describe('the secrets of a data directory', () => {
     },
   )
 
-  it('STO-1 tell an emptied directory from a fresh one: without the file of generations keys open nothing', async () => {
+  it('STO-1 refuses keys without the generations file, which indicates a wiped directory', async () => {
     const { paths, node } = await used()
     const bytes = readFileSync(paths.generations)
     rmSync(paths.generations)
@@ -76,7 +76,7 @@ describe('the secrets of a data directory', () => {
     expect(errorCode(refusal)).toBe('agent/generations-missing')
     expect(refusal.message).toContain('askee data accept-restored')
     expect(existsSync(paths.generations)).toBe(false)
-    // Nor when the key of the databases went with it, which would be made anew.
+    // Also when the store key is missing too, which would otherwise be recreated.
     const storeKey = readFileSync(paths.storeKey)
     rmSync(paths.storeKey)
     await expect(open(paths).catch((error) => errorCode(error))).resolves.toBe('agent/generations-missing')
@@ -88,7 +88,7 @@ describe('the secrets of a data directory', () => {
     expect((await open(paths)).node.id).toBe(node.id)
   })
 
-  it('STO-1 write the file of generations before the first secret, so that no crash looks like an emptied directory', async () => {
+  it('STO-1 writes the generations file before the first secret, so that a crash does not look like a wiped directory', async () => {
     for (let calls = 0; ; calls++) {
       const paths = home()
       const ended = await open(paths, endingAfter(calls)).then(
@@ -102,7 +102,7 @@ describe('the secrets of a data directory', () => {
     }
   })
 
-  it('STO-1 take no seed that somebody laid down in clear in the place of one that was held', async () => {
+  it('STO-1 ignores a plaintext seed that was planted in place of a stored one', async () => {
     const { paths } = await used()
     for (const [name, raw] of [
       ['node', paths.rawNodeKey],
@@ -120,7 +120,7 @@ describe('the secrets of a data directory', () => {
     }
   })
 
-  it('KEY-2 close the device key when they cannot be opened', async () => {
+  it('KEY-2 closes the device key when opening fails', async () => {
     const { paths } = await used()
     rmSync(paths.generations)
     const closed: string[] = []
@@ -134,7 +134,7 @@ describe('the secrets of a data directory', () => {
     expect(closed).toEqual(['closed'])
   })
 
-  it('STO-2 without their device key, or with another kind of it, are refused, and no new one is made', async () => {
+  it('STO-2 refuses a missing device key or another provider, and creates no new key', async () => {
     const { paths } = await used()
     const before = readdirSync(paths.keys).sort()
     const passphraseFile = join(paths.directory, 'passphrase')

@@ -8,7 +8,7 @@ import { type Agent, type AgentDecorators, DEFAULT_INIT, startAgent } from '../.
 
 export const PURPOSE = 'who can be trusted'
 
-/** Agents in this process that consent to compute for each other. Called by a test file, at whose end they stop. */
+/** In-process agents that consent to compute for each other. They stop at the end of the calling test file. */
 export function volunteering() {
   const folder = mkdtempSync(join(tmpdir(), 'askee-volunteering-'))
   const agents = new Set<Agent>()

@@ -37,7 +37,7 @@ export interface AuditMonitorComponents {
   readonly logger: Logger
 }
 
-/** Something that people should hear of at once. */
+/** An audit event of which the user must be notified at once. */
 export type AuditAlert =
   | {
       readonly type: 'audit-alarm'
@@ -47,7 +47,7 @@ export type AuditAlert =
     }
   | { readonly type: 'audit-evidence'; readonly node: NodeId; readonly log: string; readonly text: string }
 
-/** What others see of this node's log, and this node of theirs. */
+/** Has peers witness this node's audit log, witnesses theirs, and detects rollbacks and forks. */
 export interface AuditMonitor {
   readonly beginnings: Beginnings
   readonly standing: Standing
@@ -55,11 +55,14 @@ export interface AuditMonitor {
   readonly checkpointing: Checkpointing
   readonly witness: Witness
   readonly evidence: EvidenceBook
-  /** To be started after the mesh and stopped before it, and before the databases close. */
+  /** Start these after the mesh. Stop them before the mesh stops and the databases close. */
   readonly parts: readonly Startable[]
-  /** The gate of consent, closed while this node's state is older than others know it, and until somebody was asked. */
+  /**
+   * Wraps the consent gate. Work is suspended while an alarm is open, and until a peer has been asked whether this node's state
+   * was rolled back.
+   */
   gate(consents: ConsentGate): ConsentGate
-  /** The returned function ends it. */
+  /** Subscribes to alerts, and returns a function that unsubscribes. */
   onAlert(listener: (news: AuditAlert) => void): () => void
 }
 
@@ -77,7 +80,7 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     database: witnessDatabase,
     clock,
     self: node,
-    // Asked only once the node runs.
+    // Called only after the start, when `witness` exists.
     concerns: (peer) => isConsented(peer) || witness.kept(peer).length > 0 || peer === node,
   })
   const witness = createWitness({
@@ -104,12 +107,12 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     logger,
     stores,
   })
-  const convict = ({ node: convicted, log: name, source, text }: KeptEvidence): void => {
-    if (convicted === node) standing.convicted(name, source, `${source} shows a proof: ${text}`)
+  const raiseIfOwn = ({ node: accused, log: name, source, text }: KeptEvidence): void => {
+    if (accused === node) standing.convicted(name, source, `${source} shows a proof: ${text}`)
   }
-  evidence.onNew(convict)
-  // The proof and the alarm stand in two databases, and a crash may have come in between.
-  for (const kept of evidence.of(node)) convict(kept)
+  evidence.onNew(raiseIfOwn)
+  // The proof and its alarm are in separate databases, and a crash may have left only the proof.
+  for (const stored of evidence.of(node)) raiseIfOwn(stored)
 
   return {
     beginnings,
@@ -119,29 +122,29 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     witness,
     evidence,
     parts: [witness, inquiry, exchange, checkpointing],
-    gate: (gate) => suspendableGate(gate, () => closedBecause(standing, inquiry)),
+    gate: (gate) => suspendableGate(gate, () => suspensionReason(standing, inquiry)),
     onAlert(listener) {
-      const ends = [
-        standing.onAlarm((alarm) => listener(alarmNews(alarm))),
-        evidence.onNew((kept) => listener(evidenceNews(kept))),
+      const subscriptions = [
+        standing.onAlarm((alarm) => listener(alarmAlert(alarm))),
+        evidence.onNew((stored) => listener(evidenceAlert(stored))),
       ]
       return () => {
-        for (const end of ends) end()
+        for (const unsubscribe of subscriptions) unsubscribe()
       }
     },
   }
 }
 
-function closedBecause(standing: Standing, inquiry: Inquiry): string | undefined {
+function suspensionReason(standing: Standing, inquiry: Inquiry): string | undefined {
   const [alarm] = standing.alarms()
   if (alarm !== undefined) return `${alarm.code}: ${alarm.text}`
   return inquiry.isAnswered() ? undefined : 'nobody has said yet how old the state of this node is'
 }
 
-function alarmNews({ code, text, witness }: Alarm): AuditAlert {
+function alarmAlert({ code, text, witness }: Alarm): AuditAlert {
   return { type: 'audit-alarm', code, text, witness }
 }
 
-function evidenceNews({ node, log, text }: KeptEvidence): AuditAlert {
+function evidenceAlert({ node, log, text }: KeptEvidence): AuditAlert {
   return { type: 'audit-evidence', node, log, text }
 }

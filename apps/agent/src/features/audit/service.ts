@@ -51,7 +51,7 @@ export async function openAuditService(
   const { checkpointing } = watch
   const exporter = createExporter({ log, database, checkpointing, identity, clock, timers, logger })
   const retention = createRetention({ log, database, vault, clock, timers }, { subjectKey })
-  // A removal that the log has written down is finished, also when a crash came in between.
+  // Complete a purge that was logged but interrupted by a crash.
   await retention
     .resume()
     .catch((error: unknown) => logger.error({ error: errorText(error) }, 'a removal could not be finished'))

@@ -6,8 +6,8 @@ import { AskeeError, shellWord, type Timestamp } from '@askee/core'
 import { type Certificate, fromPem, NODE_REVOCATION_LIFE } from '@askee/keys/authority'
 
 /**
- * Whose certificate, list or key. Intermediates are counted from 1, and the first goes without its number: none ever takes the
- * place of another, so a renewal that is broken off leaves what was there.
+ * The name of an issuer's certificate, list and key. Intermediates are numbered from 1, and the first has no suffix. None
+ * replaces another, so an interrupted renewal leaves the earlier ones intact.
  */
 export type AuthorityName = 'root' | 'intermediate' | `intermediate-${number}`
 
@@ -17,10 +17,9 @@ export interface Intermediate {
   readonly certificate: Certificate
 }
 
-/** The certificates of an authority. */
 export interface AuthorityCertificates {
   readonly root: Certificate
-  /** By their ordinals; the last one signs for nodes. */
+  /** Sorted by ordinal. The last one issues node certificates. */
   readonly intermediates: readonly [Intermediate, ...Intermediate[]]
 }
 
@@ -36,18 +35,18 @@ export function listPath(directory: string, which: AuthorityName): string {
   return join(directory, `${which}-list.pem`)
 }
 
-/** In hexadecimal, as lists have it. */
+/** The serial number in lowercase hexadecimal, as in revocation lists. */
 export function serialOf(certificate: Certificate): string {
   return new X509Certificate(certificate).serialNumber.toLowerCase()
 }
 
-/** The one that signs for nodes. */
+/** The newest intermediate, which issues node certificates. */
 export function newestOf({ intermediates }: Pick<AuthorityCertificates, 'intermediates'>): Intermediate {
   return intermediates.at(-1) as Intermediate
 }
 
 /**
- * The intermediates whose lists somebody needs: whose certificates of nodes may still be valid.
+ * The intermediates that still need a revocation list, because node certificates that they issued may be valid.
  * @param revoked serial numbers on the root's list
  */
 export function stillListed(
@@ -63,7 +62,7 @@ export function stillListed(
 }
 
 /**
- * The certificates in a folder. Read before anything is made: a mistyped directory must not become one.
+ * Reads an authority's certificates. Call it before creating anything, so that a mistyped directory is not created.
  * @throws AskeeError `agent/no-authority`, `certificate/malformed`
  */
 export async function certificatesOf(directory: string): Promise<AuthorityCertificates> {
@@ -73,7 +72,7 @@ export async function certificatesOf(directory: string): Promise<AuthorityCertif
   return { root, intermediates: [first, ...others] }
 }
 
-/** The intermediates in a folder, by their ordinals; none where there is no folder. */
+/** The intermediates in a folder, sorted by ordinal. Empty if the folder is missing. */
 export async function intermediatesOf(directory: string): Promise<readonly Intermediate[]> {
   const files = existsSync(directory) ? await readdir(directory) : []
   const ordinals = files.flatMap((file) => {
@@ -93,7 +92,7 @@ export async function intermediatesOf(directory: string): Promise<readonly Inter
 }
 
 /**
- * What an authority published as text.
+ * Reads and decodes a published PEM file.
  * @throws AskeeError `agent/no-authority`, `certificate/malformed`
  */
 export async function publishedFile(

@@ -45,21 +45,21 @@ export type { AuthorityInit }
 
 const parts = { clock: systemClock, random: systemRandom }
 
-/** What an authority goes on from. */
+/** The state of an authority after `recoverAuthority`. */
 export interface RecoveredAuthority {
-  /** Numbers of the lists that it published now, and how many certificates stand on them. */
+  /** The number of the root's new list, and how many certificates it revokes. */
   readonly root: { readonly number: number; readonly revoked: number }
-  /** The number of the newest, and how many certificates of nodes stand on all that still have a list. */
+  /** The number of the newest intermediate's list, and how many node certificates all current lists revoke. */
   readonly intermediate: { readonly number: number; readonly revoked: number }
 }
 
 /**
- * Makes an authority: a root, an intermediate, and their first lists.
- * @param init.name of the organisation, at most 40 characters
- * @param init.keys `take`: uses keys that are there already, as after an init that was broken off; where a list of theirs is
- * known it goes on, with all that was revoked. Default `new`: refuses them, for they are of an authority in another folder
- * @throws AskeeError `agent/authority-exists`, `agent/authority-keys-held`, `agent/authority-list-older` when lists are known
- * and not there, and what opening the keys throws
+ * Creates an authority: a root, an intermediate, and their first revocation lists.
+ * @param init.name the organisation's name, at most 40 characters
+ * @param init.keys `take` reuses existing keys and continues their revocation lists, as after an interrupted init. The default,
+ * `new`, refuses existing keys, which belong to an authority in another folder
+ * @throws AskeeError `agent/authority-exists`, `agent/authority-keys-held`, `agent/authority-list-older` if published lists are
+ * missing, and the errors of opening the keys
  */
 export async function initAuthority(
   init: AuthorityInit & { readonly name: string; readonly keys?: 'new' | 'take' },
@@ -67,29 +67,29 @@ export async function initAuthority(
   const { directory, name, keys = 'new' } = init
   await withAuthorityKeys(init, keys === 'new' ? 'new' : 'either', async (opened) => {
     if (existsSync(certificatePath(directory, 'root'))) throw authorityExists(directory)
-    const signer = await opened.signer('root').catch((error: unknown) => refuseHeld(error, directory))
-    await opened.signer('intermediate').catch((error: unknown) => refuseHeld(error, directory))
-    const kept = await intermediatesOf(directory)
-    if (keys === 'new' && kept.length > 0) throw authorityExists(directory)
+    const signer = await opened.signer('root').catch((error: unknown) => refuseExistingKeys(error, directory))
+    await opened.signer('intermediate').catch((error: unknown) => refuseExistingKeys(error, directory))
+    const existing = await intermediatesOf(directory)
+    if (keys === 'new' && existing.length > 0) throw authorityExists(directory)
     const root = await issueRoot(parts, signer, { name })
-    const [first, ...others] = kept
-    // One that has its certificate already gets no other: the root may have revoked it.
-    for (const { certificate } of kept) assertIssuedBy(root, certificate, directory)
+    const [first, ...others] = existing
+    // Never reissue an intermediate's certificate, because the root may have revoked it.
+    for (const { certificate } of existing) assertIssuedBy(root, certificate, directory)
     const intermediates: AuthorityCertificates['intermediates'] =
       first === undefined
         ? [await makeIntermediate(opened, { signer, certificate: root }, 1)]
         : [first, ...others]
-    const start = async (place: ListLocation): Promise<AuthorityState> => {
+    const start = async (location: ListLocation): Promise<AuthorityState> => {
       if (keys === 'new') return { listNumber: 0, revoked: [] }
-      const state = await takeOver(place, systemClock.now())
-      if (place.which === 'root' && first === undefined && state.revoked.length > 0) {
+      const state = await takeOver(location, systemClock.now())
+      if (location.which === 'root' && first === undefined && state.revoked.length > 0) {
         throw intermediatesLost(directory)
       }
       return state
     }
     await authorityOf(directory, opened, { root, intermediates }, start).publishLists()
     if (first === undefined) publishCertificate(directory, 'intermediate', intermediates[0].certificate)
-    // The last: where it stands, everything does.
+    // Written last, so that its presence means that the authority is complete.
     publishCertificate(directory, 'root', root)
   })
 }
@@ -134,7 +134,7 @@ function intermediatesLost(directory: string): AskeeError {
   )
 }
 
-function refuseHeld(error: unknown, directory: string): never {
+function refuseExistingKeys(error: unknown, directory: string): never {
   if (errorCode(error) !== 'keys/key-held') throw error
   throw new AskeeError(
     'agent/authority-keys-held',
@@ -145,9 +145,9 @@ function refuseHeld(error: unknown, directory: string): never {
 }
 
 /**
- * Opens an authority for one thing, and closes it again.
- * @throws AskeeError `agent/no-authority`, `agent/authority-state-missing` and `agent/authority-list-older` when it cannot
- * tell what it revoked, `agent/authority-key`, `store/in-use`, `keys/*`
+ * Opens an authority, calls `use`, and closes it again.
+ * @throws AskeeError `agent/no-authority`, `agent/authority-key`, `store/in-use`, `keys/*`, and `agent/authority-state-missing`
+ * or `agent/authority-list-older` if its revocations are uncertain
  */
 export async function openAuthority<T>(
   init: AuthorityInit,
@@ -160,9 +160,8 @@ export async function openAuthority<T>(
 }
 
 /**
- * Goes on from the lists that stand in the folder, as their owner says that they are the newest: after the folder, or what it
- * knew of its lists, was lost.
- * @param init.loss `accept`: also from older lists, or none
+ * Rebuilds a lost authority state from the revocation lists in the folder, which the operator confirms to be the newest.
+ * @param init.loss `accept` also allows outdated or missing lists
  * @throws AskeeError `agent/no-authority`, `agent/authority-list-older`, `agent/authority-key`, `store/in-use`, `keys/*`
  */
 export async function recoverAuthority(
@@ -172,22 +171,22 @@ export async function recoverAuthority(
   const certificates = await certificatesOf(directory)
   const { root, intermediates } = certificates
   return withAuthorityKeys(init, 'held', async (opened) => {
-    const placeOf = (which: AuthorityName, issuer: Certificate): ListLocation => {
+    const locationOf = (which: AuthorityName, issuer: Certificate): ListLocation => {
       return { directory, which, store: opened.store, issuer }
     }
     const now = systemClock.now()
-    const above = placeOf('root', root)
+    const above = locationOf('root', root)
     const from = new Map<AuthorityName, AuthorityState>([['root', await recoverFrom(above, now, loss)]])
     const revoked = new Set(from.get('root')?.revoked.map(({ serial }) => serial))
     const listed = stillListed({ intermediates }, revoked, now)
     for (const { name, certificate } of listed) {
-      from.set(name, await recoverFrom(placeOf(name, certificate), now, loss))
+      from.set(name, await recoverFrom(locationOf(name, certificate), now, loss))
     }
     const start = async ({ which }: ListLocation): Promise<AuthorityState> =>
       from.get(which) as AuthorityState
     await authorityOf(directory, opened, certificates, start).publishLists()
     const states = await Promise.all(
-      listed.map(({ name, certificate }) => lastPublished(placeOf(name, certificate))),
+      listed.map(({ name, certificate }) => lastPublished(locationOf(name, certificate))),
     )
     return {
       root: { number: (await lastPublished(above)).listNumber, revoked: revoked.size },
@@ -199,22 +198,21 @@ export async function recoverAuthority(
   })
 }
 
-/** A new intermediate, and the one before it. */
+/** The result of `renewIntermediate`. */
 export interface RenewedIntermediate {
-  /** In hexadecimal; milliseconds since 1970. */
+  /** The serial number in hexadecimal. `notAfter` is the expiry, in milliseconds since 1970. */
   readonly serial: string
   readonly notAfter: number
-  /** Of its certificate and its list. */
+  /** The base name of its certificate and list files. */
   readonly name: string
   readonly old: { readonly serial: string; readonly isRevoked: boolean }
 }
 
 /**
- * Makes a new intermediate, with a key of its own, under the root. The one before it issues no more; its list is published for
- * as long as its certificates live, unless it is revoked: then they are refused at once.
- * @param init.revokeOld why the one before it is revoked; default: it is not
- * @throws AskeeError `agent/no-authority`, `agent/authority-key`, `store/in-use`, `keys/*`, and what going on from the lists
- * throws
+ * Creates a new intermediate with a new key. The previous one stops issuing, and its list is published until its certificates
+ * expire. If it is revoked, they are invalid at once.
+ * @param init.revokeOld the reason for revoking the previous intermediate. Default: it is not revoked
+ * @throws AskeeError as `openAuthority`
  */
 export async function renewIntermediate(
   init: AuthorityInit & { readonly revokeOld?: CertificateRevocationReason },
@@ -228,21 +226,21 @@ export async function renewIntermediate(
     const old = newestOf(certificates)
     const serial = serialOf(old.certificate)
     const before = authorityOf(directory, opened, certificates, lastPublished)
-    // First: when what follows is broken off, it is still the newest, and the same command does the same again.
+    // Revoke first: after an interruption it is still the newest, so the command can be repeated.
     if (revokeOld !== undefined) await before.revoke(serial, revokeOld)
     const ordinal = await newIntermediateKey(opened, old.ordinal + 1)
     const made = await makeIntermediate(opened, { signer, certificate: root }, ordinal)
     const start = async (): Promise<AuthorityState> => ({ listNumber: 0, revoked: [] })
     const after = { root, intermediates: [...intermediates, made] as const }
     await authorityOf(directory, opened, after, start).publishList(made.name)
-    // The last: where it stands, it signs for nodes.
+    // Written last, because its presence makes it the issuer of node certificates.
     publishCertificate(directory, made.name, made.certificate)
-    const place = { directory, which: 'root' as const, issuer: root }
+    const location = { directory, which: 'root' as const, issuer: root }
     return {
       serial: serialOf(made.certificate),
       notAfter: new X509Certificate(made.certificate).validToDate.getTime(),
       name: made.name,
-      old: { serial, isRevoked: (await publishedRevoked(place)).has(serial) },
+      old: { serial, isRevoked: (await publishedRevoked(location)).has(serial) },
     }
   })
 }

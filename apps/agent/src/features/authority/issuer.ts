@@ -24,45 +24,45 @@ import { assertKeyOf, type OpenKeys, publicKeyOf } from './keys.ts'
 import { type ListLocation, publishedRevoked, publishedUntil, publishList } from './revocation-lists.ts'
 
 export interface IssuedCertificate {
-  /** With the intermediate's behind it, as TLS libraries want it. */
+  /** The node's certificate followed by the intermediate's, as TLS libraries expect. */
   readonly pem: string
-  /** In hexadecimal, for `revoke`. */
+  /** The serial number in hexadecimal, for `revoke`. */
   readonly serial: string
-  /** Milliseconds since 1970. */
+  /** The expiry, in milliseconds since 1970. */
   readonly notAfter: number
 }
 
 type Allowed = readonly Capability[] | ((node: NodeId) => readonly Capability[])
 
-/** The certificate authority of an organisation, in a folder. */
+/** An organisation's certificate authority with its keys unlocked. */
 export interface OpenAuthority {
   /**
-   * Needs the key of the intermediate alone, whose list is written anew when half of its day is over.
-   * @param request of a node, at most five minutes old
-   * @param allowed what it gets of the capabilities that it asks for; refuses a node by throwing
-   * @throws AskeeError `certificate/request`, `agent/authority-root-list` when the root's list is not of today and
-   * `agent/authority-intermediate` when the intermediate is over or revoked: nobody would take the certificate, `codec/*`,
-   * `signature/*`
+   * Issues a node certificate. It needs only the intermediate's key, and renews the intermediate's list once half of its
+   * one-day validity has passed.
+   * @param request a node's certificate request, at most five minutes old
+   * @param allowed the capabilities that may be granted. A function can refuse the node by throwing
+   * @throws AskeeError `certificate/request`, `codec/*`, `signature/*`, `agent/authority-root-list` if the root's list is not
+   * current, `agent/authority-intermediate` if the intermediate is expired or revoked
    */
   issue(request: Uint8Array, allowed: Allowed): Promise<IssuedCertificate>
   /**
-   * Revokes, and publishes the new list of who gave the certificate. That of an intermediate needs the root's key.
-   * @param origin `any`: also a number that this authority cannot tell to be its own
+   * Revokes a certificate and publishes its issuer's new list. Revoking an intermediate needs the root's key.
+   * @param origin `any` also accepts a serial number that this authority does not recognize as its own
    * @throws AskeeError `certificate/serial`, `certificate/unknown-serial`, `certificate/list-full`
    */
   revoke(serial: string, reason: CertificateRevocationReason, origin?: 'own' | 'any'): Promise<void>
-  /** Publishes lists of today: without one nobody takes a certificate. Signed by the root too. */
+  /** Publishes current revocation lists, without which no certificate verifies. It needs the root's key. */
   publishLists(): Promise<void>
-  /** Publishes the list of one. */
+  /** Publishes the revocation list of one issuer. */
   publishList(which: AuthorityName): Promise<void>
 }
 
-/** @param startOf what each goes on from */
+/** @param loadState returns the current state of an issuer */
 export function authorityOf(
   directory: string,
   { store, signer }: OpenKeys,
   certificates: AuthorityCertificates,
-  startOf: (place: ListLocation) => Promise<AuthorityState>,
+  loadState: (location: ListLocation) => Promise<AuthorityState>,
 ): OpenAuthority {
   const { root, intermediates } = certificates
   const newest = newestOf(certificates)
@@ -70,36 +70,36 @@ export function authorityOf(
     { name: 'root', certificate: root },
     ...intermediates,
   ]
-  const placeOf = (which: AuthorityName): ListLocation => {
+  const locationOf = (which: AuthorityName): ListLocation => {
     const issuer = all.find(({ name }) => name === which)?.certificate ?? root
     return { directory, which, store, issuer }
   }
   const open = async (which: AuthorityName, allowed: Allowed = []): Promise<Authority> => {
-    const place = placeOf(which)
-    const start = await startOf(place)
+    const location = locationOf(which)
+    const start = await loadState(location)
     const key = await signer(which)
-    assertKeyOf(place.issuer, key, certificatePath(directory, which))
+    assertKeyOf(location.issuer, key, certificatePath(directory, which))
     return createAuthority(
       {
         clock: systemClock,
         random: systemRandom,
         signer: key,
-        certificate: place.issuer,
+        certificate: location.issuer,
         grant: (node) => (typeof allowed === 'function' ? allowed(node) : allowed),
-        keep: (state, list) => publishList(place, state, list),
+        keep: (state, list) => publishList(location, state, list),
         ...(which === 'root' ? {} : { keepRevokedFor: NODE_REVOCATION_LIFE }),
       },
       start,
     )
   }
   const listed = async () =>
-    stillListed(certificates, await publishedRevoked(placeOf('root')), systemClock.now())
-  /** Whose list that number belongs on. */
+    stillListed(certificates, await publishedRevoked(locationOf('root')), systemClock.now())
+  /** The issuers on whose lists a serial number belongs. */
   const listsFor = async (serial: string, origin?: 'own' | 'any'): Promise<readonly AuthorityName[]> => {
     if (intermediates.some(({ certificate }) => serialOf(certificate) === serial)) return ['root']
-    const giver = all.find(({ certificate }) => isSerialOf({ publicKey: publicKeyOf(certificate) }, serial))
-    if (giver !== undefined && serial !== serialOf(root)) return [giver.name]
-    // Whose it is cannot be told: it stands on all of them, or is refused by the one that is asked.
+    const issuer = all.find(({ certificate }) => isSerialOf({ publicKey: publicKeyOf(certificate) }, serial))
+    if (issuer !== undefined && serial !== serialOf(root)) return [issuer.name]
+    // The issuer is unknown: put it on all lists, or let the newest intermediate refuse it.
     return origin === 'any' ? (await listed()).map(({ name }) => name) : [newest.name]
   }
   const publishOne = async (which: AuthorityName) => void (await (await open(which)).revocationList())
@@ -107,15 +107,15 @@ export function authorityOf(
   return {
     async issue(request, allowed) {
       const now = systemClock.now()
-      if ((await publishedUntil(placeOf('root'), now)) <= now) throw rootListOver(directory)
-      if ((await publishedRevoked(placeOf('root'))).has(serialOf(newest.certificate))) {
-        throw intermediateOver(directory, 'is revoked')
+      if ((await publishedUntil(locationOf('root'), now)) <= now) throw rootListExpired(directory)
+      if ((await publishedRevoked(locationOf('root'))).has(serialOf(newest.certificate))) {
+        throw intermediateUnusable(directory, 'is revoked')
       }
       const end = new X509Certificate(newest.certificate).validToDate
-      if (end.getTime() <= now) throw intermediateOver(directory, `was valid until ${end.toISOString()}`)
+      if (end.getTime() <= now) throw intermediateUnusable(directory, `was valid until ${end.toISOString()}`)
       const authority = await open(newest.name, allowed)
       const certificate = await authority.issue(request)
-      if ((await publishedUntil(placeOf(newest.name), now)) <= now + LIST_LIFE / 2) {
+      if ((await publishedUntil(locationOf(newest.name), now)) <= now + LIST_LIFE / 2) {
         await authority.revocationList()
       }
       return {
@@ -125,10 +125,10 @@ export function authorityOf(
       }
     },
     async revoke(given, reason, origin) {
-      // As other programs print it: in capitals, with colons between the bytes.
+      // Other tools print serial numbers in upper case and with colons.
       const serial = given.replaceAll(':', '').toLowerCase()
       const lists = await listsFor(serial, origin)
-      // An intermediate of a version before this check is known by its certificate.
+      // Serial numbers of intermediates from earlier versions fail the origin check, but their certificates identify them.
       const known = lists[0] === 'root' ? 'any' : origin
       for (const which of lists) await (await open(which)).revoke(serial, reason, known)
     },
@@ -140,7 +140,7 @@ export function authorityOf(
   }
 }
 
-function rootListOver(directory: string): AskeeError {
+function rootListExpired(directory: string): AskeeError {
   return new AskeeError(
     'agent/authority-root-list',
     `the root's revocation list in ${directory} is not current, so nobody would accept the certificate. Write a new list with the root's key: askee authority lists ${shellWord(directory)}`,
@@ -148,7 +148,7 @@ function rootListOver(directory: string): AskeeError {
   )
 }
 
-function intermediateOver(directory: string, why: string): AskeeError {
+function intermediateUnusable(directory: string, why: string): AskeeError {
   return new AskeeError(
     'agent/authority-intermediate',
     `the intermediate of ${directory} ${why}, so nobody would accept the certificate. Make a new intermediate with the root's key: askee authority renew-intermediate ${shellWord(directory)}`,

@@ -16,23 +16,23 @@ import { keyPaths } from '../../runtime/paths.ts'
 import { type AuthorityName, intermediateName } from './files.ts'
 
 export interface AuthorityInit {
-  /** Certificates and lists, for everybody; and its keys, unless they are in a token. */
+  /** The folder with the public certificates and revocation lists, and with the keys unless they are in a token. */
   readonly directory: string
-  /** `pkcs11`: the keys of root and intermediate are made in the token and never leave it. */
+  /** With `pkcs11`, the root and intermediate keys are generated in the token and never leave it. */
   readonly deviceKey: DeviceKeyChoice
 }
 
-/** What is open while one thing is done. */
+/** The authority's keys, unlocked for one operation. */
 export interface OpenKeys {
   readonly store: KeyStore
   /**
-   * Opens the key of one at its first use.
-   * @param wanted default: as all of them
+   * Opens an issuer's key on first use.
+   * @param wanted whether the key must be new or must exist. Default: the value passed to `withAuthorityKeys`
    */
   signer(which: AuthorityName, wanted?: WantedKey): Promise<CertificateSigner>
 }
 
-/** Opens the device key, one process at a time, and what is needed behind it; closes all of it whatever happens. */
+/** Locks the folder, unlocks the authority's keys and calls `use`. Everything is closed afterwards, also on failure. */
 export async function withAuthorityKeys<T>(
   init: AuthorityInit,
   wanted: WantedKey,
@@ -49,10 +49,10 @@ export async function withAuthorityKeys<T>(
     const store = await openKeyStore({ directory: paths.secrets, deviceKey, random: systemRandom })
     const signers = new Map<AuthorityName, CertificateSigner>()
     const signer = async (which: AuthorityName, other = wanted): Promise<CertificateSigner> => {
-      const held = signers.get(which) ?? (await openSigner(choice, store, which, other))
-      if (!signers.has(which)) opened.push(held)
-      signers.set(which, held)
-      return held
+      const opening = signers.get(which) ?? (await openSigner(choice, store, which, other))
+      if (!signers.has(which)) opened.push(opening)
+      signers.set(which, opening)
+      return opening
     }
     return await use({ store, signer })
   } finally {
@@ -81,10 +81,10 @@ function openSigner(
 const MAX_UNKNOWN_KEYS = 100
 
 /**
- * Makes the key of the next intermediate. One that is there already is of a renewal that was broken off, or that a folder put
- * back from a copy knows nothing of: it may have signed, so it is left alone.
- * @param from ordinal from which on it looks for a free one
- * @throws AskeeError `keys/key-held` when a hundred are taken
+ * Creates the key of the next intermediate and returns its ordinal. An existing key is skipped: it stems from an interrupted
+ * renewal or is newer than a restored folder, and may have signed certificates.
+ * @param from the first ordinal to try
+ * @throws AskeeError `keys/key-held` if a hundred ordinals are taken
  */
 export async function newIntermediateKey({ signer }: OpenKeys, from: number): Promise<number> {
   for (let ordinal = from; ; ordinal++) {
@@ -97,7 +97,7 @@ export async function newIntermediateKey({ signer }: OpenKeys, from: number): Pr
   }
 }
 
-/** Uncompressed point of the key that a certificate is for. */
+/** The certificate's public key as an uncompressed curve point. */
 export function publicKeyOf(certificate: Certificate): Uint8Array {
   const { x = '', y = '' } = new X509Certificate(certificate).publicKey.export({ format: 'jwk' })
   return Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buffer.from(y, 'base64url')])

@@ -18,7 +18,7 @@ import { type AuthorityName, listPath } from './files.ts'
 const MAX_STATE_BYTES = 65_536
 
 const stateSchema = z.discriminatedUnion('v', [
-  // Of an earlier version: it held what is revoked, and outgrew a secret of the key store with some 860.
+  // Earlier versions stored the revocations here, which exceeded the size of a secret at about 860 entries.
   z.strictObject({
     v: z.literal(1),
     listNumber: z.int().min(0),
@@ -30,16 +30,16 @@ const stateSchema = z.discriminatedUnion('v', [
       }),
     ),
   }),
-  // The published list says what is revoked; this says which list that is.
+  // The revocations are in the published list. This identifies that list.
   z.strictObject({ v: z.literal(2), listNumber: z.int().min(0), digest: z.string().length(64) }),
 ])
-type KeptState = z.output<typeof stateSchema>
+type StoredState = z.output<typeof stateSchema>
 
 export interface ListLocation {
   readonly directory: string
   readonly which: AuthorityName
   readonly store: KeyStore
-  /** That signs the list. */
+  /** The certificate of the list's signer. */
   readonly issuer: Certificate
 }
 
@@ -51,116 +51,117 @@ function digestOf(list: Uint8Array): string {
   return toHex(createHash('sha256').update(list).digest())
 }
 
-async function keptState({ store, which }: ListLocation): Promise<KeptState | undefined> {
-  const kept = await store.read(stateName(which))
-  return kept === undefined ? undefined : decode(kept, stateSchema, MAX_STATE_BYTES)
+async function readState({ store, which }: ListLocation): Promise<StoredState | undefined> {
+  const stored = await store.read(stateName(which))
+  return stored === undefined ? undefined : decode(stored, stateSchema, MAX_STATE_BYTES)
 }
 
-/** The list that stands in the folder, or why none does. */
-async function published(
-  place: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
+/** Reads and verifies the published list, or returns why that failed. */
+async function readPublished(
+  location: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
 ): Promise<(RevocationList & { readonly digest: string }) | { readonly why: string }> {
-  const path = listPath(place.directory, place.which)
+  const path = listPath(location.directory, location.which)
   try {
     const bytes = fromPem(await readFile(path, 'latin1'), 'X509 CRL')
-    return { ...(await readRevocationList(bytes, place.issuer)), digest: digestOf(bytes) }
+    return { ...(await readRevocationList(bytes, location.issuer)), digest: digestOf(bytes) }
   } catch (error) {
     return { why: errorText(error) }
   }
 }
 
 /**
- * Until when the list in the folder is good; 0 when there is none of this authority, or one that is not good yet: made when the
- * clock was ahead.
+ * When the published list expires. Returns 0 if it is missing, has another issuer, or is not valid yet because the clock was
+ * ahead.
  */
 export async function publishedUntil(
-  place: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
+  location: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
   now: Timestamp,
 ): Promise<Timestamp> {
-  const list = await published(place)
+  const list = await readPublished(location)
   return 'why' in list || list.from > now ? 0 : list.until
 }
 
-/** Serial numbers on the list in the folder; none when there is no list of this authority. */
+/** The serial numbers on the published list. Empty if this issuer has no valid list. */
 export async function publishedRevoked(
-  place: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
+  location: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
 ): Promise<ReadonlySet<string>> {
-  const list = await published(place)
+  const list = await readPublished(location)
   return new Set('why' in list ? [] : list.revoked.map(({ serial }) => serial))
 }
 
 /**
- * What the authority goes on from: the list that it published last. One that is newer than the state was published just
- * before a crash, or the state is an old copy: its signature says that it is this authority's, and nothing is forgotten.
+ * The issuer's state, read from the list that it published last. A list that is newer than the stored state is accepted because
+ * of its signature, so that neither a crash nor a restored old state loses a revocation.
  * @throws AskeeError `agent/authority-state-missing`, `agent/authority-list-older`
  */
-export async function lastPublished(place: ListLocation): Promise<AuthorityState> {
-  const state = await keptState(place)
-  if (state === undefined) throw stateMissing(place)
-  return goOnFrom(place, state)
+export async function lastPublished(location: ListLocation): Promise<AuthorityState> {
+  const state = await readState(location)
+  if (state === undefined) throw stateMissing(location)
+  return reconcile(location, state)
 }
 
 /**
- * Goes on from the list in the folder although the state is gone. The next number is above any that others can have seen.
- * @param loss `accept`: also from a list that is older than the state knows, or none; what was revoked since counts again
+ * Rebuilds a lost state from the published list. The next list number exceeds any that was published.
+ * @param loss `accept` also allows an outdated or missing list, which makes certificates that were revoked since valid again
  * @throws AskeeError `agent/authority-list-older`
  */
 export async function recoverFrom(
-  place: ListLocation,
+  location: ListLocation,
   now: Timestamp,
   loss: 'refuse' | 'accept',
 ): Promise<AuthorityState> {
-  const state = await keptState(place)
-  const list = await published(place)
-  if (loss === 'refuse' && 'why' in list) throw listOlder(place, list.why)
+  const state = await readState(location)
+  const list = await readPublished(location)
+  if (loss === 'refuse' && 'why' in list) throw listOlder(location, list.why)
   const known =
     state !== undefined && loss === 'refuse'
-      ? await goOnFrom(place, state)
+      ? await reconcile(location, state)
       : { listNumber: state?.listNumber ?? 0, revoked: 'why' in list ? [] : list.revoked }
   const number = 'why' in list ? 0 : list.number
   return { ...known, listNumber: Math.max(known.listNumber, number, freshNumber(now)) }
 }
 
 /**
- * What an authority starts from whose keys were there before it: whatever is known of their lists. From nothing only where
- * nothing is, as after an init that was broken off early.
+ * The initial state of an authority that reuses existing keys. It continues their lists, and is empty only if none is known, as
+ * after an interrupted init.
  * @throws AskeeError `agent/authority-list-older`
  */
-export async function takeOver(place: ListLocation, now: Timestamp): Promise<AuthorityState> {
-  const isKnown = (await keptState(place)) !== undefined || existsSync(listPath(place.directory, place.which))
-  return isKnown ? recoverFrom(place, now, 'refuse') : { listNumber: freshNumber(now), revoked: [] }
+export async function takeOver(location: ListLocation, now: Timestamp): Promise<AuthorityState> {
+  const isKnown =
+    (await readState(location)) !== undefined || existsSync(listPath(location.directory, location.which))
+  return isKnown ? recoverFrom(location, now, 'refuse') : { listNumber: freshNumber(now), revoked: [] }
 }
 
-/** Above any number of a list that was made earlier: fewer than one a second are. */
+/** A number above that of any earlier list, since fewer than one list per second is published. */
 function freshNumber(now: Timestamp): number {
   return Math.floor(now / 1000)
 }
 
-async function goOnFrom(place: ListLocation, state: KeptState): Promise<AuthorityState> {
-  const list = await published(place)
+async function reconcile(location: ListLocation, state: StoredState): Promise<AuthorityState> {
+  const list = await readPublished(location)
   if (state.v === 1) {
-    // It says all by itself; the list may say more, where it is an old copy.
+    // This state is complete, but if it is an old copy the list may have more entries.
     const listed = 'why' in list ? [] : list.revoked
     const more = listed.filter(({ serial }) => state.revoked.every((one) => one.serial !== serial))
     const number = 'why' in list ? 0 : list.number
     return { listNumber: Math.max(state.listNumber, number), revoked: [...state.revoked, ...more] }
   }
-  if ('why' in list) throw listOlder(place, list.why)
+  if ('why' in list) throw listOlder(location, list.why)
   const { number, digest, revoked } = list
   const { listNumber } = state
   if (number < listNumber || (number === listNumber && digest !== state.digest)) {
-    throw listOlder(place, `expected list ${listNumber} as it was published, received list ${number}`)
+    throw listOlder(location, `expected list ${listNumber} as it was published, received list ${number}`)
   }
   return { listNumber: number, revoked }
 }
 
-/** Publishes a list. It stands before the state does: after a crash in between, the list itself is gone on from. */
+/** Publishes a list. It is written before the state, so that after a crash in between the authority continues from the list. */
 export async function publishList(
-  place: ListLocation,
+  location: ListLocation,
   state: AuthorityState,
   list: Uint8Array,
 ): Promise<void> {
-  const { directory, which, store } = place
+  const { directory, which, store } = location
   writeDurably(listPath(directory, which), Buffer.from(listToPem(list)))
   await store.replace(
     stateName(which),

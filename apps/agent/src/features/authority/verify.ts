@@ -17,9 +17,9 @@ import {
 } from './files.ts'
 
 /**
- * Verifies a node's certificate by what an authority published.
- * @param pem certificate of the node
- * @param capability that it must have
+ * Verifies a node certificate against an authority's published certificates and revocation lists.
+ * @param pem the node's certificate
+ * @param capability a capability that the certificate must grant
  * @throws AskeeError with a CertificateErrorCode, `agent/no-authority`
  */
 export async function verifyIssued(
@@ -37,13 +37,13 @@ export async function verifyIssued(
   return verifyNodeCertificate({ node, intermediate }, trust, capability)
 }
 
-/** The intermediate that a certificate names; where none of them is, the newest, of which it then is not. */
+/** The intermediate that the certificate names as its issuer. Falls back to the newest, against which verification then fails. */
 function issuerOf(node: Certificate, certificates: AuthorityCertificates): Intermediate {
   let issuer: string | undefined
   try {
     issuer = new X509Certificate(node).issuer
   } catch {
-    // The verifier says what is wrong with it.
+    // The verifier reports the malformed certificate.
   }
   const named = certificates.intermediates.find(
     ({ certificate }) => new X509Certificate(certificate).subject === issuer,

@@ -2,10 +2,10 @@ import { createMarkers, type Markers, type MarkersComponents, partnersSchema } f
 import type { AgentContext } from '../../runtime/context.ts'
 import { stateFile } from '../../runtime/state-file.ts'
 
-/** The behavior by which partners know each other, or null where the owner wants none. */
+/** Opens the behavioral markers by which partners recognize each other. Returns null if they are turned off. */
 export function openMarkers(
   base: AgentContext,
-  questions: Pick<MarkersComponents, 'isKnown' | 'manner'>,
+  callbacks: Pick<MarkersComponents, 'isKnown' | 'manner'>,
 ): Markers | null {
   const { init, secrets } = base
   const policy = init.behavior ?? 'watch'
@@ -13,10 +13,10 @@ export function openMarkers(
   const file = stateFile(base, 'partners', partnersSchema)
   const memory = {
     read() {
-      const kept = file.read()
-      return kept === 'damaged' ? undefined : kept
+      const stored = file.read()
+      return stored === 'damaged' ? undefined : stored
     },
     write: file.write,
   }
-  return createMarkers({ ...base, self: secrets.node.id, ...questions, memory }, policy)
+  return createMarkers({ ...base, self: secrets.node.id, ...callbacks, memory }, policy)
 }

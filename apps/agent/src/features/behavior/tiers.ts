@@ -4,21 +4,25 @@ import type { ConsentGate, ConsentQuestion } from '@askee/consent'
 import type { ContainmentTier } from '@askee/sandbox'
 import { suspendableGate } from '../consents/suspendable-gate.ts'
 
-/** A task that may take more leaves nothing of itself to the next one, and its start is the smallest part of it. */
-const LARGE = 1024 ** 3
+/**
+ * A task that may use more memory gets its own process, so that it leaves nothing behind. The start-up cost is small for such a
+ * task.
+ */
+const LARGE_TASK_BYTES = 1024 ** 3
 
 type Work = Pick<ConsentQuestion, 'requester' | 'memoryBytes'>
 
-/** How closely a task is held: by what its code may do here, or by how its requester behaves, whichever is higher. */
+/** A task's isolation tier: the higher of the tiers for its memory limit and for its requester's behavior. */
 function tierOf({ requester, memoryBytes }: Work, markers: Pick<Markers, 'tierOf'> | null): Tier {
-  const code = memoryBytes > LARGE ? 2 : 1
+  const code = memoryBytes > LARGE_TASK_BYTES ? 2 : 1
   const behavior = markers?.tierOf(requester) ?? 1
   return behavior > code ? behavior : code
 }
 
 /**
- * From tier 2 on each task has a process of its own. In tier 3 there is none where the engine is the only wall.
- * @param containment what this machine has
+ * Applies isolation tiers to the worker. From tier 2 each task gets its own process. Tier 3 is refused if the engine is the
+ * only sandbox.
+ * @param containment returns this machine's containment tier
  */
 export function isolateByTier(
   gate: ConsentGate,

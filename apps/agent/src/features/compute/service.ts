@@ -28,7 +28,7 @@ import { observeCampaigns, provenReputation, publishObservations } from '../trus
 import type { Executors } from './executors.ts'
 import { usableMemory } from './slots.ts'
 
-/** Parts that a caller may wrap, for the faults of a simulation. A volunteer's agent wraps nothing. */
+/** Wrappers with which a simulation injects faults. A volunteer's agent uses none. */
 export interface AgentDecorators {
   executor?(executor: Executor): Executor
   workerMesh?(mesh: Mesh): Mesh
@@ -72,9 +72,9 @@ export function createComputeService(
   const { executor, checkExecutor, freezer, nodeKeys, gate } = components
   const { trust, routes, proofs, reports, personality } = components
   const { node: identity, sealing } = secrets
-  const talk = nodeKeys.conversations.mesh
-  const exchange = createRevocationExchange({
-    mesh: talk,
+  const sessionMesh = nodeKeys.conversations.mesh
+  const revocationExchange = createRevocationExchange({
+    mesh: sessionMesh,
     clock,
     timers,
     logger,
@@ -82,18 +82,18 @@ export function createComputeService(
     statusKey: () => nodeKeys.signer('status'),
     book: revocations,
   })
-  const lookup = createRevocationLookup({ clock, book: revocations, records: exchange, logger })
+  const lookup = createRevocationLookup({ clock, book: revocations, records: revocationExchange, logger })
   const verifyToken = createTokenVerifier({
     clock,
     revocations,
-    statuses: exchange,
+    statuses: revocationExchange,
     lookup,
     onVoid: nodeKeys.onVoid,
     logger,
   })
   const requester = createRequester(
     {
-      mesh: talk,
+      mesh: sessionMesh,
       identity,
       clock,
       timers,
@@ -127,7 +127,7 @@ export function createComputeService(
   const reputation = (node: NodeId): number => requesterReputation(trust, node)
   const worker = createWorker(
     {
-      mesh: decorators.workerMesh?.(talk) ?? talk,
+      mesh: decorators.workerMesh?.(sessionMesh) ?? sessionMesh,
       identity,
       executor,
       prover: createProver({ clock, timers, logger, ...(freezer && { freezer }) }, paths.proofs),
@@ -161,7 +161,7 @@ export function createComputeService(
     requester,
     worker,
     requesterReputation: reputation,
-    revocationExchange: exchange,
+    revocationExchange: revocationExchange,
     lookup,
     consentService: createConsentService({
       consents,

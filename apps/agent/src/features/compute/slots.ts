@@ -2,28 +2,27 @@ import { totalmem } from 'node:os'
 
 const GIB = 1024 ** 3
 /** Bytes budgeted for a task unless a consent allows more. */
-const USUAL_TASK = GIB
+const DEFAULT_TASK_BYTES = GIB
 
 /**
- * How many tasks run at once, so that they can take the share of all processors that the rules allow. Each keeps one busy. Half of the
- * memory is for everything else.
- * @param percent above 0
+ * The number of concurrent tasks that fills the allowed CPU share, at one CPU per task. Tasks get at most half of the memory.
+ * @param percent the allowed share of all CPUs, above 0
  * @param taskBytes the most memory that any consent allows each task
  */
 export function slotsFor(
   percent: number,
   processors: number,
   memoryBytes: number,
-  taskBytes = USUAL_TASK,
+  taskBytes = DEFAULT_TASK_BYTES,
 ): number {
   const wanted = Math.ceil((percent / 100) * processors)
   // Firmware and graphics reserve some memory: a laptop with 8 GiB reports about 7.6.
   const installed = Math.ceil(memoryBytes / GIB) * GIB
-  return Math.max(1, Math.min(wanted, Math.floor(installed / 2 / Math.max(USUAL_TASK, taskBytes))))
+  return Math.max(1, Math.min(wanted, Math.floor(installed / 2 / Math.max(DEFAULT_TASK_BYTES, taskBytes))))
 }
 
-/** What this program and its tasks may have: a container or a service can be given less than the machine has. Bytes. */
+/** The bytes of memory available to the agent and its tasks. A container or service may be limited to less than the machine has. */
 export function usableMemory(): number {
-  // 0 where nobody knows of a limit.
+  // `constrainedMemory` returns 0 if no limit is known.
   return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
 }

@@ -10,31 +10,31 @@ export interface ErasureComponents {
   readonly logger: Logger
 }
 
-/** How many blocks went, and how many stay that somebody else here needs. */
+/** How many blocks were erased, and how many remain because another consent or campaign needs them. */
 export interface ErasedCount {
   readonly erased: number
   readonly shared: number
 }
 
-interface Unwritten extends ErasedCount {
+interface UnrecordedErasure extends ErasedCount {
   readonly tokens: ReadonlySet<string>
 }
 
 const NOTHING: ErasedCount = { erased: 0, shared: 0 }
 
 /**
- * Erases what is kept under consents that have ended, whether or not the disk takes down that it is so (CON-5): what a full
- * disk did not take is kept in mind and written when it does.
+ * Erases the data of ended consents, even if the erasure cannot be recorded (CON-5). On a full disk the record stays in memory
+ * and is written later.
  */
 export class Erasure {
   readonly #components: ErasureComponents
-  readonly #unwritten = new Map<string, Unwritten>()
+  readonly #unwritten = new Map<string, UnrecordedErasure>()
 
   constructor(components: ErasureComponents) {
     this.#components = components
   }
 
-  /** @throws the first error of what could not be erased; the next call tries it again */
+  /** @throws the first error of a failed erasure, which the next call retries */
   async erase(tokens: readonly string[]): Promise<ErasedCount> {
     const { consents } = this.#components
     const byConsent = Map.groupBy(
@@ -56,7 +56,7 @@ export class Erasure {
     return sum
   }
 
-  /** Erases what is noted under ended consents, after a crash too, and writes down what was not. */
+  /** Erases the remaining blocks of ended consents, for example after a crash, and writes pending records. */
   async resume(): Promise<void> {
     const { consents, holdings } = this.#components
     const ended = holdings.tokens().filter((token) => consents.hasEnded(token))
@@ -66,8 +66,8 @@ export class Erasure {
   }
 
   /**
-   * What came here after the copy was made that stands here again has no note: whoever it was for, nothing says so any more.
-   * What an own campaign needs is pinned.
+   * Erases blocks that arrived after a restored copy of the consents was made, so that no consent accounts for them. Blocks of
+   * this node's own campaigns are pinned and remain.
    */
   async #eraseUnnoted(): Promise<void> {
     const { holdings, blocks, consents } = this.#components
@@ -77,7 +77,7 @@ export class Erasure {
     holdings.complete()
   }
 
-  /** Those of which the disk did not take everything. */
+  /** The tokens whose erasure is not fully recorded yet. */
   tokens(): readonly string[] {
     return [...this.#unwritten.values()].flatMap(({ tokens }) => [...tokens])
   }
@@ -91,16 +91,16 @@ export class Erasure {
       const count = { erased: erased.length, shared: shared.length }
       return id === undefined ? count : this.#write(id, tokens, count)
     } catch (error) {
-      const count = countOf(error)
+      const count = erasedDespite(error)
       if (count === undefined || id === undefined) throw error
       return this.#remember(id, tokens, count, error)
     }
   }
 
-  /** Not before the revocation itself is on disk: the history would say that a live consent was erased. */
+  /** Records an erasure after the revocation is on disk, or the history would show a live consent as erased. */
   #write(id: string, tokens: readonly string[], count: ErasedCount): ErasedCount {
     const { consents } = this.#components
-    const all = larger(count, this.#unwritten.get(id) ?? NOTHING)
+    const all = maxCounts(count, this.#unwritten.get(id) ?? NOTHING)
     try {
       consents.settle(id)
       consents.history.write('erased', id, 'done', { blocks: all.erased, shared: all.shared })
@@ -113,7 +113,7 @@ export class Erasure {
 
   #remember(id: string, tokens: readonly string[], count: ErasedCount, error: unknown): ErasedCount {
     const before = this.#unwritten.get(id)
-    const all = larger(count, before ?? NOTHING)
+    const all = maxCounts(count, before ?? NOTHING)
     this.#unwritten.set(id, { ...all, tokens: new Set([...(before?.tokens ?? []), ...tokens]) })
     if (before === undefined) {
       const { logger } = this.#components
@@ -126,14 +126,14 @@ export class Erasure {
   }
 }
 
-/** What went although the disk did not take it; undefined when the error is another. */
-function countOf(error: unknown): ErasedCount | undefined {
+/** The counts of an erasure that succeeded but could not be recorded. Undefined for any other error. */
+function erasedDespite(error: unknown): ErasedCount | undefined {
   if (!(error instanceof AskeeError) || error.code !== 'consent/not-written') return undefined
   const { erased, shared } = error.details as Erased
   return { erased: erased.length, shared: shared.length }
 }
 
-/** A second call finds the same blocks absent, or no notes any more. */
-function larger(a: ErasedCount, b: ErasedCount): ErasedCount {
+/** A retry finds fewer blocks or none, so the larger counts are the true ones. */
+function maxCounts(a: ErasedCount, b: ErasedCount): ErasedCount {
   return { erased: Math.max(a.erased, b.erased), shared: Math.max(a.shared, b.shared) }
 }

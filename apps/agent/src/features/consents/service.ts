@@ -11,36 +11,36 @@ export interface ConsentServiceComponents extends ErasureComponents {
   readonly timers: Timers
 }
 
-/** How often it is looked whether a consent ended by time, and what the disk did not take is written. */
+/** The interval for expiring consents and retrying failed writes. */
 const SWEEP_PERIOD_MS = 1000
 
-/** Ends consents, and sees to it that nothing of them runs or is kept here. */
+/** Revokes consents, stops their tasks and erases their data. */
 export interface ConsentService extends Startable {
   /**
-   * Revokes a consent, or all of them; resolves when nothing of them runs or is kept here (CON-5).
-   * @throws AskeeError `consent/not-written` when the disk did not take it: it is dead and erased all the same, and written
-   * down as soon as the disk takes it; and whatever the registry refuses
+   * Revokes one consent or all. Resolves when their tasks are stopped and their data is erased (CON-5).
+   * @throws AskeeError `consent/not-written` if the revocation could not be stored. It takes effect anyway and is stored as
+   * soon as possible. Also the registry's errors
    */
   revoke(which: string | 'all', reason: string): Promise<RevokedView>
 }
 
-/** Also ends consents whose time is over, writes down uses, and erases what an ended consent left, after a crash too. */
+/** Creates the service. Once started it also expires consents, records their use and erases data left by a crash. */
 export function createConsentService(components: ConsentServiceComponents): ConsentService {
   const { consents, holdings, worker, clock, timers, logger } = components
   const erasure = new Erasure(components)
   const cleanup: (() => void)[] = []
   let isErasing = false
-  /** Something may be left of an ended consent: the next sweep tries. */
-  let isLeft = true
+  /** Whether data of an ended consent may remain, which the next sweep then erases. */
+  let mayHaveLeftovers = true
   const report = (error: unknown): void => {
-    isLeft = true
+    mayHaveLeftovers = true
     logger.error({ error: errorText(error) }, 'the data of an ended consent could not be erased')
   }
   const resume = async (): Promise<void> => {
-    if (isErasing || !(isLeft || erasure.tokens().length > 0 || !holdings.areComplete())) return
+    if (isErasing || !(mayHaveLeftovers || erasure.tokens().length > 0 || !holdings.areComplete())) return
     isErasing = true
-    // First: what fails meanwhile is left for the next one.
-    isLeft = false
+    // Reset first, so that a failure in the meantime triggers another attempt.
+    mayHaveLeftovers = false
     try {
       await erasure.resume()
     } finally {
@@ -51,7 +51,7 @@ export function createConsentService(components: ConsentServiceComponents): Cons
     try {
       consents.sweep()
     } catch (error) {
-      // A full disk, for instance: what a timer throws would end the agent. The next period tries again.
+      // An exception in a timer, such as from a full disk, would end the agent. The next sweep retries.
       logger.error({ error: errorText(error) }, 'a change to a consent could not be recorded')
     }
     void resume().catch(report)
@@ -60,12 +60,12 @@ export function createConsentService(components: ConsentServiceComponents): Cons
     async start() {
       if (cleanup.length > 0) return
       consents.sweep()
-      // One block that cannot be erased must not keep the person from the agent, and so from revoking.
+      // A block that cannot be erased must not stop the agent from starting, or the user could not revoke.
       await resume().catch(report)
       cleanup.push(
         timers.every(SWEEP_PERIOD_MS, sweep),
         consents.onEnded(({ tokens, code }) => {
-          // What was revoked by command is erased by who waits for it.
+          // `revoke` erases the data of a revoked consent itself.
           if (code !== 'consent/expired') return
           void worker
             .untilStopped(tokens)
@@ -81,12 +81,12 @@ export function createConsentService(components: ConsentServiceComponents): Cons
     async revoke(which, reason) {
       const before = worker.status().leases
       const begun = clock.monotonic()
-      const { ended, unwritten } = endNow(consents, which, reason)
+      const { ended, unwritten } = revokeNow(consents, which, reason)
       const tokens = ended.flatMap((entry) => entry.tokens)
       await worker.untilStopped(tokens)
       const killed = clock.monotonic()
       const { erased, shared } = await erasure.erase(tokens).catch((error: unknown) => {
-        isLeft = true
+        mayHaveLeftovers = true
         throw error
       })
       const stopped = before.filter(({ consent }) => tokens.includes(consent))
@@ -95,8 +95,8 @@ export function createConsentService(components: ConsentServiceComponents): Cons
       return {
         consents: ended.map(consentView),
         stoppedTasks: stopped.length,
-        killMs: ran ? tenth(killed - begun) : null,
-        eraseMs: tenth(clock.monotonic() - begun),
+        killMs: ran ? roundToTenth(killed - begun) : null,
+        eraseMs: roundToTenth(clock.monotonic() - begun),
         erasedBlocks: erased,
         sharedBlocks: shared,
       }
@@ -104,13 +104,12 @@ export function createConsentService(components: ConsentServiceComponents): Cons
   }
 }
 
-/** Milliseconds as people and reports read them: to a tenth. */
-function tenth(ms: number): number {
+function roundToTenth(ms: number): number {
   return Math.round(ms * 10) / 10
 }
 
-/** What has ended, and the error of a disk that did not take it: that holds up nothing of what a revocation does. */
-function endNow(
+/** Revokes in the registry. A write error is returned instead of thrown, so that tasks are still stopped and data is erased. */
+function revokeNow(
   consents: ConsentRegistry,
   which: string | 'all',
   reason: string,

@@ -2,8 +2,9 @@ import type { ConsentGate, ConsentQuestion } from '@askee/consent'
 import { AskeeError } from '@askee/core'
 
 /**
- * The same gate, in which a consent is as if suspended while there is a reason: its requester waits, and blames nobody.
- * @param reason why nothing is done under a consent that covers the question; undefined when there is none
+ * Wraps a consent gate so that consents appear suspended while `reason` returns a text. The requester then waits and does not
+ * blame this node.
+ * @param reason returns why this work is suspended, or undefined if it is not
  */
 export function suspendableGate(
   gate: ConsentGate,

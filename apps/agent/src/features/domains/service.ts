@@ -10,7 +10,7 @@ import {
 import type { AgentContext } from '../../runtime/context.ts'
 import { stateFile } from '../../runtime/state-file.ts'
 
-/** Domains that are asked again by themselves; what they newly invite to comes to the open invitations. */
+/** Polls the watched domains and adds their new invitations to the pending ones. */
 export function openDomainWatch(
   base: AgentContext,
   domains: Domains,
@@ -20,15 +20,15 @@ export function openDomainWatch(
   const file = stateFile(base, 'domains', watchedDomainsSchema)
   const memory = {
     read: () => {
-      const kept = file.read()
-      return kept === 'damaged' ? undefined : kept
+      const stored = file.read()
+      return stored === 'damaged' ? undefined : stored
     },
     write: file.write,
   }
   const offer = (text: string, peers: readonly string[]): boolean => {
     try {
       const { id } = verifyConsentManifest(text).manifest
-      // Whatever the person said to it stands.
+      // The invitation is known, so the user's answer to it stands.
       if (consents.list().some(({ manifest }) => manifest.id === id)) return false
       const entry = consents.invite(text)
       invitations.remember(entry.id, peers, entry.manifest.until)

@@ -6,24 +6,24 @@ import { z } from 'zod'
 import { MAX_POLICY_BYTES } from './documents.ts'
 
 const TIMEOUT: Milliseconds = 20_000
-const MAX_ANSWER_BYTES = 2 * MAX_POLICY_BYTES
+const MAX_RESPONSE_BYTES = 2 * MAX_POLICY_BYTES
 
 const problemSchema = z.object({ code: z.string().max(64), detail: z.string().max(2000) })
 
 export interface ServiceConnection {
   /** Host and port. */
   readonly at: string
-  /** The key that it must show. */
+  /** The ID of the key that the server must present. */
   readonly service: NodeId
   readonly identity: Identity
-  /** What this machine shows; null before it has one. */
+  /** This machine's client certificate, or null before it has one. */
   readonly certificate: string | null
 }
 
 /**
- * One request to the service of a fleet.
- * @param stopping ends it before its time is over
- * @throws AskeeError `fleet/unreachable`, `fleet/impostor`, or the code that it answered with
+ * Sends one request to a fleet's server and parses the response.
+ * @param stopping aborts the request
+ * @throws AskeeError `fleet/unreachable`, `fleet/impostor`, or the server's error code
  */
 export async function callFleetServer<S extends z.ZodType>(
   to: ServiceConnection,
@@ -45,9 +45,9 @@ export async function callFleetServer<S extends z.ZodType>(
       { cause },
     )
   })
-  const answer: unknown = JSON.parse(text)
-  if (status === 200) return parse(answer, schema)
-  const { code, detail } = parse(answer, problemSchema)
+  const response: unknown = JSON.parse(text)
+  if (status === 200) return parse(response, schema)
+  const { code, detail } = parse(response, problemSchema)
   throw new AskeeError(code, detail)
 }
 
@@ -59,7 +59,7 @@ async function exchange(
 ): Promise<{ readonly status: number; readonly text: string }> {
   const socket = await open(to, signal)
   try {
-    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const headers = { host: to.at, 'content-type': 'application/json', 'content-length': utf8(body).length }
       httpRequest({ createConnection: () => socket, method: 'POST', path, headers, signal })
         .once('response', resolve)
@@ -68,23 +68,23 @@ async function exchange(
     })
     const parts: Uint8Array[] = []
     let size = 0
-    for await (const part of answer as AsyncIterable<Uint8Array>) {
+    for await (const part of response as AsyncIterable<Uint8Array>) {
       size += part.byteLength
-      if (size > MAX_ANSWER_BYTES) throw new Error(`an answer of more than ${MAX_ANSWER_BYTES} bytes`)
+      if (size > MAX_RESPONSE_BYTES) throw new Error(`an answer of more than ${MAX_RESPONSE_BYTES} bytes`)
       parts.push(part)
     }
-    return { status: answer.statusCode ?? 0, text: Buffer.concat(parts).toString('utf8') }
+    return { status: response.statusCode ?? 0, text: Buffer.concat(parts).toString('utf8') }
   } finally {
     socket.destroy()
   }
 }
 
-/** The service is known by its key, whatever names and roots say: nothing is sent before it has shown it. */
+/** Connects over TLS. The server is authenticated by its pinned key, not by name or root, before anything is sent. */
 async function open(
   { at, service, identity, certificate }: ServiceConnection,
   signal: AbortSignal,
 ): Promise<TLSSocket> {
-  const credentials = certificate === null ? {} : { key: await keyOf(identity), cert: certificate }
+  const credentials = certificate === null ? {} : { key: await privateKeyPem(identity), cert: certificate }
   signal.throwIfAborted()
   const end = at.lastIndexOf(':')
   const socket = connect({
@@ -99,8 +99,9 @@ async function open(
     socket.once('secureConnect', resolve).once('error', reject)
   })
   const key = socket.getPeerX509Certificate()?.publicKey
-  const shown = key?.asymmetricKeyType === 'ed25519' ? key.export({ format: 'jwk' }).x : undefined
-  if (shown !== undefined && nodeIdFromPublicKey(Buffer.from(shown, 'base64url')) === service) return socket
+  const presented = key?.asymmetricKeyType === 'ed25519' ? key.export({ format: 'jwk' }).x : undefined
+  if (presented !== undefined && nodeIdFromPublicKey(Buffer.from(presented, 'base64url')) === service)
+    return socket
   socket.destroy()
   throw new AskeeError(
     'fleet/impostor',
@@ -108,8 +109,8 @@ async function open(
   )
 }
 
-async function keyOf(identity: Identity): Promise<string> {
-  // Loaded by members of a fleet alone.
+async function privateKeyPem(identity: Identity): Promise<string> {
+  // Imported lazily, because only fleet members need it.
   const { identityToPem } = await import('@askee/keys/authority')
   return identityToPem(identity)
 }

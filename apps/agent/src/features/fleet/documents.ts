@@ -2,7 +2,7 @@ import { AskeeError, decode, encode, type NodeId } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 
-/** What a fleet's service and its machines tell each other. */
+/** The messages between a fleet's server and its machines. */
 
 const CODE_PREFIX = 'askee-fleet-'
 const MAX_CODE_BYTES = 512
@@ -26,12 +26,12 @@ const codeSchema = z.strictObject({
   secret: z.instanceof(Uint8Array).refine(({ byteLength }) => byteLength === SECRET_BYTES),
 })
 
-/** What lets a machine into a fleet. */
+/** The contents of a join code, which admits a machine to a fleet. */
 export interface FleetCode {
   readonly name: string
   /** Host and port of the service. */
   readonly at: string
-  /** The service's id, by which the machine knows it, and who signs policies. */
+  /** The ID of the key that authenticates the server and signs policies. */
   readonly service: NodeId
   readonly secret: Uint8Array
 }
@@ -66,11 +66,11 @@ export function readCode(text: string): FleetCode {
 const policySchema = z.strictObject({
   v: z.literal(1),
   number: z.number().int().min(1),
-  /** Each policy has a later one than the last. */
+  /** The signing time, which is later than that of the previous policy. */
   at: z.number().int(),
-  /** The text of a file of rules; null leaves each machine its own. */
+  /** The text of a rules file. Null leaves each machine's rules unchanged. */
   rules: z.string().max(65_536).nullable(),
-  /** Links of invitations that every machine accepts as they are offered. */
+  /** Links of invitations that every machine accepts on the offered terms. */
   invitations: z.array(z.string().max(16_384)).max(MAX_INVITATIONS),
   /** Addresses of nodes that every machine stays connected with. */
   peers: z.array(z.string().max(512)).max(MAX_PEERS),
@@ -93,7 +93,7 @@ const base64 = z
   .max(2 * MAX_POLICY_BYTES)
   .transform((text) => new Uint8Array(Buffer.from(text, 'base64')))
 
-/** A machine asks for its certificate; the first time with the secret of a code. */
+/** A machine's certificate request. The first one includes the secret of a join code. */
 export const certificateRequestSchema = z.object({
   request: base64,
   secret: z
@@ -103,22 +103,22 @@ export const certificateRequestSchema = z.object({
 })
 export const certificateSchema = z.object({ certificate: z.string().max(16_384) })
 
-/** Newer machines may say more. */
+/** A machine's status report. Newer versions may add fields. */
 export const reportSchema = z.object({
-  /** What its system calls it. */
+  /** The machine's host name. */
   host: z.string().max(255),
   version: z.string().max(64),
-  /** As `askee why --json` has it. */
+  /** The state as in `askee why --json`. */
   state: z.string().max(32),
   reason: z.string().max(64).nullable(),
-  /** What of the policy it could not do, in words. */
+  /** Messages about parts of the policy that could not be applied. */
   problems: z.array(z.string().max(1000)).max(100),
-  /** Number of the policy that it has; 0 without one. */
+  /** The number of its current policy, or 0 if it has none. */
   policy: z.number().int().min(0),
 })
 export type MachineReport = z.output<typeof reportSchema>
 export const answerSchema = z.object({
   policy: base64.nullable(),
-  /** Where the service is asked from now on, when it has moved. */
+  /** The server's new address, if it has moved. */
   at: addressSchema.optional(),
 })

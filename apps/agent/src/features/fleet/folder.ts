@@ -40,17 +40,16 @@ import {
 } from './documents.ts'
 
 const HOUR = 3_600_000
-/** How long another process may have the keys. */
-const PATIENCE = 20_000
-const PAUSE = 100
-/** Characters. */
-const MAX_NAME = 40
+/** How long to wait for another process to release the keys. */
+const LOCK_TIMEOUT = 20_000
+const LOCK_RETRY_INTERVAL = 100
+const MAX_NAME_LENGTH = 40
 
 const settingsSchema = z.strictObject({
   name: z.string(),
   at: z.string(),
   service: z.string(),
-  /** Whether machines that joined at another address shall change over. */
+  /** Whether machines that joined at another address should switch to this one. */
   moved: z.boolean().default(false),
 })
 const codeSchema = z.strictObject({ left: z.number().int(), until: z.number() })
@@ -59,7 +58,7 @@ const lastReport = {
   seen: z.number().nullable(),
   report: reportSchema.nullable(),
 }
-/** Folders of older versions have the last report in here. */
+/** Earlier versions stored the last report in this file. */
 const machineSchema = z.strictObject({ node: z.string(), joined: z.number(), ...lastReport })
 const lastReportSchema = z.strictObject(lastReport)
 export interface FleetMachine extends z.output<typeof machineSchema> {
@@ -67,35 +66,44 @@ export interface FleetMachine extends z.output<typeof machineSchema> {
 }
 
 /**
- * What a fleet keeps beside its certificate authority, in the same folder: one small file for each thing, so that the service and
- * the commands of its operator never write the same one at the same time.
+ * A fleet's state, stored in the folder of its certificate authority. Each item has its own file, so that the server and the
+ * operator's commands never write the same one concurrently.
  */
 export interface FleetFolder {
   readonly name: string
   readonly at: string
   readonly service: NodeId
-  /** The signed policy, and what it says; undefined before the first. */
+  /** The policy in signed and parsed form. Undefined until one is published. */
   policy(): { readonly bytes: Uint8Array; readonly policy: FleetPolicy } | undefined
   machines(): FleetMachine[]
   machine(node: string): FleetMachine | undefined
-  /** Where machines shall ask from now on; undefined when they may go on asking where they do. */
+  /** The address to which machines should switch, or undefined if the server has not moved. */
   movedTo(): string | undefined
-  /** Whether the machine was removed is the operator's to say, in a file of its own, which no report undoes. */
+  /** Stores a machine's report. A removal is in a separate file, so no report can undo it. */
   keepReport(node: string, report: MachineReport): void
-  /** A code let it in, also when it was removed before. */
+  /** Registers a machine that joined with a code, even if it was removed before. */
   letIn(node: NodeId): void
-  /** @param use `join` uses up one place of the code. @throws AskeeError `fleet/code` when it has none */
+  /**
+   * Validates a join code. @param use `join` also consumes one of its uses
+   * @throws AskeeError `fleet/code` if it is unknown, expired or used up
+   */
   useCode(secret: Uint8Array, use: 'look' | 'join'): void
 }
 
-/** Makes a certificate authority, and the folder of a fleet in it. @param init.at host and port at which machines reach the service */
+/**
+ * Creates a certificate authority, and a fleet in its folder.
+ * @param init.at host and port at which machines reach the service
+ */
 export async function initFleet(
   init: AuthorityInit & { readonly name: string; readonly at: string },
 ): Promise<void> {
   const { directory, name, at } = init
-  // Both stand in each code, which machines would not read.
-  if (name.length > MAX_NAME) {
-    throw new AskeeError('fleet/name', `The name has ${name.length} characters. Shorten it to ${MAX_NAME}.`)
+  // Both are part of every join code, and machines reject a code with invalid values.
+  if (name.length > MAX_NAME_LENGTH) {
+    throw new AskeeError(
+      'fleet/name',
+      `The name has ${name.length} characters. Shorten it to ${MAX_NAME_LENGTH}.`,
+    )
   }
   assertAddress(at)
   await initAuthority(init)
@@ -103,28 +111,28 @@ export async function initFleet(
   writeJson(settingsPath(directory), { name, at, service })
 }
 
-/** What signs policies, and speaks for the service. */
+/** Calls `use` with the server's key, which also signs policies. */
 export function withIdentity<T>(init: AuthorityInit, use: (service: Identity) => Promise<T>): Promise<T> {
   return retryWhileLocked(() =>
     withAuthorityKeys(init, 'held', async ({ store }) => use(await store.identity('fleet'))),
   )
 }
 
-/** The keys are open in one process at a time: the service and a command of the operator wait for each other. */
+/** Retries `work` while another process, such as the server or an operator's command, has the keys open. */
 export async function retryWhileLocked<T>(work: () => Promise<T>): Promise<T> {
-  const giveUp = systemClock.monotonic() + PATIENCE
+  const deadline = systemClock.monotonic() + LOCK_TIMEOUT
   for (;;) {
     try {
       return await work()
     } catch (error) {
-      if (errorCode(error) !== 'store/in-use' || systemClock.monotonic() > giveUp) throw error
-      await systemTimers.sleep(PAUSE)
+      if (errorCode(error) !== 'store/in-use' || systemClock.monotonic() > deadline) throw error
+      await systemTimers.sleep(LOCK_RETRY_INTERVAL)
     }
   }
 }
 
-/** The service runs as the folder's owner, who could not read what root writes. */
-function assertNotForAnother(directory: string): void {
+/** The server runs as the folder's owner, who could not read files written by root. */
+function assertNotRootForOtherUser(directory: string): void {
   const { uid } = statSync(directory)
   if (uid === 0 || process.geteuid?.() !== 0) return
   throw new AskeeError(
@@ -143,7 +151,7 @@ export function openFleet(directory: string): FleetFolder {
       `${directory} is not the folder of a fleet. Make one: askee fleet init ${shellWord(directory)} --name NAME --at HOST:PORT`,
     )
   }
-  assertNotForAnother(directory)
+  assertNotRootForOtherUser(directory)
   const service = settings.service as NodeId
   const machineFile = (node: string): string => join(directory, 'fleet', 'machines', `${node}.json`)
   const reportFile = (node: string): string => join(directory, 'fleet', 'reports', `${node}.json`)
@@ -191,7 +199,10 @@ export function openFleet(directory: string): FleetFolder {
   }
 }
 
-/** Machines that ask at another address, and new codes, learn this one. @throws AskeeError `fleet/address`, `fleet/none` */
+/**
+ * Changes the fleet's address. New join codes contain it, and machines learn it at their next check-in.
+ * @throws AskeeError `fleet/address`, `fleet/none`
+ */
 export function moveFleet(directory: string, at: string): void {
   const { name, service } = openFleet(directory)
   assertAddress(at)
@@ -203,7 +214,7 @@ function assertAddress(at: string): void {
   throw new AskeeError('fleet/address', `${at} is not a host and port, such as fleet.example.org:7443.`)
 }
 
-/** A code that lets so many machines in. */
+/** Creates a join code that admits up to `machines` machines within `hours`. */
 export function makeCode(directory: string, machines: number, hours: number): string {
   const { name, at, service } = openFleet(directory)
   const secret = systemRandom.bytes(SECRET_BYTES)
@@ -211,7 +222,7 @@ export function makeCode(directory: string, machines: number, hours: number): st
   return writeCode({ name, at, service, secret })
 }
 
-/** Signs the next policy; the service hands it out from now on. */
+/** Signs and stores the next policy, which the server then distributes. */
 export async function publishPolicy(
   init: AuthorityInit,
   content: Omit<FleetPolicy, 'number' | 'at'>,
@@ -219,11 +230,11 @@ export async function publishPolicy(
   const fleet = openFleet(init.directory)
   return withIdentity(init, async (service) => {
     const last = fleet.policy()?.policy ?? { number: 0, at: 0 }
-    // Machines take what is newer, also after the clock was set back.
+    // Machines accept only a later time, so it must increase even if the clock was set back.
     const at = Math.max(systemClock.now(), last.at + 1)
     const policy = { number: last.number + 1, at, ...content }
     const bytes = signPolicy(service, policy)
-    // As machines, the service and the next policy read it.
+    // Verify it as the machines, the server and the next publication will.
     try {
       readPolicy(bytes, fleet.service)
     } catch (cause) {
@@ -239,7 +250,10 @@ export async function publishPolicy(
   })
 }
 
-/** It gets no policy and no certificate any more, and leaves by itself when it next asks. @throws AskeeError `fleet/unknown-machine` */
+/**
+ * Removes a machine. It receives no more policies or certificates, and leaves the fleet at its next check-in.
+ * @throws AskeeError `fleet/unknown-machine`
+ */
 export function removeMachine(directory: string, node: string): FleetMachine {
   const fleet = openFleet(directory)
   const found = fleet.machines().filter((one) => one.node === node || one.node.endsWith(node))
@@ -266,7 +280,7 @@ function policyPath(directory: string): string {
   return join(directory, 'fleet', 'policy.signed')
 }
 
-/** Named by a digest: who reads the folder's names gets in nowhere. */
+/** The file is named by the secret's digest, so that a directory listing reveals no code. */
 function codePath(directory: string, secret: Uint8Array): string {
   return join(
     directory,
@@ -285,8 +299,8 @@ function readJson<S extends z.ZodType>(path: string, schema: S): z.output<S> | u
     return schema.parse(JSON.parse(readFileSync(path, 'utf8')))
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    const hindrance = fileError(cause, path)
-    if (hindrance !== undefined) throw hindrance
+    const fileProblem = fileError(cause, path)
+    if (fileProblem !== undefined) throw fileProblem
     throw new AskeeError(
       'fleet/damaged',
       `${path} cannot be read. Put it back from a copy, or remove it.`,
@@ -297,8 +311,8 @@ function readJson<S extends z.ZodType>(path: string, schema: S): z.output<S> | u
 }
 
 /**
- * Machines report each minute, and the disk need not wait for each of thousands: what a loss of power takes, or leaves half, the next
- * report brings back.
+ * Writes without fsync, because thousands of machines report every minute. The next report replaces one that a power failure
+ * lost or truncated.
  */
 function writeReport(path: string, report: z.output<typeof lastReportSchema>): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })

@@ -1,4 +1,4 @@
-/** The operator's side of a fleet: its folder, and the service that machines ask. Machines are in `areas/fleet.ts`. */
+/** The operator's side of a fleet: its folder and its server. The machine's side is in `membership.ts`. */
 export { type FleetPolicy, readCode } from './documents.ts'
 export {
   type FleetMachine,

@@ -33,12 +33,12 @@ import {
 } from './documents.ts'
 
 const HOUR = 3_600_000
-const PERIOD: Milliseconds = 60_000
+const CHECK_IN_INTERVAL: Milliseconds = 60_000
 const CERTIFICATE_HOURS = 72
-/** A consent of the policy that ends sooner is renewed, as often as its terms allow. */
+/** A consent from the policy is renewed this long before it expires, as often as its terms allow. */
 const RENEW_BEFORE: Milliseconds = 24 * HOUR
 
-const keptSchema = z.strictObject({
+const stateSchema = z.strictObject({
   name: z.string(),
   at: z.string(),
   service: z.string(),
@@ -49,36 +49,39 @@ const keptSchema = z.strictObject({
       at: z.number(),
       invitations: z.array(z.string()),
       peers: z.array(z.string()),
-      /** What of its rules does not hold here. */
+      /** Errors from applying the policy's rules. */
       problems: z.array(z.string()),
     })
     .nullable(),
-  /** The consent under each invitation of the policy. */
+  /** The consent that was granted for each invitation of the policy. */
   given: z.array(z.strictObject({ link: z.string(), consent: z.string() })),
   seen: z.number().nullable(),
   problems: z.array(z.string()),
 })
-type Kept = z.output<typeof keptSchema>
+type MembershipState = z.output<typeof stateSchema>
 
-/** What lasts beyond a membership. */
-const pastSchema = z.strictObject({
-  /** The code that lay in its file when this machine left: by that one it does not come back by itself. */
+/** State that outlives a membership. */
+const historySchema = z.strictObject({
+  /** The code in the code file when this machine left. It never rejoins automatically with that code. */
   left: z.string().nullable(),
-  /** Consents that a fleet ended, and nobody at this machine: they may be given again. */
+  /** Consents that a fleet revoked, as opposed to the user. They may be granted again. */
   ended: z.array(z.string()),
-  /** Consents that a fleet gave, and nobody at this machine: these alone end with its policy. Missing in files of older versions. */
+  /** Consents that a fleet granted, as opposed to the user. Only these end with its policy. Missing in files of older versions. */
   given: z.array(z.string()).optional(),
 })
-const MAX_PAST = 1000
+const MAX_HISTORY = 1000
 
-/** The fleet of an organisation: its operator decides for this machine what a person decides elsewhere. */
+/** This machine's membership in a fleet, whose operator sets its rules and grants its consents. */
 export interface FleetMembership extends Startable {
   view(): FleetView
   /** @throws AskeeError `fleet/*` */
   join(code: string): Promise<void>
-  /** Asks the service now. @throws AskeeError `fleet/none` */
+  /**
+   * Checks in with the server now.
+   * @throws AskeeError `fleet/none`
+   */
   sync(): Promise<void>
-  /** Ends the consents that the policy gave. */
+  /** Leaves the fleet and revokes the consents that its policy granted. */
   leave(): Promise<void>
 }
 
@@ -90,58 +93,58 @@ export interface FleetMembershipParts {
   readonly executor: Executor
   readonly governorService: Pick<GovernorService, 'rulesService' | 'state'>
   readonly revoke: (consent: string, reason: string) => Promise<unknown>
-  /** @throws AskeeError while what is on this disk is known to be older than what was here */
+  /** @throws AskeeError while this node's state is known to be rolled back */
   readonly assertMayGrant: () => void
 }
 
 export function createFleetMembership(base: AgentContext, parts: FleetMembershipParts): FleetMembership {
   const { clock, timers, logger, init, secrets } = base
   const { consents, audit, mesh, invitations, executor, governorService } = parts
-  const file = stateFile(base, 'fleet', keptSchema.nullable())
+  const file = stateFile(base, 'fleet', stateSchema.nullable())
   const read = file.read()
-  let kept: Kept | null = read === undefined || read === 'damaged' ? null : read
-  const pastFile = stateFile(base, 'fleet-past', pastSchema)
-  const readPast = pastFile.read()
-  const givenBefore = kept?.given.map(({ consent }) => consent) ?? []
-  let past =
-    readPast === undefined || readPast === 'damaged'
+  let current: MembershipState | null = read === undefined || read === 'damaged' ? null : read
+  const historyFile = stateFile(base, 'fleet-past', historySchema)
+  const storedHistory = historyFile.read()
+  const givenBefore = current?.given.map(({ consent }) => consent) ?? []
+  let history =
+    storedHistory === undefined || storedHistory === 'damaged'
       ? { left: null, ended: [], given: givenBefore }
-      : { ...readPast, given: readPast.given ?? givenBefore }
+      : { ...storedHistory, given: storedHistory.given ?? givenBefore }
   let stopping = new AbortController()
-  let turn: Promise<unknown> = Promise.resolve()
-  let endLooking = (): void => {}
+  let queue: Promise<unknown> = Promise.resolve()
+  let stopPolling = (): void => {}
 
-  const keep = (next: Kept | null): void => {
-    kept = next
+  const save = (next: MembershipState | null): void => {
+    current = next
     file.write(next)
   }
-  const keepPast = (next: typeof past): void => {
-    past = next
-    pastFile.write(next)
+  const saveHistory = (next: typeof history): void => {
+    history = next
+    historyFile.write(next)
   }
-  /** One thing at a time. */
-  const inTurn = (work: () => Promise<void>): Promise<void> => {
-    const result = turn.then(work)
-    turn = result.catch(() => undefined)
+  /** Runs operations one at a time. */
+  const enqueue = (work: () => Promise<void>): Promise<void> => {
+    const result = queue.then(work)
+    queue = result.catch(() => undefined)
     return result
   }
-  const write = (
+  const record = (
     action: 'fleet.joined' | 'fleet.left' | 'fleet.policy',
     content: Record<string, string | number>,
   ) => audit.append({ action, subject: 'system', outcome: 'done', content })
 
-  const end = async (consent: string, reason: string): Promise<void> => {
-    if (!past.given.includes(consent)) return
+  const revokeGranted = async (consent: string, reason: string): Promise<void> => {
+    if (!history.given.includes(consent)) return
     const phase = consents.list().find(({ id }) => id === consent)?.phase
     if (phase !== 'granted' && phase !== 'renewed' && phase !== 'suspended') return
-    keepPast({ ...past, ended: [...past.ended, consent].slice(-MAX_PAST) })
+    saveHistory({ ...history, ended: [...history.ended, consent].slice(-MAX_HISTORY) })
     await parts.revoke(consent, reason)
   }
 
-  const certified = async (fleet: Kept, secret?: Uint8Array): Promise<Kept> => {
+  const ensureCertificate = async (fleet: MembershipState, secret?: Uint8Array): Promise<MembershipState> => {
     const now = clock.now()
     if (fleet.certificate !== null && now < fleet.certificate.renew) return fleet
-    // Loaded by members of a fleet alone: a twentieth of an agent's start.
+    // Imported lazily, because it takes a twentieth of the start-up time and only fleet members need it.
     const { requestCertificate } = await import('@askee/keys/authority')
     const request = requestCertificate(secrets.node, {
       capabilities: ['compute'],
@@ -159,8 +162,8 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
   }
 
   /**
-   * The consent under this invitation: given now, unless somebody at this machine has said something to it before. One that time or a fleet
-   * ended is given anew.
+   * Grants the consent for an invitation, unless the user has already answered it. One that expired or that a fleet revoked is
+   * granted again.
    */
   const accept = async (link: string): Promise<ConsentEntry> => {
     const { manifest, peers } = await invitations.open(link, stopping.signal)
@@ -168,7 +171,7 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
     const all = consents.list().filter((one) => one.manifest.id === invitation)
     const known =
       all.find(({ live }) => live) ??
-      all.find(({ id, phase }) => phase !== 'expired' && !past.ended.includes(id))
+      all.find(({ id, phase }) => phase !== 'expired' && !history.ended.includes(id))
     const entry = known ?? consents.invite(manifest)
     if (entry.phase !== 'invited' && entry.phase !== 'reviewed') return entry
     parts.assertMayGrant()
@@ -176,14 +179,14 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
     const processor = holdsProcessorShare({ tier, ...description }) ? 'held' : 'not-held'
     const { textDigest } = consents.review(entry.id, {}, tier, processor)
     invitations.remember(entry.id, peers, entry.manifest.until)
-    // First, so that no crash makes it look like a person's.
-    keepPast({ ...past, given: [...past.given, entry.id].slice(-MAX_PAST) })
+    // Record it before granting, so that after a crash it is not mistaken for the user's own consent.
+    saveHistory({ ...history, given: [...history.given, entry.id].slice(-MAX_HISTORY) })
     const granted = consents.grant(entry.id, textDigest)
     void invitations.meet()
     return granted
   }
   const renew = ({ id, claims }: ConsentEntry): void => {
-    if (claims === null || claims.expires > clock.now() + RENEW_BEFORE || !past.given.includes(id)) return
+    if (claims === null || claims.expires > clock.now() + RENEW_BEFORE || !history.given.includes(id)) return
     try {
       consents.renew(id)
     } catch (error) {
@@ -191,7 +194,7 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
     }
   }
 
-  const meet = async (peers: readonly string[]): Promise<void> => {
+  const dialPeers = async (peers: readonly string[]): Promise<void> => {
     const connected = new Set<string>(mesh.peers())
     for (const peer of peers) {
       if (connected.has(peer.slice(peer.lastIndexOf('/') + 1))) continue
@@ -201,24 +204,24 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
     }
   }
 
-  /** Does what the policy says of consents, as far as it was not done before. */
-  const settle = async (fleet: Kept): Promise<Kept> => {
+  /** Grants, renews and revokes consents to match the policy. */
+  const reconcileConsents = async (fleet: MembershipState): Promise<MembershipState> => {
     const { number = 0, invitations: links = [], peers = [] } = fleet.policy ?? {}
-    void meet(peers)
+    void dialPeers(peers)
     const problems: string[] = []
     const given = new Map<string, string>()
     for (const { link, consent } of fleet.given) {
       if (links.includes(link)) given.set(link, consent)
-      else await end(consent, `policy ${number} of ${fleet.name}`)
+      else await revokeGranted(consent, `policy ${number} of ${fleet.name}`)
     }
     for (const link of links) {
       try {
-        // Who invited may be away: while the consent holds, nobody is asked.
-        const held = consents.list().find(({ id, live }) => live && id === given.get(link))
-        const entry = held ?? (await accept(link))
+        // The requester may be offline, so it is not contacted while the consent is live.
+        const active = consents.list().find(({ id, live }) => live && id === given.get(link))
+        const entry = active ?? (await accept(link))
         given.set(link, entry.id)
         if (entry.live) renew(entry)
-        else problems.push(notHolding(entry))
+        else problems.push(inactiveConsentMessage(entry))
       } catch (error) {
         problems.push(
           error instanceof AskeeError ? error.message : 'An invitation cannot be used: see the log.',
@@ -233,8 +236,11 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
     }
   }
 
-  /** Rules are set once: whoever is at the machine may set others until the next policy. */
-  const obey = async (fleet: Kept, { rules, ...policy }: FleetPolicy): Promise<Kept> => {
+  /** Applies a policy's rules once. The user may change them until the next policy. */
+  const applyPolicy = async (
+    fleet: MembershipState,
+    { rules, ...policy }: FleetPolicy,
+  ): Promise<MembershipState> => {
     const problems: string[] = []
     try {
       // Earlier releases signed policies with lines that are now refused as ambiguous.
@@ -242,11 +248,11 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
     } catch (error) {
       problems.push(`The rules do not hold: ${errorText(error)}`)
     }
-    await write('fleet.policy', { fleet: fleet.service, number: policy.number })
+    await record('fleet.policy', { fleet: fleet.service, number: policy.number })
     return { ...fleet, policy: { ...policy, problems } }
   }
 
-  const report = (fleet: Kept): MachineReport => {
+  const report = (fleet: MembershipState): MachineReport => {
     const { state, reasons } = governorService.state()
     return {
       host: hostname().slice(0, 255),
@@ -258,17 +264,17 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
     }
   }
 
-  const tell = ({ at, service, certificate }: Kept, news: MachineReport) => {
+  const sendReport = ({ at, service, certificate }: MembershipState, status: MachineReport) => {
     const identity = secrets.node
     const to = { at, service: service as NodeId, identity, certificate: certificate?.pem ?? null }
-    return callFleetServer(to, '/v1/check-in', news, answerSchema, stopping.signal)
+    return callFleetServer(to, '/v1/check-in', status, answerSchema, stopping.signal)
   }
 
-  /** Where the service has moved to, once it answers there. */
-  const follow = async (fleet: Kept, at: string): Promise<Kept> => {
+  /** Switches to the server's new address if it answers there. */
+  const followMove = async (fleet: MembershipState, at: string): Promise<MembershipState> => {
     const moved = { ...fleet, at }
     try {
-      await tell(moved, report(moved))
+      await sendReport(moved, report(moved))
       return moved
     } catch (error) {
       const problem = `The fleet has moved to ${at}, and this machine still asks at ${fleet.at}. ${errorText(error)}`
@@ -276,19 +282,19 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
     }
   }
 
-  const checkIn = async (start: Kept, secret?: Uint8Array): Promise<void> => {
-    let fleet = await certified(start, secret)
-    const { policy: bytes, at } = await tell(fleet, report(fleet))
+  const checkIn = async (start: MembershipState, secret?: Uint8Array): Promise<void> => {
+    let fleet = await ensureCertificate(start, secret)
+    const { policy: bytes, at } = await sendReport(fleet, report(fleet))
     const policy = bytes === null ? null : readPolicy(bytes, fleet.service as NodeId)
-    // By the time: an operator's folder that was put back from a copy counts from an older number.
+    // Compare times, because numbers repeat after the operator restores an old copy of the folder.
     const isNew = policy !== null && policy.at > (fleet.policy?.at ?? 0)
-    if (isNew) fleet = await obey(fleet, policy)
-    fleet = { ...(await settle(fleet)), seen: clock.now() }
-    if (at !== undefined && at !== fleet.at) fleet = await follow(fleet, at)
-    keep(fleet)
+    if (isNew) fleet = await applyPolicy(fleet, policy)
+    fleet = { ...(await reconcileConsents(fleet)), seen: clock.now() }
+    if (at !== undefined && at !== fleet.at) fleet = await followMove(fleet, at)
+    save(fleet)
     if (!isNew) return
-    // So that the operator sees at once what came of it.
-    await tell(fleet, report(fleet)).catch((error: unknown) => {
+    // Report again, so that the operator sees the outcome at once.
+    await sendReport(fleet, report(fleet)).catch((error: unknown) => {
       logger.info({ error: errorText(error) }, 'the fleet hears in a minute what came of its policy')
     })
   }
@@ -296,81 +302,81 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
   const codeInFile = async (): Promise<string | null> =>
     init.fleetCodeFile === undefined ? null : decodeTextFile(await readFile(init.fleetCodeFile)).trim()
 
-  const leave = async (fleet: Kept): Promise<void> => {
-    for (const { consent } of fleet.given) await end(consent, `left ${fleet.name}`)
-    keepPast({ ...past, left: await codeInFile().catch(() => null) })
-    keep(null)
-    await tell(fleet, { ...report(fleet), state: 'left' }).catch((error: unknown) => {
+  const leave = async (fleet: MembershipState): Promise<void> => {
+    for (const { consent } of fleet.given) await revokeGranted(consent, `left ${fleet.name}`)
+    saveHistory({ ...history, left: await codeInFile().catch(() => null) })
+    save(null)
+    await sendReport(fleet, { ...report(fleet), state: 'left' }).catch((error: unknown) => {
       logger.info({ error: errorText(error) }, 'the fleet was not told that this machine has left')
     })
-    await write('fleet.left', { fleet: fleet.service, name: fleet.name })
+    await record('fleet.left', { fleet: fleet.service, name: fleet.name })
   }
 
-  const look = async (): Promise<void> => {
-    if (kept === null) return
+  const sync = async (): Promise<void> => {
+    if (current === null) return
     try {
-      await checkIn(kept)
+      await checkIn(current)
     } catch (error) {
-      if (errorCode(error) === 'fleet/removed') return leave(kept)
+      if (errorCode(error) === 'fleet/removed') return leave(current)
       if (stopping.signal.aborted) return
       logger.warn({ error: errorText(error) }, 'the fleet could not be asked')
       const problem =
         error instanceof AskeeError ? error.message : 'The fleet could not be asked: see the log.'
-      keep({ ...kept, problems: [problem] })
+      save({ ...current, problems: [problem] })
     }
   }
 
   const join = async (text: string): Promise<void> => {
     const { secret, ...fleet } = readCode(text)
-    if (kept !== null && kept.service !== fleet.service) {
+    if (current !== null && current.service !== fleet.service) {
       throw new AskeeError(
         'fleet/other',
-        `This machine belongs to the fleet ${kept.name}. Leave it first: askee fleet leave`,
+        `This machine belongs to the fleet ${current.name}. Leave it first: askee fleet leave`,
       )
     }
     const rest = { policy: null, given: [], seen: null, problems: [] }
-    // Without the certificate of before: the service lets in by the code whom it does not know any more.
-    await checkIn({ ...rest, ...kept, ...fleet, certificate: null }, secret)
-    await write('fleet.joined', { fleet: fleet.service, name: fleet.name })
+    // Drop the old certificate, so that a server that no longer knows this machine admits it by the code.
+    await checkIn({ ...rest, ...current, ...fleet, certificate: null }, secret)
+    await record('fleet.joined', { fleet: fleet.service, name: fleet.name })
   }
-  const period = (): void => {
-    inTurn(async () => {
-      if (kept !== null) return look()
+  const poll = (): void => {
+    enqueue(async () => {
+      if (current !== null) return sync()
       const code = await codeInFile()
-      if (code !== null && code !== past.left) await join(code)
+      if (code !== null && code !== history.left) await join(code)
     }).catch((error: unknown) => logger.warn({ error: errorText(error) }, 'no fleet was joined'))
   }
 
   return {
     view() {
-      if (kept === null) return { fleet: null }
-      const { name, at, service, policy, seen, problems } = kept
-      const holding = policy === null ? null : { number: policy.number, at: policy.at }
-      return { fleet: { name, at, service, policy: holding, seen, problems } }
+      if (current === null) return { fleet: null }
+      const { name, at, service, policy, seen, problems } = current
+      const applied = policy === null ? null : { number: policy.number, at: policy.at }
+      return { fleet: { name, at, service, policy: applied, seen, problems } }
     },
-    join: (code) => inTurn(() => join(code)),
+    join: (code) => enqueue(() => join(code)),
     sync: () =>
-      inTurn(async () => {
-        if (kept === null) throw new AskeeError('fleet/none', 'This machine belongs to no fleet.')
-        await look()
+      enqueue(async () => {
+        if (current === null) throw new AskeeError('fleet/none', 'This machine belongs to no fleet.')
+        await sync()
       }),
-    leave: () => inTurn(async () => (kept === null ? undefined : leave(kept))),
+    leave: () => enqueue(async () => (current === null ? undefined : leave(current))),
     async start() {
-      endLooking()
+      stopPolling()
       stopping = new AbortController()
-      endLooking = timers.every(PERIOD, period)
-      if (kept !== null || init.fleetCodeFile !== undefined) period()
+      stopPolling = timers.every(CHECK_IN_INTERVAL, poll)
+      if (current !== null || init.fleetCodeFile !== undefined) poll()
     },
     async stop() {
-      endLooking()
+      stopPolling()
       stopping.abort(new AskeeError('fleet/stopped', 'the agent stops'))
-      await turn
+      await queue
     },
   }
 }
 
-/** For the operator, who may sit elsewhere. */
-function notHolding({ id, phase }: ConsentEntry): string {
+/** The message for the operator, who may not be at this machine. */
+function inactiveConsentMessage({ id, phase }: ConsentEntry): string {
   const name = id.slice(0, 8)
   const remedy = phase === 'suspended' ? ` At the machine: askee consent resume ${name}` : ''
   return `The consent ${name} does not hold here: it is ${phase}.${remedy}`

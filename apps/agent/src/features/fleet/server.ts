@@ -18,9 +18,9 @@ import { certificateRequestSchema, MAX_POLICY_BYTES, reportSchema } from './docu
 import { openFleet, retryWhileLocked, withIdentity } from './folder.ts'
 
 const HOUR = 3_600_000
-/** Lists are valid for a day, and the service's own certificate for three. */
-const RENEWAL = 8 * HOUR
-const OWN_HOURS = 72
+/** Revocation lists are valid for one day, and the server's certificate for three. */
+const RENEWAL_INTERVAL = 8 * HOUR
+const SERVER_CERTIFICATE_HOURS = 72
 
 export interface FleetService {
   readonly port: number
@@ -28,8 +28,8 @@ export interface FleetService {
 }
 
 /**
- * Gives machines of a fleet their certificates and its policy, over TLS 1.3 on which both sides show a certificate. A machine without a
- * valid one can only ask for one: with a code, or as one that is known.
+ * Serves certificates and the policy to a fleet's machines over mutual TLS 1.3. A machine without a valid certificate can only
+ * request one, with a join code or as a registered machine.
  * @throws AskeeError `fleet/none`, `fleet/owner`, `fleet/cannot-listen`
  */
 export async function serveFleet(
@@ -40,16 +40,16 @@ export async function serveFleet(
   const fleet = openFleet(directory)
   const identity = await withIdentity(init, async (service) => service)
   const withAuthority = sharedAuthority(init)
-  const own = async () => ({
+  const tlsOptions = async () => ({
     key: identityToPem(identity),
-    cert: await ownCertificate(init, identity),
-    // Who asks is looked at in each request: by root, lists and the folder.
+    cert: await issueServerCertificate(init, identity),
+    // Each request checks the client against the root, the revocation lists and the registered machines.
     requestCert: true,
     rejectUnauthorized: false,
     minVersion: 'TLSv1.3' as const,
   })
   const server = fastify({
-    https: await own(),
+    https: await tlsOptions(),
     logger: false,
     bodyLimit: MAX_POLICY_BYTES,
     forceCloseConnections: true,
@@ -63,20 +63,20 @@ export async function serveFleet(
 
   server.post('/v1/certificate', async ({ body }) => {
     const { request, secret } = parse(body, certificateRequestSchema)
-    const letIn = (node: NodeId, use: 'look' | 'join'): void => {
+    const admit = (node: NodeId, use: 'look' | 'join'): void => {
       const machine = fleet.machine(node)
       if (machine !== undefined && !machine.removed) return
-      if (secret === undefined) throw machine === undefined ? strange() : removed()
+      if (secret === undefined) throw machine === undefined ? unknownMachine() : removedMachine()
       fleet.useCode(Buffer.from(secret, 'hex'), use)
       if (use === 'look') return
       fleet.letIn(node)
       logger.info({ machine: node }, 'a machine has joined')
     }
-    // Before the keys are opened, for which a stranger would need nothing but a signature.
-    letIn(signerOf(request), 'look')
+    // Check before unlocking the keys, or anyone could trigger that expensive step with a signed request.
+    admit(signerOf(request), 'look')
     const { pem } = await withAuthority((authority) =>
       authority.issue(request, (node) => {
-        letIn(node, 'join')
+        admit(node, 'join')
         return ['compute']
       }),
     )
@@ -86,15 +86,15 @@ export async function serveFleet(
   server.post('/v1/check-in', async ({ body, raw }) => {
     const report = parse(body, reportSchema)
     const certificate = (raw.socket as TLSSocket).getPeerCertificate().raw
-    if (certificate === undefined) throw strange()
+    if (certificate === undefined) throw unknownMachine()
     const { node } = await verifyIssued(directory, toPem(certificate), 'compute')
     const machine = fleet.machine(node)
-    if (machine === undefined) throw strange()
-    if (machine.removed) throw removed()
+    if (machine === undefined) throw unknownMachine()
+    if (machine.removed) throw removedMachine()
     fleet.keepReport(node, report)
     const policy = fleet.policy()
-    const isNews = policy !== undefined && policy.policy.number !== report.policy
-    return { policy: isNews ? Buffer.from(policy.bytes).toString('base64') : null, at: fleet.movedTo() }
+    const isNewPolicy = policy !== undefined && policy.policy.number !== report.policy
+    return { policy: isNewPolicy ? Buffer.from(policy.bytes).toString('base64') : null, at: fleet.movedTo() }
   })
 
   const { host, port } = init
@@ -106,8 +106,8 @@ export async function serveFleet(
       { cause },
     )
   })
-  const renewal = systemTimers.every(RENEWAL, () => {
-    own().then(
+  const renewal = systemTimers.every(RENEWAL_INTERVAL, () => {
+    tlsOptions().then(
       (context) => server.server.setSecureContext(context),
       (error: unknown) => logger.error({ error: errorText(error) }, 'certificates could not be renewed'),
     )
@@ -122,20 +122,27 @@ export async function serveFleet(
   }
 }
 
-/** With lists of today, without which no certificate counts. */
-async function ownCertificate(init: AuthorityInit, identity: Identity): Promise<string> {
+/** Issues the server's certificate and publishes current revocation lists, without which no certificate verifies. */
+async function issueServerCertificate(init: AuthorityInit, identity: Identity): Promise<string> {
   const { pem } = await retryWhileLocked(() =>
     openAuthority(init, async (authority) => {
       await authority.publishLists()
       const now = systemClock.now()
-      const request = requestCertificate(identity, { capabilities: ['operate'], hours: OWN_HOURS, now })
+      const request = requestCertificate(identity, {
+        capabilities: ['operate'],
+        hours: SERVER_CERTIFICATE_HOURS,
+        now,
+      })
       return authority.issue(request, ['operate'])
     }),
   )
   return pem
 }
 
-/** To open the keys may take a second: whoever asks meanwhile shares that, as after a power cut, when all machines ask at once. */
+/**
+ * Unlocking the keys may take a second, so concurrent requests share one unlock. After a power failure all machines ask at
+ * once.
+ */
 function sharedAuthority(
   init: AuthorityInit,
 ): <T>(work: (authority: OpenAuthority) => Promise<T>) => Promise<T> {
@@ -169,10 +176,10 @@ function sharedAuthority(
     })
 }
 
-function strange(): AskeeError {
+function unknownMachine(): AskeeError {
   return new AskeeError('fleet/unknown-machine', 'This machine is not in the fleet. Join with a code.')
 }
 
-function removed(): AskeeError {
+function removedMachine(): AskeeError {
   return new AskeeError('fleet/removed', 'The operator took this machine out of the fleet.')
 }

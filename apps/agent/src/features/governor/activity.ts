@@ -10,13 +10,12 @@ import {
 } from '@askee/core'
 import type { StateFile } from '../../runtime/state-file.ts'
 
-/** How often it is looked what this machine does. */
-const LOOK_PERIOD: Milliseconds = 10_000
-/** Quarters of an hour begin together in every time zone. */
+const SAMPLE_INTERVAL: Milliseconds = 10_000
+/** Quarter hours begin at the same instant in every time zone. */
 const QUARTER: Milliseconds = 15 * 60_000
 const DAY: Milliseconds = 24 * 60 * 60_000
 
-/** What is kept beyond the process. */
+/** The schema of the activity state file. */
 export const storedActivitySchema = activitySchema
 
 export interface ActivityParts {
@@ -28,18 +27,18 @@ export interface ActivityParts {
   readonly worker: Pick<Worker, 'status'>
 }
 
-/** What this machine did in the last 24 hours. */
+/** How long this machine worked, waited and was paused in the last 24 hours. */
 export interface Activity extends Startable {
   view(): ActivityView
 }
 
-/** Written down each quarter of an hour and at the stop: an agent that is killed loses no more. */
+/** Samples the activity. It is saved every quarter hour and on stop, so a crash loses at most 15 minutes. */
 export function createActivity({ clock, timers, logger, memory, state, worker }: ActivityParts): Activity {
   let quarters: QuarterView[] = []
-  let looked = 0
+  let sampledAt = 0
   let processorTime = 0
 
-  const timeOfTasks = (): Milliseconds =>
+  const taskCpuTime = (): Milliseconds =>
     [...worker.status().worked.values()].reduce((sum, time) => sum + time, 0)
   const save = (): void => {
     try {
@@ -49,19 +48,19 @@ export function createActivity({ clock, timers, logger, memory, state, worker }:
     }
   }
 
-  const look = (): void => {
+  const sample = (): void => {
     const now = clock.now()
-    const began = looked
+    const began = sampledAt
     const elapsed = now - began
-    const used = timeOfTasks() - processorTime
-    looked = now
+    const used = taskCpuTime() - processorTime
+    sampledAt = now
     processorTime += used
-    // The machine slept, or its clock was set: nobody knows what it did.
-    if (elapsed <= 0 || elapsed > 3 * LOOK_PERIOD) return
+    // The machine slept or its clock was changed, so this interval is unknown.
+    if (elapsed <= 0 || elapsed > 3 * SAMPLE_INTERVAL) return
     const { state: name, running, reasons } = state()
-    // Beside a person tasks stand still; others may have begun and ended since the last look.
-    const isMoving = name === 'working' || name === 'finishing'
-    const ran = isMoving ? Math.max(0, ...running.map(({ since }) => now - since)) : 0
+    // Tasks are frozen while the user is active. Short tasks may have started and finished since the last sample.
+    const isRunning = name === 'working' || name === 'finishing'
+    const ran = isRunning ? Math.max(0, ...running.map(({ since }) => now - since)) : 0
     const worked = Math.min(elapsed, Math.max(ran, used))
     const rest = elapsed - worked
     const at = began - (began % QUARTER)
@@ -75,17 +74,17 @@ export function createActivity({ clock, timers, logger, memory, state, worker }:
     if (name === 'paused') quarter.paused += rest
     else if (name !== 'unused' && rest > 0) {
       const [reason] = reasons
-      // Between two tasks there was none.
+      // The gap between two tasks counts as having no work.
       const code = name === 'waiting' && reason !== undefined ? reason.code : 'work/none'
       quarter.waited += rest
       quarter.reasons = { ...quarter.reasons, [code]: (quarter.reasons?.[code] ?? 0) + rest }
     }
   }
 
-  let end = (): void => {}
+  let stopSampling = (): void => {}
   return {
     view() {
-      look()
+      sample()
       const first = clock.now() - DAY
       return {
         quarters: quarters.filter(
@@ -94,15 +93,15 @@ export function createActivity({ clock, timers, logger, memory, state, worker }:
       }
     },
     async start() {
-      const kept = memory.read()
-      quarters = kept === undefined || kept === 'damaged' ? [] : kept.quarters
-      looked = clock.now()
-      processorTime = timeOfTasks()
-      end = timers.every(LOOK_PERIOD, look)
+      const stored = memory.read()
+      quarters = stored === undefined || stored === 'damaged' ? [] : stored.quarters
+      sampledAt = clock.now()
+      processorTime = taskCpuTime()
+      stopSampling = timers.every(SAMPLE_INTERVAL, sample)
     },
     async stop() {
-      end()
-      look()
+      stopSampling()
+      sample()
       save()
     },
   }

@@ -21,7 +21,7 @@ export function consentReports(entries: readonly ConsentEntry[], now: number): r
   return [explanation(hasExpired ? 'consent/expired' : 'consent/none')]
 }
 
-/** What this node knows about requesters. */
+/** The facts about requesters that explain why there is no work. */
 export interface Requesters {
   isConnected(requester: NodeId): boolean
   /** Whether it recently announced work that no consent covers. */

@@ -2,20 +2,21 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import { DEFAULT_RULES } from '@askee/governor/rules'
 import type { Signals } from '@askee/profile'
 
-/** Who touched a machine on which nobody is logged in is there for so long. */
-const STAYS: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
-/** A touch that is later than now by more than this was heard before the clock was set back: it says nothing any more. */
-const AHEAD: Milliseconds = 60_000
+/** How long input counts as presence on a machine where no user is logged in. */
+const PRESENCE_TIMEOUT: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
+/** Input that is further in the future was detected before the clock was set back, and is ignored. */
+const MAX_CLOCK_SKEW: Milliseconds = 60_000
 
 /**
- * The system may tell of an earlier touch than was heard, or of nobody: somebody who has not logged in is there all the same.
- * @param heard when whoever watches the keyboard heard of a touch last
+ * The time of the last user input. The system may report an earlier time than the freezer detected, or miss a user who has not
+ * logged in.
+ * @param detected when the freezer last detected input
  */
 export function lastInput(
-  heard: Timestamp | undefined,
+  detected: Timestamp | undefined,
   { at, input }: Pick<Signals, 'at' | 'input'>,
 ): Signals['input'] {
-  if (heard === undefined || input === null || heard > at + AHEAD) return input
-  if (input !== 'nobody') return Math.max(heard, input)
-  return at - heard < STAYS ? heard : input
+  if (detected === undefined || input === null || detected > at + MAX_CLOCK_SKEW) return input
+  if (input !== 'nobody') return Math.max(detected, input)
+  return at - detected < PRESENCE_TIMEOUT ? detected : input
 }

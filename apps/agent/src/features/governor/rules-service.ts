@@ -22,35 +22,35 @@ import { lastInput } from './last-input.ts'
 import { forecastOf, rulesView } from './rules-view.ts'
 import { createSignalHistory } from './signal-history.ts'
 
-/** Between two looks at the person and the machine. */
-const PERIOD: Milliseconds = 10_000
-const FIRST_LOOK: Milliseconds = 5000
+/** The interval between two readings of the machine's signals. */
+const POLL_INTERVAL: Milliseconds = 10_000
+const FIRST_POLL_TIMEOUT: Milliseconds = 5000
 
 export interface RulesServiceParts {
-  /** Takes what the rules say now, whenever that is looked at. */
+  /** Receives the result of each evaluation of the rules. */
   readonly onJudgement: (judgement: RuleEvaluation) => void
   /** Bytes that this node's connections other than TCP carried, both directions. */
   readonly datagrams: () => number
 }
 
-/** The person's rules, and what this machine does besides our work. */
+/** Stores the user's rules and evaluates them against the machine's current use. */
 export interface RulesService extends Startable {
   view(): RulesView
-  /** What `view` would say if these were the rules. */
+  /** Returns what `view` would return for these rules, without applying them. */
   test(rules: Rules): RulesView
-  /** @throws AskeeError `agent/not-written` when a restart would forget them; they hold until then */
+  /** @throws AskeeError `agent/not-written` if they could not be stored. They then apply until the next restart */
   set(rules: Rules): void
   forecast(): ForecastView
-  /** That time, or when the hours open after it; null when they never do. */
+  /** The first time from `at` on that the schedule allows work, or null if it never does. */
   opening(at: Timestamp): Timestamp | null
-  /** The person has just used the machine. */
+  /** Records user input. */
   touched(at: Timestamp): void
-  /** What was seen last. */
+  /** The most recent signals. */
   signals(): Signals
   adapters(): ReturnType<SignalWatch['adapters']>
 }
 
-/** Where nobody uses the machine (`signals: 'none'`) nothing is looked at, and only the hours of rules count. */
+/** Creates the service. On an unattended machine (`signals: 'none'`) no signals are read, and only the schedule applies. */
 export function createRulesService(
   base: AgentContext,
   { onJudgement, datagrams }: RulesServiceParts,
@@ -60,95 +60,100 @@ export function createRulesService(
   const history = createSignalHistory(base)
   const watch = init.signals === 'watch' ? createSignalWatch({ clock, timers, datagrams }) : null
   const seesPrograms = watch !== null && process.platform === 'linux'
-  let own: Rules | undefined
+  let userRules: Rules | undefined
   let signals = unattendedSignals(clock.now())
   let observed: ObservedSignals | undefined
-  let isLooking = false
-  /** When whoever watches the keyboard heard of a touch last. */
-  let heard: Timestamp | undefined
-  let shown:
+  let isPolling = false
+  /** When the freezer last detected input. */
+  let lastDetectedInput: Timestamp | undefined
+  let cached:
     | { readonly rules: Rules; readonly past: readonly Signals[]; readonly view: RulesView }
     | undefined
 
-  const rules = (): Rules => own ?? (signals.input === 'nobody' ? UNATTENDED_RULES : DEFAULT_RULES)
-  const judge = (next: Signals): void => {
+  const rules = (): Rules => userRules ?? (signals.input === 'nobody' ? UNATTENDED_RULES : DEFAULT_RULES)
+  const evaluate = (next: Signals): void => {
     signals = next
     observed = observe(observed, signals, rules())
     onJudgement(evaluateRules(observed, rules(), clock.now()))
   }
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     // An adapter may take long to answer.
-    if (isLooking) return
-    isLooking = true
+    if (isPolling) return
+    isPolling = true
     try {
       refreshTimeZone()
-      if (watch === null) return judge(unattendedSignals(clock.now()))
+      if (watch === null) return evaluate(unattendedSignals(clock.now()))
       const seen = await watch.read(rules().programs)
-      const next = { ...seen, input: lastInput(heard, seen) }
+      const next = { ...seen, input: lastInput(lastDetectedInput, seen) }
       history.add(next)
-      judge(next)
+      evaluate(next)
     } catch (error) {
       logger.warn({ error: errorText(error) }, 'what this machine does could not be seen')
     } finally {
-      isLooking = false
+      isPolling = false
     }
   }
 
-  let end = (): void => {}
+  let stopPolling = (): void => {}
   return {
     view() {
       const [now, past] = [rules(), history.past()]
-      // A window asks at every event, and a week takes a while to go through.
-      if (shown?.rules !== now || shown.past !== past) {
-        shown = {
+      // Cached, because the window asks after every event and replaying a week is slow.
+      if (cached?.rules !== now || cached.past !== past) {
+        cached = {
           rules: now,
           past,
-          view: rulesView(now, own === undefined ? 'default' : 'person', past, seesPrograms),
+          view: rulesView(now, userRules === undefined ? 'default' : 'person', past, seesPrograms),
         }
       }
-      return shown.view
+      return cached.view
     },
     test: (others) => rulesView(others, 'person', history.past(), seesPrograms),
     set(next) {
-      own = next
+      userRules = next
       observed = undefined
-      judge(signals)
+      evaluate(signals)
       file.write(next)
     },
     forecast: () => forecastOf(rules(), history.past(), clock.now()),
     opening: (at) => (isWithinHours(rules().hours, at) ? at : nextTransition(rules().hours, at)),
     touched(at) {
-      heard = at
-      judge({ ...signals, at: clock.now(), input: at })
+      lastDetectedInput = at
+      evaluate({ ...signals, at: clock.now(), input: at })
     },
     signals: () => signals,
     adapters: () => watch?.adapters() ?? [],
     async start() {
-      const kept = file.read()
-      if (kept === 'damaged') {
-        // Somebody set rules, and nobody knows which: those that spare the person most hold until they are set again.
-        own = DEFAULT_RULES
+      const stored = file.read()
+      if (stored === 'damaged') {
+        // The user's rules are unreadable, so the cautious defaults apply until they are set again.
+        userRules = DEFAULT_RULES
         logger.warn(
           { code: 'rules/damaged' },
           'the rules cannot be read: set them again with askee rules set',
         )
-      } else own = kept
+      } else userRules = stored
       history.start()
-      if (watch !== null) onJudgement(looking(clock.now()))
-      void look()
-      end = timers.every(PERIOD, () => void look())
+      if (watch !== null) onJudgement(pendingEvaluation(clock.now()))
+      void poll()
+      stopPolling = timers.every(POLL_INTERVAL, () => void poll())
     },
     async stop() {
-      end()
+      stopPolling()
       history.stop()
       watch?.close()
     },
   }
 }
 
-/** Until the first look nothing begins; an adapter that does not answer keeps nobody waiting for long. */
-function looking(now: Timestamp): RuleEvaluation {
+/** Blocks new tasks until the first reading. It expires, so that an unresponsive adapter cannot block work for long. */
+function pendingEvaluation(now: Timestamp): RuleEvaluation {
   const none = { measured: null, threshold: null } as const
-  const report = { ...none, code: 'rules/looking', until: now + FIRST_LOOK, action: 'finish' } as const
+  const report = {
+    ...none,
+    code: 'rules/looking',
+    until: now + FIRST_POLL_TIMEOUT,
+    action: 'finish',
+  } as const
   return { safety: [], rules: [report], processor: 0 }
 }

@@ -14,10 +14,13 @@ import type { Signals } from '@askee/profile'
 const HOUR: Milliseconds = 3_600_000
 const DAY = 24 * HOUR
 const WEEK = 7 * DAY
-/** Less says nothing about a week. */
-const ENOUGH = DAY
+/** A shorter history is not representative of a week. */
+const MIN_HISTORY = DAY
 
-/** These rules, and what they would have made of the last seven days. @param past oldest first */
+/**
+ * Describes the rules, and how much work they would have allowed in the last seven days.
+ * @param past the recorded signals, oldest first
+ */
 export function rulesView(
   rules: Rules,
   origin: RulesView['origin'],
@@ -28,12 +31,12 @@ export function rulesView(
   const week = past.filter(({ at }) => at > last - WEEK)
   const allowed = allowedTime(replay(week, rules))
   const recorded = week.length * RECORD_INTERVAL_MS
-  const heats = week
+  const temperatures = week
     .flatMap(({ temperature }) => (temperature === null ? [] : [temperature]))
     .sort((a, b) => a - b)
   const contradictions = contradictionsOf(rules, {
-    temperature: heats[Math.floor(heats.length / 2)] ?? null,
-    worked: recorded < ENOUGH ? null : allowed / 60_000,
+    temperature: temperatures[Math.floor(temperatures.length / 2)] ?? null,
+    worked: recorded < MIN_HISTORY ? null : allowed / 60_000,
     seesPrograms,
   })
   return {
@@ -41,16 +44,16 @@ export function rulesView(
     text: writeRules(rules),
     origin,
     contradictions: [...contradictions],
-    // The first minutes after the installation say nothing about any rules.
+    // Less than an hour of history is too little to judge any rules.
     lastWeek: recorded < HOUR ? { allowed: 0, recorded: 0 } : { allowed, recorded },
   }
 }
 
-/** The next day as the same hours a week ago; where they were not recorded, by the hours of the rules. */
+/** Forecasts the next 24 hours from the same hours a week ago, or from the rules' schedule if those were not recorded. */
 export function forecastOf(rules: Rules, past: readonly Signals[], now: Timestamp): ForecastView {
   const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + RECORD_INTERVAL_MS)
   const isKnown = same.length * RECORD_INTERVAL_MS >= DAY - RECORD_INTERVAL_MS
-  const stretches = isKnown ? replay(same.map(inAWeek), rules) : hoursOnly(rules.hours, now, now + DAY)
+  const stretches = isKnown ? replay(same.map(shiftByWeek), rules) : hoursOnly(rules.hours, now, now + DAY)
   return {
     basis: isKnown ? 'last-week' : 'hours',
     stretches: stretches
@@ -63,7 +66,7 @@ export function forecastOf(rules: Rules, past: readonly Signals[], now: Timestam
   }
 }
 
-function inAWeek(signals: Signals): Signals {
+function shiftByWeek(signals: Signals): Signals {
   const { at, input } = signals
   return { ...signals, at: at + WEEK, input: typeof input === 'number' ? input + WEEK : input }
 }

@@ -24,32 +24,32 @@ import { slotsFor, usableMemory } from '../compute/slots.ts'
 import { consentReports, explanation, type Requesters, workReport } from './idle-reasons.ts'
 import { createRulesService, type RulesService } from './rules-service.ts'
 
-/** How often it is looked whether a pause is over and, while somebody listens, whether anything else changed. */
-const LOOK_PERIOD_MS = 1000
-const DRAIN_LOOK_MS = 250
+/** The interval for checking whether a pause has ended and, while there are listeners, whether the state has changed. */
+const POLL_INTERVAL_MS = 1000
+const DRAIN_POLL_MS = 250
 const MIB = 1_048_576
-/** A restart waits so long for tasks that run. Longer ones resume from their checkpoints. */
-const DRAIN_MS = 600_000
-/** And so long for results that are still to be shown: they are lost with the process. */
-const SHOW_MS = 30_000
-/** What others felt is a reason for so long: until it is looked at again, and a little more. */
-const FELT_MS = 15_000
+/** How long a restart waits for running tasks. Longer ones resume from their checkpoints. */
+const DRAIN_TIMEOUT_MS = 600_000
+/** How long it then waits for unrevealed results, which would be lost with the process. */
+const REVEAL_TIMEOUT_MS = 30_000
+/** How long system pressure is shown as a reason: slightly longer than the interval between measurements. */
+const PRESSURE_REPORT_MS = 15_000
 
-const wishSchema = z.union([
+const overrideSchema = z.union([
   z.strictObject({ type: z.literal('pause'), since: z.number(), until: z.number().nullable() }),
   z.strictObject({ type: z.literal('finish'), since: z.number(), anyway: z.number().optional() }),
   z.strictObject({ type: z.literal('run'), since: z.number(), until: z.number() }),
 ])
-const keptSchema = z.strictObject({ wish: wishSchema.nullable() })
+const stateSchema = z.strictObject({ wish: overrideSchema.nullable() })
 
-/** Whether this machine works now, for the control API. */
+/** Decides whether this machine works now, and reports why. */
 export interface GovernorService extends Startable {
   readonly governor: Pick<Governor, 'pause' | 'finish' | 'resume' | 'runAnyway'>
   readonly rulesService: RulesService
   state(): StateView
-  /** Hears of every other state, and of tasks that begin and end. The returned function ends it. */
+  /** Subscribes to state changes, including tasks that start and end. Returns a function that unsubscribes. */
   onState(listener: (state: StateView) => void): () => void
-  /** Takes nothing new until the process ends; resolves when nothing would be lost with it, or it took too long. */
+  /** Stops accepting tasks for good. Resolves when exiting would lose no work, or after a timeout. */
   drain(): Promise<void>
 }
 
@@ -57,11 +57,11 @@ export interface GovernorServiceParts {
   readonly mesh: Mesh & Pick<Libp2pMesh, 'directBytes'>
   readonly freezer: Freezer | null
   readonly watch: Pick<AuditMonitor, 'standing'>
-  /** Whether only critical conversations go on. */
+  /** In paranoid mode only critical conversations continue. */
   readonly mode: () => 'normal' | 'paranoid'
 }
 
-/** The governor, what it is told, and what it holds the worker to. */
+/** Connects the governor to its inputs, and applies its verdict to the worker. */
 export function createGovernorService(
   base: AgentContext,
   { consents }: Pick<AgentStores, 'consents'>,
@@ -70,7 +70,7 @@ export function createGovernorService(
 ): GovernorService {
   const { clock, timers, init } = base
   let isDraining = false
-  const file = stateFile(base, 'governor', keptSchema)
+  const file = stateFile(base, 'governor', stateSchema)
   const governor = createGovernor({
     clock,
     admit(work) {
@@ -80,29 +80,29 @@ export function createGovernorService(
     },
     memory: {
       read(): UserOverride | null {
-        const kept = file.read()
-        // Somebody wished something, and nobody knows what: no work until the person says so.
-        if (kept === 'damaged') return { type: 'pause', since: clock.now(), until: null }
-        return kept?.wish ?? null
+        const stored = file.read()
+        // The user's override is unreadable, so pause until the user resumes.
+        if (stored === 'damaged') return { type: 'pause', since: clock.now(), until: null }
+        return stored?.wish ?? null
       },
-      write: (wish) => file.write({ wish }),
+      write: (override) => file.write({ wish: override }),
     },
   })
 
   let tooHot: readonly Report[] = []
-  let felt: readonly Report[] = []
-  /** Per cent of all processors that the rules allow, and of that what others do not feel. */
+  let underPressure: readonly Report[] = []
+  /** The percentage of all CPUs that the rules allow. Under system pressure only `backOffPercent` of it is used. */
   let allowed = 100
-  let unfelt = 100
+  let backOffPercent = 100
   const isAnyway = (): boolean => governor.verdict().reasons.some(({ code }) => code === 'person/run-anyway')
   const taskBytes = (): number =>
     Math.max(
       0,
       ...consents.list().map(({ live, terms }) => (live ? terms.permissions.resources.ramMbMax * MIB : 0)),
     )
-  const share = (): void => {
+  const applyLimits = (): void => {
     const percent = isAnyway() ? 100 : allowed
-    worker.limit((percent * unfelt) / 100)
+    worker.limit((percent * backOffPercent) / 100)
     if (init.slots === 'by-rules' && percent > 0) {
       worker.setSlots(slotsFor(percent, availableParallelism(), usableMemory(), taskBytes()))
     }
@@ -110,37 +110,37 @@ export function createGovernorService(
   const safetyReports = (): readonly Report[] => [
     ...(watch.standing.alarms().length > 0 ? [explanation('safety/log-held')] : []),
     ...tooHot,
-    ...felt,
+    ...underPressure,
   ]
   const rulesService = createRulesService(base, {
     datagrams: () => mesh.directBytes(),
     onJudgement({ safety, rules, processor }) {
       tooHot = safety
       allowed = processor
-      share()
+      applyLimits()
       governor.report('safety', safetyReports())
       governor.report('rules', rules)
     },
   })
 
-  const feel = (late: number): void => {
-    // What others feel while all tasks stand still does not come from them.
+  const onPressure = (late: number): void => {
+    // Pressure while all tasks are frozen has another cause.
     if (governor.verdict().admitted === 'frozen') return
     const pressure = { late, memory: memoryPressure() }
-    unfelt = backOff(unfelt, pressure)
-    felt = feltReports(pressure, clock.now() + FELT_MS)
-    share()
+    backOffPercent = backOff(backOffPercent, pressure)
+    underPressure = pressureReports(pressure, clock.now() + PRESSURE_REPORT_MS)
+    applyLimits()
     governor.report('safety', safetyReports())
   }
 
-  /** Tasks stand still already; whether they stay so is for the rules to say. */
-  const touched = (at: Timestamp): void => {
+  /** The freezer has already frozen the tasks. The rules decide whether they stay frozen. */
+  const onInput = (at: Timestamp): void => {
     rulesService.touched(at)
     if (governor.verdict().admitted !== 'frozen') freezer?.thaw()
   }
-  const heed = (): void => {
+  const onVerdictChange = (): void => {
     freezer?.heed(!isAnyway())
-    share()
+    applyLimits()
   }
 
   const state = (): StateView => {
@@ -167,72 +167,74 @@ export function createGovernorService(
       ...verdict,
       next: next === null ? null : rulesService.opening(next),
       reasons: [...reasons],
-      running: leases.map(({ lease, campaign, requester, purpose, kind, since, wallTime, ends, consent }) => {
-        const entry = entries.find(({ tokens }) => tokens.includes(consent))
-        const name = entry?.manifest.name ?? null
-        const time = { since, limitMs: wallTime, ends }
-        return { lease, campaign, requester, name, purpose, kind, ...time, consent: entry?.id ?? consent }
-      }),
+      running: leases.map(
+        ({ lease, campaign, requester, purpose, kind, since, wallTime, ends: subscriptions, consent }) => {
+          const entry = entries.find(({ tokens }) => tokens.includes(consent))
+          const name = entry?.manifest.name ?? null
+          const time = { since, limitMs: wallTime, ends: subscriptions }
+          return { lease, campaign, requester, name, purpose, kind, ...time, consent: entry?.id ?? consent }
+        },
+      ),
     }
   }
 
   const listeners = new Set<(state: StateView) => void>()
-  let told = ''
-  const look = (): void => {
-    // Also without listeners: the end of a pause lets work in.
+  let lastEmitted = ''
+  const poll = (): void => {
+    // Evaluate even without listeners, because the end of a pause admits work.
     if (listeners.size === 0) return void governor.verdict()
     const now = state()
     const text = JSON.stringify(now)
-    if (text === told) return
-    told = text
+    if (text === lastEmitted) return
+    lastEmitted = text
     for (const listener of listeners) listener(now)
   }
-  let end = (): void => {}
+  let unsubscribe = (): void => {}
   return {
     governor,
     rulesService,
     state,
     onState(listener) {
-      // Later ones hear of what changed while nobody listened.
-      if (told === '') told = JSON.stringify(state())
+      // Only the first listener sets the baseline, so later ones receive the changes that happened without listeners.
+      if (lastEmitted === '') lastEmitted = JSON.stringify(state())
       listeners.add(listener)
       return () => listeners.delete(listener)
     },
     async drain() {
       isDraining = true
       state()
-      const wait = async (stages: readonly string[], patience: Milliseconds): Promise<void> => {
-        const giveUp = clock.monotonic() + patience
+      const wait = async (stages: readonly string[], timeout: Milliseconds): Promise<void> => {
+        const deadline = clock.monotonic() + timeout
         const isOver = () => worker.status().leases.every((lease) => stages.includes(lease.state))
-        while (!isOver() && clock.monotonic() < giveUp) await timers.sleep(DRAIN_LOOK_MS)
+        while (!isOver() && clock.monotonic() < deadline) await timers.sleep(DRAIN_POLL_MS)
       }
-      await wait(['committed', 'revealed'], DRAIN_MS)
-      await wait(['revealed'], SHOW_MS)
+      await wait(['committed', 'revealed'], DRAIN_TIMEOUT_MS)
+      await wait(['revealed'], REVEAL_TIMEOUT_MS)
     },
     async start() {
-      end()
+      unsubscribe()
       await rulesService.start()
-      const ends = [
-        timers.every(LOOK_PERIOD_MS, look),
-        governor.onChange(() => queueMicrotask(look)),
-        governor.onChange(() => queueMicrotask(heed)),
-        freezer?.onInput(touched),
-        freezer?.onLate(feel),
+      const subscriptions = [
+        timers.every(POLL_INTERVAL_MS, poll),
+        governor.onChange(() => queueMicrotask(poll)),
+        governor.onChange(() => queueMicrotask(onVerdictChange)),
+        freezer?.onInput(onInput),
+        freezer?.onLate(onPressure),
       ]
-      heed()
-      end = () => {
-        for (const one of ends) one?.()
+      onVerdictChange()
+      unsubscribe = () => {
+        for (const one of subscriptions) one?.()
       }
     },
     async stop() {
-      end()
+      unsubscribe()
       await rulesService.stop()
     },
   }
 }
 
-/** Work goes on, and takes less. */
-function feltReports(pressure: Pressure, until: Timestamp): readonly Report[] {
+/** Reports for exceeded pressure thresholds. Work continues at a lower share. */
+function pressureReports(pressure: Pressure, until: Timestamp): readonly Report[] {
   return exceededPressures(pressure).map((key) => ({
     code: `safety/felt-${key}`,
     until,

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { stateFile } from '../../runtime/state-file.ts'
 
-/** Between two writes: an agent that is killed loses no more. */
+/** The interval between writes, and thus the most that a crash loses. */
 const SAVE_PERIOD: Milliseconds = 30 * 60_000
 
 const number = z.number().nullable()
@@ -20,21 +20,21 @@ const signalsSchema = z.strictObject({
   metered: z.boolean().nullable(),
   programs: z.array(z.string()).nullable(),
 })
-const keptSchema = z.strictObject({ past: z.array(signalsSchema).max(10_000) })
+const stateSchema = z.strictObject({ past: z.array(signalsSchema).max(10_000) })
 
-/** What this machine did besides our work, five minutes a record: to say what other rules would have made of it. */
+/** The machine's use by its user and other programs, in five-minute records, for replaying rules against it. */
 export interface SignalHistory {
   add(signals: Signals): void
-  /** Oldest first, whole records only. */
+  /** The completed records, oldest first. */
   past(): readonly Signals[]
   start(): void
   stop(): void
 }
 
-/** It stays on this machine, sealed. */
+/** The history is stored encrypted. */
 export function createSignalHistory(base: AgentContext): SignalHistory {
   const { timers, logger } = base
-  const file = stateFile(base, 'signals', keptSchema)
+  const file = stateFile(base, 'signals', stateSchema)
   let past: Signals[] = []
   let current: Signals | undefined
   let isSaved = true
@@ -49,7 +49,7 @@ export function createSignalHistory(base: AgentContext): SignalHistory {
       logger.warn({ error: errorText(error) }, 'what this machine did could not be written down')
     }
   }
-  let end = (): void => {}
+  let stopSaving = (): void => {}
   return {
     add(signals) {
       const at = recordEnd(signals.at)
@@ -62,12 +62,12 @@ export function createSignalHistory(base: AgentContext): SignalHistory {
     },
     past: () => past,
     start() {
-      const kept = file.read()
-      past = kept === undefined || kept === 'damaged' ? [] : kept.past
-      end = timers.every(SAVE_PERIOD, save)
+      const stored = file.read()
+      past = stored === undefined || stored === 'damaged' ? [] : stored.past
+      stopSaving = timers.every(SAVE_PERIOD, save)
     },
     stop() {
-      end()
+      stopSaving()
       save()
     },
   }

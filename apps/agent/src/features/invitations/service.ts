@@ -4,7 +4,7 @@ import { createInvitations, type Invitations, rememberedSchema } from '@askee/di
 import type { AgentContext } from '../../runtime/context.ts'
 import { stateFile } from '../../runtime/state-file.ts'
 
-/** Invitations of this node and the first peers of those that were opened here. */
+/** Opens this node's own invitations, and the bootstrap peers of the invitations that it received. */
 export function openInvitations(
   base: AgentContext,
   mesh: Mesh,
@@ -14,9 +14,9 @@ export function openInvitations(
   const file = stateFile(base, 'invitations', rememberedSchema)
   const memory = {
     read: () => {
-      const kept = file.read()
-      // Codes that were handed out lead nowhere then; new ones can be made.
-      return kept === 'damaged' ? undefined : kept
+      const stored = file.read()
+      // If the file is damaged, the codes that were handed out stop working. New ones can be created.
+      return stored === 'damaged' ? undefined : stored
     },
     write: file.write,
   }

@@ -26,16 +26,16 @@ import {
   sealedMesh,
 } from '@askee/keys'
 
-/** What requesters and workers say to each other. Requests of one pair overtake each other, as on any mesh. */
+/** The conversation of requesters and workers. As on any mesh, requests between two nodes may arrive out of order. */
 const COMPUTE = { conv: 'compute', window: 1024 }
-/** Revocations and status lists. Gossip and records tell of them as well, to everybody. */
+/** The conversation for revocations and status lists, which are also published by gossip and in records. */
 const CONSENT = { conv: 'consent/exchange', window: 64 }
-/** Conversations that go on in paranoid mode. Helping others is none of them. */
+/** Prefixes of the conversations that continue in paranoid mode. Computing for others does not. */
 const CRITICAL = ['consent/']
 
 export interface NodeConversationsComponents {
   readonly identity: Identity
-  /** Who may send this node into paranoid mode and, alone, out of it. */
+  /** The key that may put this node into paranoid mode, and the only one that may end it. */
   readonly owner: NodeId
   readonly store: KeyStore
   readonly mesh: Mesh
@@ -47,20 +47,20 @@ export interface NodeConversationsComponents {
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
-  /** Whether this node has business with a peer, who then comes before strangers. */
+  /** Whether the peer is known, which gives it priority over unknown peers. */
   readonly isKnown: (peer: NodeId) => boolean
-  /** How messages of a session are written; default: plainly. */
+  /** Chooses the message encoding of each session. Default: plain. */
   readonly formOf?: ChooseForm | undefined
 }
 
-/** The sealed conversations of this node. Started after its keys. */
+/** This node's encrypted conversations. Start them after its keys. */
 export interface NodeConversations extends Startable {
-  /** The mesh on which requester and worker talk in sessions, of work and of consents; never in clear. */
+  /** A mesh that sends all compute and consent requests in encrypted sessions. */
   readonly mesh: Mesh
   mode(): ReturnType<Conversations['mode']>
   nextAlert(): ReturnType<Conversations['nextAlert']>
   /**
-   * Takes an alert that the owner, or to enter also the node, signed.
+   * Applies a signed alert that enters or leaves paranoid mode. The owner may sign both, the node only the first.
    * @throws AskeeError as `Conversations.alert`
    */
   alert(bytes: Uint8Array): Promise<void>
@@ -68,11 +68,11 @@ export interface NodeConversations extends Startable {
 
 export function createNodeConversations(components: NodeConversationsComponents): NodeConversations {
   const { identity, owner, mesh, exchange, clock, timers } = components
-  let door: Conversations | undefined
+  let started: Conversations | undefined
   const conversations = (): Conversations => {
-    // Requests wait for the mesh, and the mesh is there before the door.
-    if (door === undefined) throw new AskeeError('keys/not-started', 'the keys are not ready yet')
-    return door
+    // The mesh starts earlier, so a request can arrive before the conversations are open.
+    if (started === undefined) throw new AskeeError('keys/not-started', 'the keys are not ready yet')
+    return started
   }
   const sealer = createSealer({ ...components, recipientKey: (node, use) => exchange.current(node, use) })
   const opener = createOpener({ ...components, self: identity.id })
@@ -99,7 +99,7 @@ export function createNodeConversations(components: NodeConversationsComponents)
         critical: CRITICAL,
       }
       const onFreeze = (): void => sessions.endAll('mode')
-      door = await openConversations({ ...components, sealer, opener, onFreeze }, rules)
+      started = await openConversations({ ...components, sealer, opener, onFreeze }, rules)
       await sessions.start()
     },
     stop: () => sessions.stop(),

@@ -25,40 +25,46 @@ export interface OwnerRootComponents {
   readonly clock: Clock
 }
 
-/** What ties this node to its owner's root. The root itself is never here. */
+/** The binding of this node to its owner's root key. The root's private key is never on this machine. */
 export interface OwnerRootBinding {
   readonly root: NodeId
-  /** When the root said that this node is its owner's. */
+  /** When the root certified this node. */
   readonly certifiedAt: Timestamp
 }
 
 export interface OwnerRoot {
-  /** The last root that was kept, or null. */
+  /** The current binding, or null if there is none. */
   tie(): OwnerRootBinding | null
-  /** This node's word that the root may declare it void; for ever, wherever that word is. Written into the audit log first. */
+  /** Signs a permanent statement that the root may revoke this node's identity. It is recorded in the audit log first. */
   adopt(root: NodeId): Promise<Uint8Array>
   /**
-   * Keeps what both said of each other.
-   * @throws AskeeError `agent/owner-root` when one of them is of another node or root, `codec/*`, `signature/*`
+   * Verifies and stores the root's certificate for this node, and this node's adoption of the root.
+   * @throws AskeeError `agent/owner-root` if either names another node or root, `codec/*`, `signature/*`
    */
   keep(certificate: Uint8Array, adoption: Uint8Array): Promise<OwnerRootBinding>
-  /** Takes a void of any node that its root signed, and tells the mesh. @throws AskeeError as `VoidBook.publish` */
+  /**
+   * Publishes an identity revocation of any node, signed by that node's root.
+   * @throws AskeeError as `VoidBook.publish`
+   */
   publish(document: Uint8Array): Promise<IdentityVoid>
 }
 
-/** Name in the key store; goes into a backup. */
+/** The key store name of the binding, which backups include. */
 export const OWNER_ROOT = 'owner-root'
 const MAX_BYTES = 4096
-const keptSchema = z.strictObject({
+const storedSchema = z.strictObject({
   v: z.literal(1),
   certificate: z.instanceof(Uint8Array),
   adoption: z.instanceof(Uint8Array),
 })
 
-/** Opens what is kept. @throws AskeeError as `OwnerRoot.keep` */
+/**
+ * Loads the stored binding.
+ * @throws AskeeError as `OwnerRoot.keep`
+ */
 export async function openOwnerRoot(components: OwnerRootComponents): Promise<Omit<OwnerRoot, 'publish'>> {
   const { identity, store, audit, clock } = components
-  const tied = (certificate: Uint8Array, adoption: Uint8Array): OwnerRootBinding => {
+  const verifyBinding = (certificate: Uint8Array, adoption: Uint8Array): OwnerRootBinding => {
     const certified = verifyCertifiedNode(certificate)
     const adopted = verifyAdoption(adoption)
     if (certified.node !== identity.id || adopted.node !== identity.id || certified.root !== adopted.root) {
@@ -69,17 +75,17 @@ export async function openOwnerRoot(components: OwnerRootComponents): Promise<Om
     }
     return { root: certified.root, certifiedAt: certified.at }
   }
-  const kept = await store.read(OWNER_ROOT)
-  let held: OwnerRootBinding | null = null
-  if (kept !== undefined) {
-    const { certificate, adoption } = decode(kept, keptSchema, MAX_BYTES)
-    held = tied(certificate, adoption)
+  const stored = await store.read(OWNER_ROOT)
+  let current: OwnerRootBinding | null = null
+  if (stored !== undefined) {
+    const { certificate, adoption } = decode(stored, storedSchema, MAX_BYTES)
+    current = verifyBinding(certificate, adoption)
   }
 
   return {
-    tie: () => held,
+    tie: () => current,
     async adopt(root) {
-      // Refuses what is no id.
+      // Throws if it is not a valid ID.
       publicKeyFromNodeId(root)
       await audit.append({
         action: 'key.root-adopted',
@@ -90,10 +96,10 @@ export async function openOwnerRoot(components: OwnerRootComponents): Promise<Om
       return signAdoption(identity, root, clock.now())
     },
     async keep(certificate, adoption) {
-      const tie = tied(certificate, adoption)
+      const binding = verifyBinding(certificate, adoption)
       await store.replace(OWNER_ROOT, encode({ v: 1, certificate, adoption }))
-      held = tie
-      return tie
+      current = binding
+      return binding
     },
   }
 }

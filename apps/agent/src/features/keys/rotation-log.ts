@@ -2,27 +2,27 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import type { AuditSink } from '@askee/core'
 import type { KeyRing } from '@askee/keys'
 
-/** Why a key takes the place of another. After an emergency it does not: that stands in the log as what it is. */
+/** Why a key was replaced. An emergency is logged as such, not as a rotation. */
 export type RotationCause = 'due' | 'asked' | 'emergency'
 
 export interface RotationLog {
-  /** For the ring: passes on what it writes down, and adds `key.rotated` where a key follows another. */
+  /** The key ring's audit sink. It forwards each event, and adds `key.rotated` when a key succeeds another. */
   readonly sink: AuditSink
-  /** For the ring: it made a key. */
+  /** Must be called when the key ring creates a key. */
   made(kid: string): void
-  /** Names the cause of what `work` does, and of nothing that happens beside it. */
+  /** Attributes the keys that `work` creates to `cause`, without affecting concurrent operations. */
   during<T>(cause: RotationCause, work: () => Promise<T>): Promise<T>
 }
 
 /**
- * The ring writes that it published a key, also again after each start. The log of a node shall say once for every change
- * which key followed which, and whether time or a person asked for it.
- * @param ring asked for once it is made, and not before
+ * Logs each rotation once, with the previous key and the cause. The key ring itself only logs publications, which repeat after
+ * each start.
+ * @param ring returns the key ring, and is not called before that exists
  */
 export function createRotationLog(audit: AuditSink, ring: () => Pick<KeyRing, 'keys'>): RotationLog {
-  /** Why each key was made by this process that is not written down yet as what followed another: whatever clocks say. */
+  /** The cause of each key that this process created and has not logged yet. It does not depend on the clock. */
   const made = new Map<string, RotationCause>()
-  // Of the act itself: the clock rotates keys while a person asks for others, and two may ask at once.
+  // Tracked per async context, because scheduled and requested rotations can overlap.
   const causes = new AsyncLocalStorage<RotationCause>()
 
   return {
@@ -30,7 +30,7 @@ export function createRotationLog(audit: AuditSink, ring: () => Pick<KeyRing, 'k
       async append(event) {
         const kid = event.action === 'key.published' ? String(event.content.kid) : ''
         const cause = made.get(kid)
-        // Published again because the log was full, it is still no rotation.
+        // An emergency key is no rotation, even when it is published again because the log was full.
         if (cause === 'emergency') made.delete(kid)
         const receipt = await audit.append(event)
         if (cause === undefined || !made.has(kid)) return receipt
@@ -45,7 +45,7 @@ export function createRotationLog(audit: AuditSink, ring: () => Pick<KeyRing, 'k
         return receipt
       },
     },
-    // Whoever publishes it may do so for another reason.
+    // Capture the cause now, because another operation may publish the key.
     made: (kid) => void made.set(kid, causes.getStore() ?? 'due'),
     during: (cause, work) => causes.run(cause, work),
   }

@@ -9,65 +9,65 @@ import type { AgentStores } from '../../runtime/stores.ts'
 
 const HOUR: Milliseconds = 3_600_000
 const AWAY: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
-/** So long an alarm is shown. */
-const SHOWN: Milliseconds = 7 * 24 * HOUR
+/** How long an alarm is shown. */
+const ALARM_RETENTION: Milliseconds = 7 * 24 * HOUR
 const MAX_ALARMS = 20
-/** Uses while somebody is there that every machine is thought to have had: the first use of all is compared with something. */
+/** An assumed number of earlier uses with the user present, so that the first use has a baseline. */
 const PRIOR = 9
-/** Of all uses, so many happened while nobody was there: then it is this person's way, for example over a remote shell. */
-const USUAL = 0.1
-/** So many uses in an hour surprise nobody, and so many times the most in any hour before. */
+/** If a larger share of uses happens while the user is away, that is normal for this user, for example over SSH. */
+const MAX_UNUSUAL_SHARE = 0.1
+/** A burst is more than `BURST` uses in an hour, and more than `BURST_FACTOR` times the previous hourly peak. */
 const BURST = 20
 const BURST_FACTOR = 3
 
-const keptSchema = z.strictObject({
+const stateSchema = z.strictObject({
   there: z.number(),
   away: z.number(),
-  /** The hour that runs, its uses, and the most in any hour before. */
+  /** The current hour. `count` is its number of uses, and `most` the peak of any earlier hour. */
   hour: z.number(),
   count: z.number(),
   most: z.number(),
   alarms: z.array(z.strictObject({ at: z.number(), text: z.string() })),
 })
-export type KeyUsage = z.output<typeof keptSchema>
+export type KeyUsage = z.output<typeof stateSchema>
 export const NO_USAGE: KeyUsage = { there: 0, away: 0, hour: 0, count: 0, most: 0, alarms: [] }
 
 /**
- * What is learned of one more use of the person's keys, and whether it is unusual.
- * @param use in words, to go on "… was"
- * @param input when somebody used the machine last, as its signals say
+ * Adds one use of the user's keys to the statistics, and adds an alarm if it is unusual.
+ * @param use a description such as "a consent was given"
+ * @param input the time of the last user input
  */
 export function learn(known: KeyUsage, use: string, at: Timestamp, input: Signals['input']): KeyUsage {
   const hour = Math.floor(at / HOUR)
   const isSame = hour === known.hour
-  const most = isSame ? known.most : Math.max(known.most, known.count)
+  const peak = isSame ? known.most : Math.max(known.most, known.count)
   const count = isSame ? known.count + 1 : 1
   const isAway = typeof input === 'number' && at - input > AWAY
   const texts: string[] = []
-  if (isAway && (known.away + 1) / (known.there + known.away + PRIOR + 1) <= USUAL) {
+  if (isAway && (known.away + 1) / (known.there + known.away + PRIOR + 1) <= MAX_UNUSUAL_SHARE) {
     const minutes = Math.floor((at - (input as Timestamp)) / 60_000)
     texts.push(`${use} while nobody had touched this computer for ${minutes} minutes`)
   }
-  if (count === Math.max(BURST, BURST_FACTOR * most) + 1) {
-    texts.push(`your keys were used ${count} times within an hour, and never more than ${most} times before`)
+  if (count === Math.max(BURST, BURST_FACTOR * peak) + 1) {
+    texts.push(`your keys were used ${count} times within an hour, and never more than ${peak} times before`)
   }
   return {
     there: known.there + (isAway ? 0 : 1),
     away: known.away + (isAway ? 1 : 0),
     hour,
     count,
-    most,
+    most: peak,
     alarms: [...known.alarms, ...texts.map((text) => ({ at, text }))]
-      .filter((one) => one.at > at - SHOWN && one.at <= at)
+      .filter((one) => one.at > at - ALARM_RETENTION && one.at <= at)
       .slice(-MAX_ALARMS),
   }
 }
 
-/** Watches how the keys of this machine's person are used: whoever else uses them does so at other times, or much more. */
+/** Detects unusual use of the user's keys: while the user is away, or far more often than before. */
 export interface KeyUsageMonitor {
-  /** Somebody used them by way of the control API. */
+  /** Records a use through the control API. */
   used(use: string): void
-  /** What was unusual in the last week, in words. */
+  /** The alarm messages of the last week. */
   alarms(): string[]
 }
 
@@ -77,7 +77,7 @@ export function openKeyUsageMonitor(
   input: () => Signals['input'],
 ): KeyUsageMonitor {
   const { clock, logger } = base
-  const file = stateFile(base, 'key-use', keptSchema)
+  const file = stateFile(base, 'key-use', stateSchema)
   const read = file.read()
   let known = read === undefined || read === 'damaged' ? NO_USAGE : read
   return {
@@ -98,7 +98,7 @@ export function openKeyUsageMonitor(
     },
     alarms: () =>
       known.alarms
-        .filter(({ at }) => at > clock.now() - SHOWN)
+        .filter(({ at }) => at > clock.now() - ALARM_RETENTION)
         .map(({ at, text }) => `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC: ${text}`),
   }
 }

@@ -2,14 +2,17 @@ import type { Requester } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import type { NodeId } from '@askee/core'
 
-/** Workers that are remembered. The one that has had no task for longest makes room. */
+/** The maximum number of remembered workers. The one that was assigned a task least recently is evicted. */
 const MAX_WORKERS = 4096
 
-/** The peers that this node has business with. When places are short they come before strangers, whose names cost nothing. */
+/**
+ * The peers with which this node has a relationship. When capacity is short they have priority over unknown peers, whose IDs
+ * cost nothing to create.
+ */
 export interface KnownPeers {
-  /** The owner let this peer in: it holds a live consent. */
+  /** Whether the peer holds a live consent of this node's user. */
   isAdmitted(peer: NodeId): boolean
-  /** The peer is admitted, or was given work since this node started. Anybody can take an offer. */
+  /** Whether the peer is admitted, or was assigned a task since this node started. Any peer can get a task, so this is weaker. */
   isKnown(peer: NodeId): boolean
   /** From now on, records each worker to which the requester assigns a task. */
   observe(requester: Pick<Requester, 'onEvent'>): void

@@ -36,49 +36,52 @@ export interface OwnPersonalityComponents
   readonly isActive: () => boolean
 }
 
-/** What was found again after a loss. */
+/** The data that was recovered from fragments after a loss. */
 export interface Recalled {
   readonly life: Partial<Pick<Genesis, 'birth' | 'place'>>
   readonly relationships: readonly Relationship[]
 }
 
-/** One personality, with what others keep of it. */
+/** This node's own personality, with the fragments of it that peers store. */
 export interface OwnPersonality {
   readonly genesis: Genesis
   readonly traits: Traits
   view(): Omit<PersonalityView, 'fragments' | 'recovery'>
   placements(): readonly Placement[]
-  /** Announces it and has it kept, where that is not so yet. */
+  /** Announces the personality and distributes any fragments that are missing or outdated. */
   refresh(): void
-  /** It does something now. */
+  /** Records an interaction as recent activity. */
   acted(interaction: Interaction): void
-  /** All that a coordinator may see. */
+  /** The part of its behavior that a requester may see. */
   behavior(): LimitedBehavior
   announcementOf(node: NodeId): Promise<Announcement | undefined>
   /**
-   * What others still keep of it.
-   * @throws AskeeError `personality/alive` when it acts on another node now
+   * Fetches the fragments that peers still store.
+   * @throws AskeeError `personality/alive` if the personality is active on another node
    */
   recall(): Promise<Recalled>
   start(): Promise<void>
   stop(): Promise<void>
 }
 
-/** Name in the key store; goes into a backup. */
+/** The key store name of the genesis record, which backups include. */
 export const PERSONALITY = 'personality'
-/** What an agent did so long ago is not what it does now. */
-const PRESENT: Milliseconds = 30_000
+/** How long an interaction counts as recent activity. */
+const RECENT_WINDOW: Milliseconds = 30_000
 
 const lifeSchema = z.strictObject({ birth: z.number().int().nullable(), place: z.enum(PLACES).nullable() })
 const coreSchema = z.looseObject({ life: lifeSchema })
 const behaviorSchema = z.strictObject({ now: z.looseObject({ node: z.string().max(64) }) })
 
-/** What lasts of this node's personality; born at the first start. @throws AskeeError `codec/*`, `keys/*` */
+/**
+ * Loads the genesis record, the permanent part of the personality, or creates it at the first start.
+ * @throws AskeeError `codec/*`, `keys/*`
+ */
 export async function openGenesis(
   base: Pick<AgentContext, 'secrets' | 'random' | 'clock'>,
 ): Promise<Genesis> {
-  const held = await base.secrets.keyStore.read(PERSONALITY)
-  if (held !== undefined) return decodeGenesis(held)
+  const stored = await base.secrets.keyStore.read(PERSONALITY)
+  if (stored !== undefined) return decodeGenesis(stored)
   const genesis = born(base.random, base.clock.now())
   await storeGenesis(base, genesis)
   return genesis
@@ -98,8 +101,9 @@ export function createOwnPersonality(components: OwnPersonalityComponents, genes
   const traits = traitsOf(seed)
   const quirks = quirksOf(seed)
   const announcer = createAnnouncer({ mesh, clock, logger })
-  let acts: { readonly since: number; readonly counts: Partial<Record<Interaction, number>> } | null = null
-  const present = (): typeof acts => (acts !== null && clock.now() - acts.since <= PRESENT ? acts : null)
+  let recent: { readonly since: number; readonly counts: Partial<Record<Interaction, number>> } | null = null
+  const currentActivity = (): typeof recent =>
+    recent !== null && clock.now() - recent.since <= RECENT_WINDOW ? recent : null
 
   const fragments = createOwnFragments({
     ...components,
@@ -112,10 +116,10 @@ export function createOwnPersonality(components: OwnPersonalityComponents, genes
         return partners.length === 0 ? null : toShared(partners)
       },
       behavior() {
-        const done = present()
+        const done = currentActivity()
         if (!isActive() || done === null) return null
         const now = { node: mesh.self, ...done }
-        acts = null
+        recent = null
         return { now }
       },
     },
@@ -131,14 +135,14 @@ export function createOwnPersonality(components: OwnPersonalityComponents, genes
       if (mesh.peers().length > 0) void announcer.announce(genesis)
     },
     acted(interaction) {
-      // What nobody was told in time, as before the machine slept, is over: else nothing later would be told either.
-      const { since, counts } = present() ?? { since: clock.now(), counts: {} }
-      acts = { since, counts: { ...counts, [interaction]: (counts[interaction] ?? 0) + 1 } }
+      // Discard stale activity that was never published, as after a sleep. It would otherwise block later activity.
+      const { since, counts } = currentActivity() ?? { since: clock.now(), counts: {} }
+      recent = { since, counts: { ...counts, [interaction]: (counts[interaction] ?? 0) + 1 } }
       fragments.changed('behavior')
     },
     behavior() {
       return {
-        interactions: interactionsOf(present() ?? { counts: {} }),
+        interactions: interactionsOf(currentActivity() ?? { counts: {} }),
         patience: Math.round(4 * traits.patience) / 4,
       }
     },

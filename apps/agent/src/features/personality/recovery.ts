@@ -15,21 +15,20 @@ import { stateFile } from '../../runtime/state-file.ts'
 export type PersonalityRecoveryComponents = AgentContext & {
   readonly mesh: Pick<Mesh, 'peers' | 'onPeer'>
   readonly greeting: Pick<Greeting, 'greet'>
-  /** Somebody proved when this personality was born. */
+  /** Called when a partner proves when this personality was created. */
   readonly onBirth: (birth: Timestamp) => Promise<void>
 }
 
-/** After a loss: asks those who knew this personality, for a day. */
+/** For one day after a restore, asks peers what they remember of this personality. */
 export interface PersonalityRecovery extends Startable {
   begin(): void
-  /** Null where nothing was lost. */
+  /** The progress of the recovery, or null if the personality was never restored. */
   view(): PersonalityView['recovery']
 }
 
-/** Who was not met by then hears of it when there is something to do together. */
-const ASKS_FOR: Milliseconds = 24 * 3_600_000
-/** Whoever could not answer is asked again after so long. */
-const AGAIN: Milliseconds = 60_000
+/** Partners that were not reached by then learn of the restore at the next interaction. */
+const RECOVERY_DURATION: Milliseconds = 24 * 3_600_000
+const RETRY_INTERVAL: Milliseconds = 60_000
 const MAX_OBSERVATIONS = 1000
 
 const observationSchema = z.strictObject({
@@ -37,32 +36,33 @@ const observationSchema = z.strictObject({
   interactions: z.number(),
   isProven: z.boolean(),
 })
-const keptSchema = z.strictObject({
+const stateSchema = z.strictObject({
   since: z.number(),
   observations: z.array(observationSchema).max(MAX_OBSERVATIONS),
 })
 
 export function createPersonalityRecovery(components: PersonalityRecoveryComponents): PersonalityRecovery {
   const { mesh, greeting, onBirth, clock, timers, logger } = components
-  const file = stateFile(components, 'recovery', keptSchema)
-  let kept: z.output<typeof keptSchema> | null = null
+  const file = stateFile(components, 'recovery', stateSchema)
+  let state: z.output<typeof stateSchema> | null = null
   const asked = new Set<NodeId>()
-  let ends: readonly (() => void)[] = []
+  let subscriptions: readonly (() => void)[] = []
 
   const ask = async (partner: NodeId): Promise<void> => {
-    const isOver = kept === null || clock.now() - kept.since > ASKS_FOR
-    if (kept === null || isOver || asked.has(partner) || kept.observations.length >= MAX_OBSERVATIONS) return
+    const isOver = state === null || clock.now() - state.since > RECOVERY_DURATION
+    if (state === null || isOver || asked.has(partner) || state.observations.length >= MAX_OBSERVATIONS)
+      return
     asked.add(partner)
     try {
       const { known } = await greeting.greet(partner).catch((error: unknown) => {
-        // It may be starting, or greeting this agent.
+        // The peer may be starting, or greeting this agent at the same time.
         asked.delete(partner)
         throw error
       })
       if (known === null) return
       const { interactions, isProven, birth } = known
-      kept = { ...kept, observations: [...kept.observations, { partner, interactions, isProven }] }
-      file.write(kept)
+      state = { ...state, observations: [...state.observations, { partner, interactions, isProven }] }
+      file.write(state)
       if (birth !== null) await onBirth(birth)
     } catch (error) {
       logger.debug({ partner, error: errorText(error) }, 'a peer was not asked who this agent was')
@@ -73,25 +73,25 @@ export function createPersonalityRecovery(components: PersonalityRecoveryCompone
   }
   return {
     begin() {
-      kept = { since: clock.now(), observations: [] }
-      file.write(kept)
+      state = { since: clock.now(), observations: [] }
+      file.write(state)
       asked.clear()
       askAll()
     },
-    view: () => (kept === null ? null : { since: kept.since, ...recoveryOf(kept.observations) }),
+    view: () => (state === null ? null : { since: state.since, ...recoveryOf(state.observations) }),
     async start() {
       const read = file.read()
-      kept = read === undefined || read === 'damaged' ? null : read
-      for (const { partner } of kept?.observations ?? []) asked.add(partner)
-      ends = [
-        mesh.onPeer((peer, state) => {
-          if (state === 'connected') void ask(peer)
+      state = read === undefined || read === 'damaged' ? null : read
+      for (const { partner } of state?.observations ?? []) asked.add(partner)
+      subscriptions = [
+        mesh.onPeer((peer, connection) => {
+          if (connection === 'connected') void ask(peer)
         }),
-        timers.every(AGAIN, askAll),
+        timers.every(RETRY_INTERVAL, askAll),
       ]
     },
     async stop() {
-      for (const end of ends) end()
+      for (const unsubscribe of subscriptions) unsubscribe()
     },
   }
 }

@@ -29,56 +29,68 @@ import type { AgentStores } from '../../runtime/stores.ts'
 import { createOwnPersonality, openGenesis, storeGenesis } from './own-personality.ts'
 import { createPersonalityRecovery } from './recovery.ts'
 
-/** Who this agent is, whom it knows, and the fragments of it that other machines keep. */
+/** This agent's personality: its identity, its partners, and the fragments of it that other machines store. */
 export interface PersonalityService extends Startable {
   view(): PersonalityView
   counts(): PersonalityCounts
   traits(): Traits
-  /** What another node announced. @throws AskeeError `personality/unknown`, `mesh/*` */
+  /**
+   * Looks up the personality that another node announced.
+   * @throws AskeeError `personality/unknown`, `mesh/*`
+   */
   of(node: NodeId): Promise<AnnouncedPersonalityView>
-  /** The person's word on keeping fragments for others; written into the audit log. */
+  /** Sets whether fragments are exchanged with other nodes, and records it in the audit log. */
   exchange(setting: ExchangeRequest['setting']): Promise<void>
-  /** A continent, or null to say none. */
+  /** Sets the personality's continent, or null to state none. */
   settle(place: Place | null): Promise<void>
-  /** Something happened between this agent and another. */
+  /** Records an interaction with another node. */
   observe(partner: NodeId, interaction: Interaction): void
   /** Sets the source of this node's credit per requester. Each increase counts as a settled interaction. */
   observeCredit(source: () => ReadonlyMap<NodeId, bigint>): void
-  /** Those seen last first. */
+  /** Lists partners, most recently seen first. */
   partners(): PartnerView[]
-  /** @param id of a node, or a part of it. @throws AskeeError `personality/unknown-partner`, `personality/ambiguous-partner` */
+  /**
+   * @param id a node ID, or a part of one
+   * @throws AskeeError `personality/unknown-partner`, `personality/ambiguous-partner`
+   */
   partner(id: string): PartnerHistoryView
-  /** The seed in shares; written into the audit log. @throws AskeeError `keys/share-count` */
+  /**
+   * Splits the seed into secret shares, and records it in the audit log.
+   * @throws AskeeError `keys/share-count`
+   */
   split(count: ShareCount): Promise<readonly string[]>
   /**
-   * Takes the personality whose shares these are in the place of this node's own, and asks those who knew it.
+   * Replaces this node's personality with the one in the shares, and asks its former partners for their recollections.
    * @throws AskeeError `keys/share*`, `personality/in-use`, `personality/alive`
    */
   restore(shares: readonly string[]): Promise<void>
 }
 
-/** Since the start. */
+/** Metrics since the agent started. */
 export interface PersonalityCounts {
-  /** Where relationships were found when they were needed. */
+  /** Relationship lookups, by the storage tier that answered them. */
   readonly found: ReturnType<Relationships['use']>
-  /** How often something changed a relationship. */
+  /** The number of updates to relationships. */
   readonly changes: number
-  /** Seconds until the personality was there. */
+  /** How long loading the personality took, in seconds. */
   readonly loading: number
 }
 
-/** How often it is looked whether a consent was given, or work settled. */
-const LOOK_PERIOD: Milliseconds = 10_000
-/** After a task began, its requester has so long to sign for it. */
-const SETTLED_WITHIN: Milliseconds = 3_600_000
-/** Who could not say who it is is asked again after so long, and then each time after twice as long. */
-const GREET_AGAIN: Milliseconds = 60_000
-/** Who did not say for so long is asked again only when there is something to do together. */
-const LONGEST_PAUSE: Milliseconds = 12 * 3_600_000
-/** Partners in a list. */
+/** The interval for checking for new consents and settled work. */
+const POLL_INTERVAL: Milliseconds = 10_000
+/** How long credit is polled after a task has started. */
+const SETTLEMENT_TIMEOUT: Milliseconds = 3_600_000
+/** The initial delay before retrying a failed greeting. It doubles on each retry. */
+const GREETING_RETRY_DELAY: Milliseconds = 60_000
+/** Once the delay exceeds this, the greeting is retried only at the next interaction. */
+const MAX_GREETING_DELAY: Milliseconds = 12 * 3_600_000
+/** The maximum number of partners that `partners` returns. */
 const MAX_LISTED = 1000
 
-/** Opens the personality of this node, or has it born. @throws AskeeError `codec/*`, `keys/*`, `store/*` */
+/**
+ * Opens this node's personality, or creates it at the first start.
+ * @throws AskeeError `codec/*`, `keys/*`, `store/*`
+ */
 export async function openPersonality(
   base: AgentContext,
   { audit, consents }: Pick<AgentStores, 'audit' | 'consents'>,
@@ -91,25 +103,25 @@ export async function openPersonality(
   opened.push(database)
   const relationships = createRelationships({
     database,
-    temper: () => self.traits,
+    temper: () => own.traits,
     clock,
     timers,
     logger,
   })
 
-  // Nobody knows what a person said whose word cannot be read: nothing is kept until it is said again.
-  const kept = file.read()
-  let setting = kept === 'damaged' ? 'off' : (kept?.setting ?? 'with-consent')
+  // If the settings file is damaged, store no fragments until the user allows it again.
+  const stored = file.read()
+  let setting = stored === 'damaged' ? 'off' : (stored?.setting ?? 'with-consent')
   const isActive = (): boolean =>
     setting === 'on' || (setting === 'with-consent' && consents.list().some(({ live }) => live))
 
   const holder = createFragmentHolder({ mesh, clock, timers, mayKeep: isActive })
-  const selfOf = (genesis: Awaited<ReturnType<typeof openGenesis>>) =>
+  const fromGenesis = (genesis: Awaited<ReturnType<typeof openGenesis>>) =>
     createOwnPersonality({ ...base, mesh, relationships, isActive }, genesis)
-  let self = selfOf(await openGenesis(base))
+  let own = fromGenesis(await openGenesis(base))
   const loading = (clock.monotonic() - begun) / 1000
   let changes = 0
-  /** Who has this machine work, under a consent that lets it look at more than giving way. */
+  /** Whether the node is a requester whose live consent permits resource monitoring. */
   const isCoordinator = (node: NodeId): boolean =>
     consents
       .list()
@@ -120,55 +132,57 @@ export async function openPersonality(
   const greeting = createGreeting({
     mesh,
     relationships,
-    announcement: (to) => announce(self.genesis, mesh.self, to),
-    behaviorFor: (node) => (isCoordinator(node) ? self.behavior() : null),
-    // Who has no consent yet is known to nobody but partners.
+    announcement: (to) => announce(own.genesis, mesh.self, to),
+    behaviorFor: (node) => (isCoordinator(node) ? own.behavior() : null),
+    // Without a live consent, only existing partners get an answer.
     mayAnswer: (isPartner) => isActive() || (isPartner && setting !== 'off'),
     audit,
     clock,
   })
-  const recovering = createPersonalityRecovery({
+  const recovery = createPersonalityRecovery({
     ...base,
     mesh,
     greeting,
     async onBirth(birth) {
-      if (self.genesis.birth === null) await change({ birth })
+      if (own.genesis.birth === null) await updateGenesis({ birth })
     },
   })
-  /** Partners that were greeted and may still be unknown: when each is greeted next, and how long after that. */
+  /** The retry schedule for partners whose personality may still be unknown. */
   const greeted = new Map<NodeId, { readonly at: Milliseconds; readonly pause: Milliseconds }>()
   const greet = (partner: NodeId): void => {
     const now = clock.monotonic()
-    const { at, pause } = greeted.get(partner) ?? { at: now, pause: GREET_AGAIN }
+    const { at, pause } = greeted.get(partner) ?? { at: now, pause: GREETING_RETRY_DELAY }
     if (setting === 'off' || at > now) return
-    if (pause > LONGEST_PAUSE || relationships.get(partner)?.personality != null) {
+    if (pause > MAX_GREETING_DELAY || relationships.get(partner)?.personality != null) {
       greeted.delete(partner)
       return
     }
     greeted.set(partner, { at: now + pause, pause: 2 * pause })
     greeting.greet(partner).catch((error: unknown) => {
-      // Older agents do not know what that is.
+      // Older agents do not support greetings.
       logger.debug({ partner, error: errorText(error) }, 'a partner was not greeted')
     })
   }
 
-  /** The same seed, and what else is known of it. */
-  const change = async (known: Partial<Pick<typeof self.genesis, 'birth' | 'place'>>): Promise<void> => {
-    const genesis = { ...self.genesis, ...known }
+  /** Updates the birth time or continent. The seed stays the same. */
+  const updateGenesis = async (
+    known: Partial<Pick<typeof own.genesis, 'birth' | 'place'>>,
+  ): Promise<void> => {
+    const genesis = { ...own.genesis, ...known }
     await storeGenesis(base, genesis)
-    await replace(selfOf(genesis))
+    await replace(fromGenesis(genesis))
   }
-  const replace = async (next: typeof self): Promise<void> => {
-    await self.stop()
-    self = next
-    await self.start()
+  const replace = async (next: typeof own): Promise<void> => {
+    await own.stop()
+    own = next
+    await own.start()
   }
 
   let credit = (): ReadonlyMap<NodeId, bigint> => new Map()
   let settled: ReadonlyMap<NodeId, bigint> | undefined
   let workedAt = clock.monotonic()
-  const look = (): void => {
-    if (clock.monotonic() - workedAt <= SETTLED_WITHIN) {
+  const poll = (): void => {
+    if (clock.monotonic() - workedAt <= SETTLEMENT_TIMEOUT) {
       const now = new Map(credit())
       for (const [requester, fuel] of settled === undefined ? [] : now) {
         if (fuel > (settled?.get(requester) ?? 0n)) observe(requester, 'settled')
@@ -176,31 +190,31 @@ export async function openPersonality(
       settled = now
     }
     for (const partner of greeted.keys()) greet(partner)
-    if (isActive()) self.refresh()
+    if (isActive()) own.refresh()
     else holder.clear()
   }
   const observe = (partner: NodeId, interaction: Interaction): void => {
     if (interaction === 'asked') workedAt = clock.monotonic()
     relationships.observe(partner, interaction)
     changes++
-    self.acted(interaction)
+    own.acted(interaction)
   }
-  let ends: readonly (() => void)[] = []
+  let subscriptions: readonly (() => void)[] = []
 
   return {
     observe,
     observeCredit(source) {
       credit = source
     },
-    traits: () => self.traits,
+    traits: () => own.traits,
     counts: () => ({ found: relationships.use(), changes, loading }),
     view: () => ({
-      ...self.view(),
-      recovery: recovering.view(),
+      ...own.view(),
+      recovery: recovery.view(),
       fragments: {
         setting,
         active: isActive(),
-        own: self.placements().map(({ kind, holders, at }) => ({
+        own: own.placements().map(({ kind, holders, at }) => ({
           kind,
           holders: [...holders],
           wanted: FRAGMENT_KINDS[kind].copies,
@@ -210,7 +224,7 @@ export async function openPersonality(
       },
     }),
     async of(node) {
-      const found = await self.announcementOf(node)
+      const found = await own.announcementOf(node)
       if (found === undefined) {
         throw new AskeeError(
           'personality/unknown',
@@ -218,27 +232,29 @@ export async function openPersonality(
         )
       }
       const { personality: id, hash, birth } = found
-      // It may be away, or not say.
-      const said = await greeting.greet(node).catch(() => ({ known: null, behavior: null }))
+      // The node may be offline or refuse to answer.
+      const response = await greeting.greet(node).catch(() => ({ known: null, behavior: null }))
       const remembers =
-        said.known === null ? null : { since: said.known.since, interactions: said.known.interactions }
-      return { id, node, hash, birth, remembers, behavior: said.behavior }
+        response.known === null
+          ? null
+          : { since: response.known.since, interactions: response.known.interactions }
+      return { id, node, hash, birth, remembers, behavior: response.behavior }
     },
     async exchange(next) {
       const content = { setting: next }
       await audit.append({ action: 'fragments.exchange-set', subject: 'system', outcome: 'done', content })
       setting = next
-      look()
+      poll()
       file.write({ setting })
     },
-    settle: (place) => change({ place }),
+    settle: (place) => updateGenesis({ place }),
     partners: () => relationships.recent(MAX_LISTED).map(viewOf),
     partner(id) {
       const relationship = relationships.find(id)
       return { ...viewOf(relationship), history: [...relationships.history(relationship.partner)] }
     },
     async split(count) {
-      const shares = await splitSeed('personality', identityFromSeed(self.genesis.seed), count, random)
+      const shares = await splitSeed('personality', identityFromSeed(own.genesis.seed), count, random)
       const content = { total: count.total, threshold: count.threshold }
       await audit.append({ action: 'personality.split', subject: 'system', outcome: 'done', content })
       return shares
@@ -251,29 +267,33 @@ export async function openPersonality(
           'this agent has partners who know it under its own personality. Restore on a new data directory, before it works.',
         )
       }
-      const next = selfOf({ seed: root.exportSeed(), birth: null, since: clock.now(), place: null })
+      const next = fromGenesis({ seed: root.exportSeed(), birth: null, since: clock.now(), place: null })
       const found = await next.recall()
       const content = { personality: next.view().id }
       await audit.append({ action: 'personality.restored', subject: 'system', outcome: 'done', content })
       const genesis = { ...next.genesis, ...found.life }
       await storeGenesis(base, genesis)
       for (const relationship of found.relationships) relationships.recall(relationship)
-      await replace(selfOf(genesis))
-      recovering.begin()
+      await replace(fromGenesis(genesis))
+      recovery.begin()
     },
     async start(signal) {
       await relationships.start()
       await holder.start(signal)
       await greeting.start(signal)
-      await self.start()
-      await recovering.start(signal)
-      ends = [timers.every(LOOK_PERIOD, look), consents.onEnded(look), relationships.onStranger(greet)]
+      await own.start()
+      await recovery.start(signal)
+      subscriptions = [
+        timers.every(POLL_INTERVAL, poll),
+        consents.onEnded(poll),
+        relationships.onStranger(greet),
+      ]
     },
     async stop() {
-      for (const end of ends) end()
-      ends = []
-      await recovering.stop()
-      await self.stop()
+      for (const unsubscribe of subscriptions) unsubscribe()
+      subscriptions = []
+      await recovery.stop()
+      await own.stop()
       await greeting.stop()
       await holder.stop()
       await relationships.stop()

@@ -18,41 +18,43 @@ import type { DeviceKeyChoice } from '../../runtime/device-key.ts'
 import { type AgentPaths, agentPaths } from '../../runtime/paths.ts'
 import { openSecrets, type Secrets } from '../../runtime/secrets.ts'
 
-/** A database, the file of generations, or the folder of the keys, that is not as this directory last saw it. */
+/** A database, the generations file or the keys folder that differs from what this directory last recorded. */
 export interface FoundDatabase {
   readonly name: string
-  /** `unknown`: nothing says how new it must be. `changed`: as new as it must be, and not as it was closed. */
+  /**
+   * `unknown`: its expected generation is not recorded. `changed`: its generation is current, but its contents changed after it
+   * was closed.
+   */
   readonly finding: 'older' | 'unknown' | 'missing' | 'plain' | 'changed'
 }
 
 export interface RestoredInit {
   readonly dataDirectory: string
   readonly deviceKey: DeviceKeyChoice
-  /** Why; stays in the audit log of this machine. */
+  /** The user's reason, which is recorded only in this machine's audit log. */
   readonly reason: string
-  /** Asked when something is to be accepted, before anything is; false leaves all of it as it is. */
+  /** Called with the findings before anything is accepted. Returning false leaves everything unchanged. */
   readonly confirm: (found: readonly FoundDatabase[]) => Promise<boolean>
 }
 
 export interface AcceptedState {
   readonly node: NodeId
   readonly databases: readonly FoundDatabase[]
-  /** Consents that were live in what was accepted: suspended, for one of them may have been revoked since. */
+  /** The consents that were live in the accepted copy. They are suspended, because any of them may have been revoked since. */
   readonly suspended: readonly string[]
 }
 
-/** What peers hear; the owner's own reason stays on this machine. */
-const BEGINS_ANEW = 'its owner restored older databases'
+/** The reason that peers receive. The user's own reason stays on this machine. */
+const PUBLIC_REASON = 'its owner restored older databases'
 
 /**
- * Takes the databases of a directory as they stand, because their owner put them there: after a restore, an upgrade from a
- * version that did not encrypt, or a loss of the file of generations. No agent runs meanwhile. It is in the audit log before
- * it holds, and every consent that it brings back is suspended until a person resumes it: before the database is accepted, so that
- * a crash at any point leaves a directory that no agent starts on, or one without open consents. Grants from then on have a
- * later epoch than any that was told, and blocks of which the consents know nothing are erased at the next start.
+ * Accepts a directory's databases as they are: after a restore, an upgrade from a version without encryption, or the loss of
+ * the generations file. No agent may run meanwhile. The acceptance is logged first. Restored consents are suspended before
+ * their database is accepted, so a crash leaves either a directory that does not start or one without live consents. Later
+ * grants have a higher epoch than any that was published, and blocks that no consent accounts for are erased at the next start.
  * @returns null when `confirm` declined
- * @throws AskeeError `store/in-use`, `agent/no-keys`, `store/wrong-key` and `store/swapped` for files of another store,
- * `store/damaged` when what stands there cannot be read whole (nothing of that database is accepted then), `keys/*`
+ * @throws AskeeError `store/in-use`, `agent/no-keys`, `keys/*`, `store/wrong-key` or `store/swapped` for files of another
+ * store, `store/damaged` for an unreadable database, which is then not accepted
  */
 export async function acceptRestored(init: RestoredInit): Promise<AcceptedState | null> {
   const paths = agentPaths(init.dataDirectory, 'control.sock')
@@ -87,53 +89,53 @@ async function acceptWith(
   const { sealing, node } = secrets
   const records = [paths.audit, paths.consents, paths.witness]
   const databases = [...records, paths.journal, paths.ledger, paths.trust, paths.personality]
-  const found = databases.flatMap((path) => judged(secrets, path, paths))
+  const found = databases.flatMap((path) => inspect(secrets, path, paths))
   if (!existsSync(paths.generations)) found.unshift({ name: basename(paths.generations), finding: 'missing' })
   if (secrets.olderKeys.length > 0) found.unshift({ name: 'keys', finding: 'older' })
   if (found.length === 0) return { node: node.id, databases: [], suspended: [] }
   if (!(await confirm(found))) return null
   sealing.generations?.persist()
-  take(secrets, paths.audit, paths, found)
+  acceptDatabase(secrets, paths.audit, paths, found)
   const audit = await openAudit(secrets, paths)
   const write = (outcome: 'done' | 'failed', content: Record<string, string>) =>
     audit.log.append({ action: 'state.accepted', subject: 'system', outcome, content })
   try {
     const what = found.map(({ name, finding }) => `${name} ${finding}`).join(', ')
     await write('done', { reason, found: what })
-    if (secrets.olderKeys.length > 0) await takeKeys(secrets)
+    if (secrets.olderKeys.length > 0) await acceptKeys(secrets)
     let suspended: readonly string[] = []
     for (const path of databases.slice(1)) {
       try {
-        // Before it is accepted: whatever ends this in between, no agent starts on consents that are open.
+        // Suspend before accepting, so that after a crash no agent starts with live consents.
         if (path === paths.consents) suspended = await suspendAfterRestore(secrets, paths, found, audit.log)
-        take(secrets, path, paths, found)
+        acceptDatabase(secrets, path, paths, found)
       } catch (error) {
         await write('failed', { database: basename(path), code: errorCode(error) ?? 'internal' })
         throw error
       }
     }
-    // Else the checkpoints of before, which speak of newer databases, would hold the agent at its next start.
+    // Start a new log, or earlier checkpoints of newer databases would raise an alarm at the next start.
     const signed = records.map((path) => basename(path))
-    if (found.some(({ name }) => signed.includes(name))) await audit.beginnings.begin(BEGINS_ANEW, [])
+    if (found.some(({ name }) => signed.includes(name))) await audit.beginnings.begin(PUBLIC_REASON, [])
     return { node: node.id, databases: found, suspended }
   } finally {
     audit.close()
   }
 }
 
-/** As the agent opens it. */
-function isLate(path: string, { journal, trust, personality }: AgentPaths): boolean {
+/** Whether the agent opens this database with the `late` option. */
+function isRecordedLate(path: string, { journal, trust, personality }: AgentPaths): boolean {
   return path === journal || path === trust || path === personality
 }
 
-/** What would keep an agent from starting with this database; none when it is as it was last seen. */
-function judged({ sealing }: Secrets, path: string, paths: AgentPaths): FoundDatabase[] {
+/** The finding that would stop an agent from opening this database. Empty if it is current. */
+function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): FoundDatabase[] {
   const name = basename(path)
   const seen = sealing.generations?.get(name)
   if (seen === undefined && !existsSync(path)) return []
   const isThere = existsSync(path) && statSync(path).size > 0
   try {
-    checkDatabase(path, { ...sealing, late: isLate(path, paths) })
+    checkDatabase(path, { ...sealing, late: isRecordedLate(path, paths) })
     return []
   } catch (error) {
     switch (errorCode(error)) {
@@ -149,22 +151,27 @@ function judged({ sealing }: Secrets, path: string, paths: AgentPaths): FoundDat
   }
 }
 
-/** @throws AskeeError when it cannot be taken; then it is refused as before */
-function take({ sealing }: Secrets, path: string, paths: AgentPaths, found: readonly FoundDatabase[]): void {
+/** @throws AskeeError if the database cannot be accepted. It then stays refused */
+function acceptDatabase(
+  { sealing }: Secrets,
+  path: string,
+  paths: AgentPaths,
+  found: readonly FoundDatabase[],
+): void {
   const finding = found.find(({ name }) => name === basename(path))?.finding
   if (finding === undefined) return
   const undo = sealing.generations?.accept(basename(path))
   try {
     const plain = finding === 'plain' ? 'encrypt' : 'refuse'
-    checkDatabase(path, { ...sealing, plain, late: isLate(path, paths) })
+    checkDatabase(path, { ...sealing, plain, late: isRecordedLate(path, paths) })
   } catch (error) {
     undo?.()
     throw error
   }
 }
 
-/** Keys that were destroyed since the copy was made may be back: all that rotate begin anew, and the old ones are told lost. */
-async function takeKeys({ keyStore, takeOlderKeys }: Secrets): Promise<void> {
+/** The copy may contain keys that were destroyed since, so all rotating keys are replaced and the old ones are revoked as lost. */
+async function acceptKeys({ keyStore, takeOlderKeys }: Secrets): Promise<void> {
   await restartChains(keyStore, systemClock.now())
   takeOlderKeys()
 }
@@ -193,8 +200,8 @@ async function openAudit(
 }
 
 /**
- * Among those that are live again may be one that was revoked after the copy was made, and the mesh may know of a later epoch.
- * The database is opened as it stands, with its own signs alone: it is not accepted yet.
+ * Suspends the restored consents: one may have been revoked after the copy was made, and peers may know a later epoch. The
+ * database is not accepted yet, so it is opened without the rollback check.
  */
 async function suspendAfterRestore(
   { sealing, owner, node }: Secrets,
@@ -204,7 +211,7 @@ async function suspendAfterRestore(
 ): Promise<readonly string[]> {
   const finding = found.find(({ name }) => name === basename(paths.consents))?.finding
   if (finding === undefined) return []
-  // What was compiled is made again from the modules that stay.
+  // Compiled code is rebuilt from the modules that remain.
   rmSync(paths.compiled, { recursive: true, force: true })
   const plain = finding === 'plain' ? 'encrypt' : 'refuse'
   const database = openDatabase(paths.consents, CONSENT_MIGRATIONS, { key: sealing.key, plain })

@@ -7,21 +7,21 @@ import type { AgentContext } from '../../runtime/context.ts'
 import { stateFile } from '../../runtime/state-file.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 
-/** Backups of other nodes that this machine's person agreed to keep. */
+/** Stores the backups of other nodes, as far as the user allows. */
 export interface BackupHosting extends Startable {
   list(): RecoveryView['keeps']
   /**
-   * The person's word; written into the audit log. With 0 bytes all that is kept for the node is erased.
+   * Sets a node's quota and records it in the audit log. A quota of 0 erases that node's backups.
    * @throws AskeeError `keys/node-id`, `recovery/unknown-node`
    */
   allow(node: string, maxBytes: number): Promise<void>
 }
 
-const keptSchema = z.strictObject({
+const stateSchema = z.strictObject({
   nodes: z.array(z.strictObject({ node: z.string().max(64), maxBytes: z.number().positive() })).max(1000),
 })
 
-/** Name of the file with the person's word. */
+/** The name of the state file with the quotas. */
 export const BACKUP_HOSTING_FILE = 'keeping'
 
 export function openBackupHosting(
@@ -29,28 +29,28 @@ export function openBackupHosting(
   { audit }: Pick<AgentStores, 'audit'>,
   mesh: Mesh,
 ): BackupHosting {
-  const file = stateFile(base, BACKUP_HOSTING_FILE, keptSchema)
-  const keeper = createKeeper({ mesh, folder: base.paths.kept })
+  const file = stateFile(base, BACKUP_HOSTING_FILE, stateSchema)
+  const host = createKeeper({ mesh, folder: base.paths.kept })
   return {
-    list: () => keeper.list().map((kept) => ({ ...kept })),
+    list: () => host.list().map((hosted) => ({ ...hosted })),
     async allow(id, maxBytes) {
-      // Refuses what is no id.
+      // Throws if it is not a valid ID.
       publicKeyFromNodeId(id)
       const node = id as NodeId
-      if (maxBytes === 0 && !keeper.list().some((kept) => kept.node === node)) {
+      if (maxBytes === 0 && !host.list().some((hosted) => hosted.node === node)) {
         throw new AskeeError('recovery/unknown-node', `nothing is kept for ${id}`)
       }
       const content = { node, maxBytes }
       await audit.append({ action: 'recovery.keeping-set', subject: node, outcome: 'done', content })
-      await keeper.allow(node, maxBytes)
-      file.write({ nodes: keeper.list().map((kept) => ({ node: kept.node, maxBytes: kept.maxBytes })) })
+      await host.allow(node, maxBytes)
+      file.write({ nodes: host.list().map((hosted) => ({ node: hosted.node, maxBytes: hosted.maxBytes })) })
     },
     async start() {
-      const kept = file.read()
-      // Nobody knows what a person said whose word cannot be read: nothing more is kept until it is said again.
-      const nodes = kept === undefined || kept === 'damaged' ? [] : kept.nodes
-      await keeper.start(new Map(nodes.map(({ node, maxBytes }) => [node as NodeId, maxBytes])))
+      const hosted = file.read()
+      // If the state file is damaged, accept no backups until the user allows them again.
+      const nodes = hosted === undefined || hosted === 'damaged' ? [] : hosted.nodes
+      await host.start(new Map(nodes.map(({ node, maxBytes }) => [node as NodeId, maxBytes])))
     },
-    stop: async () => keeper.stop(),
+    stop: async () => host.stop(),
   }
 }

@@ -21,16 +21,16 @@ import { PERSONALITY } from '../personality/own-personality.ts'
 import { RECOVERY_KEY } from './recovery-key.ts'
 
 /**
- * What lasts: without these a node is another node, or cannot open its data. Keys that rotate are left out: one that came
- * back would open what was sealed before it was destroyed.
+ * The long-lived secrets, without which a node loses its identity or its data. Rotating keys are excluded, because a restored
+ * one would decrypt messages from before its destruction.
  */
-const LASTING = ['node', 'owner', 'store', 'vault', 'audit-subjects', 'compiled'] as const
+const REQUIRED_SECRETS = ['node', 'owner', 'store', 'vault', 'audit-subjects', 'compiled'] as const
 /**
- * What not every node has: a backup holds it where it is there. Of the identities that are void those of strangers stay out:
- * there is no room for them, and others tell them within the hour.
+ * Secrets that are backed up if they exist. Identity revocations of unknown peers are excluded: they do not fit, and peers
+ * rebroadcast them within an hour.
  */
-const IF_HELD = [OWNER_ROOT, PERSONALITY, RECOVERY_KEY, VOID_BOOK, VOID_MEMORY.known] as const
-/** Key of the store in a backup. On disk it stands apart, in a file of its own. */
+const OPTIONAL_SECRETS = [OWNER_ROOT, PERSONALITY, RECOVERY_KEY, VOID_BOOK, VOID_MEMORY.known] as const
+/** The name of the store key in a backup. On disk it has its own file. */
 const STORE = 'store'
 
 /** @throws AskeeError `keys/passphrase-size` */
@@ -43,22 +43,22 @@ export async function backUpSecrets(
     ...store,
     read: async (name) => (name === STORE ? Uint8Array.from(storeKey) : store.read(name)),
   }
-  const held = await store.names()
-  const names = [...LASTING, ...IF_HELD.filter((name) => held.includes(name))]
+  const present = await store.names()
+  const names = [...REQUIRED_SECRETS, ...OPTIONAL_SECRETS.filter((name) => present.includes(name))]
   return backUpKeys(withStoreKey, names, passphrase, systemRandom)
 }
 
 export interface RestoreInit {
   readonly dataDirectory: string
-  /** Where the new device key lives; it need not be the kind that the old one was. */
+  /** The provider of the new device key, which may differ from the old one. */
   readonly deviceKey: DeviceKeyChoice
   readonly backup: Uint8Array
   readonly passphrase: string
 }
 
 /**
- * Makes the keys of a data directory from a backup; all of them are there when it resolves, or none. The databases of the
- * lost directory open with them. Keys that rotate begin anew, and the lost ones are told void at the first start.
+ * Restores the keys of a data directory from a key backup, completely or not at all. They decrypt the databases of the lost
+ * directory. Rotating keys are created anew, and the lost ones are revoked at the first start.
  * @throws AskeeError `agent/restore-occupied` when keys are there, `store/in-use` when an agent runs on it,
  * `keys/wrong-passphrase`, `keys/locked-file` when the backup was changed or damaged, `agent/backup-incomplete`, and what
  * opening the device key throws
@@ -73,7 +73,7 @@ export async function restoreBackup(init: RestoreInit): Promise<NodeId> {
     await rm(draft, { recursive: true, force: true })
     await mkdir(draft, { mode: 0o700 })
     const node = await restoreInto(draft, init)
-    // Only an empty folder can be there: anything else makes this fail.
+    // `assertEmpty` has checked that this is at most an empty folder.
     await rm(final.keys, { recursive: true, force: true })
     await rename(draft, final.keys)
     return node
@@ -114,11 +114,11 @@ async function restoreInto(folder: string, init: RestoreInit): Promise<NodeId> {
         `the backup lacks ${missing.join(', ')}; nothing was restored`,
       )
     }
-    // Opens what was written, so that no half of it stays unseen.
+    // Read the store key back, to detect an incomplete write.
     const key = await openStoreKey({ deviceKey, random: systemRandom }, { path: paths.storeKey })
     await restartChains(store, systemClock.now())
     await beginKeyFiles(store)
-    // Keys without it are those of an emptied directory; here it is the owner who begins without databases, or brings them.
+    // Keys without a generations file look like a wiped directory. Here the user starts without databases or restores them.
     if (!existsSync(paths.generations)) {
       openGenerations({ random: systemRandom }, { path: paths.generations, key }).persist()
     }
@@ -128,7 +128,7 @@ async function restoreInto(folder: string, init: RestoreInit): Promise<NodeId> {
   }
 }
 
-/** The key store, with the store's key in its file. */
+/** Wraps a key store so that the store key is written to its own file. */
 function withStoreKeyFile(store: KeyStore, deviceKey: DeviceKey, path: string): KeyStore {
   return {
     ...store,
@@ -138,6 +138,6 @@ function withStoreKeyFile(store: KeyStore, deviceKey: DeviceKey, path: string): 
 }
 
 async function missingOf(store: KeyStore): Promise<string[]> {
-  const held = new Set([...(await store.names()), STORE])
-  return LASTING.filter((name) => !held.has(name))
+  const present = new Set([...(await store.names()), STORE])
+  return REQUIRED_SECRETS.filter((name) => !present.has(name))
 }

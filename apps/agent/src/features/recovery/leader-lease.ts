@@ -26,30 +26,30 @@ import { RECOVERY_KEY } from './recovery-key.ts'
 import { type OpenTargets, openTargets, placeOf } from './targets.ts'
 
 /**
- * Whether this machine is the node. It always is, unless a standby is appointed: then only while it renews its word at most of the places
- * that both reach, for otherwise the standby takes over.
+ * Decides whether this machine is the primary. Without a standby it always is. With one, it is only while it renews its lease
+ * on a majority of the shared backup targets; otherwise the standby takes over.
  */
 export interface LeaderLease {
-  /** The node's key. It signs nothing while this machine may not be the node. */
+  /** The node's key, which refuses to sign while this machine does not hold the lease. */
   readonly identity: Identity
   /**
-   * Resolves when this machine is the node. After a restart of the system that takes two to three leases.
+   * Resolves when this machine is the primary. After a reboot that takes two to three lease periods.
    * @throws AskeeError `agent/superseded`
    */
   begin(signal?: AbortSignal): Promise<void>
-  /** @throws AskeeError `recovery/place` when most places cannot be reached */
+  /** @throws AskeeError `recovery/place` if no majority of the targets is reachable */
   appoint(appointment: Appointment): Promise<void>
-  /** A second way to places that are peers. */
+  /** Adds the agent's mesh as a fallback for reaching targets that are peers. */
   reachBy(mesh: Mesh): void
   /** @throws AskeeError `recovery/no-standby`, `recovery/place` */
   dismiss(): Promise<void>
-  /** Ends at a place what is left there of an appointment of which this machine knows nothing: a standby would follow it. */
+  /** Dismisses a stale appointment on a target that this machine does not know of, because a standby would follow it. */
   clear(place: Place): Promise<void>
   view(): RecoveryView['standby']
   close(): Promise<void>
 }
 
-interface Held {
+interface ActiveLease {
   readonly appointment: Appointment
   readonly terms: Terms
   readonly machine: Machine
@@ -57,21 +57,21 @@ interface Held {
   readonly endTicking: () => void
 }
 
-/** So often it is looked whether places that say what was agreed on are back. */
+/** The interval for retrying the targets that record the appointment. */
 const RETRY_PERIOD: Milliseconds = 60_000
 
 const NONE: LeaseState = { appointment: null, renewed: null, isOver: false }
 
 const termsOf = ({ lease, places }: Appointment): Terms => ({ lease, places: places.length })
 
-/** @param end the agent, for another machine may be the node now */
+/** @param end stops the agent; called when the lease has expired, so that another machine may be the primary */
 export function openLeaderLease(base: AgentContext, end: () => void): LeaderLease {
   const { paths, secrets, clock, timers, random, logger } = base
   const { node, keyStore } = secrets
   const file = leaseFile(base)
   const problems = new Map<string, string>()
-  const asked = new Set<Place>()
-  let held: Held | null = null
+  const renewing = new Set<Place>()
+  let active: ActiveLease | null = null
   let until: Milliseconds = Number.POSITIVE_INFINITY
   let nextRenewal = 0
   let seen: Presence | null = null
@@ -81,18 +81,19 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
   let mesh: Mesh | undefined
 
   const sealingOf = async () => backupSealing(await keyStore.identity(RECOVERY_KEY), random)
-  const visit = async (names: readonly string[]) => openTargets(names, await keyStore.identity(RECOVERY_KEY))
-  const keptOf = () => {
-    const kept = backupStateFile(base).read()
-    if (kept !== undefined && kept !== 'damaged') return kept
+  const openByName = async (names: readonly string[]) =>
+    openTargets(names, await keyStore.identity(RECOVERY_KEY))
+  const readBackupState = () => {
+    const stored = backupStateFile(base).read()
+    if (stored !== undefined && stored !== 'damaged') return stored
     throw new AskeeError(
       'recovery/place',
       'the file that says where the backups are is damaged. Once the agent runs, name the places again: askee recovery use PLACE',
     )
   }
 
-  const isNode = (): boolean => {
-    // Without a standby nothing is asked of the system.
+  const isPrimary = (): boolean => {
+    // Without a standby, avoid the system call.
     if (until === Number.POSITIVE_INFINITY || awake() < until) return true
     if (!hasEnded) {
       hasEnded = true
@@ -106,165 +107,175 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
   }
 
   const renew = async (place: Place, at: number, sent: Milliseconds, count: () => number): Promise<void> => {
-    if (held === null || asked.has(place)) return
-    const { appointment, terms, machine } = held
-    asked.add(place)
+    if (active === null || renewing.has(place)) return
+    const { appointment, terms, machine } = active
+    renewing.add(place)
     try {
       const sealing = await sealingOf()
-      const word = { appointment, at, machine, isNode: true }
-      await leaveWord(place, sealing, word).catch(async (error: unknown) => {
-        // A peer that moved is known to the agent's own mesh alone.
+      const record = { appointment, at, machine, isNode: true }
+      await leaveWord(place, sealing, record).catch(async (error: unknown) => {
+        // Only the agent's own mesh can find a peer whose address has changed.
         if (mesh === undefined || nodeOfPlace(place.name) === undefined) throw error
         const key = await keyStore.identity(RECOVERY_KEY)
-        await leaveWord(placeOf(place.name, key, { mesh, clock, timers }), sealing, word)
+        await leaveWord(placeOf(place.name, key, { mesh, clock, timers }), sealing, record)
       })
-      // Another one may have another time.
-      if (held?.appointment !== appointment) return
+      // The appointment was replaced meanwhile, possibly with another lease period.
+      if (active?.appointment !== appointment) return
       until = prolonged(terms, until, { sent, taken: count(), now: awake() })
       problems.delete(place.name)
-      const presence = await findPresence(place, sealing)
-      // One from before is of this machine itself, when it stood by.
-      if (presence !== undefined && presence.at > (seen?.at ?? machine.since)) seen = presence
+      const heartbeat = await findPresence(place, sealing)
+      // An older heartbeat is this machine's own, from when it was the standby.
+      if (heartbeat !== undefined && heartbeat.at > (seen?.at ?? machine.since)) seen = heartbeat
     } catch (error) {
       problems.set(place.name, errorText(error))
     } finally {
-      asked.delete(place)
+      renewing.delete(place)
     }
   }
   const tick = (): void => {
     const now = awake()
-    if (held === null || !isNode() || now < nextRenewal) return
-    nextRenewal = now + held.appointment.lease / 5
+    if (active === null || !isPrimary() || now < nextRenewal) return
+    nextRenewal = now + active.appointment.lease / 5
     let taken = 0
-    for (const [at, place] of held.visited.places.entries()) void renew(place, at, now, () => ++taken)
+    for (const [at, place] of active.visited.places.entries()) void renew(place, at, now, () => ++taken)
   }
-  const hold = (appointment: Appointment, visited: OpenTargets, to: Milliseconds): void => {
+  const activate = (appointment: Appointment, targets: OpenTargets, to: Milliseconds): void => {
     until = to
     nextRenewal = 0
     const endTicking = timers.every(appointment.lease / 20, tick)
-    held = { appointment, terms: termsOf(appointment), machine: keptOf().machine, visited, endTicking }
+    active = {
+      appointment,
+      terms: termsOf(appointment),
+      machine: readBackupState().machine,
+      visited: targets,
+      endTicking,
+    }
     tick()
   }
-  const letGo = async (): Promise<void> => {
-    held?.endTicking()
-    await held?.visited.close()
-    held = null
+  const deactivate = async (): Promise<void> => {
+    active?.endTicking()
+    await active?.visited.close()
+    active = null
   }
-  /** @param ended the appointment that ends; without it the one that a place knows, if any */
+  /** @param ended the appointment to dismiss. Default: the one that each target records, if any */
   const dismissAt = async (places: readonly Place[], ended?: Appointment): Promise<number> => {
     const sealing = await sealingOf()
-    const told = await Promise.allSettled(
+    const outcome = await Promise.allSettled(
       places.map(async (place) => {
         const known = (await findWord(place, sealing))?.word?.appointment
-        // A later one replaced it there, and may be dismissed too: a place keeps one dismissal.
+        // A target stores one dismissal. Do not overwrite that of a later appointment.
         if (ended !== undefined && known !== undefined && known.at > ended.at) return
         await leaveDismissal(place, sealing, (ended ?? known)?.id ?? 'none')
       }),
     )
-    const [failed] = told.filter(({ status }) => status === 'rejected')
+    const [failed] = outcome.filter(({ status }) => status === 'rejected')
     const problem = failed?.status === 'rejected' ? errorText(failed.reason) : ''
     if (problem !== '' && problem !== lastProblem) logger.warn({ error: problem }, 'a place was not told')
     lastProblem = problem
-    return told.filter(({ status }) => status === 'fulfilled').length
+    return outcome.filter(({ status }) => status === 'fulfilled').length
   }
-  /** Until most places know it: else a standby that reaches them first would take over from a machine that lives. */
-  const tellThatItIsOver = async (appointment: Appointment, visited: OpenTargets): Promise<void> => {
+  /** Retries until a majority has the dismissal. Otherwise a standby could take over from a live primary. */
+  const publishDismissal = async (appointment: Appointment, targets: OpenTargets): Promise<void> => {
     try {
       file.write({ appointment, renewed: null, isOver: true })
-      while (!isMajority(await dismissAt(visited.places, appointment), termsOf(appointment))) {
+      while (!isMajority(await dismissAt(targets.places, appointment), termsOf(appointment))) {
         await timers.sleep(appointment.lease, closed.signal)
       }
-      if (held === null) file.write(NONE)
+      if (active === null) file.write(NONE)
     } catch (error) {
       if (!closed.signal.aborted)
         logger.warn({ error: errorText(error) }, 'a standby may not know that it was dismissed')
     } finally {
-      await visited.close()
+      await targets.close()
     }
   }
-  const tooFew = (): AskeeError =>
+  const noMajority = (): AskeeError =>
     new AskeeError('recovery/place', 'most of the places with backups cannot be reached: see the agent log')
 
-  /** What was agreed on, also when the file that says it cannot be read. @throws AskeeError when nothing here can tell */
-  const remembered = async (): Promise<Appointment | null> => {
-    const kept = file.read()
-    if (kept === undefined || (kept !== 'damaged' && (kept.isOver || kept.appointment === null)))
-      return kept?.appointment ?? null
-    // Also names this machine, among those that the node had.
-    const { places } = keptOf()
-    if (kept !== 'damaged') return kept.appointment
-    const visited = await visit(places.map(({ place }) => place))
+  /**
+   * The current appointment, read from the targets if the lease file is damaged.
+   * @throws AskeeError if it cannot be determined
+   */
+  const readAppointment = async (): Promise<Appointment | null> => {
+    const stored = file.read()
+    if (stored === undefined || (stored !== 'damaged' && (stored.isOver || stored.appointment === null)))
+      return stored?.appointment ?? null
+    // Needed in any case, because it also holds this machine's ID.
+    const { places } = readBackupState()
+    if (stored !== 'damaged') return stored.appointment
+    const targets = await openByName(places.map(({ place }) => place))
     try {
       const sealing = await sealingOf()
-      const words = await Promise.allSettled(visited.places.map((place) => findWord(place, sealing)))
-      const found = words.filter((one) => one.status === 'fulfilled' && one.value !== undefined)
-      // One that is not mounted holds none, and one that was away an old one. All were named to the standby, or all but one.
-      if (2 * found.length < words.length) throw tooFew()
-      return (await findAppointment(visited.places, sealing)) ?? null
+      const records = await Promise.allSettled(targets.places.map((place) => findWord(place, sealing)))
+      const found = records.filter((one) => one.status === 'fulfilled' && one.value !== undefined)
+      // An unmounted target has no record, and one that was offline has an old one. The appointment covers all targets, or all
+      // but one.
+      if (2 * found.length < records.length) throw noMajority()
+      return (await findAppointment(targets.places, sealing)) ?? null
     } finally {
-      await visited.close()
+      await targets.close()
     }
   }
-  /** @returns undefined when a person said meanwhile that no standby runs */
-  const whileUnsure = async <T>(
+  /** @returns undefined if the user confirms meanwhile that no standby runs */
+  const waitUnlessOverridden = async <T>(
     wait: (signal: AbortSignal) => Promise<T>,
     signal: AbortSignal | undefined,
   ): Promise<T | undefined> => {
-    const told = new AbortController()
-    // Said of another time.
+    const outcome = new AbortController()
+    // A confirmation from before this wait does not count.
     rmSync(paths.alone, { force: true })
-    const endLooking = timers.every(1000, () => {
-      if (existsSync(paths.alone)) told.abort()
+    const stopPolling = timers.every(1000, () => {
+      if (existsSync(paths.alone)) outcome.abort()
     })
     writeFileSync(paths.unsure, '')
     try {
-      return await wait(signal === undefined ? told.signal : AbortSignal.any([signal, told.signal]))
+      return await wait(signal === undefined ? outcome.signal : AbortSignal.any([signal, outcome.signal]))
     } catch (error) {
-      if (!told.signal.aborted) throw error
+      if (!outcome.signal.aborted) throw error
       return undefined
     } finally {
-      endLooking()
+      stopPolling()
       rmSync(paths.unsure, { force: true })
     }
   }
-  /** The same as `remembered`, and waits as long as nothing can tell: a standby may have taken over. */
-  const recall = async (signal: AbortSignal | undefined): Promise<Appointment | null> => {
+  /** Like `readAppointment`, but waits while it cannot be determined, because a standby may have taken over. */
+  const awaitAppointment = async (signal: AbortSignal | undefined): Promise<Appointment | null> => {
     try {
-      return await remembered()
+      return await readAppointment()
     } catch (error) {
       logger.error({ error: errorText(error) }, waiting(paths.directory).message)
     }
-    const found = await whileUnsure(async (ended) => {
+    const found = await waitUnlessOverridden(async (ended) => {
       for (;;) {
         await timers.sleep(RETRY_PERIOD, ended)
-        const again = await remembered().catch(() => undefined)
+        const again = await readAppointment().catch(() => undefined)
         if (again !== undefined) return again
       }
     }, signal)
     if (found !== undefined) return found
-    const kept = file.read()
-    file.write(kept === undefined || kept === 'damaged' ? NONE : { ...kept, isOver: true })
+    const stored = file.read()
+    file.write(stored === undefined || stored === 'damaged' ? NONE : { ...stored, isOver: true })
     rmSync(paths.alone, { force: true })
-    return remembered()
+    return readAppointment()
   }
-  /** Waits for its turn. */
-  const regain = async (
+  /** Competes for the lease, and returns when it expires. */
+  const reacquire = async (
     appointment: Appointment,
     { places }: OpenTargets,
     signal: AbortSignal | undefined,
   ): Promise<Milliseconds> => {
-    const kept = keptOf()
+    const stored = readBackupState()
     const sealing = await sealingOf()
     logger.warn({ minutes: Math.ceil((2.6 * appointment.lease) / 60_000) }, waiting(paths.directory).message)
-    const until = await whileUnsure(async (ended) => {
+    const until = await waitUnlessOverridden(async (ended) => {
       try {
         const contest = { appointment, places, sealing, awake, timers, signal: ended }
-        return await becomeNode(contest, kept.machine)
+        return await becomeNode(contest, stored.machine)
       } catch (error) {
         if (errorCode(error) === 'recovery/dismissed') return Number.POSITIVE_INFINITY
         if (errorCode(error) !== 'recovery/elsewhere') throw error
         const { since } = (error as AskeeError<string, { since: Timestamp }>).details
-        backupStateFile(base).write({ ...kept, superseded: since })
+        backupStateFile(base).write({ ...stored, superseded: since })
         throw superseded(paths.directory, since)
       }
     }, signal)
@@ -272,11 +283,11 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
   }
 
   const dismiss = async (): Promise<void> => {
-    if (held === null) throw new AskeeError('recovery/no-standby', 'no standby is appointed')
-    const { terms, visited, appointment } = held
-    if (!isMajority(await dismissAt(visited.places, appointment), terms) || !isNode()) throw tooFew()
+    if (active === null) throw new AskeeError('recovery/no-standby', 'no standby is appointed')
+    const { terms, visited: targets, appointment } = active
+    if (!isMajority(await dismissAt(targets.places, appointment), terms) || !isPrimary()) throw noMajority()
     until = Number.POSITIVE_INFINITY
-    await letGo()
+    await deactivate()
     file.write(NONE)
   }
 
@@ -287,67 +298,69 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
         const refuse = (): never => {
           throw new AskeeError('agent/not-the-node', 'another machine may be this node now')
         }
-        if (!isNode()) refuse()
+        if (!isPrimary()) refuse()
         const signature = node.sign(message)
-        // The machine may have slept in between.
-        return isNode() ? signature : refuse()
+        // Check again, because the machine may have slept while signing.
+        return isPrimary() ? signature : refuse()
       },
     },
     async begin(signal) {
-      const appointment = await recall(signal)
+      const appointment = await awaitAppointment(signal)
       if (appointment === null) return
-      const kept = file.read()
-      const renewed = kept === undefined || kept === 'damaged' ? null : kept.renewed
-      const visited = await visit(appointment.places)
-      const wasEnded = kept !== undefined && kept !== 'damaged' && kept.isOver
-      if (wasEnded) return void tellThatItIsOver(appointment, visited)
+      const stored = file.read()
+      const renewed = stored === undefined || stored === 'damaged' ? null : stored.renewed
+      const targets = await openByName(appointment.places)
+      const wasEnded = stored !== undefined && stored !== 'damaged' && stored.isOver
+      if (wasEnded) return void publishDismissal(appointment, targets)
       try {
-        const isSame = renewed?.boot === bootId() && renewed?.machine === keptOf().machine.id
-        // A container that was started again may count its time from then, under the name of the same run of the system.
+        const isSame = renewed?.boot === bootId() && renewed?.machine === readBackupState().machine.id
+        // A restarted container may reset its uptime and keep the same boot ID.
         const isPast = renewed !== null && renewed.at <= awake()
         const rest = isSame && isPast ? renewed.at + appointment.lease : 0
-        const to = rest > awake() ? rest : await regain(appointment, visited, signal)
-        if (to !== Number.POSITIVE_INFINITY) return hold(appointment, visited, to)
-        void tellThatItIsOver(appointment, visited)
+        const to = rest > awake() ? rest : await reacquire(appointment, targets, signal)
+        if (to !== Number.POSITIVE_INFINITY) return activate(appointment, targets, to)
+        void publishDismissal(appointment, targets)
         rmSync(paths.alone, { force: true })
       } catch (error) {
-        await visited.close()
+        await targets.close()
         throw error
       }
     },
     async appoint(appointment) {
-      // A standby that still knows of other places would watch those.
-      if (held !== null) await dismiss()
-      const visited = await visit(appointment.places)
-      // Shows whether notes can be left there, and lets no standby follow an earlier appointment until the new one stands there.
-      if (!isMajority(await dismissAt(visited.places), termsOf(appointment))) {
-        await visited.close()
-        throw tooFew()
+      // Dismiss the old appointment first, or its standby would keep watching the old targets.
+      if (active !== null) await dismiss()
+      const targets = await openByName(appointment.places)
+      // This tests write access, and stops a standby from following an earlier appointment until the new one is written.
+      if (!isMajority(await dismissAt(targets.places), termsOf(appointment))) {
+        await targets.close()
+        throw noMajority()
       }
       file.write({ appointment, renewed: null, isOver: false })
-      hold(appointment, visited, awake() + appointment.lease)
+      activate(appointment, targets, awake() + appointment.lease)
     },
     reachBy(own) {
       mesh = own
     },
     dismiss,
     async clear(place) {
-      if (held !== null) return
-      // Who keeps backups with an older version knows nothing of standbys.
+      if (active !== null) return
+      // A backup host with an older version does not support standbys.
       const found = await findWord(place, await sealingOf()).catch(() => undefined)
       if (found !== undefined) await dismissAt([place])
     },
     view: () =>
-      held === null ? null : { places: [...held.appointment.places], leaseMs: held.appointment.lease, seen },
+      active === null
+        ? null
+        : { places: [...active.appointment.places], leaseMs: active.appointment.lease, seen },
     async close() {
       closed.abort()
       const boot = bootId()
-      if (held !== null && boot !== undefined && awake() < until) {
-        const { appointment } = held
-        const renewed = { at: until - appointment.lease, boot, machine: held.machine.id }
+      if (active !== null && boot !== undefined && awake() < until) {
+        const { appointment } = active
+        const renewed = { at: until - appointment.lease, boot, machine: active.machine.id }
         file.write({ appointment, renewed, isOver: false })
       }
-      await letGo()
+      await deactivate()
     },
   }
 }

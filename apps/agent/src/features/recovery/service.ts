@@ -32,37 +32,40 @@ import { RECOVERY_KEY } from './recovery-key.ts'
 import { takeSnapshot } from './snapshot.ts'
 import { placeOf } from './targets.ts'
 
-/** The copies of this agent's data at other places, and what opens them. */
+/** Backs up this agent's data to its backup targets, and verifies those backups. */
 export interface BackupService extends Startable {
   view(): Pick<RecoveryView, 'places' | 'alarms' | 'standby'>
-  /** What opens the backups, for paper; written into the audit log. */
+  /** Returns the recovery key in its paper form, and records that in the audit log. */
   paperKey(): Promise<string>
-  /** @throws AskeeError `recovery/place` when it cannot be used, or when the first backup fails: that one is tried again */
+  /**
+   * Adds a backup target and makes the first backup. @throws AskeeError `recovery/place` if the target is unusable, or if the
+   * first backup fails, which is then retried
+   */
   use(place: string): Promise<void>
   /** @throws AskeeError `recovery/unknown-place` */
   forget(place: string): Promise<void>
-  /** Resolves when every place has had its turn; `view` says what came of it. */
+  /** Backs up to every target. `view` reports the results. */
   backUp(): Promise<void>
   /**
-   * Lets another machine take this node over by itself, once this one did not reach most of the places for so long.
+   * Lets a standby take over automatically once this machine has not reached a majority of the targets for `leaseMs`.
    * @throws AskeeError `recovery/place`
    */
   appointStandby(leaseMs: Milliseconds): Promise<void>
   /** @throws AskeeError `recovery/no-standby`, `recovery/place` */
   dismissStandby(): Promise<void>
-  /** Tries from every place whether the node can be brought back; `view` says what came of it. */
+  /** Tests a restore from every target. `view` reports the results. */
   drill(): Promise<void>
 }
 
-/** How often it is looked whether something is due, and whether the node lives elsewhere now. */
-const LOOK_PERIOD: Milliseconds = 300_000
+/** The interval for checking whether a backup or drill is due, and whether the node was restored on another machine. */
+const POLL_INTERVAL: Milliseconds = 300_000
 const HOUR: Milliseconds = 3_600_000
 const DAY: Milliseconds = 24 * HOUR
 
 /**
- * Opens them; nothing is copied before they are started.
- * @param end the agent: called when the node was brought back on another machine
- * @throws AskeeError `agent/superseded` from then on
+ * Opens the service. Nothing is backed up before it is started.
+ * @param end stops the agent; called when the node was restored on another machine
+ * @throws AskeeError `agent/superseded` if that happened earlier
  */
 export function openBackupService(
   base: AgentContext,
@@ -76,21 +79,21 @@ export function openBackupService(
   const { keyStore, sealing, node } = secrets
   const file = backupStateFile(base)
   const read = file.read()
-  let kept = read === undefined || read === 'damaged' ? initialBackupState(random, clock.now()) : read
-  if (kept.superseded !== null) throw superseded(paths.directory, kept.superseded)
+  let state = read === undefined || read === 'damaged' ? initialBackupState(random, clock.now()) : read
+  if (state.superseded !== null) throw superseded(paths.directory, state.superseded)
   let stopping = new AbortController()
-  let endLooking = (): void => {}
-  let turn: Promise<unknown> = Promise.resolve()
-  /** Places that were there and did not take a backup, and when. */
+  let stopPolling = (): void => {}
+  let queue: Promise<unknown> = Promise.resolve()
+  /** When each reachable target last rejected a backup. */
   const refused = new Map<string, Timestamp>()
 
-  const keep = (news: Partial<typeof kept>): void => {
-    kept = { ...kept, ...news }
-    file.write(kept)
+  const save = (changes: Partial<typeof state>): void => {
+    state = { ...state, ...changes }
+    file.write(state)
   }
-  const set = (place: string, news: Partial<TargetState>): void =>
-    keep({ places: kept.places.map((one) => (one.place === place ? { ...one, ...news } : one)) })
-  const write = (
+  const updateTarget = (place: string, changes: Partial<TargetState>): void =>
+    save({ places: state.places.map((one) => (one.place === place ? { ...one, ...changes } : one)) })
+  const logEvent = (
     action: `recovery.${string}`,
     problem: string | null,
     content: Record<string, string | number | null>,
@@ -101,13 +104,16 @@ export function openBackupService(
       outcome: problem === null ? 'done' : 'failed',
       content: problem === null ? content : { ...content, problem: problem.slice(0, 1000) },
     })
-  /** One thing at a time. */
-  const inTurn = <T>(work: () => Promise<T>): Promise<T> => {
-    const result = turn.then(work)
-    turn = result.catch(() => undefined)
+  /** Runs operations one at a time. */
+  const enqueue = <T>(work: () => Promise<T>): Promise<T> => {
+    const result = queue.then(work)
+    queue = result.catch(() => undefined)
     return result
   }
-  /** @returns in words why it failed. @throws when the agent stops, or must */
+  /**
+   * @returns the error message, or null on success
+   * @throws if the agent is stopping or was superseded
+   */
   const attempt = async (place: string, work: () => Promise<void>): Promise<string | null> => {
     try {
       await work()
@@ -116,7 +122,7 @@ export function openBackupService(
       stopping.signal.throwIfAborted()
       if (errorCode(error) === 'recovery/elsewhere') {
         const { since } = (error as AskeeError<string, { since: Timestamp }>).details
-        keep({ superseded: since })
+        save({ superseded: since })
         logger.error({ place }, superseded(paths.directory, since).message)
         end()
         throw error
@@ -125,42 +131,42 @@ export function openBackupService(
       return error instanceof AskeeError ? error.message : 'see the agent log'
     }
   }
-  const aboutPlace = (place: string, key: Identity) => ({
+  const targetContext = (place: string, key: Identity) => ({
     place: placeOf(place, key, { mesh, clock, timers }, stopping.signal),
     sealing: backupSealing(key, random),
-    machine: kept.machine,
+    machine: state.machine,
   })
 
-  /** The same places, each with what is in the way there now. */
-  const visit = async (places: readonly TargetState[]): Promise<TargetState[]> => {
-    const visited: TargetState[] = []
+  /** Probes the targets, and returns each with its current problem. */
+  const checkTargets = async (places: readonly TargetState[]): Promise<TargetState[]> => {
+    const checked: TargetState[] = []
     for (const one of places) {
       const key = await keyStore.identity(RECOVERY_KEY)
       const problem = await attempt(one.place, async () => {
-        const newest = await checkMachine(aboutPlace(one.place, key))
+        const newest = await checkMachine(targetContext(one.place, key))
         const isFolder = nodeOfPlace(one.place) === undefined
         if (newest === undefined && one.last !== null && isFolder) throw notMounted(one.place)
       })
-      visited.push({ ...one, problem })
+      checked.push({ ...one, problem })
     }
-    return visited
+    return checked
   }
-  const record = async (place: string, news: Partial<TargetState> & Pick<TargetState, 'problem'>) => {
-    const before = kept.places.find((one) => one.place === place)?.problem
-    // A disk that is away for a week is one event.
-    const isKnown = news.problem !== null && news.problem === before
-    if (isKnown && news.last === undefined) return
-    set(place, news)
-    if (!isKnown) await write('recovery.backed-up', news.problem, { place })
+  const record = async (place: string, changes: Partial<TargetState> & Pick<TargetState, 'problem'>) => {
+    const before = state.places.find((one) => one.place === place)?.problem
+    // Log a persistent problem, such as an unplugged disk, only once.
+    const isKnown = changes.problem !== null && changes.problem === before
+    if (isKnown && changes.last === undefined) return
+    updateTarget(place, changes)
+    if (!isKnown) await logEvent('recovery.backed-up', changes.problem, { place })
   }
-  /** Backs up to those that can be used, and notes why the others cannot. */
-  const backUpTo = async (visited: readonly TargetState[]): Promise<void> => {
-    for (const { place, problem } of visited) if (problem !== null) await record(place, { problem })
-    const usable = visited.filter(({ problem }) => problem === null)
+  /** Backs up to the usable targets, and records the problems of the others. */
+  const backUpTo = async (checked: readonly TargetState[]): Promise<void> => {
+    for (const { place, problem } of checked) if (problem !== null) await record(place, { problem })
+    const usable = checked.filter(({ problem }) => problem === null)
     if (usable.length === 0) return
     const key = await keyStore.identity(RECOVERY_KEY)
     const at = Math.floor(clock.now())
-    const held = await takeSnapshot({
+    const snapshot = await takeSnapshot({
       paths,
       key: sealing.key,
       requester,
@@ -173,8 +179,8 @@ export function openBackupService(
       for (const { place, last: before } of usable) {
         let last = before
         const problem = await attempt(place, async () => {
-          const about = { ...aboutPlace(place, key), at, node: node.id, signal: stopping.signal }
-          const { unreadable, ...written } = await writeGeneration({ ...about, sources: held.sources })
+          const about = { ...targetContext(place, key), at, node: node.id, signal: stopping.signal }
+          const { unreadable, ...written } = await writeGeneration({ ...about, sources: snapshot.sources })
           last = written
           if (unreadable !== undefined) throw unreadable
         })
@@ -183,7 +189,7 @@ export function openBackupService(
         await record(place, { last, problem })
       }
     } finally {
-      held.release()
+      snapshot.release()
     }
   }
 
@@ -192,44 +198,44 @@ export function openBackupService(
     const report = await drill({ key, place, directory: paths.drill }, stopping.signal)
     const isOld = report.backup !== null && last !== null && report.backup < last.at
     const problem = isOld ? 'it gives back an older backup than it was given' : report.problem
-    set(place, { drill: { at: clock.now(), problem } })
-    await write('recovery.drilled', problem, {
+    updateTarget(place, { drill: { at: clock.now(), problem } })
+    await logEvent('recovery.drilled', problem, {
       place,
       backup: report.backup,
       damaged: report.damaged.length,
     })
     if (report.damaged.length === 0) return
-    // What is there is not sent again.
+    // Delete the damaged pieces, because a backup skips pieces that exist.
     await placeOf(place, key, { mesh, clock, timers }, stopping.signal).remove(report.damaged)
-    await backUpTo(await visit(kept.places.filter((one) => one.place === place)))
+    await backUpTo(await checkTargets(state.places.filter((one) => one.place === place)))
   }
   const drillAll = async (which: (place: TargetState) => boolean): Promise<void> => {
     try {
-      for (const place of kept.places.filter(which)) await drillFrom(place)
+      for (const place of state.places.filter(which)) await drillFrom(place)
     } finally {
       await rm(paths.drill, { recursive: true, force: true })
     }
   }
 
-  const isOver = (at: Timestamp | undefined, period: Milliseconds): boolean =>
+  const hasElapsed = (at: Timestamp | undefined, period: Milliseconds): boolean =>
     at === undefined || Math.abs(clock.now() - at) >= period
-  const look = (): void => {
-    inTurn(async () => {
-      const visited = await visit(kept.places)
-      const there = visited.filter(({ problem }) => problem === null)
-      // While own campaigns run there is more to lose, and a standby goes on from there.
-      const busy = leaderLease.view() === null ? HOUR : LOOK_PERIOD
-      const period = requester.list().some(({ state }) => state === 'running') ? busy : DAY
-      const isDue = ({ last }: TargetState): boolean => isOver(last?.at, period)
-      const willing = there.filter(({ place }) => isOver(refused.get(place), HOUR))
-      const away = visited.filter((one) => one.problem !== null && isDue(one))
-      // All at one time, so that each can stand in for another.
-      await backUpTo([...away, ...(willing.some(isDue) ? willing : [])])
+  const poll = (): void => {
+    enqueue(async () => {
+      const checked = await checkTargets(state.places)
+      const reachable = checked.filter(({ problem }) => problem === null)
+      // Back up more often while campaigns run: there is more to lose, and a standby resumes from the last backup.
+      const busy = leaderLease.view() === null ? HOUR : POLL_INTERVAL
+      const period = requester.list().some((campaign) => campaign.state === 'running') ? busy : DAY
+      const isDue = ({ last }: TargetState): boolean => hasElapsed(last?.at, period)
+      const accepting = reachable.filter(({ place }) => hasElapsed(refused.get(place), HOUR))
+      const unreachable = checked.filter((one) => one.problem !== null && isDue(one))
+      // Back up to all targets together, so that each can replace another.
+      await backUpTo([...unreachable, ...(accepting.some(isDue) ? accepting : [])])
       await drillAll(
         ({ place, last, drill: past }) =>
           last !== null &&
-          there.some((one) => one.place === place) &&
-          isOver(past?.at, past?.problem === null ? 7 * DAY : DAY),
+          reachable.some((one) => one.place === place) &&
+          hasElapsed(past?.at, past?.problem === null ? 7 * DAY : DAY),
       )
     }).catch((error: unknown) => {
       if (!stopping.signal.aborted) logger.warn({ error: errorText(error) }, 'backups were not looked after')
@@ -238,46 +244,46 @@ export function openBackupService(
 
   return {
     view: () => ({
-      places: kept.places.map(({ since: _, ...place }) => place),
+      places: state.places.map(({ since: _, ...place }) => place),
       alarms: [
-        ...(read === 'damaged' && kept.places.length === 0
+        ...(read === 'damaged' && state.places.length === 0
           ? ['where the backups are cannot be read any more: name the places again']
           : []),
-        ...backupAlarms(kept, clock.now()),
+        ...backupAlarms(state, clock.now()),
         ...standbyAlarms(leaderLease.view(), clock.now()),
       ],
       standby: leaderLease.view(),
     }),
     async paperKey() {
-      await write('recovery.key-shown', null, {})
+      await logEvent('recovery.key-shown', null, {})
       return keyForPaper(await keyStore.identity(RECOVERY_KEY))
     },
     use: (named) =>
-      inTurn(async () => {
-        const place = await knownSpelling(named, kept.places)
+      enqueue(async () => {
+        const place = await knownSpelling(named, state.places)
         const why =
           nodeOfPlace(place) === place
             ? 'by its id alone a new machine could not find it. Name its address, which askee recovery keep-for prints there'
-            : kept.places.length >= MAX_TARGETS
+            : state.places.length >= MAX_TARGETS
               ? `there are ${MAX_TARGETS} places already: forget one first`
               : null
         if (why !== null) throw new AskeeError('recovery/place', why)
-        const visited = await visit([initialTargetState(place, clock.now())])
-        for (const { problem } of visited)
+        const checked = await checkTargets([initialTargetState(place, clock.now())])
+        for (const { problem } of checked)
           if (problem !== null) throw new AskeeError('recovery/place', problem)
-        // Before the first backup, which may take days: the next attempt goes on from what is there.
-        keep({ places: [...kept.places.filter((one) => one.place !== place), ...visited] })
-        await write('recovery.place-used', null, { place })
-        await leaderLease.clear(aboutPlace(place, await keyStore.identity(RECOVERY_KEY)).place)
-        await backUpTo(visited)
-        const used = kept.places.find((one) => one.place === place)
+        // Save the target before the first backup, which may take days, so that a retry resumes it.
+        save({ places: [...state.places.filter((one) => one.place !== place), ...checked] })
+        await logEvent('recovery.place-used', null, { place })
+        await leaderLease.clear(targetContext(place, await keyStore.identity(RECOVERY_KEY)).place)
+        await backUpTo(checked)
+        const used = state.places.find((one) => one.place === place)
         if (used?.last !== null) return
         throw new AskeeError('recovery/place', `${used.problem}. It is tried again every hour`)
       }),
     forget: (named) =>
-      inTurn(async () => {
-        const place = await knownSpelling(named, kept.places)
-        if (!kept.places.some((one) => one.place === place)) {
+      enqueue(async () => {
+        const place = await knownSpelling(named, state.places)
+        if (!state.places.some((one) => one.place === place)) {
           throw new AskeeError('recovery/unknown-place', `nothing is backed up to ${place}`)
         }
         if (leaderLease.view()?.places.includes(place) === true) {
@@ -286,13 +292,13 @@ export function openBackupService(
             'the standby watches this place. First dismiss it: askee recovery dismiss',
           )
         }
-        keep({ places: kept.places.filter((one) => one.place !== place) })
-        await write('recovery.place-forgotten', null, { place })
+        save({ places: state.places.filter((one) => one.place !== place) })
+        await logEvent('recovery.place-forgotten', null, { place })
       }),
     appointStandby: (leaseMs) =>
-      inTurn(async () => {
-        const all = kept.places.filter(({ last }) => last !== null).map(({ place }) => place)
-        // Of two places both would be needed, which is worse than one.
+      enqueue(async () => {
+        const all = state.places.filter(({ last }) => last !== null).map(({ place }) => place)
+        // Use an odd number: a majority of two needs both, which is less available than one.
         const places = all.slice(0, all.length - ((all.length + 1) % 2))
         if (places.length === 0) {
           throw new AskeeError(
@@ -301,27 +307,27 @@ export function openBackupService(
           )
         }
         await leaderLease.appoint({ id: toHex(random.bytes(16)), at: clock.now(), lease: leaseMs, places })
-        await write('recovery.standby-appointed', null, { places: places.length, leaseMs })
-        // Whoever restores it by hand, from whichever place, has to wait for the standby's turn, too.
-        await backUpTo(await visit(kept.places))
+        await logEvent('recovery.standby-appointed', null, { places: places.length, leaseMs })
+        // Put the appointment into every backup, so that a manual restore from any target also competes for the lease.
+        await backUpTo(await checkTargets(state.places))
       }),
     dismissStandby: () =>
-      inTurn(async () => {
+      enqueue(async () => {
         await leaderLease.dismiss()
-        await write('recovery.standby-dismissed', null, {})
+        await logEvent('recovery.standby-dismissed', null, {})
       }),
-    backUp: () => inTurn(async () => backUpTo(await visit(kept.places))),
-    drill: () => inTurn(() => drillAll(() => true)),
+    backUp: () => enqueue(async () => backUpTo(await checkTargets(state.places))),
+    drill: () => enqueue(() => drillAll(() => true)),
     async start() {
       stopping = new AbortController()
-      endLooking = timers.every(LOOK_PERIOD, look)
-      // After a restore the first backup says that the node lives here now.
-      look()
+      stopPolling = timers.every(POLL_INTERVAL, poll)
+      // After a restore, the first backup marks this machine as the node's current one.
+      poll()
     },
     async stop() {
-      endLooking()
+      stopPolling()
       stopping.abort(new AskeeError('recovery/stopped', 'the agent stops'))
-      await turn
+      await queue
     },
   }
 }
@@ -335,7 +341,7 @@ async function knownSpelling(place: string, known: readonly TargetState[]): Prom
   return names[targets.indexOf(await resolved(place))] ?? place
 }
 
-/** Its mount point is an empty folder of the disk that is backed up. */
+/** The error for an unmounted disk, whose mount point is an empty folder on the disk that is being backed up. */
 function notMounted(folder: string): AskeeError {
   return new AskeeError(
     'recovery/place',

@@ -17,7 +17,10 @@ import {
 } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 
-/** Opens what this node remembers of those that computed for it. @throws AskeeError `store/*` */
+/**
+ * Opens this node's trust records of the nodes that computed for it.
+ * @throws AskeeError `store/*`
+ */
 export function openTrust({ paths, secrets, clock, timers, logger, opened }: AgentContext): TrustBook {
   const database = openDatabase(paths.trust, TRUST_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
@@ -35,34 +38,37 @@ export function createTrustRouting(trust: TrustBook): Routes {
   )
 }
 
-/** What proves to anybody that a node contradicts itself. */
+/** The verifiers for each kind of proof that a node contradicted itself. */
 export const PROOF_KINDS: ProofKinds = {
   'broken-commitment': verifyBrokenCommitment,
   'two-reports': verifyTwoReports,
 }
 
-const NEWCOMER = reputationOf(noEvidence(0))
+const INITIAL_REPUTATION = reputationOf(noEvidence(0))
 
-/** What campaigns with a least reputation go by: any above 0 leaves out those of whom nothing is known. */
+/**
+ * The value that a campaign's minimum reputation is compared with. It is 0 for a new node, so any positive minimum excludes
+ * those.
+ */
 export function provenReputation(reputation: number): number {
-  return reputation > NEWCOMER ? reputation : 0
+  return reputation > INITIAL_REPUTATION ? reputation : 0
 }
 
-/** Tasks that a node loses within this time are one misfortune: it was late once, or away once. */
-const TOGETHER: Milliseconds = 1000
+/** Leases that a node loses within this time count as one failure, because they have one cause. */
+const FAILURE_WINDOW: Milliseconds = 1000
 
-/** Fills the book with what this node's own campaigns see. */
+/** Records the outcomes of this node's campaigns as observations of the workers. */
 export function observeCampaigns(
   requester: Pick<Requester, 'onEvent'>,
   trust: Pick<TrustBook, 'observe' | 'accuse'>,
   clock: Clock,
 ): void {
-  let mishaps: { since: Timestamp; nodes: Set<NodeId> } = { since: 0, nodes: new Set() }
+  let failures: { since: Timestamp; nodes: Set<NodeId> } = { since: 0, nodes: new Set() }
   const isNew = (node: NodeId): boolean => {
     const now = clock.monotonic()
-    if (now - mishaps.since >= TOGETHER) mishaps = { since: now, nodes: new Set() }
-    if (mishaps.nodes.has(node)) return false
-    mishaps.nodes.add(node)
+    if (now - failures.since >= FAILURE_WINDOW) failures = { since: now, nodes: new Set() }
+    if (failures.nodes.has(node)) return false
+    failures.nodes.add(node)
     return true
   }
   requester.onEvent((event) => {
@@ -74,13 +80,13 @@ export function observeCampaigns(
       judges.delete(node)
       trust.accuse(node, { offence, task, judges: [...judges], isProven: proof !== undefined })
     } else if (event.type === 'lease-lost') {
-      const mishap = mishapOf(event.reason)
-      if (mishap !== undefined && isNew(event.node)) trust.observe(event.node, mishap)
+      const failure = mishapOf(event.reason)
+      if (failure !== undefined && isNew(event.node)) trust.observe(event.node, failure)
     }
   })
 }
 
-/** Tells others what campaigns show of volunteers who agreed to it. */
+/** Publishes reports and proofs about the volunteers who agreed to that. */
 export function publishObservations(
   requester: Pick<Requester, 'onEvent'>,
   agreements: Pick<TrustBook['reports'], 'agreed'>,
@@ -91,7 +97,7 @@ export function publishObservations(
     if (event.type === 'finished') reports.news()
     if (event.type !== 'accused' || event.accusation.offence !== 'broken-commitment') return
     const { node, evidence } = event.accusation
-    // The proof names the consent, and what the node computed.
+    // The proof reveals the consent and the node's result, so it needs the volunteer's agreement.
     if (agreements.agreed().has(node)) void proofs.tell('broken-commitment', evidence)
   })
 }

@@ -4,10 +4,7 @@ import { VERSION } from '../../version.ts'
 
 const manifestSchema = z.object({ version: z.string().max(64) })
 
-/**
- * The version of the files on disk where it is another one: somebody upgraded Askee, and this process is still the old one. Undefined
- * where it is the same, or cannot be read.
- */
+/** The version on disk if Askee was upgraded while this process was running. Undefined if it is the same or unreadable. */
 export function pendingUpgrade(
   manifest: URL = new URL('../../../package.json', import.meta.url),
 ): string | undefined {

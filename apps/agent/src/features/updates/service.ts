@@ -9,11 +9,11 @@ import { stateFile } from '../../runtime/state-file.ts'
 
 const HOUR: Milliseconds = 3_600_000
 const DAY: Milliseconds = 24 * HOUR
-/** So long after the start: it takes a process of its own, and nobody waits for it. */
-const FIRST_LOOK: Milliseconds = 60_000
+/** The first check is delayed, because it starts a process and is not urgent. */
+const FIRST_CHECK_DELAY: Milliseconds = 60_000
 const MAX_ANSWER_BYTES = 64 * 1024
 
-type Look = NonNullable<UpdateView['look']>
+type CheckSchedule = NonNullable<UpdateView['look']>
 
 const foundSchema = z.object({
   newest: z.string().max(32),
@@ -23,50 +23,50 @@ const foundSchema = z.object({
 })
 const problemSchema = z.object({ error: z.object({ message: z.string() }) })
 
-/** New versions of Askee, found and installed by the command that a person could type. */
+/** Checks for and installs updates by running `askee update`. */
 export interface UpdateService extends Startable {
   view(): UpdateView
-  /** Whether it looks once a day, or never. */
-  set(look: Look): void
-  /** Begins to install the newest; the agent starts again in it. `view` says what is in the way. */
+  /** Sets whether to check daily or never. */
+  set(schedule: CheckSchedule): void
+  /** Starts installing the newest version, into which the agent then restarts. `view` reports any error. */
   install(): void
 }
 
-/** @param base its `updater` is the command; without one there is nobody whose releases could be trusted */
+/** @param base its `init.updater` is the update command. Without one there is no trusted source of releases */
 export function openUpdateService(base: AgentContext): UpdateService {
   const { init, paths, timers, clock, logger } = base
   const file = stateFile(base, 'updates', updateLookSchema)
-  const kept = file.read()
-  let look: Look = kept === 'damaged' ? 'never' : (kept?.look ?? 'daily')
+  const stored = file.read()
+  let schedule: CheckSchedule = stored === 'damaged' ? 'never' : (stored?.look ?? 'daily')
   let newest: UpdateView['newest'] = null
   let problem = lastFailure(join(paths.updates, 'failure.json'))
   let isInstalling = false
-  let looked = Number.NEGATIVE_INFINITY
-  let ends: readonly (() => void)[] = []
+  let checkedAt = Number.NEGATIVE_INFINITY
+  let subscriptions: readonly (() => void)[] = []
 
   const run = (more: readonly string[], done: (answer: unknown) => void): void => {
     const [program = '', ...first] = init.updater ?? []
     const args = [...first, '--json', '--data', init.dataDirectory, '--control', paths.socket, ...more]
-    // It goes on while the agent starts again.
+    // Detached, so that it survives the agent's restart.
     execFile(program, args, { maxBuffer: MAX_ANSWER_BYTES, detached: true } as object, (ended, stdout) => {
       let answer: unknown
       try {
         answer = JSON.parse(String(stdout))
       } catch (error) {
-        // It was killed, or is gone: whoever waits for it has to hear of that too.
+        // The command was killed or is missing, which the caller must learn too.
         answer = { error: { message: errorText(ended ?? error) } }
       }
       done(answer)
     }).unref()
   }
-  const lookNow = (): void => {
-    if (look === 'never' || clock.monotonic() - looked < DAY) return
-    looked = clock.monotonic()
+  const checkIfDue = (): void => {
+    if (schedule === 'never' || clock.monotonic() - checkedAt < DAY) return
+    checkedAt = clock.monotonic()
     run(['--check'], (answer) => {
-      // The person has said so meanwhile.
-      if (look === 'never') return
+      // The user turned checks off in the meantime.
+      if (schedule === 'never') return
       const found = foundSchema.safeParse(answer).data
-      // A place that does not answer, or lies, is no news for a person who asked for nothing.
+      // The user did not ask for this check, so an unreachable or invalid source is only logged.
       if (found === undefined) logger.info({ answer }, 'new versions could not be looked for')
       else
         newest = found.isNewer
@@ -75,13 +75,13 @@ export function openUpdateService(base: AgentContext): UpdateService {
     })
   }
   return {
-    view: () => ({ look: init.updater === undefined ? null : look, newest, isInstalling, problem }),
+    view: () => ({ look: init.updater === undefined ? null : schedule, newest, isInstalling, problem }),
     set(next) {
       file.write({ look: next })
-      look = next
+      schedule = next
       if (next === 'never') newest = null
-      looked = Number.NEGATIVE_INFINITY
-      if (init.updater !== undefined) lookNow()
+      checkedAt = Number.NEGATIVE_INFINITY
+      if (init.updater !== undefined) checkIfDue()
     },
     install() {
       if (isInstalling || newest === null) return
@@ -94,21 +94,21 @@ export function openUpdateService(base: AgentContext): UpdateService {
     },
     async start() {
       try {
-        // A trial that was interrupted leaves a copy of keys, also of those that are destroyed by now.
+        // An interrupted trial leaves a copy of the keys, including those that were destroyed since.
         rmSync(join(paths.updates, 'trial'), { recursive: true, force: true })
       } catch (error) {
         logger.warn({ error: errorText(error) }, 'a copy of the data could not be removed')
       }
       if (init.updater === undefined) return
-      ends = [timers.after(FIRST_LOOK, lookNow), timers.every(HOUR, lookNow)]
+      subscriptions = [timers.after(FIRST_CHECK_DELAY, checkIfDue), timers.every(HOUR, checkIfDue)]
     },
     async stop() {
-      for (const end of ends) end()
+      for (const cancel of subscriptions) cancel()
     },
   }
 }
 
-/** Why the agent went on in the version before. */
+/** The reason why the last update failed and the previous version was kept. */
 function lastFailure(path: string): string | null {
   if (!existsSync(path)) return null
   try {

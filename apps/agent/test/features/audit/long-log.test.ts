@@ -11,16 +11,16 @@ import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
 import { agentPaths } from '../../../src/runtime/paths.ts'
 import { openSecrets } from '../../../src/runtime/secrets.ts'
 
-/** Some hundred turns of the event loop for whoever reads them all. */
+/** Enough entries that reading them all takes several hundred event loop turns. */
 const ENTRIES = 1_000
-/** What is asked in between needs a few turns; once in so many times it may need more than all that the long work has. */
+/** A concurrent request needs a few turns, but occasionally more than the whole long operation, so it is retried. */
 const ATTEMPTS = 5
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-long-log-'))
 let agent: Agent
 let client: ControlClient
 
-/** A log as it is after months, in place before the agent starts. */
+/** Writes a log of several months before the agent starts. */
 async function fillLog(): Promise<void> {
   const paths = agentPaths(dataDirectory)
   const secrets = await openSecrets({ provider: 'software' }, paths, systemRandom)
@@ -75,7 +75,7 @@ afterAll(async () => {
 })
 
 describe('an agent with a long log', () => {
-  // Agent and client share one event loop here: what holds it until the end is answered first.
+  // Agent and client share one event loop, so an operation that blocked it would be answered first.
   it.each<[string, () => Promise<unknown>]>([
     ['verifies it', () => client.verifyAudit()],
     ['checks it against rules', () => client.auditCompliance({ profiles: ['hipaa'], region: 'EU' })],
@@ -102,7 +102,7 @@ describe('an agent with a long log', () => {
   })
 
   it('STO-2 stops in the middle of a verification', async () => {
-    // One after the other, so that the stop finds one whenever it comes.
+    // Verify repeatedly, so that the stop always interrupts a verification.
     const verifying = async (): Promise<never> => {
       for (;;) await client.verifyAudit()
     }

@@ -34,7 +34,7 @@ const QUESTION: ConsentQuestion = {
   requesterReputation: 1,
 }
 
-/** A node with databases of its own on a mesh in memory, as the agent puts it together. */
+/** A node with its own databases on an in-memory mesh, wired as in the agent. */
 async function nodeOn(network: ReturnType<typeof createMemoryMeshNetwork>) {
   const folder = mkdtempSync(join(tmpdir(), 'askee-watch-'))
   const sealing = { key: systemRandom.bytes(32) }
@@ -61,8 +61,8 @@ async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5))
 }
 
-describe('the gate of consent on a node whose state others know', () => {
-  it('STO-1 CON-1 stays closed until somebody was asked, and closes when others hold a proof against the log', async () => {
+describe('the consent gate of a node with a witnessed log', () => {
+  it('STO-1 CON-1 stays closed until a peer was asked about rollbacks, and closes when a peer proves a fork', async () => {
     const network = createMemoryMeshNetwork()
     const [node, peer] = [await nodeOn(network), await nodeOn(network)]
     const { id } = grantForTest(node.consents, requester.id)
@@ -98,7 +98,7 @@ describe('the gate of consent on a node whose state others know', () => {
     expect(isOpen()).toBe(false)
     expect(gate.hasEnded(id)).toBe(false)
 
-    // What does not exist is said to, whatever else is wrong.
+    // An unknown consent is reported as unknown, even while an alarm is open.
     expect(() => gate.check('unknown', QUESTION)).toThrow(
       expect.objectContaining({ code: 'consent/unknown' }),
     )
@@ -106,13 +106,13 @@ describe('the gate of consent on a node whose state others know', () => {
     expect(isOpen()).toBe(true)
   })
 
-  it('AUD-1 CON-1 stays closed after a crash that came between the proof and the alarm', async () => {
+  it('AUD-1 CON-1 stays closed after a crash between storing a fork proof and raising its alarm', async () => {
     const node = await nodeOn(createMemoryMeshNetwork())
     const { log } = node.watch.beginnings.current()
     const noteOf = (fill: number): string =>
       signCheckpoint(node.identity, { log, size: 3, root: new Uint8Array(32).fill(fill), extensions: [] })
     const proof = openEvidence(encode({ v: 1, kind: 'fork', kept: noteOf(1), received: noteOf(2) }))
-    // The disk takes the proof and not the alarm, and then the process is gone.
+    // The proof is stored but the alarm is not, and then the process dies.
     node.database.pragma('query_only = 1')
     node.watch.evidence.add(proof, requester.id)
     expect(node.watch.standing.isHeld()).toBe(true)
@@ -122,7 +122,7 @@ describe('the gate of consent on a node whose state others know', () => {
       expect(standing.alarms()).toMatchObject([{ code: 'audit/convicted', witness: requester.id }])
     }
     expect(node.database.prepare('SELECT count(*) FROM audit_alarms').pluck().get()).toBe(1)
-    // What the owner accepted is no alarm again at the next start.
+    // An alarm that the user accepted is not raised again at the next start.
     const watch = await node.reopen()
     await watch.standing.accept('a stolen key')
     expect((await node.reopen()).standing.alarms()).toEqual([])

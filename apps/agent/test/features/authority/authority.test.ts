@@ -41,8 +41,8 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     (error: unknown) => errorCode(error) ?? String(error),
   )
 
-describe('an authority in a folder', () => {
-  it('KEY-3 issues to who asks what it is allowed, and revokes for who reads its lists', async () => {
+describe('a certificate authority', () => {
+  it('KEY-3 issues certificates with the allowed capabilities, and revokes them through its lists', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const node = createIdentity(systemRandom)
@@ -55,13 +55,13 @@ describe('an authority in a folder', () => {
     const other = await openAuthority(init, (open) => open.issue(request, []))
     await openAuthority(init, (open) => open.revoke(serial, 'compromised'))
     expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
-    // Lists written anew still hold it, and no other.
+    // Republished lists still contain this revocation and no other.
     await openAuthority(init, (open) => open.publishLists())
     expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
     expect(await verifyIssued(init.directory, other.pem)).toMatchObject({ capabilities: [] })
   })
 
-  it('KEY-3 is made once, and never where one was only looked for', async () => {
+  it('KEY-3 is created only once, and not by opening a missing folder', async () => {
     const init = house()
     expect(await codeOf(openAuthority(init, (open) => open.publishLists()))).toBe('agent/no-authority')
     expect(existsSync(init.directory)).toBe(false)
@@ -73,7 +73,7 @@ describe('an authority in a folder', () => {
         .sort(),
     ).toEqual(['intermediate-list.pem', 'intermediate.pem', 'root-list.pem', 'root.pem'])
     expect(await codeOf(openAuthority(init, (open) => open.revoke('x', 'ended')))).toBe('certificate/serial')
-    // One thing at a time, so that no list number comes twice.
+    // One operation at a time, so that no list number is used twice.
     const inside = openAuthority(init, () => codeOf(openAuthority(init, (open) => open.publishLists())))
     expect(await inside).toBe('store/in-use')
   })
@@ -91,7 +91,7 @@ describe('an authority in a folder', () => {
       fromPem(readFileSync(at(init, LIST), 'latin1'), 'X509 CRL'),
       fromPem(readFileSync(at(init, 'intermediate.pem'), 'latin1'), 'CERTIFICATE'),
     )
-  /** The secrets of the house, as an earlier version or a thief may write them. */
+  /** Direct access to the authority's key store, as an earlier version or an attacker has. */
   const withStore = async (
     { directory, deviceKey }: AuthorityInit,
     use: (store: Awaited<ReturnType<typeof openKeyStore>>) => Promise<void>,
@@ -102,7 +102,7 @@ describe('an authority in a folder', () => {
     await device.close()
   }
 
-  it('KEY-3 forgets no revocation when what it knew of its lists is lost or old, and goes on where a person says so', async () => {
+  it('KEY-3 keeps all revocations when its state is lost or outdated, and recovers only on request', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const [first, second] = [await issue(init), await issue(init)]
@@ -119,14 +119,14 @@ describe('an authority in a folder', () => {
         .sort()
     const both = [first.serial, second.serial].sort()
 
-    // An old copy of what it knew: the list that it signed since says all.
+    // An outdated state: the newer signed list is authoritative.
     copyFileSync(join(folder, 'state-2'), at(init, STATE))
     expect(await works()).toBe('none')
     expect(serials()).toEqual(both)
     expect(listIn(init).number).toBe(number + 1)
     copyFileSync(at(init, LIST), join(folder, 'list-3'))
 
-    // An old list, another one, none.
+    // An outdated list, a foreign list, and no list.
     const spoilt: [string, () => void][] = [
       ['older', () => copyFileSync(join(folder, 'list-2'), at(init, LIST))],
       ['much older', () => copyFileSync(join(folder, 'list-1'), at(init, LIST))],
@@ -141,7 +141,7 @@ describe('an authority in a folder', () => {
       copyFileSync(join(folder, 'list-3'), at(init, LIST))
     }
 
-    // What it knew is gone: refused until a person says that the list is the newest.
+    // The state is lost: refused until the operator confirms that the list is the newest.
     rmSync(at(init, STATE))
     expect(await works()).toBe('agent/authority-state-missing')
     expect(await codeOf(issue(init))).toBe('agent/authority-state-missing')
@@ -149,7 +149,7 @@ describe('an authority in a folder', () => {
     expect(recovered.intermediate.revoked).toBe(2)
     expect(recovered.root.revoked).toBe(0)
     expect(serials()).toEqual(both)
-    // Above whatever was published in between.
+    // The number exceeds any that was published in between.
     expect(listIn(init).number).toBeGreaterThan(number + 1000)
     expect(await works()).toBe('none')
     expect(await codeOf(verifyIssued(init.directory, first.pem))).toBe('certificate/revoked')
@@ -162,7 +162,7 @@ describe('an authority in a folder', () => {
     expect(await codeOf(verifyIssued(init.directory, first.pem))).toBe('none')
   })
 
-  it('KEY-3 forgets no revocation when its root.pem is lost, whatever way on is taken', async () => {
+  it('KEY-3 keeps all revocations when root.pem is lost, with every recovery method', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const { serial, pem } = await issue(init)
@@ -172,7 +172,7 @@ describe('an authority in a folder', () => {
     await expect(openAuthority(init, (open) => open.publishLists())).rejects.toThrow(/authority recover/)
     expect(await codeOf(initAuthority({ ...init, name: 'Test House' }))).toBe('agent/authority-keys-held')
     const take = (name: string) => codeOf(initAuthority({ ...init, name, keys: 'take' }))
-    // What is there is of another name.
+    // The existing files belong to another name.
     expect(await take('Other House')).toBe('agent/authority-key')
     rmSync(at(init, LIST))
     expect(await take('Test House')).toBe('agent/authority-list-older')
@@ -182,7 +182,7 @@ describe('an authority in a folder', () => {
     expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
   })
 
-  it('KEY-3 sees that a list made on a clock that was ahead is not of today', async () => {
+  it('KEY-3 treats a revocation list dated in the future as not current', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const { serial } = await issue(init)
@@ -191,17 +191,17 @@ describe('an authority in a folder', () => {
       await use()
       vi.useRealTimers()
     }
-    // The intermediate's is written anew by the way.
+    // Issuing also republishes the intermediate's list.
     await ahead(() => openAuthority(init, (open) => open.revoke(serial, 'ended')))
     expect(await codeOf(issue(init).then(({ pem }) => verifyIssued(init.directory, pem)))).toBe('none')
-    // The root's is not, and is asked for.
+    // The root's list is not republished, so the error asks for it.
     await ahead(() => openAuthority(init, (open) => open.publishLists()))
     expect(await codeOf(issue(init))).toBe('agent/authority-root-list')
     await openAuthority(init, (open) => open.publishLists())
     expect(await codeOf(issue(init).then(({ pem }) => verifyIssued(init.directory, pem)))).toBe('none')
   })
 
-  it('KEY-3 takes a serial number as other programs print it', async () => {
+  it('KEY-3 accepts a serial number in upper case with colons', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     for (const print of [
@@ -214,20 +214,20 @@ describe('an authority in a folder', () => {
     }
   })
 
-  it('KEY-3 goes on after a crash between a list and what is known of it', async () => {
+  it('KEY-3 recovers from a crash between publishing a list and storing its state', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const { serial, pem } = await issue(init)
     copyFileSync(at(init, STATE), join(folder, 'state'))
     await openAuthority(init, (open) => open.revoke(serial, 'ended'))
-    // The list was written, and nothing after it.
+    // Only the list was written.
     copyFileSync(join(folder, 'state'), at(init, STATE))
     await issue(init)
     await openAuthority(init, (open) => open.publishLists())
     expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
   })
 
-  it('KEY-3 goes on from the state of an earlier version, whatever stands in its list', async () => {
+  it('KEY-3 migrates the state of an earlier version, whatever its list contains', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const [one, two] = [await issue(init), await issue(init)]
@@ -242,17 +242,17 @@ describe('an authority in a folder', () => {
     expect(listed.map(({ serial }) => serial).sort()).toEqual([one.serial, two.serial].sort())
   })
 
-  it('KEY-3 takes over no keys that an authority has already, and opens no other key than its own', async () => {
+  it('KEY-3 refuses to reuse the keys of an existing authority, or to open with another key', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
-    // A folder of which all but the keys was lost.
+    // A folder in which only the keys remain.
     const second = { ...init, directory: join(folder, 'second') }
     mkdirSync(second.directory)
     cpSync(at(init, 'keys'), at(second, 'keys'), { recursive: true })
     const again = () => codeOf(initAuthority({ ...second, name: 'Test House' }))
     expect(await again()).toBe('agent/authority-keys-held')
     expect(readdirSync(second.directory).filter((name) => name.endsWith('.pem'))).toEqual([])
-    // Deliberately, but not while the keys say that there were lists.
+    // Even on request, it is refused while the key store records published lists.
     const take = () => initAuthority({ ...second, name: 'Test House', keys: 'take' })
     expect(await codeOf(take())).toBe('agent/authority-list-older')
     for (const which of ['root', 'intermediate'])
@@ -272,7 +272,7 @@ describe('an authority in a folder', () => {
     expect(await codeOf(recoverAuthority({ ...other, loss: 'accept' }))).toBe('agent/authority-key')
   })
 
-  it('KEY-3 needs the key of the root for its own list alone', async () => {
+  it('KEY-3 needs the root key only to publish the root’s list', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const root = at(init, 'keys/secrets/authority-root.secret')
@@ -282,7 +282,7 @@ describe('an authority in a folder', () => {
     await openAuthority(init, (open) => open.revoke(serial, 'ended'))
     expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
     expect(await codeOf(openAuthority(init, (open) => open.publishLists()))).toBe('keys/no-key')
-    // A certificate that nobody would take is not made.
+    // It does not issue a certificate that would fail verification.
     rmSync(at(init, 'root-list.pem'))
     expect(await codeOf(issue(init))).toBe('agent/authority-root-list')
     copyFileSync(join(folder, 'root-key'), root)

@@ -46,8 +46,8 @@ const certificates = () =>
     .sort()
 const later = (days: number) => vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + days * DAY })
 
-describe('an intermediate that is renewed', () => {
-  it('KEY-3 leaves the certificates of the one before it as they are, each on the list of who gave it', async () => {
+describe('renewing the intermediate', () => {
+  it('KEY-3 keeps earlier certificates valid, and revokes each on its own issuer’s list', async () => {
     const [before, revoked] = [await issue(), await issue()]
     const { name, old } = await renewIntermediate(init)
     expect(name).toBe('intermediate-2')
@@ -68,7 +68,7 @@ describe('an intermediate that is renewed', () => {
     expect(recovered.root.revoked).toBe(0)
     expect(recovered.intermediate.revoked).toBe(2)
 
-    // Its list is written for as long as a certificate of it may live, and no longer.
+    // The old intermediate's list is published only while its certificates may be valid.
     const list = () => readFileSync(at('intermediate-list.pem'), 'latin1')
     const writes = async () => {
       const was = list()
@@ -83,7 +83,7 @@ describe('an intermediate that is renewed', () => {
     expect(await verify((await issue()).pem)).toBe('none')
   })
 
-  it('KEY-3 has all refused that the one before it signed where that is revoked, then or later', async () => {
+  it('KEY-3 invalidates all certificates of the old intermediate when that is revoked, at renewal or later', async () => {
     const first = await issue()
     const one = await renewIntermediate({ ...init, revokeOld: 'compromised' })
     expect(one.old.isRevoked).toBe(true)
@@ -98,7 +98,7 @@ describe('an intermediate that is renewed', () => {
     expect(await verify(second.pem)).toBe('certificate/intermediate-revoked')
     expect(await verify(third.pem)).toBe('none')
     expect((await recoverAuthority(init)).root.revoked).toBe(2)
-    // The one that signs: nothing is signed any more until there is another.
+    // After the current intermediate is revoked, nothing is issued until it is renewed.
     await revoke(two.serial)
     expect(await codeOf(issue())).toBe('agent/authority-intermediate')
     expect(await codeOf(publish())).toBe('none')
@@ -107,7 +107,7 @@ describe('an intermediate that is renewed', () => {
     expect(await verify(third.pem)).toBe('certificate/intermediate-revoked')
   })
 
-  it('KEY-3 lets an authority go on whose intermediate is over', async () => {
+  it('KEY-3 restores issuing after the intermediate has expired', async () => {
     later(366)
     await publish()
     expect(await codeOf(issue())).toBe('agent/authority-intermediate')
@@ -115,10 +115,10 @@ describe('an intermediate that is renewed', () => {
     expect(await verify((await issue()).pem)).toBe('none')
   })
 
-  it('KEY-3 takes no key that was there, after a renewal that was broken off', async () => {
+  it('KEY-3 does not reuse the key of an interrupted renewal', async () => {
     const { pem } = await issue()
     await renewIntermediate({ ...init, revokeOld: 'superseded' })
-    // All was written but the certificate.
+    // Everything except the certificate was written.
     rmSync(at('intermediate-2.pem'))
     expect(await codeOf(issue())).toBe('agent/authority-intermediate')
     const again = await renewIntermediate({ ...init, revokeOld: 'superseded' })
@@ -128,7 +128,7 @@ describe('an intermediate that is renewed', () => {
     expect(certificates()).toEqual(['intermediate-3.pem', 'intermediate.pem', 'root.pem'])
   })
 
-  it('KEY-3 is needed: no init gives a revoked one another certificate', async () => {
+  it('KEY-3 is the only way to replace a revoked intermediate: init does not reissue it', async () => {
     const { pem } = await issue()
     await renewIntermediate({ ...init, revokeOld: 'compromised' })
     const good = await issue()

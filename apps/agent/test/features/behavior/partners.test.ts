@@ -19,7 +19,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** Hours that have passed for all agents beside the time that the test takes. */
+/** Simulated hours that are added to the clocks of all agents. */
 let later = 0
 const clock = { now: () => systemClock.now() + later * HOUR, monotonic: () => systemClock.monotonic() }
 
@@ -62,7 +62,7 @@ function submit(requester: Agent['requester']): ReturnType<Agent['requester']['s
 const behavior = async (agent: Agent): Promise<BehaviorView | undefined> =>
   (await createControlClient(agent.socket).behavior())[0]
 
-it('BEH-5 BEH-6 TRU-2 a real agent notices who has a volunteer’s keys and not what the two share, and gives it no work', async () => {
+it('BEH-5 BEH-6 TRU-2 a real agent detects an impostor with a volunteer’s keys but not its markers, and gives it no work', async () => {
   const requester = await started('requester')
   const volunteer = await started('volunteer', requester.mesh.addresses())
   const terms = {
@@ -100,7 +100,7 @@ it('BEH-5 BEH-6 TRU-2 a real agent notices who has a volunteer’s keys and not 
   const { zone, until, changes } = await createControlClient(requester.socket).trustHistory(thief.node)
   expect([zone, changes.at(-1)?.cause]).toEqual(['quarantined', 'unlike-itself'])
   expect(until).toBeGreaterThan(clock.now() + 0.9 * HOUR)
-  // It is a stranger again until the two have learned a new secret.
+  // It is an unknown peer again until the two have agreed on a new secret.
   const partners = await createControlClient(requester.socket).acceptBehavior(thief.node)
   expect(partners.filter(({ alarm, tier }) => alarm !== null || tier > 1)).toEqual([])
   for (const campaign of left) await requester.requester.cancel(campaign, 'it is noticed')

@@ -39,7 +39,7 @@ async function setUp() {
   })
   const mesh = createMemoryMeshNetwork().node(self, { topics: new Map() })
   const gated = gatedWork({ mesh, executor, ...held })
-  /** Whether another task may follow in the process of one that may take so much memory. */
+  /** Whether another task may reuse the process of a task with this memory limit. */
   const mayFollow = async (memoryBytes = MIB): Promise<boolean> => {
     const manifest = {
       requester,
@@ -56,12 +56,12 @@ async function setUp() {
   return { time, volunteer, partner, thief, machine, mayFollow }
 }
 
-it('MON-3 gives each task a process of its own that may take much memory', async () => {
+it('MON-3 gives each task with a high memory limit its own process', async () => {
   const { mayFollow } = await setUp()
   expect([await mayFollow(), await mayFollow(2048 * MIB), await mayFollow()]).toEqual([true, false, true])
 })
 
-it('MON-3 holds the work of a requester closely while somebody else has its keys, and does none without containment', async () => {
+it('MON-3 isolates the tasks of a suspected impostor, and refuses them without containment', async () => {
   const { time, thief, machine, mayFollow } = await setUp()
   for (let i = 0; i < 6; i++) thief.ask()
   expect(await mayFollow()).toBe(false)
@@ -74,7 +74,7 @@ it('MON-3 holds the work of a requester closely while somebody else has its keys
   expect(await mayFollow()).toBe(true)
 })
 
-it('MON-3 holds the work of a requester more closely while it sends other messages than usual', async () => {
+it('MON-3 isolates the tasks of a requester whose messages are anomalous', async () => {
   const { time, volunteer, partner, mayFollow } = await setUp()
   const said = talk(partner, volunteer, time)
   const [own, theirs] = said.forms

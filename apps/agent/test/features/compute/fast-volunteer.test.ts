@@ -7,8 +7,8 @@ const TASKS = 1000
 
 const { started, volunteer } = volunteering()
 
-describe('one quick volunteer', () => {
-  it('NET-5 gives a thousand results at once without being taken for an offender', async () => {
+describe('a single fast volunteer', () => {
+  it('NET-5 returns a thousand results in a burst without being penalized', async () => {
     const requester = await started('requester')
     const worker = await volunteer('worker', requester, { executor: createNullExecutor })
     const id = await requester.requester.submit({
@@ -16,7 +16,7 @@ describe('one quick volunteer', () => {
       kind: 'scientific-compute',
       module: EMPTY_MODULE,
       inputs: Array.from({ length: TASKS }, (_, i) => Uint8Array.of(i, i >> 8)),
-      // As long as `askee submit` lets a task take: such ones go on elsewhere when their node is lost.
+      // The default time limit of `askee submit`. Such long tasks resume on another node if theirs is lost.
       resources: { fuel: 100n as Fuel, memoryBytes: 65_536, outputBytes: 0, wallTime: 600_000 },
       f: 0,
       deadline: 3_000_000,

@@ -6,7 +6,7 @@ const GIB = 1024 ** 3
 
 afterEach(() => vi.restoreAllMocks())
 
-describe('how many tasks run at once', () => {
+describe('the number of concurrent tasks', () => {
   it.each([
     { percent: 25, processors: 2, memory: 16, slots: 1 },
     { percent: 50, processors: 8, memory: 64, slots: 4 },
@@ -20,13 +20,13 @@ describe('how many tasks run at once', () => {
     { percent: 50, processors: 4, memory: 3.7, task: 2, slots: 1 },
     { percent: 50, processors: 8, memory: 7.6, task: 2, slots: 2 },
   ])(
-    'GOV-3 is $slots of $processors processors and $memory GiB at $percent %',
+    'GOV-3 is $slots with $processors CPUs and $memory GiB at $percent %',
     ({ percent, processors, memory, task, slots }) => {
       expect(slotsFor(percent, processors, memory * GIB, task && task * GIB)).toBe(slots)
     },
   )
 
-  it('GOV-3 counts the memory of a container, not that of the machine around it', () => {
+  it('GOV-3 uses a container’s memory limit instead of the host’s memory', () => {
     const limit = vi.spyOn(process, 'constrainedMemory')
     expect(usableMemory()).toBeLessThanOrEqual(totalmem())
     limit.mockReturnValue(GIB / 2)

@@ -17,7 +17,7 @@ afterAll(async () => {
 
 const MIB = 1024 * 1024
 const MBIT_PER_S = 4
-/** What a consent lets through at once before its rate shows. Bytes. */
+/** The burst in bytes that a consent allows before its rate limit applies. */
 const BURST = 1.25 * MIB
 
 async function started(name: string, bootstrap: readonly string[] = []): Promise<Agent> {
@@ -55,13 +55,13 @@ async function grant(worker: Agent, requester: Agent, storageGbMax: number): Pro
 }
 
 describe('a consent between two agents over TCP', () => {
-  it('CON-2 makes blocks in both directions take as long as its rate demands, and shows what is on disk', async () => {
+  it('CON-2 limits block transfers in both directions to the consent’s rate, and reports its disk use', async () => {
     const requester = await started('requester')
     const worker = await started('worker', requester.mesh.addresses())
     const consent = await grant(worker, requester, 0.1)
     const client = createControlClient(worker.socket)
     expect((await client.consent(consent)).storage).toEqual({ usedBytes: 0, allowedBytes: 1e8 })
-    // Gives back a MiB of zeros, whatever it is given.
+    // Returns one MiB of zeros for any input.
     const module = await wat(
       `(module (import "askee" "output_write" (func $write (param i32 i32)))
          (memory (export "memory") 17 17)
@@ -84,7 +84,7 @@ describe('a consent between two agents over TCP', () => {
       [null, MIB],
       [null, MIB],
     ])
-    // Two inputs to the worker, and the output, the same of both, from it.
+    // Two inputs go to the worker, and their identical output comes back once.
     const least = ((3 * MIB - BURST) * 8) / (MBIT_PER_S * 1000)
     expect(took).toBeGreaterThan(least)
     const { storage } = await client.consent(consent)

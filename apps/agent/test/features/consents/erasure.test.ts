@@ -18,7 +18,7 @@ afterEach(() => {
 const node = createIdentity(systemRandom)
 const requester = createIdentity(systemRandom)
 
-/** A consent that was revoked, and a crash before what it left here was erased. */
+/** A consent that was revoked, with a crash before its data was erased. */
 async function crashed() {
   const folder = mkdtempSync(join(tmpdir(), 'askee-erasure-'))
   const time = new VirtualTime()
@@ -64,8 +64,8 @@ async function crashed() {
   return { id, time, database, blocks, holdings, upkeep, acts, repair }
 }
 
-describe('what an ended consent left at the start', () => {
-  it('CON-5 keeps no agent from starting when it cannot be erased, and is erased when it can', async () => {
+describe('leftover data of an ended consent', () => {
+  it('CON-5 does not block the start when erasing fails, and is erased later', async () => {
     const { id, time, blocks, holdings, upkeep, acts, repair } = await crashed()
     await upkeep.start()
     await time.advance(3_000)
@@ -79,7 +79,7 @@ describe('what an ended consent left at the start', () => {
     await upkeep.stop()
   })
 
-  it('CON-5 is erased at a start on a full disk, and written down when that takes it', async () => {
+  it('CON-5 is erased at a start on a full disk, and recorded once there is space', async () => {
     const { time, database, blocks, upkeep, acts, repair } = await crashed()
     repair()
     database.pragma('query_only = 1')

@@ -15,7 +15,7 @@ const folder = mkdtempSync(join(tmpdir(), 'askee-history-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 describe('the history of consents', () => {
-  it('CON-7 proves of every grant, renewal, refusal, use and revocation that it is in the audit log, as it was', async () => {
+  it('CON-7 proves that each grant, renewal, refusal, use and revocation is in the audit log unchanged', async () => {
     const paths = agentPaths(join(folder, 'data'))
     const shared = { clock: systemClock, random: systemRandom, timers: systemTimers }
     const { sealing, vaultKey, subjectKey, node, owner } = await openSecrets(
@@ -40,7 +40,7 @@ describe('the history of consents', () => {
     registry.refuse(declined.id, 'no')
     await registry.history.settled()
 
-    // As it is exported: plain data, and what it says of itself can be checked against the log by anybody.
+    // The export is plain data that anyone can verify against the log.
     const exported = JSON.parse(JSON.stringify(registry.history.entries())) as ReturnType<
       typeof registry.history.entries
     >

@@ -55,14 +55,14 @@ async function setUp() {
   return { time, database, registry, volunteer, holdings, blocks, forgotten, order, upkeep, consent }
 }
 
-/** A disk that takes nothing any more: every write fails as on a full one. */
+/** Makes every write fail as on a full disk. */
 function fill(database: Database): () => void {
   database.pragma('query_only = 1')
   return () => database.pragma('query_only = 0')
 }
 
 describe('a revocation on this machine', () => {
-  it('CON-5 erases what is kept, compiled code too, after the work is dead, and writes it down', async () => {
+  it('CON-5 stops the tasks, then erases their data and compiled code, and records it', async () => {
     const { registry, holdings, blocks, forgotten, order, upkeep, consent } = await setUp()
     await expect(upkeep.revoke(consent.id, 'enough')).resolves.toMatchObject({
       erasedBlocks: 3,
@@ -78,7 +78,7 @@ describe('a revocation on this machine', () => {
     ['one', 'consent/not-written'],
     ['all', 'consent/not-written'],
   ])(
-    'CON-5 of %s on a full disk erases at once all the same, and writes down what it did when there is room',
+    'CON-5 of %s erases at once on a full disk, and is recorded once there is space',
     async (which, code) => {
       const { time, database, registry, volunteer, holdings, blocks, forgotten, upkeep, consent } =
         await setUp()
@@ -100,7 +100,7 @@ describe('a revocation on this machine', () => {
       const acts = registry.history.entries(consent.id).slice(-2)
       expect(acts).toMatchObject([{ act: 'revoked' }, { act: 'erased', content: { blocks: 3, shared: 0 } }])
       expect(told).toHaveLength(which === 'all' ? 2 : 1)
-      // As another process would find it.
+      // Read from disk, as another process would.
       const again = testRegistry(node.id, { clock: time, volunteer, database }).registry
       expect(again.show(consent.id).phase).toBe('revoked')
       expect(grantForTest(again, requester.id).claims?.epoch).toBe(which === 'all' ? 1 : 0)
@@ -108,7 +108,7 @@ describe('a revocation on this machine', () => {
     },
   )
 
-  it('CON-5 STO-1 erases blocks of which consents that were put back know nothing, once, and no others', async () => {
+  it('CON-5 STO-1 erases, once, only the blocks that restored consents do not account for', async () => {
     const { time, registry, holdings, blocks, consent, upkeep } = await setUp()
     const put = (fill: number) => blocks.put(new Uint8Array(100).fill(fill))
     const own = await put(10)
@@ -123,17 +123,17 @@ describe('a revocation on this machine', () => {
     expect([await blocks.has(own), holdings.digests().length]).toEqual([true, 3])
     const act = registry.history.entries('all').find(({ act }) => act === 'erased')
     expect(act?.content).toMatchObject({ blocks: 2 })
-    // What comes later without a note is an own upload.
+    // A later block without a consent is the user's own upload.
     await put(13)
     await time.advance(3 * SECOND)
     expect(blocks.size()).toBe(500)
-    // What has a note goes with its consent, as ever.
+    // A recorded block is erased with its consent as usual.
     await upkeep.revoke(consent.id, 'enough')
     expect(blocks.size()).toBe(200)
     await upkeep.stop()
   })
 
-  it('CON-5 erases what a consent left that time ended, on a full disk too', async () => {
+  it('CON-5 erases the data of an expired consent, even on a full disk', async () => {
     const { time, database, registry, blocks, upkeep, consent } = await setUp()
     const empty = fill(database)
     await time.advance(3_600_000 + 2 * SECOND)
@@ -146,7 +146,7 @@ describe('a revocation on this machine', () => {
     await upkeep.stop()
   })
 
-  it('CON-5 erases later what a revocation could not, also one that failed while the rest of another was erased', async () => {
+  it('CON-5 retries a failed erasure, even one that failed during another erasure', async () => {
     const { time, registry, holdings, blocks, upkeep, consent } = await setUp()
     const other = grantForTest(registry, createIdentity(systemRandom).id)
     holdings.note(other.id, await blocks.put(new Uint8Array(100).fill(4)))
@@ -167,7 +167,7 @@ describe('a revocation on this machine', () => {
     await upkeep.stop()
   })
 
-  it('CON-5 keeps no block because another could not be erased', async () => {
+  it('CON-5 erases the other blocks when one cannot be erased', async () => {
     const { registry, blocks, holdings, consent } = await setUp()
     let calls = 0
     const failing = {

@@ -57,7 +57,7 @@ describe('a machine of a fleet', () => {
     writeFileSync(codeFile, `${code}\n`)
     return code
   }
-  /** How many consents hold under a policy that names these. */
+  /** The number of live consents under a policy with these invitations. */
   const liveUnder = async (...invitations: string[]): Promise<number> => {
     await publishPolicy(operator, { rules: null, invitations, peers: [] })
     await client().syncFleet()
@@ -75,7 +75,7 @@ describe('a machine of a fleet', () => {
     rmSync(folder, { recursive: true })
   })
 
-  it('OPS-1 works again for whom a policy left out, unless somebody at the machine said no', async () => {
+  it('OPS-1 grants a consent again when it returns to the policy, unless the user refused it', async () => {
     const link = invitationLink()
     expect(await liveUnder(link)).toBe(1)
     expect(await liveUnder()).toBe(0)
@@ -89,7 +89,7 @@ describe('a machine of a fleet', () => {
     expect((await client().fleet()).fleet?.problems).toEqual([expect.stringContaining('it is revoked')])
   })
 
-  it('OPS-1 leaves a consent alone that a person gave before the policy named the same invitation', async () => {
+  it('OPS-1 does not revoke a consent that the user granted before the policy named its invitation', async () => {
     const link = invitationLink()
     const { id } = await client().invite(link.slice('askee://join/1/'.length))
     await client().agree(id, (await client().review(id, {})).textDigest)
@@ -99,8 +99,8 @@ describe('a machine of a fleet', () => {
     expect(await liveUnder(link)).toBe(0)
   })
 
-  it('OPS-1 follows its fleet to another address, once that answers', async () => {
-    // Below those that a system gives to whoever asks for any: nobody takes it until the service is there.
+  it('OPS-1 switches to the fleet’s new address once that answers', async () => {
+    // Below the ephemeral range, so that nothing takes the port before the server does.
     const port = 20_000 + (process.pid % 10_000)
     const next = `127.0.0.1:${port}`
     const before = `127.0.0.1:${service.port}`
@@ -116,7 +116,7 @@ describe('a machine of a fleet', () => {
     expect((await client().syncFleet()).fleet?.problems.join()).not.toContain('moved')
   })
 
-  it('OPS-1 does not come back by the code with which it was removed, and does by a new one', async () => {
+  it('OPS-1 rejoins after a removal only with a new join code', async () => {
     removeMachine(directory, agent.node)
     expect(await client().syncFleet()).toEqual({ fleet: null })
     await agent.stop()

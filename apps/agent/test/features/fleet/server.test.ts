@@ -26,7 +26,7 @@ import { type FleetService, serveFleet } from '../../../src/features/fleet/serve
 
 const report = { host: 'lab-1', version: '0.1.0', state: 'waiting', reason: null, problems: [], policy: 0 }
 
-describe("a fleet's service", () => {
+describe('the fleet server', () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-fleet-'))
   const init = { directory, deviceKey: { provider: 'software' } } as const
   let service: FleetService
@@ -60,7 +60,7 @@ describe("a fleet's service", () => {
     return { identity, certificate, checkIn }
   }
 
-  it('KEY-3 OPS-1 lets in who has a code, as often as it says, and gives the newest policy to these alone', async () => {
+  it('KEY-3 OPS-1 admits as many machines as a join code allows, and serves the newest policy only to them', async () => {
     const { secret, name } = readCode(makeCode(directory, 1, 24))
     expect(name).toBe('University')
     const one = machine()
@@ -74,7 +74,7 @@ describe("a fleet's service", () => {
     expect(readPolicy(policy!, openFleet(directory).service)).toMatchObject({ number: 1, rules: null })
     expect(await one.checkIn(shown, 1)).toEqual({ policy: null })
     await expect(one.checkIn(null)).rejects.toMatchObject({ code: 'fleet/unknown-machine' })
-    // Another's certificate is no use without its key.
+    // Another machine's certificate is useless without its key.
     await expect(machine().checkIn(shown)).rejects.toMatchObject({ code: 'fleet/unreachable' })
 
     removeMachine(directory, one.identity.id.slice(-8))
@@ -82,14 +82,14 @@ describe("a fleet's service", () => {
     await expect(one.certificate()).rejects.toMatchObject({ code: 'fleet/removed' })
   })
 
-  it('KEY-3 is known by its key: nothing is sent to another', async () => {
+  it('KEY-3 is authenticated by its pinned key, so an impostor receives nothing', async () => {
     const { secret } = readCode(makeCode(directory, 1, 24))
     const other = createIdentity(systemRandom).id
     await expect(machine().certificate(secret, other)).rejects.toMatchObject({ code: 'fleet/impostor' })
     await expect(machine().certificate(secret)).resolves.toContain('BEGIN CERTIFICATE')
   })
 
-  it('OPS-1 keeps a machine out that reported while it was removed', async () => {
+  it('OPS-1 keeps a machine removed when its report races with the removal', async () => {
     const one = machine()
     const shown = await one.certificate(readCode(makeCode(directory, 1, 24)).secret)
     removeMachine(directory, one.identity.id)
@@ -99,7 +99,7 @@ describe("a fleet's service", () => {
     await expect(one.checkIn(shown)).resolves.toBeDefined()
   })
 
-  it('OPS-1 loses nothing but a report when the power fails while that is written', async () => {
+  it('OPS-1 loses only the report when the power fails while it is written', async () => {
     const one = machine()
     const shown = await one.certificate(readCode(makeCode(directory, 1, 24)).secret)
     await one.checkIn(shown)
@@ -112,13 +112,16 @@ describe("a fleet's service", () => {
     expect(fleet.machine(one.identity.id)).toMatchObject({ report })
   })
 
-  it.runIf(process.geteuid?.() === 0)('OPS-1 is not written by root where another user serves it', () => {
-    chownSync(directory, 1000, 1000)
-    expect(() => makeCode(directory, 1, 24)).toThrow(/sudo -u '#1000'/)
-    chownSync(directory, 0, 0)
-  })
+  it.runIf(process.geteuid?.() === 0)(
+    'OPS-1 refuses commands by root in a folder that another user owns',
+    () => {
+      chownSync(directory, 1000, 1000)
+      expect(() => makeCode(directory, 1, 24)).toThrow(/sudo -u '#1000'/)
+      chownSync(directory, 0, 0)
+    },
+  )
 
-  it('OPS-1 holds up no agent that stops, also when it does not answer', async () => {
+  it('OPS-1 does not delay an agent’s stop when it is unresponsive', async () => {
     const silent = createServer().listen(0, '127.0.0.1')
     const stopping = new AbortController()
     const connected = once(silent, 'connection')
@@ -134,14 +137,14 @@ describe("a fleet's service", () => {
     silent.close()
   }, 10_000)
 
-  it('OPS-1 is not made with a name or an address that no code can hold', async () => {
+  it('OPS-1 refuses a name or address that does not fit in a join code', async () => {
     const other = { ...init, directory: join(directory, 'other') }
     const at = 'fleet.example.org:7443'
     await expect(initFleet({ ...other, name: 'x'.repeat(41), at })).rejects.toThrow('41 characters')
     await expect(initFleet({ ...other, name: 'x', at: 'host:99999' })).rejects.toThrow('not a host and port')
   })
 
-  it('OPS-1 signs no policy that nobody could read: it would be the last', async () => {
+  it('OPS-1 refuses to sign a policy that machines could not parse', async () => {
     const content = {
       rules: null,
       invitations: [],
@@ -151,7 +154,7 @@ describe("a fleet's service", () => {
     await expect(publishPolicy(init, { ...content, peers: [] })).resolves.toBeDefined()
   })
 
-  it('OPS-1 takes no policy that another signed, and no half of a code', () => {
+  it('OPS-1 rejects a policy with a foreign signature, and a truncated join code', () => {
     const policy = { number: 9, at: 0, rules: null, invitations: [], peers: [] }
     const forged = signPolicy(createIdentity(systemRandom), policy)
     expect(() => readPolicy(forged, openFleet(directory).service)).toThrow(/expected a document of/)

@@ -44,12 +44,12 @@ function machineAt(time: VirtualTime, kept?: ActivityView) {
   return { activity, now, disk }
 }
 
-it('DSH-1 tells what the machine did in the last 24 hours, over restarts', async () => {
+it('DSH-1 reports the activity of the last 24 hours across restarts', async () => {
   const time = new VirtualTime(START)
   const { activity, now, disk } = machineAt(time)
   await activity.start()
   await time.advance(5 * MINUTE)
-  // Short tasks that began and ended between two looks.
+  // Short tasks that started and finished between two samples.
   now.used += 4000
   await time.advance(3 * MINUTE)
   now.reasons = [{ code: 'rules/user-active' } as StateView['reasons'][number]]
@@ -78,7 +78,7 @@ it('DSH-1 tells what the machine did in the last 24 hours, over restarts', async
   next.now.running = [{ since: time.now() } as StateView['running'][number]]
   await time.advance(23 * 60 * MINUTE)
   const after = next.activity.view().quarters
-  // The first quarter is more than a day ago; the whole of 23 hours was work.
+  // The first quarter hour is more than a day old. All of the 23 hours were work.
   expect(after[0]?.at).toBeGreaterThan(START)
   expect(after.reduce((sum, { worked }) => sum + worked, 0)).toBe(23 * 60 * MINUTE)
   await next.activity.stop()
@@ -91,14 +91,14 @@ it('DSH-1 counts nothing while the machine sleeps', async () => {
   now.running = [{ since: time.now() } as StateView['running'][number]]
   await activity.start()
   await time.advance(MINUTE)
-  // The clock jumps: the timers stood still.
+  // The clock jumps while the timers are suspended.
   const asleep = new VirtualTime(START + 8 * 60 * MINUTE)
   time.now = () => asleep.now()
   expect(activity.view().quarters).toEqual([{ at: START, worked: MINUTE, paused: 0, waited: 0, reasons: {} }])
   await activity.stop()
 })
 
-it('GOV-4 counts a task that stands still beside the person as time that it waited', async () => {
+it('GOV-4 counts the time of a frozen task as waiting', async () => {
   const time = new VirtualTime(START)
   const { activity, now } = machineAt(time)
   now.running = [{ since: time.now() } as StateView['running'][number]]

@@ -5,10 +5,10 @@ import { describe, expect, it } from 'vitest'
 import { forecastOf, rulesView } from '../../../src/features/governor/rules-view.ts'
 
 const HOUR = 3_600_000
-/** A Monday at midnight, by the clock on the wall. */
+/** A Monday at midnight, local time. */
 const MONDAY = new Date(2026, 0, 5).getTime()
 
-/** Eight days in which somebody sits there from nine to five, every day. */
+/** Eight days on which the user is active from nine to five. */
 const past: readonly Signals[] = Array.from({ length: (8 * 24 * HOUR) / RECORD }, (_, index) => {
   const at = MONDAY + (index + 1) * RECORD
   const hour = new Date(at - RECORD).getHours()
@@ -27,27 +27,27 @@ const past: readonly Signals[] = Array.from({ length: (8 * 24 * HOUR) / RECORD }
 })
 
 describe('the view of the rules', () => {
-  it('GOV-3 says what they would have allowed last week, from what was recorded', () => {
+  it('GOV-3 reports how much work the rules would have allowed last week', () => {
     const { lastWeek, contradictions } = rulesView(DEFAULT_RULES, 'person', past)
     expect([lastWeek.recorded / HOUR, contradictions]).toEqual([7 * 24, []])
-    // Sixteen hours a day, but for the ten minutes after the person left.
+    // Sixteen hours a day, minus the ten minutes after the user leaves.
     expect(Math.abs(lastWeek.allowed / HOUR - 7 * (16 - 1 / 6))).toBeLessThan(1)
     const night = { ...DEFAULT_RULES, hours: [{ from: 0, to: 6 * 60 }] }
     expect(rulesView(night, 'person', past).lastWeek.allowed).toBe(6 * HOUR)
   })
 
-  it('GOV-3 says nothing about last week from its first minutes', () => {
+  it('GOV-3 gives no figure for last week from only minutes of history', () => {
     const minutes = past.slice(0, 3)
     expect(rulesView(DEFAULT_RULES, 'person', minutes).lastWeek).toEqual({ allowed: 0, recorded: 0 })
   })
 
-  it('GOV-3 names rules that would not have worked at all', () => {
+  it('GOV-3 flags rules that would have allowed no work', () => {
     const noon = { ...DEFAULT_RULES, hours: [{ from: 12 * 60, to: 13 * 60 }] }
     expect(rulesView(noon, 'person', past).contradictions).toEqual(['never/last-week'])
     expect(rulesView(noon, 'person', past.slice(0, 100)).contradictions).toEqual([])
   })
 
-  it('GOV-4 expects the next day to go as the same day a week ago, and else goes by the hours', () => {
+  it('GOV-4 forecasts from the same day a week ago, or from the schedule without history', () => {
     const now = MONDAY + 8 * 24 * HOUR
     const { basis, stretches } = forecastOf(DEFAULT_RULES, past, now)
     expect([basis, stretches[0]?.from, stretches.at(-1)?.to]).toEqual(['last-week', now, now + 24 * HOUR])

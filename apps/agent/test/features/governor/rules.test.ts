@@ -35,8 +35,8 @@ async function start(signals: 'watch' | 'none' = 'none', slots: AgentInit['slots
 const codes = ({ reasons }: { readonly reasons: readonly { readonly code: string }[] }): readonly string[] =>
   reasons.map(({ code }) => code)
 
-describe("the person's rules", () => {
-  it('GOV-3 GOV-4 hold from the moment they are saved, over a restart, and are told with what they contradict', async () => {
+describe("the user's rules", () => {
+  it('GOV-3 GOV-4 apply as soon as they are saved, survive a restart, and are shown with their contradictions', async () => {
     const client = await start()
     expect(await client.rules()).toMatchObject({ origin: 'default', contradictions: [] })
     expect(codes(await client.state())).toEqual(['consent/none'])
@@ -50,7 +50,7 @@ describe("the person's rules", () => {
     expect((await again.forecast()).stretches).toMatchObject([{ reasons: ['rules/hours'] }])
   })
 
-  it('GOV-3 are refused with every wrong line, and the old ones stay', async () => {
+  it('GOV-3 are refused with a list of all invalid lines, leaving the old rules in effect', async () => {
     const client = await start()
     const before = await client.rules()
     const refused = await client
@@ -65,19 +65,19 @@ describe("the person's rules", () => {
     expect(await client.rules()).toEqual(before)
   })
 
-  it('GOV-4 do not count for a time when the person says: run anyway', async () => {
+  it('GOV-4 are ignored while the user’s run-anyway override lasts', async () => {
     const client = await start()
     expect(codes(await client.runAnyway({ forMs: 60_000 }))).toEqual(['consent/none', 'person/run-anyway'])
     expect(codes(await client.resumeWork())).toEqual(['consent/none', 'rules/hours'])
   })
 
-  it('GOV-2 are those that spare the person when the file is damaged, and signals are seen for real', async () => {
+  it('GOV-2 fall back to the cautious defaults when the file is damaged, with real signals', async () => {
     writeFileSync(join(dataDirectory, 'remembered', 'rules.sealed'), 'damaged')
     const client = await start('watch')
     expect(await client.rules()).toMatchObject({ origin: 'person', rules: { here: 0, away: 50 } })
   })
 
-  it('GOV-3 say how many tasks run at once, where nobody else has said it', async () => {
+  it('GOV-3 determine the number of concurrent tasks unless it is configured', async () => {
     const client = await start('none', 'by-rules')
     const slots = async (text: string) => {
       await client.setRules({ text })
@@ -86,7 +86,7 @@ describe("the person's rules", () => {
     expect(await slots('away: full')).toBe(slotsFor(100, availableParallelism(), usableMemory()))
     expect(await slots('away: 1 %')).toBe(1)
 
-    // Two tasks that each may have all memory would take the machine from its person.
+    // Two tasks that may each use all memory would leave none for the user.
     const terms = {
       requester: createIdentity(systemRandom).id,
       purpose: 'tests',

@@ -34,8 +34,8 @@ async function next(events: AsyncGenerator<EventView>): Promise<EventView> {
   return value
 }
 
-describe('the person and the agent', () => {
-  it('DSH-2 GOV-4 hear of every other state, also what came while they were away', async () => {
+describe('the governor service', () => {
+  it('DSH-2 GOV-4 streams every state change, including those missed while disconnected', async () => {
     const client = await start()
     const [first, second] = [new AbortController(), new AbortController()]
     const events = client.events(first.signal)
@@ -43,7 +43,7 @@ describe('the person and the agent', () => {
     const told = next(events).finally(() => {
       isTold = true
     })
-    // The stream begins when the agent has it; a pause before that is no event of it.
+    // The stream starts when the agent receives the request, so an earlier pause is not in it.
     while (!isTold) {
       await client.pause({ until: 'tomorrow' })
       await client.resumeWork()
@@ -63,7 +63,7 @@ describe('the person and the agent', () => {
     await Promise.all([missed, gone].map((stream) => stream.next().catch(() => undefined)))
   })
 
-  it('GOV-4 keep the work paused when the disk does not take the pause, and are told so', async () => {
+  it('GOV-4 stays paused and reports the error when the pause cannot be stored', async () => {
     renameSync(remembered, `${remembered}.away`)
     writeFileSync(remembered, 'a file where a folder is needed')
     const client = await start()
@@ -78,13 +78,13 @@ describe('the person and the agent', () => {
     ])
   })
 
-  it('GOV-4 do no work when nobody can tell what the person wished', async () => {
+  it('GOV-4 pauses when the stored override is unreadable', async () => {
     rmSync(remembered, { recursive: true })
     mkdirSync(remembered)
     writeFileSync(join(remembered, 'governor.sealed'), 'damaged')
     await start()
     await agent?.stop()
-    // Also after another restart, until the person says so.
+    // Also after another restart, until the user resumes.
     const client = await start()
     expect((await client.state()).reasons[1]).toMatchObject({ code: 'person/paused', until: null })
     expect((await client.resumeWork()).reasons).toHaveLength(1)

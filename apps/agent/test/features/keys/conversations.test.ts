@@ -47,12 +47,12 @@ afterEach(async () => {
 interface Node {
   readonly identity: Identity
   readonly keys: NodeKeys
-  /** libp2p itself. */
+  /** The underlying libp2p mesh. */
   readonly wire: Mesh
   readonly mesh: Mesh
-  /** What this node put on the wire: protocol and bytes. */
+  /** The protocol and bytes of each request that this node sent. */
   readonly sent: { protocol: string; body: Uint8Array }[]
-  /** What others said to it. */
+  /** The messages that it received. */
   readonly heard: string[]
 }
 
@@ -120,7 +120,7 @@ async function told(promise: Promise<unknown>): Promise<unknown> {
 }
 
 describe('conversations of requester and worker over libp2p', () => {
-  it('MSG-1 KEY-1 are sealed; keys change under load and no message is lost; after an emergency the old open nothing', async () => {
+  it('MSG-1 KEY-1 are encrypted, lose no message during key rotation, and cannot be decrypted after an emergency', async () => {
     const owner = createIdentity(random)
     const alice = await node(owner)
     const bob = await node(owner, alice)
@@ -134,7 +134,7 @@ describe('conversations of requester and worker over libp2p', () => {
     }
     await load()
     for (const one of [alice, bob, alice]) {
-      // While messages are under way.
+      // Rotate while messages are in flight.
       await Promise.all([load(), one.keys.rotate(['sealing'])])
     }
     expect(bob.heard).toHaveLength(n)
@@ -144,7 +144,7 @@ describe('conversations of requester and worker over libp2p', () => {
     const hello = alice.sent.findLast(({ protocol }) => protocol === '/askee/session/open/1')
     const frame = alice.sent.findLast(({ protocol }) => protocol === SAY)
     await bob.keys.emergency('drill', ['sealing'])
-    // What was recorded opens nothing: no session is left, and its opening has no key any more.
+    // Recorded traffic is useless: its session is gone, and so is the key of its handshake.
     expect(await told(alice.wire.request(bob.wire.self, SAY, frame?.body as Uint8Array))).toBe(
       'session/unknown',
     )
@@ -162,7 +162,7 @@ describe('conversations of requester and worker over libp2p', () => {
     }
   })
 
-  it('MSG-2 freeze on an alert, say why, and go on when the owner ends it', async () => {
+  it('MSG-2 stop with a reason in paranoid mode, and resume when the owner ends it', async () => {
     const owner = createIdentity(random)
     const alice = await node(owner)
     const bob = await node(owner, alice)
@@ -179,7 +179,7 @@ describe('conversations of requester and worker over libp2p', () => {
     }
     expect(await told(say(alice, bob, 'two'))).toBe('paranoid/frozen')
     expect(await told(say(bob, alice, 'two'))).toBe('paranoid/frozen')
-    // Consents are critical: they go on, and what travels is of two layers.
+    // Consent messages are critical, so they continue, with two layers of encryption.
     bob.mesh.handle(REVOKE, LIMITS, async ({ body }) => body)
     expect(await alice.mesh.request(bob.wire.self, REVOKE, utf8('revoked'))).toEqual(utf8('revoked'))
     const hello = alice.sent.findLast(({ protocol }) => protocol === '/askee/session/open/1')

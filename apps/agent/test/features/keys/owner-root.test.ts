@@ -29,10 +29,10 @@ async function ownerRootOf({ node, keyStore }: Secrets) {
   }
 }
 
-describe("a node and its owner's root", () => {
+describe('the binding to an owner root', () => {
   const root = createIdentity(systemRandom)
 
-  it('KEY-1 keep what they said of each other, through a backup too, and write it down', async () => {
+  it('KEY-1 is stored, logged, and restored from a key backup', async () => {
     const secrets = await secretsOf(home())
     const { part, acts } = await ownerRootOf(secrets)
     expect(part.tie()).toBe(null)
@@ -49,7 +49,7 @@ describe("a node and its owner's root", () => {
     expect((await ownerRootOf(await secretsOf(dataDirectory))).part.tie()).toEqual(tie)
   })
 
-  it('KEY-1 keep nothing that is of another node or root', async () => {
+  it('KEY-1 is refused if it names another node or root', async () => {
     const secrets = await secretsOf(home())
     const { part } = await ownerRootOf(secrets)
     const [other, otherRoot] = [createIdentity(systemRandom), createIdentity(systemRandom)]

@@ -58,7 +58,7 @@ async function setting() {
     isKnown: () => false,
     isAdmitted: () => false,
   }
-  // The audit key changes every day by itself, whatever a test does with the others.
+  // The audit key rotates daily, regardless of what a test does with the others.
   const rotations = () =>
     log.flatMap(({ action, content }) =>
       action === 'key.rotated' && content.use !== 'audit' ? [content] : [],
@@ -70,8 +70,8 @@ function active(keys: NodeKeys, use: ChainUse): string | undefined {
   return keys.keys().find((key) => key.use === use && key.state === 'active')?.kid
 }
 
-describe('the keys of a node', () => {
-  it('KEY-1 writes once which key followed which and why, also over a restart', async () => {
+describe('the key service', () => {
+  it('KEY-1 logs each rotation once with its previous key and cause, across a restart', async () => {
     const { time, parts, rotations } = await setting()
     const keys = createNodeKeys(parts)
     await keys.start()
@@ -99,7 +99,7 @@ describe('the keys of a node', () => {
     await again.stop()
   })
 
-  it('KEY-1 writes which key followed which whatever was done to the clock, and nothing twice', async () => {
+  it('KEY-1 logs each rotation exactly once when the clock is changed', async () => {
     const { time, parts, rotations } = await setting()
     let ahead = 0
     const clock = { now: () => time.now() + ahead, monotonic: () => time.monotonic() }
@@ -116,7 +116,7 @@ describe('the keys of a node', () => {
     expect(rotations()).toEqual([
       { use: 'sealing-inner', previous: first, kid: expect.anything(), cause: 'asked' },
     ])
-    // One that was made while it was ahead makes room for another, and is not written again by the next process.
+    // A key that was created while the clock was ahead is replaced, and the next process does not log it again.
     ahead = 2 * HOUR
     await again.rotate(['sealing-inner'])
     expect(rotations()).toHaveLength(2)
@@ -129,11 +129,11 @@ describe('the keys of a node', () => {
     await last.stop()
   })
 
-  it('KEY-1 names the cause of each act, and not that of what is done beside it', async () => {
+  it('KEY-1 attributes concurrent rotations to their own causes', async () => {
     const { time, parts, rotations } = await setting()
     const keys = createNodeKeys(parts)
     await keys.start()
-    // All at once: what time asks for, what a person asks for, and an emergency.
+    // A scheduled rotation, a requested one and an emergency, all at once.
     await Promise.all([
       time.advance(23 * HOUR + 120_000),
       keys.rotate(['sealing-inner']),
@@ -143,14 +143,14 @@ describe('the keys of a node', () => {
     const causesOf = (wanted: string) =>
       rotations().flatMap(({ use, cause }) => (use === wanted ? [cause] : []))
     await eventually(() => expect(causesOf('sealing')).toEqual(['due']))
-    // How far time has come when the person's turn is there decides whether one is due as well, before it or with it.
+    // Depending on the time at which the requested rotation runs, a scheduled one may precede or accompany it.
     const wanted = () => causesOf('sealing-inner').filter((cause) => cause !== 'due')
     await eventually(() => expect(wanted().length).toBeGreaterThanOrEqual(2))
     expect(new Set(wanted())).toEqual(new Set(['asked']))
     await keys.stop()
   })
 
-  it('KEY-1 voids keys in an emergency although nothing can be written down, and says so', async () => {
+  it('KEY-1 revokes keys in an emergency even if the audit log fails, and reports the failure', async () => {
     const { parts, log, full, rotations } = await setting()
     const keys = createNodeKeys(parts)
     await keys.start()

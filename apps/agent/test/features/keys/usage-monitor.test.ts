@@ -9,36 +9,36 @@ const START = Date.UTC(2026, 0, 5)
 const GRANT = 'a consent was given'
 const textsOf = ({ alarms }: KeyUsage): string[] => alarms.map(({ text }) => text)
 
-describe("the use of a person's keys", () => {
-  it('KEY-4 is unusual while nobody is there, also the first time', () => {
+describe('the key usage monitor', () => {
+  it('KEY-4 raises an alarm for a use while the user is away, even the first use', () => {
     const once = learn(NO_USAGE, GRANT, START, START - 3 * HOUR)
     expect(textsOf(once)).toEqual([
       'a consent was given while nobody had touched this computer for 180 minutes',
     ])
-    // Unknown is no evidence, and where nobody ever sits nobody is missing.
+    // Unknown input is no evidence, and on an unattended machine no user can be away.
     for (const input of [START - MINUTE, null, 'nobody'] as const)
       expect(textsOf(learn(NO_USAGE, GRANT, START, input))).toEqual([])
   })
 
-  it('KEY-4 is learned: who works from afar is warned once, and a week later nothing is left of it', () => {
+  it('KEY-4 warns a remote user only once, and drops the alarm after a week', () => {
     let known = NO_USAGE
     for (let day = 0; day < 5; day++) known = learn(known, GRANT, START + day * DAY, START - DAY)
     expect(textsOf(known)).toHaveLength(1)
     expect(textsOf(learn(known, GRANT, START + 12 * DAY, START + 12 * DAY))).toEqual([])
   })
 
-  it('KEY-4 is unusual when it is many times more than ever before', () => {
+  it('KEY-4 raises an alarm for a burst far above the previous peak', () => {
     let known = NO_USAGE
     for (let use = 0; use < 200; use++) known = learn(known, GRANT, START + use, START)
     expect(textsOf(known)).toEqual([
       'your keys were used 21 times within an hour, and never more than 0 times before',
     ])
-    // The next time it is known.
+    // The second such burst is normal.
     for (let use = 0; use < 200; use++) known = learn(known, GRANT, START + DAY + use, START + DAY)
     expect(textsOf(known)).toHaveLength(1)
   })
 
-  it('KEY-4 raises no alarm in ten years of a person who gives some consents a week', () => {
+  it('KEY-4 raises no alarm in ten years of a few consents per week', () => {
     const random = seededRandom(5)
     let known = NO_USAGE
     let alarms = 0

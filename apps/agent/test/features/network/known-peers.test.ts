@@ -24,8 +24,8 @@ function setting() {
   return { time, consents, happens, ...knownPeers }
 }
 
-describe('the peers that a node has business with', () => {
-  it('MSG-1 are those with a live consent, and those that it gave work to', () => {
+describe('known peers', () => {
+  it('MSG-1 include peers with a live consent and peers that were assigned a task', () => {
     const { consents, isKnown, isAdmitted, happens } = setting()
     const [granted, invited, worker, stranger] = [newId(), newId(), newId(), newId()]
     grantForTest(consents, granted)
@@ -34,7 +34,7 @@ describe('the peers that a node has business with', () => {
     happens('assigned', worker)
     const peers = [granted, invited, worker, stranger]
     expect(peers.filter(isKnown)).toEqual([granted, worker])
-    // Anybody can take an offer: that displaces nobody whom the owner let in.
+    // Any peer can get a task, so workers never displace peers with a consent.
     expect(peers.filter(isAdmitted)).toEqual([granted])
   })
 

@@ -29,7 +29,7 @@ async function started(name: string) {
   const base = await openContext(environment, init, agentPaths(dataDirectory), opened)
   const mesh = network.node(base.secrets.node.id, { topics: new Map() })
   await mesh.start()
-  /** How often it greeted somebody. */
+  /** The number of greetings that it sent. */
   const greetings = { count: 0 }
   const counting = decorate(mesh, {
     request(to, protocol, ...rest) {
@@ -43,10 +43,10 @@ async function started(name: string) {
   return { node: mesh.self, personality, greetings }
 }
 
-it('PER-5 asks a partner that did not say who it is again, after longer and longer pauses, until it says so', async () => {
+it('PER-5 retries a failed greeting with exponential backoff until it succeeds', async () => {
   const [volunteer, requester] = [await started('volunteer'), await started('requester')]
   const known = () => volunteer.personality.partner(requester.node).personality
-  // The requester has not noticed yet that there is somebody who works for it.
+  // The requester does not know this worker yet.
   volunteer.personality.observe(requester.node, 'asked')
   await time.advance(MINUTE / 2)
   expect([known(), volunteer.greetings.count]).toEqual([null, 1])

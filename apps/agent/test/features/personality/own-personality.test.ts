@@ -4,7 +4,7 @@ import { born, type Relationships } from '@askee/personality'
 import { expect, it } from 'vitest'
 import { createOwnPersonality } from '../../../src/features/personality/own-personality.ts'
 
-it('PER-2 says what it does now also after its machine slept in the middle of something', () => {
+it('PER-2 publishes recent activity after the machine slept with unpublished activity', () => {
   let now = 1_800_000_000_000
   const clock: Clock = { now: () => now, monotonic: () => now }
   const genesis = born(systemRandom, now)

@@ -16,13 +16,13 @@ const withClient = (agent: Agent): Started =>
 const holdersOf = async ({ client }: Started) => (await client.personality()).fragments.own[0]?.holders ?? []
 
 describe('the personality of an agent', () => {
-  it('PER-2 CON-1 is kept in fragments by those who consent, and by them alone', async () => {
+  it('PER-2 CON-1 is stored in fragments only by nodes that granted a consent', async () => {
     const researcher = withClient(await started('researcher', [], PARTS))
     const start = async (name: string) => withClient(await volunteer(name, researcher, PARTS))
     const [anna, bert, carl] = await Promise.all([start('anna'), start('bert'), start('carl')])
     await until('kept by both', async () => (await holdersOf(anna)).length === 2)
     expect((await holdersOf(anna)).toSorted()).toEqual([bert.node, carl.node].toSorted())
-    // Who asked and agreed to nothing keeps nothing, and gives nothing away.
+    // A requester that granted no consent neither stores nor distributes fragments.
     const asking = await researcher.client.personality()
     expect(asking.fragments).toMatchObject({ active: false, others: { count: 0 } })
     expect(await holdersOf(researcher)).toEqual([])

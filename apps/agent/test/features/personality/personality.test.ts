@@ -15,9 +15,9 @@ async function start(
   return Object.assign(agent, { client: createControlClient(agent.socket) })
 }
 
-// Its fragments are with others: personality.heavy.test.ts
+// Fragments are tested in personality.heavy.test.ts.
 describe('the personality of an agent', () => {
-  it('PER-1 is announced to the mesh, and the same after a restart', async () => {
+  it('PER-1 is announced to the mesh and survives a restart', async () => {
     const one = await start('one')
     const other = await start('other', one.mesh.addresses())
     for (const { client } of [one, other]) await client.exchangeFragments({ setting: 'on' })

@@ -13,7 +13,7 @@ import { agentPaths } from '../../../src/runtime/paths.ts'
 const folder = mkdtempSync(join(tmpdir(), 'askee-recovering-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-it('PER-6 asks a partner again that could not say at once whom it knew', async () => {
+it('PER-6 retries a partner that did not answer during a recovery', async () => {
   const time = new VirtualTime()
   const partner = 'friend' as NodeId
   let isReady = false

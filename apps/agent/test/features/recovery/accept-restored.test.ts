@@ -18,7 +18,7 @@ import { acceptRestored, type FoundDatabase } from '../../../src/features/recove
 import { type AgentPaths, agentPaths } from '../../../src/runtime/paths.ts'
 import { openSecrets } from '../../../src/runtime/secrets.ts'
 
-/** Told after each renaming: how the store gives a file that is whole its name. */
+/** Called after each rename, which is how the store commits a complete file. */
 const renames = vi.hoisted(() => ({ heard: (): void => {} }))
 vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>()
@@ -37,7 +37,7 @@ const software = { provider: 'software' } as const
 let homes = 0
 const home = () => agentPaths(join(folder, `${homes++}`))
 
-/** What an agent does with the consents of a directory. */
+/** Opens the consents of a directory as an agent does. */
 async function withConsents<T>(paths: AgentPaths, body: (registry: ConsentRegistry) => T): Promise<T> {
   const { sealing, node, owner } = await openSecrets(software, paths, systemRandom)
   const audit = openDatabase(paths.audit, AUDIT_MIGRATIONS, sealing)
@@ -91,7 +91,7 @@ const codeOf = (work: Promise<unknown>): Promise<unknown> =>
     (error) => errorCode(error) ?? error,
   )
 
-/** Phases of the consents that an agent would start on, or why it would not. */
+/** The phases of the consents that an agent would start with, or the error that stops it. */
 async function openIn(paths: AgentPaths): Promise<string | readonly string[]> {
   try {
     return await withConsents(paths, (registry) => registry.list().map(({ phase }) => phase))
@@ -100,7 +100,7 @@ async function openIn(paths: AgentPaths): Promise<string | readonly string[]> {
   }
 }
 
-/** Two consents, of which one was revoked after the copy of the database was made that stands there again. */
+/** Two consents in a restored database copy. One was revoked after the copy was made. */
 async function rolledBack() {
   const paths = home()
   const ids = await withConsents(paths, (registry) =>
@@ -112,8 +112,8 @@ async function rolledBack() {
   return { paths, ids }
 }
 
-describe('a data directory into which a copy was put back', () => {
-  it('CON-5 CON-2 grants what a peer takes that heard since that everything was revoked', async () => {
+describe('a data directory with a restored copy', () => {
+  it('CON-5 CON-2 grants consents that a peer accepts although it saw a later revoke-all', async () => {
     const paths = home()
     const peer = createRevocationBook({
       database: openDatabase(':memory:', CONSENT_MIGRATIONS),
@@ -142,7 +142,7 @@ describe('a data directory into which a copy was put back', () => {
   })
 
   it.each(['older', 'plain', 'unknown'])(
-    'STO-1 CON-5 has no consent open, wherever the acceptance of one that is %s is killed',
+    'STO-1 CON-5 has no live consent after a crash at any step of accepting a database that is %s',
     async (finding) => {
       const { paths } = await rolledBack()
       if (finding === 'unknown') rmSync(paths.generations)
@@ -153,7 +153,7 @@ describe('a data directory into which a copy was put back', () => {
         opened.pragma("rekey = ''")
         opened.close()
       }
-      // What the disk holds at each moment in which a file of the store has just got its name.
+      // A snapshot of the disk after each rename by the store.
       const images: AgentPaths[] = []
       renames.heard = () => {
         const image = home()
@@ -175,7 +175,7 @@ describe('a data directory into which a copy was put back', () => {
     },
   )
 
-  it('STO-1 CON-5 opens when its owner says so, is logged, and has no consent live that may have been revoked', async () => {
+  it('STO-1 CON-5 opens after the user accepts it, logs that, and suspends consents that may have been revoked', async () => {
     const { paths, ids } = await rolledBack()
     expect(await codeOf(withConsents(paths, () => 0))).toBe('store/rolled-back')
     expect(await accept(paths, false)).toBeNull()
@@ -192,14 +192,14 @@ describe('a data directory into which a copy was put back', () => {
     expect(own).toContain('the disk was replaced')
     expect(own).toContain('consents.db older')
     expect(entries.filter((entry) => entry.includes('consent.suspended'))).toHaveLength(2)
-    // Once: the next copy is refused again, and what is as it was needs no question.
+    // The acceptance applies once: the next copy is refused, and unchanged data needs no confirmation.
     const question = () => expect.unreachable('nothing is to be asked')
     expect((await accept(paths, question))?.databases).toEqual([])
     copyFileSync(`${paths.consents}.copy`, paths.consents)
     expect(await codeOf(withConsents(paths, () => 0))).toBe('store/rolled-back')
   })
 
-  it('STO-1 opens without the file of generations, or without anything but keys, only when its owner says so', async () => {
+  it('STO-1 opens without the generations file, or with only keys, only after the user accepts it', async () => {
     const paths = home()
     await withConsents(paths, (registry) => grantForTest(registry, requester.id))
     rmSync(paths.generations)
@@ -222,7 +222,7 @@ describe('a data directory into which a copy was put back', () => {
     expect(await withConsents(paths, (registry) => registry.list())).toEqual([])
   })
 
-  it('STO-1 encrypts a database of an earlier version only when its owner says so', async () => {
+  it('STO-1 encrypts a plaintext database of an earlier version only after the user accepts it', async () => {
     const paths = home()
     await openSecrets(software, paths, systemRandom)
     openDatabase(paths.consents, CONSENT_MIGRATIONS).close()
@@ -232,7 +232,7 @@ describe('a data directory into which a copy was put back', () => {
     expect(await withConsents(paths, (registry) => registry.list())).toEqual([])
   })
 
-  it('STO-1 is refused as before when what was put there is damaged, or of another store', async () => {
+  it('STO-1 stays refused when the copy is damaged or belongs to another store', async () => {
     const { paths } = await rolledBack()
     const bytes = readFileSync(paths.consents)
     bytes.fill(1, 8192, 8300)

@@ -5,7 +5,7 @@ import type { TargetState } from '../../../src/features/recovery/backup-state.ts
 const DAY = 86_400_000
 const NOW = 100 * DAY
 
-it('REC-2 raises an alarm for a place without a backup for three days, and for one that gives nothing back', () => {
+it('REC-2 raises an alarm for a target with no backup for three days, or with a failed restore drill', () => {
   const last = (at: number) => ({ at, bytes: 1, sent: 1 })
   const alarms = (place: Partial<TargetState>, since = 0) =>
     backupAlarms(
@@ -18,7 +18,7 @@ it('REC-2 raises an alarm for a place without a backup for three days, and for o
   expect(alarms({ last: last(NOW - 4.2 * DAY), problem: 'it is not there' })).toEqual([
     'no backup at /disk for 4 days: it is not there',
   ])
-  // It was named yesterday, or by a restore.
+  // The target was added yesterday, or by a restore.
   expect(alarms({}, NOW - DAY)).toEqual([])
   expect(alarms({}, NOW - 3 * DAY)).toEqual(['no backup at /disk for 3 days'])
   const drill = { at: NOW, problem: null }
@@ -28,7 +28,7 @@ it('REC-2 raises an alarm for a place without a backup for three days, and for o
   ])
 })
 
-it('REC-1 says what to type for a standby that was never seen, and how long another one is away', () => {
+it('REC-1 gives the command to start a standby that was never seen, and how long a known one has been silent', () => {
   const standby = { places: ['/my disk', '/other'], leaseMs: 120_000, seen: null }
   expect(standbyAlarms(standby, NOW)).toEqual([
     expect.stringContaining("askee recovery standby '/my disk' /other --key-file FILE"),

@@ -39,8 +39,8 @@ async function codeOf(work: Promise<unknown>): Promise<string | undefined> {
   )
 }
 
-describe('a backup of keys', () => {
-  it('KEY-2 gives back every lasting secret under another device key, and no key that rotates', async () => {
+describe('a key backup', () => {
+  it('KEY-2 restores all long-lived secrets under a new device key, but no rotating keys', async () => {
     const before = await secretsOf(home())
     await before.keyStore.replace('sealing.00', new Uint8Array(32))
     const backup = await backUpSecrets(before.keyStore, before.sealing.key, PASSPHRASE)
@@ -57,7 +57,7 @@ describe('a backup of keys', () => {
     expect(after.vaultKey.isOutdated()).toBe(false)
   })
 
-  it('KEY-2 brings back every void identity of known nodes and what is told of them, be there as many as can', async () => {
+  it('KEY-2 restores the maximum number of identity revocations of known nodes', async () => {
     const before = await secretsOf(home())
     const parts = { timers: systemTimers, random: systemRandom, logger: silentLogger }
     const openVoids = async (store: typeof before.keyStore) => {
@@ -99,7 +99,7 @@ describe('a backup of keys', () => {
     await after.stop()
   })
 
-  it('KEY-2 with any byte changed, or cut short, is refused as that and leaves nothing', async () => {
+  it('KEY-2 is refused and leaves no files when any byte is changed or it is truncated', async () => {
     const before = await secretsOf(home())
     const backup = await backUpSecrets(before.keyStore, before.sealing.key, PASSPHRASE)
     const dataDirectory = home()
@@ -120,7 +120,7 @@ describe('a backup of keys', () => {
     )
   })
 
-  it('KEY-2 that lacks a secret, or finds keys, restores nothing; a half restored one of before is cleared', async () => {
+  it('KEY-2 restores nothing if a secret is missing or keys exist, and clears an interrupted restore', async () => {
     const deviceKey = await openSoftwareDeviceKey({ path: join(home(), 'device.key'), random: systemRandom })
     const store = await openKeyStore({ directory: home(), deviceKey, random: systemRandom })
     await store.identity('node')
@@ -144,8 +144,8 @@ describe('a backup of keys', () => {
   })
 })
 
-describe('the key of the vault', () => {
-  it('KEY-2 opens a vault of before, that the device key wrapped, and once rotated needs that no more', async () => {
+describe('the vault key', () => {
+  it('KEY-2 opens an old vault wrapped by the device key, which is not needed after a rotation', async () => {
     const directory = home()
     const secrets = await secretsOf(directory)
     const key = secrets.sealing.key

@@ -28,7 +28,7 @@ const LEASE = 2000
 const [place, second] = [join(folder, 'place'), join(folder, 'second')]
 const appointment = { id: 'first', at: 1, lease: LEASE, places: [place] }
 
-/** The tenure of a data directory, as an agent has it that starts there. */
+/** Opens the leader lease of a data directory as a starting agent does. */
 async function tenureOf(name: string) {
   const dataDirectory = join(folder, name)
   const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
@@ -43,17 +43,17 @@ async function tenureOf(name: string) {
   const sign = (): number => leaderLease.identity.sign(utf8('anything')).byteLength
   const key = await base.secrets.keyStore.identity(RECOVERY_KEY)
   const found = (at = place) => findAppointment([folderPlace(at, key.id)], backupSealing(key, base.random))
-  // As beside backups, which are there before a standby is appointed.
+  // The backup state always exists before a standby is appointed.
   for (const at of [place, second]) mkdirSync(join(at, `askee-${key.id}`), { recursive: true })
-  /** What it renewed is of no use after a restart of the system. */
+  /** Simulates a reboot, after which the last renewal is void. */
   const restart = () => leaseFile(base).write({ appointment, renewed: null, isOver: false })
   return { leaderLease, sign, end, found, restart, folder: folderPlace(place, key.id) }
 }
 
-/** A word of before the agent waits is of another time. */
+/** Resolves once the agent waits, because an earlier confirmation is ignored. */
 const unsure = (name: string) => expect.poll(() => existsSync(join(folder, name, 'unsure'))).toBe(true)
 
-it('REC-1 signs nothing more when it lost the places that its standby watches, and goes on when nobody took over', async () => {
+it('REC-1 stops signing when it loses the lease’s targets, and resumes if no standby took over', async () => {
   const first = await tenureOf('agent')
   await first.leaderLease.begin()
   expect(await first.found()).toBeUndefined()
@@ -62,13 +62,13 @@ it('REC-1 signs nothing more when it lost the places that its standby watches, a
   await new Promise((resolve) => setTimeout(resolve, 1.1 * LEASE))
   expect(first.sign()).toBe(64)
 
-  // A short stop changes nothing: the next agent goes on from there.
+  // After a short stop, the next agent continues the lease.
   await first.leaderLease.close()
   const second = await tenureOf('agent')
   await second.leaderLease.begin(AbortSignal.timeout(LEASE))
   expect(second.sign()).toBe(64)
 
-  // As when a disk is not mounted any more: the folder is there, and empty.
+  // As with an unmounted disk, the folder exists but is empty.
   renameSync(place, `${place}-gone`)
   mkdirSync(place)
   await expect.poll(() => second.end).toHaveBeenCalledOnce()
@@ -83,7 +83,7 @@ it('REC-1 signs nothing more when it lost the places that its standby watches, a
   expect(second.sign).toThrow('another machine may be this node now')
 })
 
-it('REC-1 does not depend on places any more when its standby was dismissed', async () => {
+it('REC-1 no longer needs the targets after its standby is dismissed', async () => {
   const { leaderLease, found, sign } = await tenureOf('other')
   await leaderLease.appoint({ ...appointment, places: [second] })
   await expect.poll(() => found(second)).toBeDefined()
@@ -94,7 +94,7 @@ it('REC-1 does not depend on places any more when its standby was dismissed', as
   expect(sign()).toBe(64)
 })
 
-it('REC-1 takes the word that no standby runs for the present wait alone, and tells the places when they are back', async () => {
+it('REC-1 applies the no-standby confirmation only to the current wait, and publishes the dismissal when the targets return', async () => {
   const first = await tenureOf('alone')
   await first.leaderLease.appoint(appointment)
   await expect.poll(() => first.found()).toEqual(appointment)
@@ -114,7 +114,7 @@ it('REC-1 takes the word that no standby runs for the present wait alone, and te
   await expect.poll(() => found()).toBeUndefined()
 })
 
-it('REC-1 does not take back by an earlier dismissal, which a place hears late, that another standby was dismissed', async () => {
+it('REC-1 does not overwrite a newer dismissal with an older one that arrives late', async () => {
   const first = await tenureOf('changed')
   await first.leaderLease.appoint(appointment)
   await expect.poll(() => first.found()).toEqual(appointment)
@@ -126,19 +126,19 @@ it('REC-1 does not take back by an earlier dismissal, which a place hears late, 
   await unsure('changed')
   writeFileSync(join(folder, 'changed', 'alone'), '')
   await beginning
-  // It tried to tell the place, which is away.
+  // It tried to write to the target, which is offline.
   await new Promise((resolve) => setTimeout(resolve, LEASE / 4))
   renameSync(`${place}-away`, place)
   await leaderLease.appoint({ ...appointment, id: 'second', at: 2 })
   await expect.poll(() => found()).toBeDefined()
   await leaderLease.dismiss()
-  // So often the place is tried again.
+  // The retry interval.
   await new Promise((resolve) => setTimeout(resolve, 1.5 * LEASE))
   expect(await found()).toBeUndefined()
 })
 
 it.each(['backups-standby', 'backups', 'standby'])(
-  'REC-1 goes on with damaged files (%s) and no place when a person says that no standby runs, and not before',
+  'REC-1 with damaged files (%s) and no reachable target, waits until the user confirms that no standby runs',
   async (name) => {
     const first = await tenureOf(name)
     await first.leaderLease.appoint(appointment)
@@ -158,10 +158,10 @@ it.each(['backups-standby', 'backups', 'standby'])(
     expect(sign()).toBe(64)
     expect(existsSync(join(folder, name, 'alone'))).toBe(false)
     await leaderLease.close()
-    // Said once: the next start does not ask again.
+    // The confirmation is stored, so the next start does not wait.
     const next = await tenureOf(name)
     await next.leaderLease.begin(AbortSignal.timeout(LEASE))
-    // The place is named again, and still knows the appointment: no standby may follow that.
+    // The target is added again and still records the appointment, which no standby may follow.
     rmSync(place, { recursive: true })
     renameSync(`${place}-away`, place)
     await next.leaderLease.clear(next.folder)

@@ -17,7 +17,7 @@ const key = createIdentity(systemRandom)
 const sealing = backupSealing(key, systemRandom)
 const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
 
-it('REC-1 brings a node back without what a person may have revoked, and removes nothing but its own', async () => {
+it('REC-1 restores a node without permissions that may have been revoked, and deletes only its own files', async () => {
   const disk = join(folder, 'disk')
   mkdirSync(disk)
   const place = folderPlace(disk, key.id)
@@ -41,7 +41,7 @@ it('REC-1 brings a node back without what a person may have revoked, and removes
     ],
   })
 
-  // Longer than the path of a socket may be: none is opened.
+  // Longer than the limit for socket paths, which is fine because no socket is opened.
   const dataDirectory = join(folder, 'n'.repeat(120))
   const restored = await restoreAll({ dataDirectory, deviceKey, key, places: [disk] })
   expect(restored).toMatchObject({
@@ -49,12 +49,12 @@ it('REC-1 brings a node back without what a person may have revoked, and removes
     problems: [expect.stringContaining('askee recovery keep-for NODE')],
   })
   expect(readdirSync(join(dataDirectory, 'remembered')).sort()).toEqual(['backups.sealed', 'rules.sealed'])
-  // What opens the keys is not beside them.
+  // The device key is not stored beside the restored keys.
   expect(readdirSync(join(dataDirectory, 'keys')).sort()).toEqual(['secrets', 'store.key'])
 
   const found = await findNewest([place], sealing)
   const into = (name: string) => ({ dataDirectory: join(folder, name), deviceKey, key, places: [disk] })
-  // Somebody began there while the backups were looked for.
+  // An agent started there during the search for backups.
   mkdirSync(join(folder, 'taken'))
   writeFileSync(join(folder, 'taken', 'audit.db'), 'of another agent')
   await expect(restoreFrom(found, into('taken'))).rejects.toMatchObject({ code: 'agent/restore-occupied' })

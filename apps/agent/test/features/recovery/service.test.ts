@@ -26,7 +26,7 @@ const network = createMemoryMeshNetwork()
 let now = 1000 * DAY
 const clock: Clock = { now: () => now, monotonic: () => now }
 
-/** The backups of an agent that looks after them when told to. */
+/** A backup service whose periodic check runs on demand. */
 async function backupsOf(name: string) {
   let look = (): void => {}
   const timers: Timers = {
@@ -67,7 +67,7 @@ async function backupsOf(name: string) {
     async lookAfter(span: number) {
       now += span
       look()
-      // One thing at a time: this comes after it.
+      // Operations are queued, so this one resolves after the check.
       await expect(backups.forget('/none')).rejects.toMatchObject({ code: 'recovery/unknown-place' })
     },
   }
@@ -85,7 +85,7 @@ it('REC-1 counts a folder and a symbolic link to it as one backup target', async
   expect(backups.view().places).toEqual([])
 })
 
-it('REC-1 REC-2 backs up to all places at one time, and waits for a disk that is not mounted', async () => {
+it('REC-1 REC-2 backs up to all targets together, and waits for an unmounted disk', async () => {
   const { backups, failures, times, lookAfter } = await backupsOf('with-disks')
   const [first, second] = [join(folder, 'first'), join(folder, 'second')]
   await expect(backups.use(first)).rejects.toMatchObject({ code: 'recovery/place' })
@@ -97,13 +97,13 @@ it('REC-1 REC-2 backs up to all places at one time, and waits for a disk that is
   }
   expect(times()).toEqual([now - DAY / 12, now - DAY / 24])
   await backups.start()
-  // It is time for the first one alone.
+  // Only the first target is due.
   await lookAfter((DAY / 48) * 45)
   expect(times()).toEqual([now, now])
   const restored = { problem: null, drill: { problem: null } }
   expect(backups.view()).toMatchObject({ places: [restored, restored], alarms: [] })
 
-  // Its mount point stays, an empty folder on the disk that is backed up.
+  // Its mount point remains as an empty folder on the disk that is backed up.
   rmSync(second, { recursive: true })
   mkdirSync(second)
   const before = now
@@ -123,7 +123,7 @@ it('REC-1 REC-2 backs up to all places at one time, and waits for a disk that is
   await backups.stop()
 })
 
-it('REC-1 goes on with a first backup that did not succeed in one go', async () => {
+it('REC-1 resumes a first backup that failed', async () => {
   const { node, backups, failures, times, lookAfter } = await backupsOf('with-a-peer')
   const holder = network.node(createIdentity(systemRandom).id, { topics: new Map() })
   await holder.start()
@@ -147,7 +147,7 @@ it('REC-1 goes on with a first backup that did not succeed in one go', async () 
   await backups.stop()
 })
 
-it('REC-2 raises an alarm when what it knew of its places cannot be read, until one is named again', async () => {
+it('REC-2 raises an alarm when the list of targets is damaged, until a target is added', async () => {
   const { remembered } = agentPaths(join(folder, 'forgetful'))
   mkdirSync(remembered, { recursive: true, mode: 0o700 })
   writeFileSync(join(remembered, 'backups.sealed'), 'no sealed file')

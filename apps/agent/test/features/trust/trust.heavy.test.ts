@@ -9,7 +9,7 @@ import { PURPOSE, volunteering } from '../../support/volunteering.ts'
 
 const { folder, started, volunteer } = volunteering()
 
-/** Works, and says something else. */
+/** Runs the task but returns a wrong result. */
 function forger(honest: Executor): Executor {
   return decorate(honest, {
     async execute(request) {
@@ -22,8 +22,8 @@ function forger(honest: Executor): Executor {
   })
 }
 
-describe('what a requester learns of its volunteers', () => {
-  it('TRU-2 CMP-8 isolates who is proven wrong step by step, and shows the proof to whoever has no agent', async () => {
+describe("a requester's trust in its volunteers", () => {
+  it('TRU-2 CMP-8 isolates a volunteer that loses a dispute, and exports a proof that verifies without an agent', async () => {
     const doubter = await started('doubter')
     const liar = await volunteer('forger', doubter, { executor: forger })
     await volunteer('emil', doubter, {})
@@ -42,7 +42,7 @@ describe('what a requester learns of its volunteers', () => {
       deadline: 600_000,
       minReputation: 0,
     })
-    // Two who contradict each other are compared; with a third from the start the majority would decide.
+    // Two conflicting results start a dispute. With a third from the start, the majority would decide.
     await isAccused
     await volunteer('fritz', doubter, {})
     expect((await doubter.requester.wait(campaign)).tasks).toMatchObject([{ state: 'accepted', replicas: 3 }])

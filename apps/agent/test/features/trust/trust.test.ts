@@ -21,7 +21,7 @@ const { folder, agents, started, volunteer } = volunteering()
 const secretsOf = (name: string) =>
   openSecrets(DEFAULT_INIT.deviceKey, agentPaths(join(folder, name)), systemRandom)
 
-/** Shows another result than it promised, with its own signature under both. */
+/** Reveals a result that differs from its commitment, and signs both. */
 function perjury(name: string): AgentDecorators {
   return {
     executor: createNullExecutor,
@@ -43,7 +43,7 @@ function perjury(name: string): AgentDecorators {
   }
 }
 
-/** An answer without work. */
+/** Returns a result without computing it. */
 function lyingExecutor(): Executor {
   const honest = createNullExecutor()
   return {
@@ -71,8 +71,8 @@ function submit({ requester }: Agent, tasks: number): Promise<CampaignId> {
   })
 }
 
-describe('what a requester learns of its volunteers', () => {
-  it('TRU-2 keeps who gave a wrong result from all its campaigns, over a restart, and says why', async () => {
+describe("a requester's trust in its volunteers", () => {
+  it('TRU-2 excludes a volunteer with a wrong result from all campaigns, across a restart, and gives the reason', async () => {
     const first = await started('requester')
     const liar = await volunteer('liar', first, { executor: lyingExecutor })
     for (const name of ['anna', 'bert']) await volunteer(name, first, { executor: createNullExecutor })
@@ -100,10 +100,10 @@ describe('what a requester learns of its volunteers', () => {
     expect(asked.has(liar.node)).toBe(false)
   })
 
-  it('TRU-2 TRU-3 tells others how volunteers did who agreed to it, and proofs about one that contradicts itself', async () => {
+  it('TRU-2 TRU-3 publishes reports on volunteers who agreed to it, and proofs against one that contradicts itself', async () => {
     const requester = await started('betrayed')
     const other = await started('other', requester.mesh.addresses())
-    // A report is told once an hour, to those whom the requester reaches by then; a campaign is announced until somebody hears it.
+    // Reports are published hourly to the peers connected by then, whereas a campaign is announced until a peer responds.
     const isReached = new Promise<void>((resolve) => {
       other.mesh.subscribe('/askee/topic/campaigns/1', () => resolve())
     })
@@ -119,7 +119,7 @@ describe('what a requester learns of its volunteers', () => {
       for (const node of openReport(body).nodes.keys()) told.add(node)
     })
     await requester.requester.wait(await submit(requester, 5))
-    // They agreed to a text that says so.
+    // The terms that they accepted mention reporting.
     await expect.poll(() => honest.every(({ node }) => told.has(node))).toBe(true)
     const later = await started('later', other.mesh.addresses())
     for (const { socket } of [requester, other, later]) {
@@ -131,7 +131,7 @@ describe('what a requester learns of its volunteers', () => {
       expect((await createControlClient(socket).trustHistory(perjurer.node)).proven).toBe(true)
     }
 
-    // A requester that told some this and others that is helped by nobody either.
+    // A requester that publishes conflicting reports gets no more help either.
     const { node: identity, deviceKey } = await secretsOf('betrayed')
     deviceKey.close()
     const evidence = noEvidence(Date.now())

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { pendingUpgrade } from '../../../src/features/updates/installed-version.ts'
 import { VERSION } from '../../../src/version.ts'
 
-it('OPS-2 sees that another version was installed over the one that runs', () => {
+it('OPS-2 detects that another version was installed over the running one', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-version-'))
   const file = join(folder, 'package.json')
   const seen = (text: string): string | undefined => {

@@ -11,7 +11,7 @@ import { agentPaths } from '../../../src/runtime/paths.ts'
 const folder = mkdtempSync(join(tmpdir(), 'askee-releases-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-/** Finds a new version when it may go on, and says when it ends. */
+/** A fake updater that reports a new version once it is released, and signals when it exits. */
 const UPDATER = `
 const { existsSync, writeFileSync } = require('node:fs')
 const looking = setInterval(() => {
@@ -22,7 +22,7 @@ const looking = setInterval(() => {
 process.once('exit', () => writeFileSync('ended', ''))
 `
 
-it('UPD-1 tells of no new version that was found when the person had said: never', async () => {
+it('UPD-1 discards the result of a running update check when the user turns checks off', async () => {
   const program = `process.chdir(${JSON.stringify(folder)});${UPDATER}`
   const releases = openUpdateService({
     init: { dataDirectory: folder, updater: [process.execPath, '-e', program, '--'] },
