@@ -1,0 +1,38 @@
+import { fromUtf8, utf8 } from '@askee/core'
+import { describe, expect, it } from 'vitest'
+import { type ControlClient, createClient } from '../src/client.ts'
+
+/** Runs `use` against an agent that responds with `response`, and returns the request with the call's result or error. */
+async function exchange(use: (client: ControlClient) => Promise<unknown>, response = '') {
+  let request = ''
+  const client = createClient(async ({ method, path, body }) => {
+    request = `${method} ${path}${body instanceof Uint8Array ? ` ${fromUtf8(body)}` : ''}`
+    return { bytes: async () => utf8(response), parts: async function* () {} }
+  })
+  const result = await use(client).catch((error: unknown) => error)
+  return { request, result }
+}
+
+describe('the client that is derived from the route table', () => {
+  it('DSH-2 takes path parameters, which it escapes, and then the body', async () => {
+    const { request } = await exchange((client) => client.renew('a/b', { maxRenewals: 1 }))
+    expect(request).toBe('POST /v1/consents/a%2Fb/renew {"maxRenewals":1}')
+  })
+
+  it('DSH-2 ignores extra arguments on a route without a body', async () => {
+    const { request } = await exchange((client) => Promise.all(['abcd'].map(client.resume)))
+    expect(request).toBe('POST /v1/consents/abcd/resume')
+  })
+
+  it('DSH-2 escapes query parameters and omits undefined ones', async () => {
+    const given = await exchange((client) => client.consentHistory('a&b'))
+    expect(given.request).toBe('GET /v1/consents/history?consent=a%26b')
+    expect((await exchange((client) => client.consentHistory())).request).toBe('GET /v1/consents/history')
+  })
+
+  it('DSH-2 returns a response only if it matches the schema', async () => {
+    expect((await exchange((client) => client.recoveryKey(), '{"key":"k"}')).result).toBe('k')
+    const { result } = await exchange((client) => client.recoveryKey(), '{"key":1}')
+    expect(result).toMatchObject({ code: 'client/answer' })
+  })
+})
