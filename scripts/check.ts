@@ -32,6 +32,7 @@ const TEST_PROGRAMS: Step = [
   '--optional',
   '--quiet',
 ]
+const OTHER_LINTERS: Step = ['ruff, mypy and clippy', 'node', 'scripts/lint-python-rust.ts']
 const SYSTEM_PACKAGES: Step = ['system packages', 'node', 'scripts/system-packages.ts']
 const HEAVY: Step = ['heavy tests', ...vitest('--config', 'vitest.heavy.config.ts')]
 const isHeavy = process.argv.includes('--heavy') || process.env.CI === 'true'
@@ -48,7 +49,10 @@ if (process.env.CI === 'true') {
 let failed = ''
 if (process.env.CI === 'true') await run([SYSTEM_PACKAGES])
 // Side by side: the first build leaves a processor unused at times, and a mistake of form shows before it ends.
-await Promise.all([run(isHeavy ? [BUILD, TEST_PROGRAMS] : [BUILD]), run(CHECKS)])
+await Promise.all([
+  run(isHeavy ? [BUILD, TEST_PROGRAMS] : [BUILD]),
+  run(process.env.CI === 'true' ? [...CHECKS, OTHER_LINTERS] : CHECKS),
+])
 await run(isHeavy ? [TESTS, HEAVY] : [TESTS])
 
 const results = reports.flatMap(resultsIn)

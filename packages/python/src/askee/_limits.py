@@ -21,7 +21,7 @@ MAX_SECONDS = 48 * 3600
 FUEL_PER_SECOND = 10**12
 
 _AMOUNT = r"(\d+(?:\.\d+)?)\s*"
-_DURATION = re.compile(rf"(?:{_AMOUNT}d\s*)?(?:{_AMOUNT}h\s*)?(?:{_AMOUNT}m(?:in)?\s*)?(?:{_AMOUNT}s)?", re.I)
+_DURATION = re.compile(rf"(?:{_AMOUNT}d\s*)?(?:{_AMOUNT}h\s*)?(?:{_AMOUNT}m(?:in)?\s*)?(?:{_AMOUNT}s)?", re.IGNORECASE)
 
 
 @dataclass(frozen=True)

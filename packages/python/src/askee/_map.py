@@ -23,7 +23,7 @@ _BASELINE = Allowance(256, 3600)
 #: Without a deadline, a campaign ends after this long without progress.
 _STALL_MINUTES = 7 * 24 * 60
 #: How an agent of an earlier version refuses newer fields and large requests.
-_OLDER_AGENT = re.compile("unrecognized key|body is too large", re.I)
+_OLDER_AGENT = re.compile("unrecognized key|body is too large", re.IGNORECASE)
 
 
 def map(

@@ -1,0 +1,36 @@
+/** Runs ruff and mypy on the Python package, and clippy on the Rust workspace. Needs python3 and cargo. */
+import { spawnSync } from 'node:child_process'
+import { join, resolve } from 'node:path'
+
+const PYTHON_TOOLS = ['ruff==0.17.8', 'mypy==2.5.0']
+const CACHE = resolve('node_modules/.cache/lint')
+const python = join(CACHE, 'venv', process.platform === 'win32' ? 'Scripts' : 'bin', 'python')
+
+run('.', 'python3', '-m', 'venv', join(CACHE, 'venv'))
+run('.', python, '-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...PYTHON_TOOLS)
+run('packages/python', python, '-m', 'ruff', 'check', '--no-cache', '.')
+run('packages/python', python, '-m', 'mypy', '--cache-dir', join(CACHE, 'mypy'), 'src')
+// A target folder of its own, because the build may hold the lock of the default one.
+const target = ['--target-dir', 'target/clippy']
+run(
+  'native-sandbox',
+  'cargo',
+  'clippy',
+  '--quiet',
+  '--locked',
+  '--workspace',
+  '--all-targets',
+  ...target,
+  '--',
+  '-D',
+  'warnings',
+)
+
+function run(cwd: string, command: string, ...args: readonly string[]): void {
+  const { status, error } = spawnSync(command, args, { cwd, stdio: ['ignore', 'inherit', 'inherit'] })
+  if (status === 0) return
+  process.stderr.write(
+    `${command} ${args.slice(0, 2).join(' ')} failed${error ? `: ${error.message}` : ''}\n`,
+  )
+  process.exit(1)
+}
