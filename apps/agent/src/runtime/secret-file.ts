@@ -4,17 +4,28 @@ import { AskeeError, errorCode, hindranceText, shellWord } from '@askee/core'
 import { decodeFirstLine } from '@askee/keys'
 
 const MAX_SECRET_FILE_BYTES = 2048
+/** Any but the tab. They appear when UTF-32, or UTF-16 without a byte order mark, is read as another encoding. */
+const CONTROL_CHARACTER = /[^\P{Cc}\t]/u
 /** Converting the file in place would lock its owner out of keys that an earlier version locked with it. */
-const NOT_UNICODE =
-  'is not text in UTF-8 or UTF-16, so some of its characters cannot be read. Keep it unchanged, because keys that were locked with it open only with it, and write a new file in UTF-8. To switch such keys to the new file: askee keys passphrase --passphrase-file OLD --new-passphrase-file NEW'
+const KEEP_IT =
+  'Keep it unchanged, because keys that were locked with it open only with it, and write a new file in UTF-8. To switch such keys to the new file: askee keys passphrase --passphrase-file OLD --new-passphrase-file NEW'
 
 /**
  * The first line of a UTF-8 or UTF-16 file that only its owner can read: a passphrase or a PIN.
- * @throws AskeeError `agent/secret-file`, also for any other encoding
+ * @throws AskeeError `agent/secret-file`, also for any other encoding, and for control characters
  */
 export async function readSecretFile(path: string): Promise<string> {
   const line = decodeFirstLine(await readPrivateFile(path))
-  if (line === undefined) throw refusal(path, NOT_UNICODE)
+  if (line === undefined)
+    throw refusal(
+      path,
+      `is not text in UTF-8 or UTF-16, so some of its characters cannot be read. ${KEEP_IT}`,
+    )
+  if (CONTROL_CHARACTER.test(line))
+    throw refusal(
+      path,
+      `has control characters, so it is probably UTF-32, or UTF-16 without a byte order mark. ${KEEP_IT}`,
+    )
   return line
 }
 
@@ -39,7 +50,7 @@ export async function unlockWithPassphraseFile<T>(
   for (const candidate of candidates) {
     try {
       const result = await unlock(candidate)
-      if (candidate !== line) onLegacy(legacyWarning(path, candidate))
+      if (candidate !== line || CONTROL_CHARACTER.test(line)) onLegacy(legacyWarning(path, candidate))
       return result
     } catch (error) {
       const code = errorCode(error)

@@ -33,6 +33,8 @@ describe('readSecretFile', () => {
 
   it.each([
     ['Windows-1251', WINDOWS_1251],
+    ['UTF-16LE without a byte order mark or a zero byte', utf16('мояЊфраза')],
+    ['UTF-32', Buffer.from('fffe00006100000062000000', 'hex')],
     ['UTF-16 with a lone surrogate', utf16('\ufeffa\ud800b')],
   ])('KEY-2 refuses a secret in %s instead of dropping characters', async (_name, contents) => {
     await expect(readSecretFile(fileOf(contents))).rejects.toThrow(/Keep it unchanged.*askee keys passphrase/)
@@ -57,6 +59,7 @@ describe('unlockWithPassphraseFile', () => {
     ['a byte order mark', '\ufeffabc', '\ufeffabc\n', 'byte order mark'],
     ['a byte order mark that was since removed', '\ufeffabc', 'abc\n', 'byte order mark'],
     ['Windows-1251', '\ufffd\ufffd\ufffd \ufffd\ufffd\ufffd\ufffd\ufffd', WINDOWS_1251, 'other passphrases'],
+    ['UTF-16 that it read as UTF-8', '<\x04>\x04O\x04', utf16('мояЊфраза'), 'encoding'],
     ['UTF-16', '\ufffd\ufffda\0\r\0', utf16('\ufeffa\r\n'), 'other passphrases'],
   ])(
     'KEY-2 unlocks with a warning what an earlier version locked with %s',
