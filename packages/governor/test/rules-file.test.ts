@@ -57,7 +57,16 @@ describe('the rules file', () => {
 
   it('GOV-3 strips the quotes around a program name', () => {
     expect(readRules('not beside: steam, "Final Cut Pro"').programs).toEqual(['steam', 'Final Cut Pro'])
+    expect(readRules("not beside: 'mygame', ‘obs’, Baldur's").programs).toEqual(['mygame', 'obs', "Baldur's"])
   })
+
+  it.each(['09:00-05:00', '12:30pm-12:15pm', '11am-10am'])(
+    'GOV-3 reads back the hours %s as it writes them',
+    (times) => {
+      const rules = readRules(`Sun: ${times}`)
+      expect(readRules(writeRules(rules))).toEqual(rules)
+    },
+  )
 
   it('GOV-3 decodes UTF-8, UTF-16 and Windows-1252', () => {
     const text = 'täglich: 22:00-6:00'
@@ -82,6 +91,9 @@ describe('the rules file', () => {
     ['Mon: 8-10pm', 'line 1: "8-10pm" can be read in two ways'],
     ['Mon: 10pm-6', 'line 1: "10pm-6" can be read in two ways'],
     ['Mon: 9-5', 'line 1: "9-5" can be read in two ways'],
+    ['Mon-Fri: 9:00-5:00', '"9:00-5:00" can be read in two ways'],
+    ['Mon: 9:30-5', '"9:30-5" can be read in two ways'],
+    ['battery: 1', 'Write 100 % or 1 %.'],
     ['weekdays 12 to 6', 'line 1: "12 to 6" can be read in two ways'],
     ['Mon: 9-12, 1-5', 'line 1: "1-5" can be read in two ways'],
     ['battery: 0.5', 'line 1: "0.5" can be read in two ways. Write 50 % or 0.5 %.'],
@@ -103,7 +115,9 @@ describe('the rules file', () => {
   })
 
   it.each([
-    ['Mon: 9:00-5:00', ['unclear/hours']],
+    ['Mon: 09:00-05:00', ['unclear/hours']],
+    ['not beside: mygame obs', ['unmatched/space']],
+    ['not beside: /opt/My Game/run\nbattery: 1 %', []],
     ['Sun: 10am-6am', ['unclear/hours']],
     ['battery: 0.5 %', ['unclear/fraction']],
     ['network: 0', ['never/low-threshold']],

@@ -19,6 +19,8 @@ const CONTRADICTIONS: Readonly<Record<string, string>> = {
   'unclear/fraction': 'A percentage is below 1 %. For half, write 50 %.',
   'unmatched/wildcard':
     'Wildcards in "not beside" match nothing. Write the name, path or folder of the program.',
+  'unmatched/space':
+    'A name with a space in "not beside" counts as one program. Separate several programs with commas.',
   'unmatched/unsupported': 'This agent cannot see which programs run, so "not beside" has no effect.',
 }
 

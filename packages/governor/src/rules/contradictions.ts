@@ -16,6 +16,7 @@ export const CONTRADICTIONS = [
   'unclear/hours',
   'unclear/fraction',
   'unmatched/wildcard',
+  'unmatched/space',
   'unmatched/unsupported',
 ] as const
 export type Contradiction = (typeof CONTRADICTIONS)[number]
@@ -60,6 +61,7 @@ export function contradictionsOf(
     ['unclear/hours', spansByStartDay(hours).some(isTwelveHourRange)],
     ['unclear/fraction', [away, here, processor, memory, battery].some(isFraction)],
     ['unmatched/wildcard', programs.some((name) => /[*?]/.test(name))],
+    ['unmatched/space', programs.some((name) => /^[^/\\]* [^/\\]*$| \//.test(name))],
     ['unmatched/unsupported', programs.length > 0 && past.seesPrograms === false],
   ]
   return found.filter(([, isSo]) => isSo).map(([code]) => code)

@@ -77,7 +77,8 @@ function named(text: string): readonly number[] | undefined {
 const WHOLE = /^(?:all day|all|always|whole day|24 ?h|ganztägig|ganztaegig|ganztags|immer|den ganzen tag)$/
 const NEVER = /^(?:never|none|no|nothing|off|nie|aus|nichts|-|)$/
 const AM_PM = /[ap]\.?m\.?\s*$/
-const BARE_HOUR = /^\s*[1-9]\d?\s*$/
+/** A time with neither a leading zero nor a word that shows which clock is meant. */
+const BARE_TIME = /^\s*[1-9]\d?(?:[:.]\d{2})?\s*$/
 const CLOCK = /^(\d{1,2})(?:[:.h](\d{2}))?\s*(?:(am|pm|a\.m\.?|p\.m\.?)|uhr|h|o'clock)?$/
 
 /**
@@ -104,7 +105,7 @@ export function parseTimes(text: string, ambiguity: Ambiguity): readonly Span[] 
     // The second range of `9-12, 1-5` is probably the afternoon.
     const isAfterLunch =
       previous !== undefined && previous.to <= 13 * HOUR && from >= HOUR && to <= previous.from
-    const isBare = BARE_HOUR.test(first) && BARE_HOUR.test(last)
+    const isBare = BARE_TIME.test(first) && BARE_TIME.test(last)
     if (ambiguity === 'refuse' && isBare && (isTwelveHourRange(span) || (isAfterLunch && from < to))) {
       return `"${part}" can be read in two ways. Write am or pm at both times, or use the 24-hour clock, as in 9:00-17:00.`
     }

@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 import { onDays, parseDays, parseTimes } from './days.ts'
-import { DAY, mergeSpans, type Span, WEEK } from './hours.ts'
+import { DAY, HOUR, isTwelveHourRange, mergeSpans, type Span, WEEK } from './hours.ts'
 import { DEFAULT_RULES, type Rules } from './rules.ts'
 import { type Ambiguity, SETTINGS } from './settings.ts'
 
@@ -172,6 +172,11 @@ function cutAtMidnight({ from, to }: Span): readonly Span[] {
 
 function timesText({ from, to }: Span): string {
   if (to - from === DAY) return 'all day'
+  // Without am and pm, `readRules` would refuse it as ambiguous. Both times are from 1:00 to 12:59.
+  if (isTwelveHourRange({ from, to }))
+    return [from % DAY, to % DAY]
+      .map((minute) => clock(minute) + (minute < 12 * HOUR ? 'am' : 'pm'))
+      .join('-')
   return `${clock(from % DAY)}-${clock(to % DAY || DAY)}`
 }
 

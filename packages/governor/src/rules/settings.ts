@@ -40,9 +40,9 @@ const PERCENT = /^(?:%|percent|per cent|prozent)?$/
 const FOR = /\s+(?:for|für)\s+/
 const MAX_MINUTES = 24 * 60
 
-/** `0.5` or `1.0` without a percent sign may be a fraction. */
+/** `0.5` or `1` without a percent sign may be a fraction. */
 function fractionAdvice(text: string): string | undefined {
-  const value = /[.,]/.test(text) ? parseNumber(text, /^$/) : undefined
+  const value = parseNumber(text, /^$/)
   if (value === undefined || value === 0 || value > 1) return undefined
   return `Write ${Number((value * 100).toFixed(4))} % or ${value} %.`
 }
@@ -162,7 +162,10 @@ export const SETTINGS: readonly Setting[] = [
     name: 'not beside',
     aliases: ['programs', 'exclusive', 'exclusive applications'],
     read(text) {
-      const programs = text.split(/\s*[,;]\s*/).filter((name) => name !== '')
+      const programs = text
+        .split(/\s*[,;]\s*/)
+        .map((name) => name.replace(/^['‘’`](.*)['‘’`]$/, '$1').trim())
+        .filter((name) => name !== '')
       if (programs.every((name) => name.length <= 100) && programs.length <= 100) {
         return { programs: OFF.test(text.toLowerCase()) ? [] : programs }
       }

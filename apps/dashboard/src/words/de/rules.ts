@@ -99,6 +99,8 @@ export const rules: typeof english = {
       'unclear/fraction': 'Ein Prozentwert liegt unter 1 %. Ist das so gemeint?',
       'unmatched/wildcard':
         'Ein Name mit * oder ? trifft kein Programm. Geben Sie Namen, Pfad oder Ordner an.',
+      'unmatched/space':
+        'Ein Name mit Leerzeichen gilt als ein Programm. Trennen Sie mehrere Programme mit Kommas.',
       'unmatched/unsupported':
         'Askee sieht hier nicht, welche Programme laufen. Die Liste hat keine Wirkung.',
       'never/hours': 'Keine Stunde ist erlaubt, also wird er nie rechnen.',

@@ -106,6 +106,7 @@ export const rules = {
       'unclear/hours': 'Some hours run from one morning into the next. Check that you meant that.',
       'unclear/fraction': 'A percentage is below 1 %. Check that you meant that.',
       'unmatched/wildcard': 'A name with * or ? matches no program. Write its name, path or folder.',
+      'unmatched/space': 'A name with a space counts as one program. Separate several programs with commas.',
       'unmatched/unsupported': 'Askee cannot see which programs run here, so the list has no effect.',
     } as Record<string, string>,
     perConsent: 'What each project may use at most',
