@@ -27,6 +27,16 @@ describe('OutputFolder', () => {
     expect(readdirSync(path).sort()).toEqual(['.askee-campaign', '0.out', '1.out'])
   })
 
+  it('CLI-1 reports a result that was changed, and leaves it', async () => {
+    const path = join(directory, 'edited')
+    const folder = await OutputFolder.open(path, ONE)
+    for (const index of [0, 1]) await folder.write(index, [utf8('answer')])
+    writeFileSync(join(path, '1.out'), 'ANSWER')
+    for (const index of [0, 1]) await folder.compare(index, [utf8('an'), utf8('swer')], 'out')
+    expect(folder.changed).toEqual([join(path, '1.out')])
+    expect(readFileSync(join(path, '1.out'), 'utf8')).toBe('ANSWER')
+  })
+
   it('CLI-1 lets two commands write the same results at once', async () => {
     const path = join(directory, 'shared')
     const first = await OutputFolder.open(path, ONE)

@@ -30,7 +30,7 @@ describe('result names of askee run', () => {
     const { run, results, agent } = await researcher({ 'x/a': '1', 'y/a': '2' })
     await run(['x/a'])
     expect((await run(['y/a'])).notes).toMatch(/out\/a\.out belongs to another input.*out\/y\/a\.out/)
-    await run(['x/a', 'y/a'])
+    expect((await run(['x/a', 'y/a'])).notes).toMatch(/a\.out belongs to another input, \S*x\/a; /)
     expect(results()).toEqual({ 'a.out': '1', 'y/a.out': '2' })
     expect(agent.requests).toHaveLength(2)
   })
@@ -47,13 +47,14 @@ describe('result names of askee run', () => {
     expect(results()).toEqual({ 'a.out': '2' })
   })
 
-  it('CMP-9 follow a moved input also when the task has changed, but not a namesake', async () => {
-    const { run, at, results } = await researcher({ 'x/a': '1', 'x/b': '2', 'y/b': '3' })
+  it('CMP-9 pass from an input that is gone to its namesake, and keep a result of other content aside', async () => {
+    const { run, at, write, results } = await researcher({ 'x/a': '1', 'x/b': '2' })
     await run(['x/a', 'x/b'])
     renameSync(at('x'), at('moved'))
-    await run(['moved/a'], '--', 'other')
-    await run(['y/b'])
-    expect(results()).toEqual({ 'a.out': '1', 'b.out': '2', 'y/b.out': '3' })
+    write('moved/b', '3')
+    const { notes } = await run(['moved/a', 'moved/b'], '--', 'other')
+    const [, aside] = /moved \S*b\.out to \S*out\/(\S+):/.exec(notes) ?? []
+    expect(results()).toEqual({ 'a.out': '1', 'b.out': '3', [`${aside}/b.out`]: '2' })
   })
 
   it('CMP-9 stay reserved while any file of the result exists', async () => {
@@ -87,6 +88,19 @@ describe('askee run with an existing output folder', () => {
     rmSync(at('out/a.out'))
     await run(['a'])
     expect([results(), agent.requests.length]).toEqual([{ 'a.out': '1' }, 1])
+  })
+
+  it('CMP-9 reports results that were changed, and restores them only once they are deleted', async () => {
+    const { run, at, write, results, agent } = await researcher({ a: '1', b: '2', c: '3' })
+    agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), programOutput(stdin)) })
+    await run(['a', 'b', 'c'])
+    const whole = results()
+    write('out/a.out', 'x')
+    rmSync(at('out/b.files'), { recursive: true })
+    const notes = expect.stringMatching(/a\.out was changed.*\nb\.out has lost.*\n1 of 3 results/)
+    expect([await run(['a', 'b', 'c']), results()['a.out']]).toEqual([{ code: 1, notes }, 'x'])
+    for (const name of ['out/a.out', 'out/b.out']) rmSync(at(name))
+    expect([(await run(['a', 'b', 'c'])).code, results(), agent.requests.length]).toEqual([0, whole, 1])
   })
 
   it('CMP-9 recomputes a result for another assurance', async () => {

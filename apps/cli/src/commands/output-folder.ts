@@ -1,4 +1,5 @@
-import { randomUUID } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
+import { createReadStream } from 'node:fs'
 import {
   access,
   constants,
@@ -23,12 +24,16 @@ const PART = /^\.(\d+)\.out\..*part$/
 /** A temporary file that has not changed for this long is abandoned: results come from the local agent. */
 const ABANDONED: Milliseconds = 600_000
 
+type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
+
 /**
  * The folder for the accepted outputs of one campaign. Files are written atomically, and never beside those of another
  * campaign. Several commands may write the same results at once.
  */
 export class OutputFolder {
   readonly path: string
+  /** Files that {@link compare} found to differ from their result. */
+  readonly changed: string[] = []
   readonly #written: Set<number>
   /** Temporary files that existed when the folder was opened. */
   readonly #parts: readonly string[]
@@ -87,15 +92,21 @@ export class OutputFolder {
     return this.#written.has(index)
   }
 
+  /** Adds the file of an earlier command to {@link changed} if it differs. It stays, because it may be the user's edit. */
+  async compare(index: number, pieces: Pieces, ending: 'out' | 'failed'): Promise<void> {
+    const path = join(this.path, `${index}.${ending}`)
+    const found = await hashOf(createReadStream(path)).catch(() => undefined)
+    const expected = await hashOf(pieces)
+    // Earlier versions also stored the output of a task that trapped as `.out`.
+    if (found === undefined && ending === 'failed') return
+    if (found !== expected) this.changed.push(path)
+  }
+
   /**
    * @param ending `failed` for the partial output of a task that ended in a trap, which must not pass for a result
    * @throws AskeeError `cli/output` naming the file, which then does not exist
    */
-  async write(
-    index: number,
-    pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-    ending: 'out' | 'failed' = 'out',
-  ): Promise<void> {
+  async write(index: number, pieces: Pieces, ending: 'out' | 'failed' = 'out'): Promise<void> {
     const name = `${index}.${ending}`
     const path = join(this.path, name)
     const part = join(this.path, `.${index}.out.${randomUUID()}.part`)
@@ -135,6 +146,12 @@ export class OutputFolder {
   #failure(name: string, why: string): AskeeError {
     return new AskeeError('cli/output', `${join(this.path, name)} was not written: ${why}`)
   }
+}
+
+async function hashOf(pieces: Pieces): Promise<string> {
+  const hash = createHash('sha256')
+  for await (const piece of pieces) hash.update(piece)
+  return hash.digest('hex')
 }
 
 async function isAbandoned(part: string): Promise<boolean> {

@@ -60,7 +60,15 @@ export async function showResults(
   const printReason = options.json === true ? printNote : printData
   for (const line of reasonLines(view.tasks, campaign.context)) printReason(line)
   for (const line of trappedLines(view.tasks, campaign.context)) printNote(line)
-  if (view.tasks.some((task) => task.state !== 'accepted')) process.exitCode = EXIT.failure
+  const changed = folder?.changed ?? []
+  if (changed.length > 0) {
+    const names = changed.slice(0, 10).map(printable).join(', ') + (changed.length > 10 ? ' …' : '')
+    printNote(
+      `${count(changed.length, 'file')} changed after being written: ${names}. Delete such a file, and the same command restores it.`,
+    )
+  }
+  if (changed.length > 0 || view.tasks.some((task) => task.state !== 'accepted'))
+    process.exitCode = EXIT.failure
 }
 
 /** Explains the tasks that ended in a trap. Their results are accepted, so the exit code does not show them. */
@@ -106,15 +114,14 @@ async function takeResults(
   const take = async ({ index, digest, output, trap }: Accepted): Promise<void> => {
     const small = output === null ? undefined : Buffer.from(output, 'base64')
     if (small !== undefined) cells.set(index, outputCell(small))
-    const isWanted = folder !== undefined && !folder.has(index)
     const ending = trap === null ? 'out' : 'failed'
-    if (small !== undefined) {
-      if (isWanted) await folder.write(index, [small], ending)
-      return
-    }
-    const pieces = headOf(await client.output(id, digest), (head) => cells.set(index, outputCell(head)))
-    if (isWanted) await folder.write(index, pieces, ending)
-    else for await (const _ of pieces) break
+    const pieces =
+      small === undefined
+        ? headOf(await client.output(id, digest), (head) => cells.set(index, outputCell(head)))
+        : [small]
+    if (folder === undefined) for await (const _ of pieces) break
+    else if (folder.has(index)) await folder.compare(index, pieces, ending)
+    else await folder.write(index, pieces, ending)
   }
   // Several at once: each waits for the disk.
   const taking = new Set<Promise<void>>()

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers'
 import type { ControlClient, ResultView } from '@askee/client'
-import { errorCode } from '@askee/core'
+import { digestOf, errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
 import type { RunOptions } from './index.ts'
 import { type Ending, endingOf, failureOf, unlessAccepted, writeEnding } from './outputs.ts'
@@ -55,7 +55,9 @@ export class Collector {
       if (entry === undefined) continue
       const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
       if (failure === 'out-of-fuel') this.outOfFuelAfter ??= result.cpuTimeMs
-      this.#record.save([[name, { ...entry, failure }]])
+      const output = typeof ending === 'string' ? undefined : ending.output
+      const written = output && { stdout: digestOf(output.stdout), hasFiles: output.files.length > 0 }
+      this.#record.save([[name, { ...entry, failure, written }]])
     }
   }
 

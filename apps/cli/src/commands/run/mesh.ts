@@ -19,7 +19,7 @@ import { waitReporting } from '../waiting.ts'
 import { Collector } from './collect.ts'
 import type { RunOptions } from './index.ts'
 import type { InputFile, Invocation } from './inputs.ts'
-import { hasOutput, markFailed, markSucceeded, okExitLines, unlessAccepted } from './outputs.ts'
+import { changeOf, hasOutput, markFailed, markSucceeded, okExitLines, unlessAccepted } from './outputs.ts'
 import { type Entry, RunRecord } from './record.ts'
 import { throughRestarts } from './restarts.ts'
 import {
@@ -51,7 +51,7 @@ export async function runOnMesh(
   // Before the wait: an input that changes during it must stay newer than its result.
   if (outputDir !== undefined) {
     touchResults(
-      tasks,
+      tasks.filter(({ name }) => !run.changed.has(name)),
       [invocation.program, ...(await expandInputs(common)), ...(check ? [check] : [])],
       outputDir,
     )
@@ -72,6 +72,8 @@ class MeshRun {
   /** Campaigns that have tasks which this run sends again. */
   readonly #replaced = new Set<string>()
   #unsent: RunTask[] = []
+  /** By name: how an earlier result was changed. It may be the user's edit, so it is reported and not replaced. */
+  readonly changed = new Map<string, string>()
 
   constructor(client: ControlClient, plan: RunPlan, record: RunRecord, tasks: readonly RunTask[]) {
     this.#client = client
@@ -86,8 +88,12 @@ class MeshRun {
     const { outputDir, okExit } = this.#plan.options
     if (outputDir !== undefined) {
       this.#record.save(this.#tasks.flatMap((task) => this.#repaired(task, outputDir)))
-      for (const task of this.#tasks)
-        if (this.#entryOf(task)?.failure === undefined) assertNoForeignFailed(outputDir, task.name)
+      for (const task of this.#tasks) {
+        const { failure, written } = this.#entryOf(task) ?? {}
+        if (failure === undefined) assertNoForeignFailed(outputDir, task.name)
+        const change = unlessAccepted(failure, okExit) === null && changeOf(outputDir, task.name, written)
+        if (change) this.changed.set(task.name, change)
+      }
     }
     const states = new Map((await this.#client.campaigns()).map(({ id, state }) => [id, state]))
     for (const task of this.#tasks) {
@@ -150,9 +156,9 @@ class MeshRun {
     for (const batch of batchesOf(this.#unsent)) {
       const campaign = await sendCampaign(this.#client, this.#plan, batch)
       this.#record.save(
-        batch.map(({ name, source, sourceDigest, key }, index) => [
+        batch.map(({ name, source, sourceDigest, insteadOf, key }, index) => [
           name,
-          { source, sourceDigest, key, campaign, index, limits: recorded },
+          { source, sourceDigest, insteadOf, key, campaign, index, limits: recorded },
         ]),
       )
       this.#awaited.set(campaign, new Map(batch.map(({ name }, index) => [index, name])))
@@ -211,12 +217,18 @@ class MeshRun {
       printNote(
         'warning: an earlier version wrote NAME.out for failed tasks too. Those files are left as they are',
       )
+    const changed = this.changed.size
+    for (const [name, change] of [...this.changed].slice(0, 10)) printNote(`${printable(name)}.out ${change}`)
+    if (changed > 10) printNote(`… and ${changed - 10} more that were changed`)
     const where = outputDir === undefined ? '' : ` in ${printable(outputDir)}`
-    const counts = [`${ended.length - undecided - failed.length} of ${count(ended.length, 'result')}${where}`]
+    const counts = [
+      `${ended.length - undecided - failed.length - changed} of ${count(ended.length, 'result')}${where}`,
+    ]
     if (failed.length > 0) counts.push(`${failed.length} failed${where && ' (see NAME.err and NAME.failed)'}`)
+    if (changed > 0) counts.push(`${changed} changed (delete NAME.out, and the same command restores it)`)
     if (undecided > 0) counts.push('the same command retries the others')
     printNote(counts.join('; '))
-    if (failed.length + undecided > 0) process.exitCode = EXIT.failure
+    if (failed.length + undecided + changed > 0) process.exitCode = EXIT.failure
   }
 
   /** Undefined if the result name has no entry, or that of another program, argument or input. */

@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { hindranceText } from '@askee/core'
+import { digestOf, hindranceText } from '@askee/core'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
 import { printable } from '../../terminal/output.ts'
+import type { Entry } from './record.ts'
 
 /** What follows a result's name in the output folder. */
 export const SUFFIXES = ['.out', '.err', '.files', '.failed'] as const
@@ -143,6 +144,20 @@ export function foreignFailedPath(directory: string, name: string): string | und
 /** Whether a task's standard output is in the folder, as a result or as that of a failure. */
 export function hasOutput(directory: string, name: string): boolean {
   return existsSync(join(directory, `${name}.out`)) || existsSync(join(directory, `${name}.failed`, 'stdout'))
+}
+
+/** How a result in the folder differs from what was written, or undefined. */
+export function changeOf(directory: string, name: string, written: Entry['written']): string | undefined {
+  if (written === undefined) return undefined
+  const path = join(directory, name)
+  try {
+    if (digestOf(readFileSync(`${path}.out`)) !== written.stdout) return 'was changed after it was written'
+  } catch (error) {
+    return `cannot be read: ${hindranceText(error)}`
+  }
+  return written.hasFiles && !existsSync(`${path}.files`)
+    ? `has lost its folder ${printable(name)}.files`
+    : undefined
 }
 
 export function removeOutput(directory: string, name: string): void {

@@ -16,6 +16,8 @@ const entrySchema = z.object({
   source: z.string().optional(),
   /** Digest of the input's content, by which it is recognised after a move. */
   sourceDigest: z.string().optional(),
+  /** The usual name of the result, if it has another. */
+  insteadOf: z.string().optional(),
   /** Digest of everything that the result follows from. */
   key: z.string(),
   /** Empty until the task is sent. */
@@ -28,6 +30,8 @@ const entrySchema = z.object({
     .optional(),
   /** Set once the result is written: why the program failed, or null. `--ok-exit` does not change it. */
   failure: z.string().nullable().optional(),
+  /** What was written: the digest of the standard output, and whether the program created files. */
+  written: z.object({ stdout: z.string(), hasFiles: z.boolean() }).optional(),
 })
 const lineSchema = z.tuple([z.string(), entrySchema])
 

@@ -20,7 +20,9 @@ export interface UnnamedInput {
 export interface ResultName {
   readonly name: string
   /** Set if the usual name belongs to another input, or is one that the file system refuses. */
-  readonly insteadOf?: string
+  readonly insteadOf?: string | undefined
+  /** The path of the input that has the usual name, if it is known. */
+  readonly owner?: string | undefined
 }
 
 /**
@@ -51,10 +53,12 @@ export function nameResults(
       return isTaskOf(entry) || (sourceDigest !== undefined && entry.sourceDigest === sourceDigest)
     }),
   )
-  // Earlier versions recorded no path: the longest matching name is the best evidence.
-  fill(({ path }) => table.adopt(path, (_, source) => source === undefined))
+  // The recorded input is gone, or an earlier version recorded none: the longest matching name is the best evidence.
+  fill(({ path }) => table.adopt(path, (_, source) => source === undefined || !existsSync(source)))
   fill(({ path }) => table.create(path, common))
-  return names as ResultName[]
+  return (names as ResultName[]).map((one) =>
+    one.insteadOf === undefined ? one : { ...one, owner: table.ownerOf(one.insteadOf) },
+  )
 }
 
 /** The deepest folder that contains all of the absolute paths. */
@@ -70,7 +74,9 @@ class NameTable {
   readonly #rules: NameRules
   /** By folded name: entries that no input of this run has taken yet. */
   readonly #unclaimed = new Map<string, { name: string; entry: Entry; source: string | undefined }>()
-  readonly #bySource = new Map<string, string>()
+  readonly #bySource = new Map<string, ResultName>()
+  /** By folded name: the path of its input. */
+  readonly #sources = new Map<string, string>()
   /** Folded paths in the output folder: of results, and of the folders above them. */
   readonly #results = new Set<string>()
   readonly #folders = new Set<string>()
@@ -93,7 +99,8 @@ class NameTable {
       )
         this.#reserve(name)
       if (source === undefined) continue
-      this.#bySource.set(source, name)
+      this.#bySource.set(source, { name, insteadOf: entry.insteadOf })
+      this.#sources.set(folded, source)
       if (!source.endsWith(sep + name)) continue
       const base = dirname(`${source.slice(0, -name.length)}x`)
       this.#bases.set(dirname(source), base)
@@ -102,8 +109,12 @@ class NameTable {
   }
 
   recorded(path: string): ResultName | undefined {
-    const name = this.#bySource.get(path)
-    return name === undefined ? undefined : this.#claim(name)
+    const found = this.#bySource.get(path)
+    return found && this.#claim(path, found.name, found.insteadOf)
+  }
+
+  ownerOf(name: string): string | undefined {
+    return this.#sources.get(this.#fold(name))
   }
 
   /** Takes over the entry with the longest name that the path ends in and that `isSame` accepts. */
@@ -112,7 +123,8 @@ class NameTable {
     for (const tail of tailsOf(path).reverse()) {
       const found =
         this.#unclaimed.get(this.#fold(tail)) ?? this.#unclaimed.get(this.#fold(this.#legal(tail)))
-      if (found !== undefined && isSame(found.entry, found.source)) return this.#claim(found.name)
+      if (found !== undefined && isSame(found.entry, found.source))
+        return this.#claim(path, found.name, found.entry.insteadOf)
     }
     return undefined
   }
@@ -120,16 +132,13 @@ class NameTable {
   create(path: string, common: string): ResultName {
     const usual = relative(this.#baseOf(path) ?? common, path)
     const name = this.#legal(usual)
-    if (this.#isFree(name)) return { ...this.#claim(name), ...(name !== usual && { insteadOf: usual }) }
+    if (this.#isFree(name)) return this.#claim(path, name, name === usual ? undefined : usual)
     // One more folder of its path tells it from a namesake elsewhere; a digest tells it from any other.
     const longer = tailsOf(path).find((tail) => tail.length > usual.length)
     const other = [longer && this.#legal(longer)].find(
       (one) => one && !usual.includes(sep) && this.#isFree(one),
     )
-    return {
-      ...this.#claim(other ?? this.#legal(`${basename(path)}~${shortDigest(path)}`)),
-      insteadOf: usual,
-    }
+    return this.#claim(path, other ?? this.#legal(`${basename(path)}~${shortDigest(path)}`), usual)
   }
 
   #baseOf(path: string): string | undefined {
@@ -140,10 +149,11 @@ class NameTable {
     return undefined
   }
 
-  #claim(name: string): ResultName {
+  #claim(path: string, name: string, insteadOf: string | undefined): ResultName {
+    this.#sources.set(this.#fold(name), path)
     this.#unclaimed.delete(this.#fold(name))
     this.#reserve(name)
-    return { name }
+    return { name, insteadOf }
   }
 
   #reserve(name: string): void {

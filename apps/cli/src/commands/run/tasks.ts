@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, utimesSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, relative, resolve } from 'node:path'
 import { digestOf, systemClock } from '@askee/core'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
@@ -26,6 +26,7 @@ export interface RunTask extends Input {
   /** See {@link Entry}. */
   readonly source: string
   readonly sourceDigest: string
+  readonly insteadOf?: string | undefined
   readonly key: string
   /** Whether the entry is for the same program, arguments, input and assurance. */
   readonly isTaskOf: (entry: Entry) => boolean
@@ -70,15 +71,17 @@ export async function readTasks(
   const unnamed = tasks.map((task) => ({ ...task, path: task.path ?? join(directory, UNNAMED) }))
   const names = nameResults(unnamed, directory, record.entries, probeNameRules(directory))
   const renamed = names.filter(({ insteadOf }) => insteadOf !== undefined)
-  for (const { name, insteadOf } of renamed.slice(0, 10)) {
+  for (const { name, insteadOf, owner } of renamed.slice(0, 10)) {
+    const whose = owner === undefined ? ', or the disk refuses that name' : `, ${printable(owner)}`
     printNote(
-      `warning: ${printable(join(outputDir, `${insteadOf}.out`))} belongs to another input, or the disk refuses that name; this result is ${printable(join(outputDir, `${name}.out`))}`,
+      `warning: ${printable(join(outputDir, `${insteadOf}.out`))} belongs to another input${whose}; this result is ${printable(join(outputDir, `${name}.out`))}`,
     )
   }
   if (renamed.length > 10) printNote(`… and ${renamed.length - 10} more results with another name`)
   return tasks.map((task, i) => ({
     ...task,
     name: names[i]?.name ?? '',
+    insteadOf: names[i]?.insteadOf,
     source: relative(directory, unnamed[i]?.path ?? ''),
   }))
 }
@@ -148,16 +151,23 @@ export function reserveResults(
     const [foreign] = record.entries.has(name) ? [] : outputPaths(outputDir, name)
     if (foreign !== undefined) throw foreignError(foreign)
   }
-  const unattributed = known.filter(({ name }) => record.entries.get(name)?.source === undefined)
+  const directory = realpathSync(outputDir)
+  const unattributed = known.filter((task) => {
+    const { source, sourceDigest } = record.entries.get(task.name) ?? {}
+    if (source === undefined) return true
+    return (
+      source !== task.source && sourceDigest !== task.sourceDigest && !existsSync(resolve(directory, source))
+    )
+  })
   setAside(
     unattributed.flatMap(({ name }) => outputPaths(outputDir, name)),
     outputDir,
   )
   for (const { name } of known) removeOutput(outputDir, name)
   record.save(
-    tasks.map(({ name, source, sourceDigest }) => [
+    tasks.map(({ name, source, sourceDigest, insteadOf }) => [
       name,
-      { source, sourceDigest, key: '', campaign: '', index: 0 },
+      { source, sourceDigest, insteadOf, key: '', campaign: '', index: 0 },
     ]),
   )
 }
@@ -174,7 +184,7 @@ function foreignError(path: string): Error {
   )
 }
 
-/** Earlier versions did not record a result's input, so it may be the only result of a namesake in another folder. */
+/** Keeps results whose input is gone, or was not recorded: each may be the only result of a namesake in another folder. */
 function setAside(paths: readonly string[], outputDir: string): void {
   const [first] = paths
   if (first === undefined) return
@@ -186,7 +196,7 @@ function setAside(paths: readonly string[], outputDir: string): void {
   }
   const others = paths.length > 1 ? ` and ${paths.length - 1} more` : ''
   printNote(
-    `warning: moved ${printable(first)}${others} to ${printable(folder)}: an earlier version wrote that result, possibly for another input with the same name`,
+    `warning: moved ${printable(first)}${others} to ${printable(folder)}: that result may belong to another input with the same name`,
   )
 }
 
