@@ -252,6 +252,7 @@ function namesIn(typed: string): string[] {
   return typed
     .split(/[,;]/)
     .map((name) => name.replace(/["“”„]/g, '').trim())
+    .map((name) => name.replace(/^['‘’`](.*)['‘’`]$/, '$1').trim())
     .filter((name) => name !== '')
 }
 
