@@ -77,7 +77,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'AUD-1': [auditLogMeasure],
 }
 
-function positiveNumber(option: 'nodes' | 'tasks' | 'rounds' | 'minutes'): number {
+function positiveNumber(option: 'nodes' | 'tasks' | 'rounds' | 'scale' | 'minutes'): number {
   const value = Number(values[option])
   if (!(value > 0)) throw new Error(`expected a positive number for --${option}, received ${values[option]}`)
   return value
