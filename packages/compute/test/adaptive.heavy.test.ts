@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { type Conduct, simulateCrowd, twentyNodes } from './support/crowd.ts'
 
 describe('adaptive replication over thousands of tasks', () => {
-  it('M-2 needs at most 1.2 replicas a result, and finds who turns', () => {
+  it('M-2 needs at most 1.2 replicas per result, and catches a node that starts cheating', () => {
     const setting = { seed: 1, f: 1, campaigns: [2000], provisional: 1000 }
     const honest = simulateCrowd({ ...setting, nodes: twentyNodes() })
     const turned = simulateCrowd({ ...setting, nodes: twentyNodes('turncoat') })
@@ -11,7 +11,7 @@ describe('adaptive replication over thousands of tasks', () => {
     expect(turned.accused).toEqual(new Set(['node-0']))
   })
 
-  it('M-2 CMP-5 makes nothing wrong final of a node that is right and wrong by turns', () => {
+  it('M-2 CMP-5 accepts no wrong result from a node that alternates correct and wrong results', () => {
     for (let seed = 0; seed < 5; seed++) {
       const nodes = twentyNodes('oscillator')
       const report = simulateCrowd({ seed, f: 1, campaigns: [2000], provisional: 1000, nodes })
@@ -20,7 +20,7 @@ describe('adaptive replication over thousands of tasks', () => {
     }
   })
 
-  it('CMP-5 lets a node that lies now and then land no more wrong results on average than one answer in so many is checked', () => {
+  it('CMP-5 limits the average wrong results of an occasional cheater to the spot-check interval', () => {
     const seeds = Array.from({ length: 20 }, (_, seed) => seed)
     const lost = seeds.map((seed) => {
       const setting = { seed, f: 1, campaigns: [600], provisional: 1000, lies: 0.1 }
@@ -29,13 +29,13 @@ describe('adaptive replication over thousands of tasks', () => {
     expect(lost.reduce((a, b) => a + b, 0) / seeds.length).toBeLessThan(16)
   })
 
-  it('CMP-5 takes no more on the word of a node that is gone whenever others compute what it lied about', () => {
+  it('CMP-5 stops accepting unreplicated results from a node that disappears whenever it is spot-checked', () => {
     const nodes: Conduct[] = ['dodger', ...twentyNodes().slice(0, 5)]
     const lost = Array.from(
       { length: 6 },
       (_, seed) => simulateCrowd({ seed, f: 1, campaigns: [700], provisional: 1000, lies: 0.5, nodes }).wrong,
     )
-    // It would land 13 if it could go on, as it passes most checks.
+    // Unchecked, it would get 13 wrong results accepted, because it passes most spot checks.
     expect(lost.reduce((a, b) => a + b, 0) / lost.length).toBeLessThan(4)
   })
 })

@@ -6,7 +6,7 @@ import { isProvisional } from '../src/coordinator/provisional.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 import { type Conduct, type CrowdInit, simulateCrowd, twentyNodes } from './support/crowd.ts'
 
-/** Nodes of which at most f lie, together and in any of these manners. */
+/** Generates pools with at most f colluding cheaters of the given kinds. */
 function crowds(manners: readonly Conduct[], provisional: readonly number[]): fc.Arbitrary<CrowdInit> {
   return fc.integer({ min: 1, max: 2 }).chain((f) =>
     fc.record({
@@ -25,7 +25,7 @@ function crowds(manners: readonly Conduct[], provisional: readonly number[]): fc
   )
 }
 
-/** A trusted node was given two of the tasks in one turn, and has given the only answers to the first so many. */
+/** Assigns two tasks to a trusted node in one step, and gives it unreplicated results for the first of them. */
 function answeredAlone(answers: number, count = 2): CoordinatorDriver {
   const drivers = ['a secret', 'another', 'a third'].map((secret) => {
     const driver = new CoordinatorDriver({ count, adaptive: { secret, provisional: 9 } })
@@ -33,14 +33,14 @@ function answeredAlone(answers: number, count = 2): CoordinatorDriver {
     driver.vote(driver.assign('a').slice(0, answers), () => 'right')
     return driver
   })
-  // Some secrets have an answer checked at once.
+  // Some secrets select a result for a spot check immediately.
   return drivers.find(({ state }) =>
     state.tasks.slice(0, answers).every((task) => isProvisional(state, task)),
   )!
 }
 
 describe('adaptive replication', () => {
-  it('CMP-5 makes nothing wrong final while at most f nodes lie, also those that are right until they are trusted', () => {
+  it('CMP-5 accepts no wrong result with at most f cheaters, even ones that are honest until trusted', () => {
     fc.assert(
       fc.property(crowds(['liar', 'colluder', 'turncoat'], [0, 5, 1000]), (init) => {
         const { wrong, undecided, honestAccused } = simulateCrowd(init)
@@ -50,7 +50,7 @@ describe('adaptive replication', () => {
     )
   })
 
-  it('CMP-5 makes nothing wrong final whatever f nodes do where no single word is taken', () => {
+  it('CMP-5 accepts no wrong result from f faulty nodes when unreplicated results are disabled', () => {
     fc.assert(
       fc.property(crowds(['colluder', 'turncoat', 'sneak'], [0]), (init) => {
         const { wrong, provisional } = simulateCrowd(init)
@@ -60,7 +60,7 @@ describe('adaptive replication', () => {
     )
   })
 
-  it('CMP-5 never has more results on one word than the requester takes', () => {
+  it('CMP-5 limits unverified results to the `provisional` option', () => {
     fc.assert(
       fc.property(crowds(['turncoat', 'sneak'], [1, 7]), (init) => {
         expect(simulateCrowd(init).provisional).toBeLessThanOrEqual(init.provisional as number)
@@ -69,7 +69,7 @@ describe('adaptive replication', () => {
     )
   })
 
-  it('CMP-5 has others check what a trusted node did alone when it is gone, or trusted no more', () => {
+  it('CMP-5 replicates the unverified results of a node that leaves or loses trust', () => {
     for (const trusted of [['a'], []]) {
       const driver = answeredAlone(1)
       driver.restart()
@@ -84,7 +84,7 @@ describe('adaptive replication', () => {
     }
   })
 
-  it('M-2 CMP-5 has one answer checked of those that a node was given and gave together', () => {
+  it('M-2 CMP-5 spot-checks one result of a batch that was assigned and committed together', () => {
     const driver = answeredAlone(2)
     driver.join('b')
     driver.sweep(10_000)
@@ -95,7 +95,7 @@ describe('adaptive replication', () => {
     expect(driver.state.tasks.map(({ outcome }) => outcome?.kind)).toEqual(['accepted', 'accepted'])
   })
 
-  it('M-2 CMP-4 gives the task of a trusted node that is gone to one other, and compares them when both answer', () => {
+  it("M-2 CMP-4 reassigns a departed trusted node's task to one other node, and compares the results if both respond", () => {
     const begin = (): { driver: CoordinatorDriver; lost: Lease; next: Lease } => {
       const driver = new CoordinatorDriver({ adaptive: { secret: 'a secret', provisional: 9 } })
       driver.join('a')
@@ -115,7 +115,7 @@ describe('adaptive replication', () => {
     expect(driver.task()).toMatchObject({ replicas: 2, outcome: { kind: 'accepted' } })
   })
 
-  it('CMP-5 has one of any ten answers in a row of a trusted node checked', () => {
+  it('CMP-5 spot-checks at least one of any ten consecutive results of a trusted node', () => {
     for (const secret of ['a secret', 'another', 'a third']) {
       const driver = new CoordinatorDriver({ count: 80, adaptive: { secret, provisional: 1000 } })
       driver.join('a')
@@ -149,7 +149,7 @@ describe('adaptive replication', () => {
       },
       other: undefined,
     },
-  ])('CMP-5 takes $how what a trusted node answered before others found it right', ({ end, other }) => {
+  ])('CMP-5 accepts an unreplicated result with one later confirmation $how', ({ end, other }) => {
     const driver = answeredAlone(2, 3)
     driver.assign('a')
     driver.feed({ type: 'departed', node: 'a' as NodeId, reason: 'disconnected' })
@@ -166,7 +166,7 @@ describe('adaptive replication', () => {
     expect(outcomes).toEqual(['accepted', 'accepted', other])
   })
 
-  it('M-2 CMP-4 loses little to nodes that keep silent or crash, over many short campaigns', () => {
+  it('M-2 CMP-4 loses little efficiency to silent or crashing nodes over many short campaigns', () => {
     const nodes: Conduct[] = ['silent', 'silent', 'crasher', ...twentyNodes().slice(3)]
     const campaigns = Array<number>(8).fill(250)
     const { replicas, results, undecided } = simulateCrowd({

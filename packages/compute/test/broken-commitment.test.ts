@@ -23,7 +23,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** A volunteer that promises its result and shows another one. */
+/** A volunteer that commits to one result and reveals another. */
 async function perjurer(): Promise<Volunteer> {
   const handle =
     (mesh: Mesh): Mesh['handle'] =>
@@ -43,8 +43,8 @@ async function perjurer(): Promise<Volunteer> {
   return volunteer
 }
 
-describe('a node that shows another result than it promised', () => {
-  it('TRU-2 is proven by its own two signatures to anybody, and only by both', async () => {
+describe('a node that reveals a result other than the one it committed to', () => {
+  it('TRU-2 is publicly proven guilty by its two signed documents, and not by either alone', async () => {
     const requester = await cluster.requester()
     const liar = await perjurer()
     await cluster.volunteers(3)
@@ -78,7 +78,7 @@ describe('a node that shows another result than it promised', () => {
     }
   })
 
-  it('NET-3 has a proof that fits into one gossip message, however much it signs at once', () => {
+  it('NET-3 yields a proof that fits into one gossip message, regardless of its batch size', () => {
     const { identity } = { identity: cluster.requesterIdentity }
     const campaign = 'f'.repeat(64) as never
     const digest = digestOf(EMPTY_MODULE)
@@ -105,7 +105,7 @@ describe('a node that shows another result than it promised', () => {
     expect(encodeProof('broken-commitment', documents).byteLength).toBeLessThanOrEqual(MAX_PROOF_BYTES)
   })
 
-  it('TRU-3 is never an honest one that gets the same lease twice: it gives the same promise again', async () => {
+  it('TRU-3 cannot be an honest node that gets the same lease twice, because it repeats its commitment', async () => {
     const { id, consent, worker } = await cluster.volunteer()
     const mesh = await cluster.node(cluster.requesterIdentity)
     await mesh.putBlock(EMPTY_MODULE)

@@ -19,8 +19,8 @@ function expectRight(report: CampaignReport, inputs: readonly Uint8Array[]): voi
 }
 
 describe('a campaign over the mesh', () => {
-  it('CMP-3 CMP-6 ends with every result right, three replicas each, and credit of the agreed fuel', async () => {
-    // All four share one thread: one that stands still for a second must not look like a node that is gone.
+  it('CMP-3 CMP-6 finishes with correct results, three replicas per task and credit for the agreed fuel', async () => {
+    // All four nodes share one thread, so a one-second stall must not look like a departed node.
     const policy = { ...FAST.policy, stragglerFloor: 20_000, revealTimeout: 20_000 }
     const patient = { policy, silence: 20_000, requestTimeout: 20_000, retryFor: 20_000 }
     const requester = await cluster.requester(':memory:', patient)
@@ -39,7 +39,7 @@ describe('a campaign over the mesh', () => {
     expect(workers.every(({ worker }) => worker.status().leases.length === 0)).toBe(true)
   })
 
-  it('CMP-3 accuses a liar with evidence that anybody can verify, and accepts only right results', async () => {
+  it('CMP-3 accuses a cheater with publicly verifiable evidence, and accepts only correct results', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(4)
     const liar = await cluster.volunteer(wrong(1))
@@ -64,7 +64,7 @@ describe('a campaign over the mesh', () => {
     expect(new Set(report.accused.map(({ node }) => node))).toEqual(new Set(colluders.map(({ id }) => id)))
   })
 
-  it('CMP-3 says undecidable when nobody agrees and no node is left', async () => {
+  it('CMP-3 reports a task as undecidable when no results agree and no node is left', async () => {
     const requester = await cluster.requester()
     for (let i = 0; i < 3; i++) await cluster.volunteer(wrong(i))
     const report = await requester.wait(await requester.submit(campaignOf(2, { deadline: 2000 })))
@@ -73,7 +73,7 @@ describe('a campaign over the mesh', () => {
     expect(report.accused).toEqual([])
   })
 
-  it('CMP-4 goes on without workers that stay silent, and with those that come late', async () => {
+  it('CMP-4 continues without silent workers and uses workers that join late', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(2)
     await cluster.volunteer(silent)
@@ -83,7 +83,7 @@ describe('a campaign over the mesh', () => {
     expectRight(await requester.wait(id), spec.inputs)
   })
 
-  it('CMP-4 reassigns what a node held that was cut off', async () => {
+  it('CMP-4 reassigns the leases of a disconnected node', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(3)
     const lost = await cluster.volunteer(silent)
@@ -113,7 +113,7 @@ describe('a campaign over the mesh', () => {
     expectRight(await requester.wait(await requester.submit(spec)), spec.inputs)
   })
 
-  it('CMP-2 several campaigns of several workers run side by side', async () => {
+  it('CMP-2 runs several campaigns concurrently on several workers', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(4, async (request) => honest(request))
     const spec = campaignOf(10)

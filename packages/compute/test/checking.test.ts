@@ -25,7 +25,7 @@ function said(text: string, trap: TaskResult['trap'] = null): TaskResult {
   return { output: utf8(text), trap, fuel: 1n as Fuel }
 }
 
-/** Whether each byte of the answer is one more than that of the input: what the tests' tasks are to compute. */
+/** A checker that passes a result if each byte is the input's byte plus one, which is what the test tasks compute. */
 const checker: TaskFunction = ({ input }) => {
   const length = new DataView(input.buffer, input.byteOffset).getUint32(0, true)
   const question = input.subarray(4, 4 + length)
@@ -42,7 +42,7 @@ async function compute(check: TaskFunction, spec: CampaignSpec): Promise<Campaig
 const trapped: TaskFunction = () => ({ output: new Uint8Array(), trap: 'unreachable', fuel: 7n as Fuel })
 
 describe('a requester with a checker', () => {
-  it('CMP-7 accepts nothing wrong from a majority that conspires, and has the rest computed once', async () => {
+  it('CMP-7 accepts no wrong result from a colluding majority, and computes the remaining tasks once', async () => {
     const liars = await cluster.volunteers(3, wrong(1))
     await cluster.volunteers(2, async (request) => {
       await new Promise((resolve) => setTimeout(resolve, 5))
@@ -60,7 +60,7 @@ describe('a requester with a checker', () => {
     expect(tasks.reduce((sum, { replicas }) => sum + replicas, 0)).toBeLessThan(130)
   })
 
-  it('CMP-7 accuses nobody where the checker fails, and says how it did', async () => {
+  it("CMP-7 reports the checker's failure and accuses no node", async () => {
     await cluster.volunteers(3)
     const fail: TaskFunction = () => said('', 'out-of-fuel')
     const report = await compute(fail, campaignOf(5, { ...CHECKED, f: 0 }))
@@ -69,14 +69,14 @@ describe('a requester with a checker', () => {
     expect(report.cancelled).toContain('out-of-fuel')
   })
 
-  it('CMP-7 needs f+1 nodes that say the same for a trap, which leaves nothing to check', async () => {
+  it('CMP-7 needs f+1 equal votes for a trap, which has no output to check', async () => {
     await cluster.volunteers(3, trapped)
     const { tasks } = await compute(checker, campaignOf(1, CHECKED))
     expect(tasks).toMatchObject([{ state: 'accepted', checked: false, replicas: 2 }])
     expect(tasks[0]?.result?.trap).toBe('unreachable')
   })
 
-  it('CMP-7 starts no checker once it has stopped, also when an answer was just being read', async () => {
+  it('CMP-7 starts no checker after stopping, even if a result was being read', async () => {
     const [asked, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const store = createMemoryBlockStore()
     const results = decorate(store, {
@@ -99,7 +99,7 @@ describe('a requester with a checker', () => {
     expect(starts).toBe(0)
   })
 
-  it('CMP-7 refuses a checker that cannot run, and what one node cannot give', async () => {
+  it('CMP-7 rejects a checker that cannot run, and options that need more than one replica', async () => {
     const checkExecutor = createFunctionExecutor(checker)
     const requester = await cluster.requester(':memory:', { checkExecutor })
     const refusals: [Partial<CampaignSpec>, string][] = [

@@ -125,7 +125,7 @@ describe('local checkpoints', () => {
     expect(executor.starts.slice(0, 3)).toEqual([0, 10, 0])
   })
 
-  it('CON-2 write unchanged chunks once, count against the consent, and go with its revocation', async () => {
+  it('CON-2 write unchanged chunks once, count against the consent, and are deleted when it is revoked', async () => {
     const requester = await cluster.requester()
     const store = createMemoryBlockStore()
     let written = 0

@@ -13,7 +13,7 @@ function campaign(names: string, config: Partial<CoordinatorConfig> = {}): Coord
   return driver
 }
 
-/** The node answers, and the checker says this of it. */
+/** Submits a node's result and the checker's verdict on it. */
 function answer(driver: CoordinatorDriver, lease: Lease, said: string, verdict: CheckVerdict): void {
   driver.commit(lease, said)
   expect(checksOf(driver.reveal(lease, said))).toEqual([lease.lease])
@@ -28,14 +28,14 @@ function checksOf(effects: readonly CoordinatorEffect[]): string[] {
   return effects.filter((effect) => effect.type === 'check').map(({ lease }) => lease)
 }
 
-/** Gives out the next lease, after any pause that a node has to make. */
+/** Assigns the next lease, after any backoff. */
 function next(driver: CoordinatorDriver): Lease | undefined {
   driver.now += 60_000
   return driver.assign()[0]
 }
 
 describe('a campaign with a checker', () => {
-  it('CMP-7 makes one answer final that the checker finds right, and has each task computed once', () => {
+  it('CMP-7 accepts a single result that passes the checker, and computes each task once', () => {
     const driver = campaign('abc', { count: 3 })
     const leases = driver.assign()
     expect(leases.map(({ task }) => task)).toEqual([0, 1, 2])
@@ -46,7 +46,7 @@ describe('a campaign with a checker', () => {
     expect(driver.state).toMatchObject({ phase: 'finished', accusations: [] })
   })
 
-  it('CMP-7 accepts nothing before the checker has looked, also after a restart', () => {
+  it('CMP-7 accepts no result before it is checked, even after a restart', () => {
     const driver = campaign('a')
     const lease = next(driver)!
     driver.commit(lease, 'an answer')
@@ -58,7 +58,7 @@ describe('a campaign with a checker', () => {
     expect(driver.task().outcome).toMatchObject({ kind: 'accepted', checked: true })
   })
 
-  it('CMP-7 gives a task to another node after a wrong answer, and accuses once a right one is there', () => {
+  it('CMP-7 reassigns a task after a rejected result, and accuses the node once another result passes', () => {
     const driver = campaign('ab')
     const first = next(driver)!
     answer(driver, first, 'a lie', 'wrong')
@@ -70,7 +70,7 @@ describe('a campaign with a checker', () => {
     expect(driver.state.credit).toEqual({ [second.node]: '5' })
   })
 
-  it('CMP-4 CMP-7 gives a task to a doubtful node where all others are quarantined', () => {
+  it('CMP-4 CMP-7 assigns a task to a suspect node when all others are quarantined', () => {
     const driver = campaign('ab', { count: 2 })
     const [first, second] = driver.assign() as [Lease, Lease]
     answer(driver, first, 'a lie', 'wrong')
@@ -82,7 +82,7 @@ describe('a campaign with a checker', () => {
     expect(given).toMatchObject([{ node: first.node, task: second.task }])
   })
 
-  it('CMP-7 blames nobody for a checker that finds nothing right, ends the campaign and begins no other task for it', () => {
+  it('CMP-7 ends the campaign without blame or new tasks if the checker rejects every result', () => {
     for (const verdict of ['wrong', 'none'] as const) {
       const driver = campaign('abcd', { f: 0, count: 50 })
       const leases = driver.assign()
@@ -101,7 +101,7 @@ describe('a campaign with a checker', () => {
     }
   })
 
-  it('CMP-7 blames nobody for a second right answer to the same question', () => {
+  it('CMP-7 does not blame a node for a different result that also passes the checker', () => {
     const driver = campaign('ab')
     const late = next(driver)!
     driver.commit(late, 'seven')
@@ -115,7 +115,7 @@ describe('a campaign with a checker', () => {
     expect(Object.keys(driver.state.credit)).toEqual(expect.arrayContaining([late.node, quick.node]))
   })
 
-  it('CMP-7 has another node compute a last task whose node is silent, and no more of them than may be', () => {
+  it('CMP-7 adds a limited number of replicas for a final task whose node is silent', () => {
     const driver = campaign('abc', { count: 2 })
     const [first, silent] = driver.assign() as [Lease, Lease]
     driver.now += 1000
@@ -133,7 +133,7 @@ describe('a campaign with a checker', () => {
     expect(driver.state).toMatchObject({ phase: 'finished', accusations: [] })
   })
 
-  it('CMP-7 takes a word about an answer once, and of the node that gave it', () => {
+  it('CMP-7 ignores a duplicate verdict, and one that names the wrong node', () => {
     const driver = campaign('ab')
     const lease = next(driver)!
     driver.commit(lease, 'a lie')

@@ -25,7 +25,7 @@ const withinBound: fc.Arbitrary<ChaosInit> = fc.integer({ min: 1, max: 2 }).chai
   }),
 )
 
-/** Any pool at all: too small, all faulty, empty. */
+/** Generates arbitrary pools, including ones that are too small, all faulty or empty. */
 const anyPool: fc.Arbitrary<ChaosInit> = fc.record({
   f: fc.integer({ min: 0, max: 2 }),
   tasks: fc.integer({ min: 1, max: 5 }),
@@ -47,7 +47,7 @@ function isHonestBehavior(behavior: Behavior | undefined): boolean {
 }
 
 describe('the coordinator under chaos', () => {
-  it('CMP-3 accepts every task, only with right results, and accuses no honest node, with at most f faulty', () => {
+  it('CMP-3 accepts a correct result for every task and accuses no honest node, with at most f faulty nodes', () => {
     fc.assert(
       fc.property(withinBound, (init) => {
         const chaos = new Chaos({ ...init, deadlineSeconds: 2000 })
@@ -62,7 +62,7 @@ describe('the coordinator under chaos', () => {
     )
   })
 
-  it('CMP-3 accepts only what two engines agree on where that is asked for, whatever the pool', () => {
+  it('CMP-3 accepts only results that two engines agree on in a diverse campaign, for any pool', () => {
     fc.assert(
       fc.property(anyPool, (init) => {
         const chaos = new Chaos({ ...init, engines: 'diverse' })
@@ -76,7 +76,7 @@ describe('the coordinator under chaos', () => {
     )
   })
 
-  it('CMP-3 accepts nothing wrong when all nodes of one engine err together, and accuses no honest node', () => {
+  it('CMP-3 accepts no wrong result and accuses no honest node when one engine is faulty', () => {
     const faulty = fc.constantFrom('v8', 'wasmtime')
     fc.assert(
       fc.property(withinBound, faulty, (init, faultyEngine) => {
@@ -90,7 +90,7 @@ describe('the coordinator under chaos', () => {
     )
   })
 
-  it('CMP-4 ends every task once, whatever the pool', () => {
+  it('CMP-4 ends every task exactly once, for any pool', () => {
     fc.assert(
       fc.property(anyPool, (init) => {
         const chaos = new Chaos(init)
@@ -108,7 +108,7 @@ describe('the coordinator under chaos', () => {
     )
   })
 
-  it('CMP-2 gives the same state when it is read from the journal, after every crash', () => {
+  it('CMP-2 restores the same state from the journal after every crash', () => {
     fc.assert(
       fc.property(anyPool, (init) => {
         const chaos = new Chaos(init)
@@ -116,7 +116,7 @@ describe('the coordinator under chaos', () => {
         const { retry, ...others } = chaos.state
         const { retry: kept, ...journaled } = chaos.journaled()
         expect(journaled).toEqual(others)
-        // Their order is no decision; those that want no more replicas are skipped.
+        // Their order does not matter, and tasks that need no more replicas are skipped.
         const wanting = (index: number): boolean =>
           missingReplicas(chaos.state, chaos.state.tasks[index]!) > 0
         expect(kept).toEqual(retry.filter(wanting).sort((a, b) => a - b))
@@ -125,7 +125,7 @@ describe('the coordinator under chaos', () => {
     )
   })
 
-  it('CMP-3 never has two replicas of a task on one node at once, nor more than one vote of it', () => {
+  it('CMP-3 gives a node at most one concurrent replica and one vote per task', () => {
     fc.assert(
       fc.property(anyPool, (init) => {
         const chaos = new Chaos(init)

@@ -71,7 +71,7 @@ function reveal({ lease, node }: Lease, said: string): readonly CoordinatorEffec
 }
 
 describe('assignment', () => {
-  it('CMP-3 waits for 2f+1 distinct nodes and takes distinct operators where it can', () => {
+  it('CMP-3 waits for 2f+1 distinct nodes and prefers distinct operators', () => {
     join('a', { operator: 'one' })
     join('b', { operator: 'one' })
     expect(assign()).toEqual([])
@@ -87,7 +87,7 @@ describe('assignment', () => {
     }
   })
 
-  it('CMP-10 believes nobody more than 64 tasks at once, nor gives anybody more than 256', () => {
+  it('CMP-10 caps a node at 64 slots and 256 leases', () => {
     open(5000)
     for (const name of ['a', 'b', 'c']) join(name, { slots: 1024, queue: 4096 })
     expect(state.nodes['a' as NodeId]).toMatchObject({ slots: 64, window: 65 })
@@ -95,7 +95,7 @@ describe('assignment', () => {
     expect(Math.max(...Object.values(state.nodes).map(({ window }) => window))).toBe(256)
   })
 
-  it('CMP-10 gives the place of a node that is gone to another, but not that of one proven wrong or present', () => {
+  it('CMP-10 evicts a departed node to register another, but never an accused or present one', () => {
     for (const name of ['a', 'b', 'liar']) join(name)
     state.nodes['liar' as NodeId]!.accused = true
     for (const name of ['b', 'liar']) feed({ type: 'departed', node: name as NodeId, reason: 'disconnected' })
@@ -103,13 +103,13 @@ describe('assignment', () => {
     expect(Object.keys(state.nodes).sort()).toEqual(['a', 'c', 'd', 'e', 'liar'])
   })
 
-  it('CMP-10 gives nothing to nodes below the wanted reputation', () => {
+  it('CMP-10 assigns nothing to nodes below the minimum reputation', () => {
     for (const name of ['a', 'b', 'c']) join(name)
     join('new', { reputation: 0.4 })
     expect(assign().map(({ node }) => node)).not.toContain('new')
   })
 
-  it('CMP-4 gives a node no more than it can take, and more once it proves quick', () => {
+  it('CMP-4 limits a node to its lease window, which grows when the node is fast', () => {
     open(100)
     for (const name of ['a', 'b', 'c']) join(name)
     const first = assign()
@@ -120,7 +120,7 @@ describe('assignment', () => {
     for (const node of Object.values(state.nodes)) expect(node.inFlight).toBe(4)
   })
 
-  it('CMP-4 hands a refused lease to another node and leaves a busy node alone for a while', () => {
+  it('CMP-4 reassigns a refused lease and backs off from a busy node', () => {
     for (const name of ['a', 'b', 'c', 'd']) join(name)
     const [first] = assign()
     feed({ type: 'refused', node: first!.node, refusals: [{ lease: first!.lease, code: 'compute/busy' }] })
@@ -130,7 +130,7 @@ describe('assignment', () => {
     expect(state.tasks[0]!.losses).toBe(0)
   })
 
-  it('CON-1 asks nothing more of a node whose consent has ended, until it offers itself again', () => {
+  it('CON-1 assigns nothing to a node whose consent has ended until it offers again', () => {
     open(10)
     for (const name of ['a', 'b', 'c', 'd']) join(name)
     const lease = assign().find(({ node }) => node === 'a')!
@@ -141,7 +141,7 @@ describe('assignment', () => {
     expect(state.nodes['a' as NodeId]!.present).toBe(true)
   })
 
-  it('CON-2 asks a node again whose consent has no room on disk just now, after a rest', () => {
+  it('CON-2 retries a node whose storage quota is temporarily full after a backoff', () => {
     open(10)
     for (const name of ['a', 'b', 'c', 'd']) join(name)
     const lease = assign().find(({ node }) => node === 'a')!
@@ -156,7 +156,7 @@ describe('assignment', () => {
 })
 
 describe('lost leases', () => {
-  /** Two minutes of sweeps, nodes offering themselves as they do at every announcement. */
+  /** Runs two minutes of sweeps, with nodes repeating their offers as they do at every announcement. */
   function pass(names: readonly string[], seconds = 120): Lease[] {
     const given: Lease[] = []
     for (let i = 0; i < seconds; i++) {
@@ -168,7 +168,7 @@ describe('lost leases', () => {
     return given
   }
 
-  /** Nodes that were away are back without what they had, as after a restart. */
+  /** Brings absent nodes back without their leases, as after a restart. */
   function forgetAway(): void {
     const away = [...state.leases.values()].filter((lease) => lease.away)
     const losses = away.map(({ id, node }) => ({ lease: id, node, reason: 'forgotten' }))
@@ -252,7 +252,7 @@ describe('lost leases', () => {
     expect(state.tasks[0]!.outcome?.kind).toBe('accepted')
   })
 
-  it('CMP-4 lets a node try again after its failure only after a while', () => {
+  it('CMP-4 lets a node retry a failed task only after a backoff', () => {
     for (const name of ['a', 'b', 'c']) join(name)
     const [{ lease, node }] = assign() as [Lease]
     feed({ type: 'lost', losses: [{ lease, node, reason: 'fault/child-died' }] })
@@ -261,8 +261,8 @@ describe('lost leases', () => {
   })
 })
 
-describe('a node that fails at one task and does others', () => {
-  it('CMP-4 waits longer each time before it tries that task again', () => {
+describe('a node that fails at one task and completes others', () => {
+  it('CMP-4 backs off longer before each retry of that task', () => {
     open(2)
     const fail = ({ lease, node }: Lease): void => {
       feed({ type: 'lost', losses: [{ lease, node, reason: 'fault/engine' }] })
@@ -272,7 +272,7 @@ describe('a node that fails at one task and does others', () => {
     expect(leases.map(({ task }) => task)).toEqual([0, 1])
     fail(leases[0]!)
     now += DEFAULT_POLICY.backoffBase
-    // Doing another task clears the node's strikes, not what it failed at.
+    // Completing another task clears the node's strikes, but not its failures at this task.
     commit(leases[1]!, 'x')
     fail(assign().find(({ task }) => task === 0)!)
     now += DEFAULT_POLICY.backoffBase
@@ -283,7 +283,7 @@ describe('a node that fails at one task and does others', () => {
 })
 
 describe('commit and reveal', () => {
-  it('CMP-3 asks nobody to reveal before all have committed', () => {
+  it('CMP-3 requests no reveal before all replicas have committed', () => {
     for (const name of ['a', 'b', 'c']) join(name)
     const [a, b, c] = assign() as [Lease, Lease, Lease]
     expect(types(commit(a, 'x'))).not.toContain('reveal')
@@ -291,7 +291,7 @@ describe('commit and reveal', () => {
     expect(types(commit(c, 'x')).filter((type) => type === 'reveal')).toHaveLength(3)
   })
 
-  it('CMP-3 waits for stragglers only so long once f+1 have committed', () => {
+  it('CMP-3 waits a limited time for stragglers once f+1 replicas have committed', () => {
     for (const name of ['a', 'b', 'c']) join(name)
     const [a, b] = assign() as [Lease, Lease]
     commit(a, 'x')
@@ -305,7 +305,7 @@ describe('commit and reveal', () => {
     expect(state.tasks[0]!.outcome?.kind).toBe('accepted')
   })
 
-  it('CMP-3 holds a node to its first commitment', () => {
+  it("CMP-3 keeps a node's first commitment and ignores later ones", () => {
     for (const name of ['a', 'b', 'c']) join(name)
     const leases = assign() as [Lease, Lease, Lease]
     commit(leases[0], 'x')
@@ -315,7 +315,7 @@ describe('commit and reveal', () => {
     expect(types(reveal(leases[0], 'y'))).toContain('accused')
   })
 
-  it('CMP-3 accuses who reveals other than it committed to, and does not count the vote', () => {
+  it('CMP-3 accuses a node whose reveal does not match its commitment, and discards the vote', () => {
     for (const name of ['a', 'b', 'c', 'd']) join(name)
     const leases = assign() as [Lease, Lease, Lease]
     for (const lease of leases) commit(lease, lease === leases[0] ? 'lie' : 'x')
@@ -336,7 +336,7 @@ describe('commit and reveal', () => {
     })
   })
 
-  it('CMP-3 takes no reveal that it did not ask for', () => {
+  it('CMP-3 ignores an unrequested reveal', () => {
     for (const name of ['a', 'b', 'c']) join(name)
     const [a] = assign() as [Lease]
     commit(a, 'x')
@@ -344,7 +344,7 @@ describe('commit and reveal', () => {
     expect(state.leases.get(a.lease)!.stage).toBe('committed')
   })
 
-  it('CMP-4 does not wait for ever for a reveal', () => {
+  it('CMP-4 times out a withheld reveal', () => {
     for (const name of ['a', 'b', 'c']) join(name)
     const [a, b, c] = assign() as [Lease, Lease, Lease]
     for (const lease of [a, b, c]) commit(lease, 'x')
@@ -376,7 +376,7 @@ describe('decision', () => {
     expect(new Set(state.accusations.map(({ node }) => node)).size).toBe(2)
   })
 
-  it('CMP-3 gives a proven liar nothing more', () => {
+  it('CMP-3 assigns no more work to an accused node', () => {
     open(40)
     for (const name of ['a', 'b', 'liar']) join(name)
     const leases = assign().filter(({ task }) => task === 0)
@@ -389,7 +389,7 @@ describe('decision', () => {
     expect(assign().map(({ node }) => node)).not.toContain('liar')
   })
 
-  it('CMP-3 accuses a liar whose reveal comes after the decision', () => {
+  it('CMP-3 accuses a cheater whose reveal arrives after the decision', () => {
     for (const name of ['a', 'b', 'liar']) join(name)
     const leases = assign()
     for (const lease of leases) commit(lease, lease.node === 'liar' ? 'lie' : 'x')
@@ -404,7 +404,7 @@ describe('decision', () => {
     ])
   })
 
-  it('CMP-3 calls it undecidable when two results have f+1 votes', () => {
+  it('CMP-3 reports a task as undecidable when two results have f+1 votes each', () => {
     open(1, 0)
     state.tasks[0]!.wanted = 2
     for (const name of ['a', 'b']) join(name)
@@ -413,7 +413,7 @@ describe('decision', () => {
     expect(state.accusations).toEqual([])
   })
 
-  it('CMP-3 blames nobody where one node decides: what it went on from may have been another node’s lie', () => {
+  it("CMP-3 blames no node with f = 0, where a result may stem from another node's false checkpoint", () => {
     open(1, 0)
     for (const name of ['a', 'b']) join(name)
     now += 3000
@@ -432,7 +432,7 @@ describe('decision', () => {
     expect(state.accusations).toEqual([])
   })
 
-  it('CMP-6 credits the agreed fuel to those who agreed and nothing to others', () => {
+  it('CMP-6 credits the agreed fuel only to the nodes that agreed', () => {
     for (const name of ['a', 'b', 'liar']) join(name)
     vote({ a: 'x', b: 'x', liar: 'lie' })
     expect(state.credit).toEqual({ a: '5', b: '5' })
@@ -443,7 +443,7 @@ describe('decision', () => {
     ).toEqual(['accepted', 'accepted', 'rejected'])
   })
 
-  it('CMP-4 ends what is left at the deadline', () => {
+  it('CMP-4 ends undecided tasks at the deadline', () => {
     open(3)
     for (const name of ['a', 'b', 'c']) join(name)
     assign()
@@ -453,7 +453,7 @@ describe('decision', () => {
     expect(state.leases.size).toBe(0)
   })
 
-  it('CMP-4 ends at its deadline what is open for tasks already decided, once and without blame', () => {
+  it('CMP-4 cancels the open leases of decided tasks at the deadline, once and without blame', () => {
     open(1)
     for (const name of ['a', 'b', 'c']) join(name)
     const leases = assign()
@@ -468,7 +468,7 @@ describe('decision', () => {
     expect(step(state, { type: 'sweep', now }).changed).toBe(false)
   })
 
-  it('CMP-2 asks again for reveals and settlements after a restart', () => {
+  it('CMP-2 resends reveal requests and settlements after a restart', () => {
     open(2)
     for (const name of ['a', 'b', 'c']) join(name)
     const leases = assign()

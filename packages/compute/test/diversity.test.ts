@@ -26,7 +26,7 @@ async function volunteers(count: number, engine: EngineName, task: TaskFunction 
 const DIVERSE = { engines: 'diverse' } as const
 
 describe('a campaign that asks for engine diversity', () => {
-  it('CMP-3 accepts what both engines agree on, and says how many votes each gave', async () => {
+  it('CMP-3 accepts results that both engines agree on, and reports the votes per engine', async () => {
     const requester = await cluster.requester()
     await volunteers(3, 'wasmtime')
     await volunteers(2, 'v8')
@@ -39,7 +39,7 @@ describe('a campaign that asks for engine diversity', () => {
     }
   })
 
-  it('CMP-3 has its tasks run on the engines that nodes offered, and others on any', async () => {
+  it('CMP-3 runs its tasks on the engine that each node offered, while other campaigns may use any', async () => {
     const requester = await cluster.requester()
     const asked = new Set<unknown>()
     const noting: TaskFunction = (request) => {
@@ -54,7 +54,7 @@ describe('a campaign that asks for engine diversity', () => {
     expect([...asked]).toEqual(['described', undefined])
   })
 
-  it('CMP-3 refuses every task where there is one engine alone, and names it', async () => {
+  it('CMP-3 decides no task when only one engine is available, and names that engine', async () => {
     const requester = await cluster.requester()
     await volunteers(3, 'v8')
     const report = await requester.wait(await requester.submit(campaignOf(2, { ...DIVERSE, deadline: 2000 })))
@@ -68,7 +68,7 @@ describe('a campaign that asks for engine diversity', () => {
     )
   })
 
-  it('CMP-3 accepts nothing when one engine errs, and accuses nobody', async () => {
+  it('CMP-3 accepts no result and accuses no node when one engine is faulty', async () => {
     const requester = await cluster.requester()
     await volunteers(2, 'wasmtime', wrong(1))
     await volunteers(2, 'v8')
@@ -99,7 +99,7 @@ describe('a campaign that asks for engine diversity', () => {
     expect(tasks).toMatchObject([{ state: 'accepted', engines: { v8: 1 } }])
   })
 
-  it('CMP-1 is published in a form that says so, and any other in the form that all nodes know', async () => {
+  it('CMP-1 uses the newer manifest format, while other campaigns use the one that all nodes support', async () => {
     const requester = await cluster.requester()
     const heard = new Map<string, unknown>()
     requester.mesh.subscribe(CAMPAIGN_TOPIC, ({ body }) => {

@@ -17,7 +17,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** A gate that stops opening after `opened` checks. */
+/** A consent gate that denies every check after the first `opened`. */
 function closingAfter(opened: number): (gate: ConsentGate) => ConsentGate {
   return (gate) =>
     decorate(gate, {
@@ -42,7 +42,7 @@ async function stranger(): Promise<{ identity: Identity; mesh: Mesh }> {
   return { identity, mesh: await cluster.node(identity) }
 }
 
-/** A manifest of `identity`, as it would be announced. */
+/** A manifest signed by `identity`, as it would be announced. */
 function manifestOf(identity: Identity, created = Date.now(), purpose = 'tests'): Uint8Array {
   return signManifest(identity, {
     v: 1,
@@ -67,7 +67,7 @@ function assignment(manifest: Uint8Array, consent: string, lease = 'ab'.repeat(1
   return encode({ v: 1, manifest, consent, leases })
 }
 
-/** A gate that opens until `end` is called. */
+/** A consent gate that allows work until `end` is called. */
 function closable() {
   let isOver = false
   const gate = (own: ConsentGate): ConsentGate =>
@@ -83,7 +83,7 @@ function closable() {
   return { gate, end }
 }
 
-/** Why leases of this volunteer were lost, as they are. */
+/** Collects the reasons for this volunteer's lost leases. */
 function lossesOf(
   requester: Awaited<ReturnType<Cluster['requester']>>,
   { id }: Volunteer,
@@ -95,7 +95,7 @@ function lossesOf(
   return lost
 }
 
-describe('the doors of consent', () => {
+describe('consent checks', () => {
   it('CON-1 makes no offer without a consent that covers the campaign', async () => {
     const requester = await cluster.requester()
     const tasks = { ...PERMISSIONS.tasks, kinds: ['ml-training' as const] }
@@ -109,7 +109,7 @@ describe('the doors of consent', () => {
     expect(worker.hasUncovered(requester.mesh.self)).toBe(true)
   })
 
-  it('CON-1 takes no work that says it is for another purpose than the consent names, offered or assigned', async () => {
+  it("CON-1 refuses work whose purpose differs from the consent's, at offer and at assignment", async () => {
     const requester = await cluster.requester()
     const { id, consent, worker } = await cluster.volunteer()
     const events: string[] = []
@@ -123,7 +123,7 @@ describe('the doors of consent', () => {
     expect(worker.status().leases).toEqual([])
   })
 
-  it('CON-7 writes down for which campaign and stated purpose a consent was used', async () => {
+  it('CON-7 records the campaign and stated purpose for which a consent was used', async () => {
     const requester = await cluster.requester()
     const { registry, consent } = await cluster.volunteer()
     const campaign = await requester.submit(campaignOf(1, { f: 0 }))
@@ -206,7 +206,7 @@ describe('the doors of consent', () => {
     expect(fetched).toEqual([digestOf(EMPTY_MODULE)])
   })
 
-  it('CON-1 shows nothing once the consent has ended, without blame, whoever asks first', async () => {
+  it('CON-1 reveals no result after the consent has ended, and the worker is not blamed', async () => {
     for (const heartbeatPeriod of [60, 60_000]) {
       const requester = await cluster.requester(':memory:', { silence: 10_000 })
       const { gate, end } = closable()
@@ -226,7 +226,7 @@ describe('the doors of consent', () => {
       end()
       goOn.resolve()
       await requester.wait(id)
-      // It offers itself again, for its consent seems to cover the campaign, and refuses again.
+      // It offers again, because its consent appears to cover the campaign, and refuses again.
       expect(new Set(lost)).toEqual(new Set(['consent/expired']))
       expect(revoked.worker.status()).toMatchObject({ leases: [], failed: 0 })
       expect(revoked.worker.status().credit.size).toBe(0)
@@ -249,7 +249,7 @@ describe('the doors of consent', () => {
     expect((await requester.wait(id)).state).toBe('finished')
   })
 
-  it('CMP-10 the place of a node that is gone is free for another', async () => {
+  it('CMP-10 the requester replaces a departed node when it is at its node limit', async () => {
     const requester = await cluster.requester(':memory:', { maxNodes: 2 })
     const [gone] = await cluster.volunteers(2, () => new Promise(() => {}))
     const id = await requester.submit(campaignOf(1))
@@ -267,7 +267,7 @@ describe('the doors of consent', () => {
     expect(requester.report(id).state).toBe('running')
   })
 
-  it('CMP-4 asks again at once for nodes whose consent was renewed, not at the next announcement', async () => {
+  it("CMP-4 the requester announces again early when its nodes' consents end, so that renewed ones rejoin", async () => {
     let passed = 0
     const clock = { now: systemClock.now, monotonic: () => systemClock.monotonic() + passed }
     const init = { silence: 10_000, announceLongest: 60_000, clock }
@@ -300,7 +300,7 @@ describe('the doors of consent', () => {
     expect((await requester.wait(id)).tasks[0]?.reason).toBeNull()
   }, 30_000)
 
-  it('CON-1 the requester refuses an offer with a token for somebody else', async () => {
+  it('CON-1 the requester refuses an offer with a token issued for another node', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer()
     const id = await requester.submit(campaignOf(1))
@@ -317,7 +317,7 @@ describe('the doors of consent', () => {
   })
 })
 
-describe('the doors of the worker', () => {
+describe("the worker's protocol handlers", () => {
   it('CMP-1 refuses an assignment from anybody but the signer of the manifest', async () => {
     const volunteer = await cluster.volunteer()
     const requester = await cluster.node(cluster.requesterIdentity)
@@ -333,7 +333,7 @@ describe('the doors of the worker', () => {
     expect(await ask(requester, manifestOf(cluster.requesterIdentity))).toBe('accepted')
   })
 
-  it('CMP-1 takes no work of a campaign from the future, at gossip, assignment or offer', async () => {
+  it('CMP-1 refuses a campaign dated in the future, at gossip, assignment and offer', async () => {
     const volunteer = await cluster.volunteer()
     const requester = await cluster.node(cluster.requesterIdentity)
     const answerTo = async (manifest: Uint8Array, lease: string): Promise<unknown> => {
@@ -363,7 +363,7 @@ describe('the doors of the worker', () => {
     expect(await refusal(volunteer.mesh.request(to, PROTOCOLS.offer, offer))).toBe('compute/future')
   })
 
-  it('CMP-3 shows a committed result to nobody but its requester', async () => {
+  it('CMP-3 reveals a committed result only to its requester', async () => {
     const volunteer = await cluster.volunteer()
     const requester = await cluster.requester()
     const id = await requester.submit(campaignOf(1))
@@ -377,7 +377,7 @@ describe('the doors of the worker', () => {
     expect(await asked).toBe('compute/no-lease')
   })
 
-  it('CMP-9 gives no answer for an input that is not the one named', async () => {
+  it('CMP-9 returns no result for an input that does not match its digest', async () => {
     const volunteer = await cluster.volunteer()
     const requester = await cluster.node(cluster.requesterIdentity, cluster.blocks)
     const manifest = manifestOf(cluster.requesterIdentity)
@@ -394,8 +394,8 @@ describe('the doors of the worker', () => {
   })
 })
 
-describe('garbage', () => {
-  it('NET-5 is refused with a code at every door and changes nothing', async () => {
+describe('invalid messages', () => {
+  it('NET-5 are refused with an error code by every handler and change no state', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer(() => new Promise(() => {}))
     await cluster.volunteers(2, () => new Promise(() => {}))
@@ -422,15 +422,15 @@ describe('garbage', () => {
         'paused',
       ].includes(name)
       const to = forRequester ? cluster.requesterIdentity.id : volunteer.id
-      // Where nothing is known of a stranger, it is not even decoded.
+      // Messages from an unknown peer are not even decoded.
       const open = ['offer', 'featuredOffer', 'paused', 'assign', 'savedAssign', 'resumeAssign'].includes(
         name,
       )
       const expected = open ? /^codec\// : /^compute\/(not-registered|no-lease|not-offered)$/
       for (const body of bodies) expect(await refusal(mesh.request(to, protocol, body))).toMatch(expected)
-      // Nobody is asked what software it is but during its offer.
+      // Software claims are requested only during an offer.
       if (open || name === 'claims') continue
-      // Those who are known are told what is wrong.
+      // Known peers get a specific error.
       const from = to === volunteer.id ? requester.mesh : volunteer.mesh
       for (const body of bodies) expect(await refusal(from.request(to, protocol, body))).toMatch(/^codec\//)
     }
@@ -447,7 +447,7 @@ describe('garbage', () => {
     expect(await Promise.all(flood)).toContain('mesh/rate-limited')
   })
 
-  it('NET-5 a commitment of a node that never registered is refused, leases of strangers are to be dropped', async () => {
+  it("NET-5 an unregistered node's commitment is refused, and a node is told to drop leases that it does not hold", async () => {
     const requester = await cluster.requester()
     const id = await requester.submit(campaignOf(1))
     const { mesh } = await stranger()
@@ -465,7 +465,7 @@ describe('garbage', () => {
     expect(answer.drop).toEqual([lease])
   })
 
-  it('NET-5 a large assignment of a requester to whom nothing was offered is not decoded', async () => {
+  it('NET-5 a large assignment is not decoded if the worker made no offer to its requester', async () => {
     const volunteer = await cluster.volunteer()
     const { mesh } = await stranger()
     const body = cluster.random.bytes(17 * 1024)

@@ -5,7 +5,7 @@ import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-d
 const SETTLE = 2000
 const HOUR = 3_600_000
 
-/** Names say the engine: `w1` runs wasmtime, `v1` V8. */
+/** A node's name gives its engine: `w1` runs wasmtime, `v1` V8. */
 function pool(names: string, config: ConstructorParameters<typeof CoordinatorDriver>[0] = {}) {
   const campaign = new CoordinatorDriver({ engines: 'diverse', ...config })
   joinAll(campaign, names)
@@ -45,7 +45,7 @@ describe('engine diversity: assignment', () => {
     }
   })
 
-  it('CMP-3 takes two nodes where no fault is tolerated, because two engines need two', () => {
+  it('CMP-3 assigns two replicas with f = 0, one per engine', () => {
     const campaign = pool('w1 w2 v1', { f: 0 })
     const leases = campaign.assign()
     expect(initials(leases)).toBe('vw')
@@ -53,14 +53,14 @@ describe('engine diversity: assignment', () => {
     expect(campaign.task()).toMatchObject({ outcome: { kind: 'accepted' }, agreed: { v8: 1, wasmtime: 1 } })
   })
 
-  it('CMP-3 starts nothing that could not be accepted while there is one engine alone', () => {
+  it('CMP-3 starts no task while only one engine is available', () => {
     const campaign = pool('w1 w2 w3 w4')
     expect(campaign.assign()).toEqual([])
     joinAll(campaign, 'v1')
     expect(initials(campaign.assign())).toBe('vww')
   })
 
-  it('CMP-3 keeps the last place for another engine when the replica on it is lost', () => {
+  it('CMP-3 reserves the last replica for another engine when the replica on that engine is lost', () => {
     const campaign = pool('w1 w2 w3 w4 v1 v2')
     const leases = campaign.assign()
     const lost = leases.find(({ node }) => node.startsWith('v')) as Lease
@@ -71,7 +71,7 @@ describe('engine diversity: assignment', () => {
     expect(campaign.assign()).toEqual([])
   })
 
-  it('CMP-2 goes on with a journal from before engines were kept, and counts none', () => {
+  it('CMP-2 resumes a journal that predates engine records, and counts no engine for it', () => {
     const campaign = new CoordinatorDriver()
     for (const name of ['a', 'b', 'c']) campaign.join(name)
     campaign.sweep(SETTLE)
@@ -82,7 +82,7 @@ describe('engine diversity: assignment', () => {
     expect(campaign.task()).not.toHaveProperty('agreed')
   })
 
-  it('CMP-3 counts a node that did not say its engine for none', () => {
+  it('CMP-3 does not count a node without a reported engine toward diversity', () => {
     const nodes = (...engines: (EngineName | null)[]) => engines.map((engine) => ({ engine }))
     const counts = (...engines: (EngineName | null)[]) =>
       areDiverse({ engines: 'diverse' }, nodes(...engines))
@@ -91,7 +91,7 @@ describe('engine diversity: assignment', () => {
     expect(onlyEngine(nodes(null, 'v8', null))).toBe('v8')
   })
 
-  it('CMP-3 does not care about engines where the campaign does not', () => {
+  it('CMP-3 ignores engines unless the campaign requires diversity', () => {
     const campaign = pool('w1 w2 w3', { engines: 'any' })
     const leases = campaign.assign()
     campaign.vote(leases, () => 'x')
@@ -126,7 +126,7 @@ describe('engine diversity: decision', () => {
     })
   })
 
-  it('CMP-3 asks nodes of another engine alone once f+1 of one agree, and forgets none of it in a restart', () => {
+  it('CMP-3 assigns only to other engines once f+1 nodes of one engine agree, even after a restart', () => {
     const { campaign, late } = agreedByOne('w1 w2 w3 w4 v1 v2')
     campaign.vote([late], () => 'y')
     expect(campaign.task().outcome).toBeNull()
@@ -153,7 +153,7 @@ describe('engine diversity: decision', () => {
     expect(campaign.assign().map(({ node }) => node)).toEqual(['v2'])
   })
 
-  it('CMP-3 blames nobody when the engines disagree: both sides have f+1 votes', () => {
+  it('CMP-3 blames no node when two engines disagree with f+1 votes each', () => {
     const campaign = pool('w1 w2 w3 v1 v2 v3')
     for (let round = 0; round < 4 && campaign.state.phase === 'running'; round++) {
       campaign.vote(campaign.assign(), (node) => (node.startsWith('w') ? 'x' : 'y'))
@@ -167,7 +167,7 @@ describe('engine diversity: decision', () => {
     expect(campaign.state.credit).toEqual({})
   })
 
-  it('CMP-3 waits for another engine until the deadline, and says then which one it could not do without', () => {
+  it('CMP-3 waits for a second engine until the deadline, then reports that one was missing', () => {
     const { campaign, late } = agreedByOne('w1 w2 w3 w4 v1')
     campaign.feed({ type: 'departed', node: late.node, reason: 'disconnected' })
     campaign.sweep(0)
@@ -181,7 +181,7 @@ describe('engine diversity: decision', () => {
     })
   })
 
-  it('CMP-3 takes the answer of an engine that comes before the deadline', () => {
+  it('CMP-3 accepts the vote of a second engine that joins before the deadline', () => {
     const { campaign, late } = agreedByOne()
     campaign.feed({ type: 'departed', node: late.node, reason: 'disconnected' })
     campaign.sweep(0)
@@ -191,7 +191,7 @@ describe('engine diversity: decision', () => {
     expect(campaign.task()).toMatchObject({ outcome: { kind: 'accepted' }, agreed: { wasmtime: 2, v8: 1 } })
   })
 
-  it('CMP-3 refuses tasks never handed out for the same reason', () => {
+  it('CMP-3 reports the missing engine for tasks that were never assigned', () => {
     const campaign = pool('v1 v2 v3', { count: 2 })
     campaign.sweep(HOUR)
     expect(campaign.state.tasks.map(({ outcome }) => outcome)).toEqual([
@@ -201,7 +201,7 @@ describe('engine diversity: decision', () => {
     expect(campaign.state.phase).toBe('expired')
   })
 
-  it('CMP-3 gives up when nodes of the other engine each say something else', () => {
+  it('CMP-3 gives up when every node of the other engine returns a different result', () => {
     const campaign = pool('w1 w2 v1 v2 v3 v4 v5 v6 v7 v8 v9')
     for (let round = 0; round < 12 && campaign.state.phase === 'running'; round++) {
       campaign.vote(campaign.assign(), (node) => (node.startsWith('w') ? 'x' : node))

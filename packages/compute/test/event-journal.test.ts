@@ -15,7 +15,7 @@ import { claimDigest, commitmentOf } from '../src/protocol/result.ts'
 import { createJournal, type Journal } from '../src/requester/journal.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 
-/** What the first release reported of its two campaigns before it stopped: one over, one with 16 tasks under way. */
+/** The first release's reports of its two campaigns when it stopped: one finished, one with 16 tasks running. */
 interface Said {
   readonly id: CampaignId
   readonly state: string
@@ -54,7 +54,7 @@ function resultsOf(journal: Journal, id: CampaignId, state: CoordinatorState): S
 }
 
 describe('a journal of the first release', () => {
-  it('STO-2 CMP-2 opens with every accepted result, credit and accusation, and does so once for all', () => {
+  it('STO-2 CMP-2 is migrated once, with every accepted result, credit and accusation', () => {
     for (let start = 0; start < 2; start++) {
       opened((journal) => {
         expect([...journal.load()].map(({ id }) => id)).toEqual([over.id, running.id])
@@ -83,7 +83,7 @@ describe('a journal of the first release', () => {
     }
   })
 
-  it('CMP-2 goes on: every task without a result is given out again', () => {
+  it('CMP-2 resumes by reassigning every task without a result', () => {
     const state = opened((journal) => journal.state(running.id))
     const open = state.tasks.flatMap(({ outcome }, index) => (outcome === null ? [index] : []))
     expect(state.phase).toBe('running')
@@ -96,14 +96,14 @@ describe('a journal of the first release', () => {
       const { effects } = step(state, { type: 'assign', now, entropy: String(now) })
       const leases = effects.filter((effect) => effect.type === 'assign')
       for (const { task } of leases) given.add(task)
-      // Done with these, so that the nodes have room for the others.
+      // Complete these, so that the nodes have capacity for the others.
       const failures = leases.map(({ lease, node }) => ({ lease, node, reason: 'fault/engine' }))
       step(state, { type: 'lost', now, losses: failures })
     }
     expect([...given].sort((a, b) => a - b)).toEqual(open)
   })
 
-  it('CMP-2 counts one vote a node, also where a lost lease was revealed along with others', () => {
+  it('CMP-2 counts one vote per node, even if a lost lease was revealed along with others', () => {
     const worker = createIdentity(seededRandom(1))
     const [node, module] = [worker.id as NodeId, digestOf(utf8('module'))]
     const campaign = digestOf(utf8('campaign')) as string as CampaignId

@@ -13,7 +13,7 @@ const BYTES = new Uint8Array(1000).fill(7)
 const DIGEST = digestOf(BYTES)
 const LEASE = 'l' as LeaseId
 
-/** The disk of a consent of 2,500 bytes, on which things can be made to fail. */
+/** Storage for a consent with a 2,500-byte quota, with injectable disk failures. */
 function setUp() {
   const random = seededRandom(8)
   const identity = createIdentity(random)
@@ -55,11 +55,11 @@ function setUp() {
   return { token, failing, storage, store, gated, permit, warnings, notes }
 }
 
-it('CON-2 counts right when a note cannot be taken back for want of disk, and takes it back at the next start', async () => {
+it('CON-2 keeps the usage correct when a full disk prevents deleting a record, and deletes it at the next start', async () => {
   const { token, failing, storage, notes } = setUp()
   const hold = await storage.block(token, DIGEST, BYTES.byteLength)
   failing.drops = true
-  // Nothing was written of it.
+  // The block was never written.
   await hold.release()
   expect(await storage.use(token)).toMatchObject({ used: 0 })
   expect(storage.room(token)).toBe(2500)
@@ -70,7 +70,7 @@ it('CON-2 counts right when a note cannot be taken back for want of disk, and ta
   expect(notes.of([token])).toEqual([])
 })
 
-it('CON-2 keeps counting what it could not look at, and gives its room to others', async () => {
+it('CON-2 keeps counting a block whose size could not be read, and evicts it when space is needed', async () => {
   const { token, failing, storage, store } = setUp()
   const hold = await storage.block(token, DIGEST, BYTES.byteLength)
   await store.put(BYTES)
@@ -83,7 +83,7 @@ it('CON-2 keeps counting what it could not look at, and gives its room to others
   expect(await store.has(DIGEST)).toBe(false)
 })
 
-it('CON-2 ends no agent when the disk fails while a task or its result is let go of', async () => {
+it('CON-2 does not crash when the disk fails while a task or its result is released', async () => {
   const { failing, gated, permit, warnings } = setUp()
   const limits = { fuel: 1n as never, memoryBytes: 65_536, outputBytes: 10, wallTime: 1000 as never }
   const request = { module: EMPTY_MODULE, input: Uint8Array.of(1), limits }

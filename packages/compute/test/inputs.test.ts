@@ -15,7 +15,7 @@ afterEach(async () => {
 })
 
 describe('inputs of a campaign', () => {
-  it('CMP-9 may be blocks that the store holds; results are read by their digests', async () => {
+  it('CMP-9 may be given as digests of stored blocks, and results are read by digest', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(3)
     const [small, large] = [Uint8Array.of(1), new Uint8Array(30_000).fill(2)]
@@ -35,7 +35,7 @@ describe('inputs of a campaign', () => {
     expect(await requester.output(id, digestOf(large))).toBeUndefined()
   })
 
-  it('CMP-9 are kept all or none: one that is not held is named, and nothing stays pinned', async () => {
+  it('CMP-9 are stored atomically: a missing one is named in the error, and nothing stays pinned', async () => {
     const blocks = createMemoryBlockStore(100_000)
     const mesh = await cluster.node(createIdentity(cluster.random), blocks)
     const held = await blocks.put(new Uint8Array(60_000))
@@ -50,7 +50,7 @@ describe('inputs of a campaign', () => {
     expect(await blocks.has(held)).toBe(false)
   })
 
-  it('CMP-10 above 16 MiB are for nodes that say that they take them, above 256 MiB for nobody', async () => {
+  it('CMP-10 need the large-inputs feature above 16 MiB, and are rejected above 256 MiB', async () => {
     const components = { identity: createIdentity(cluster.random), random: seededRandom(2) }
     const manifestOf = (largest: number, deepStack = false) => {
       const inputs = { list: digestOf(new Uint8Array()), count: 1, largest }

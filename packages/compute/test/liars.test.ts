@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Liars, type Manner } from './support/liars.ts'
 
-it('CMP-3 CMP-5 nothing is final but what f+1 nodes said, or one that was trusted and found right later, however many lie', () => {
+it('CMP-3 CMP-5 accepts only results from f+1 nodes or from a trusted node confirmed later, with any number of cheaters', () => {
   let onOneWord = 0
   const pool = fc.record(
     {

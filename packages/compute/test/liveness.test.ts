@@ -23,7 +23,7 @@ const ONE = '1' as LeaseId
 const TWO = '2' as LeaseId
 
 describe('liveness', () => {
-  it('CMP-4 loses a lease after silence, once, and not one that is heard of', () => {
+  it('CMP-4 reports a silent lease once, and never one with heartbeats', () => {
     const state = initialLiveness(100)
     watch(state, ONE, A, 0, 1000)
     watch(state, TWO, A, 0, 1000)
@@ -36,7 +36,7 @@ describe('liveness', () => {
     expect(check(state, 5000)).toEqual([])
   })
 
-  it('CMP-4 gives a lease of a machine that slept the time that was left, and tells its next silence again', () => {
+  it("CMP-4 restores a lease's remaining time after its machine slept, and reports its next silence again", () => {
     const state = initialLiveness(100)
     watch(state, ONE, A, 0, 250)
     expect(check(state, 5000)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
@@ -47,7 +47,7 @@ describe('liveness', () => {
     expect(check(state, 9100)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
   })
 
-  it('GOV-5 CMP-4 takes no time from a lease whose task stands still, and goes on counting afterwards', () => {
+  it("GOV-5 CMP-4 pauses a lease's expiry while its task is frozen", () => {
     const state = initialLiveness(100)
     watch(state, ONE, A, 0, 250)
     for (let now = 50; now <= 1000; now += 50) {
@@ -59,7 +59,7 @@ describe('liveness', () => {
     expect(check(state, 1250)).toEqual([{ lease: ONE, node: A, reason: 'expired' }])
   })
 
-  it('CMP-4 holds nothing against anybody that passed while this machine slept', () => {
+  it('CMP-4 does not count the time that this machine slept against any lease', () => {
     const state = initialLiveness(100)
     watch(state, ONE, A, 0, 250)
     heard(state, A, [ONE], 50)
@@ -67,18 +67,18 @@ describe('liveness', () => {
     expect(check(state, 9149)).toEqual([])
     expect(isInContact(state, A, 9149)).toBe(true)
     expect(check(state, 9150)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
-    // Heard of before the standstill was noticed: not in the future.
+    // A message that arrived before the suspension was detected must not get a future timestamp.
     heard(state, A, [ONE], 9200)
     standStill(state, 9000, 9200)
     expect(check(state, 9300)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
   })
 
-  it('CMP-4 knows a node that came back without its lease from one that is away', () => {
+  it('CMP-4 distinguishes a node that returned without its lease from one that is away', () => {
     const state = initialLiveness(100)
     watch(state, ONE, A, 0, 1000)
     heard(state, A, [ONE], 50)
     expect(check(state, 200)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
-    // It offers itself again, and its first heartbeat would come within the silence.
+    // It offers again, and its first heartbeat would arrive within the silence timeout.
     contacted(state, A, 500)
     expect(check(state, 599)).toEqual([])
     expect(check(state, 600)).toEqual([{ lease: ONE, node: A, reason: 'forgotten' }])
@@ -90,7 +90,7 @@ describe('liveness', () => {
     expect(check(state, 710)).toEqual([{ lease: TWO, node: B, reason: 'forgotten' }])
   })
 
-  it('CMP-4 loses a lease at its expiry however often it is heard of', () => {
+  it('CMP-4 expires a lease despite continued heartbeats', () => {
     const state = initialLiveness(100)
     watch(state, ONE, A, 0, 250)
     for (let now = 50; now < 250; now += 50) {
@@ -101,7 +101,7 @@ describe('liveness', () => {
     expect(check(state, 250)).toEqual([{ lease: ONE, node: A, reason: 'expired' }])
   })
 
-  it('CMP-4 does not call a node silent about a lease that it may never have got', () => {
+  it('CMP-4 does not report silence for a lease that may never have been delivered', () => {
     const state = initialLiveness(100)
     watch(state, ONE, A, 0, 1000, 'unknown')
     watch(state, TWO, A, 0, 1000, 'unknown')
@@ -112,7 +112,7 @@ describe('liveness', () => {
     ])
   })
 
-  it('CMP-4 takes no word of a node about the lease of another, and none for what has ended', () => {
+  it("CMP-4 ignores heartbeats for another node's lease and for ended leases", () => {
     const state = initialLiveness(100)
     watch(state, ONE, A, 0, 1000)
     heard(state, B, [ONE], 90)
@@ -124,7 +124,7 @@ describe('liveness', () => {
 })
 
 describe('batches', () => {
-  it('NET-5 go one after the other, whole and in order', async () => {
+  it('NET-5 are sent sequentially, complete and in order', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.nat({ max: 3 }), { maxLength: 60 }),
@@ -156,7 +156,7 @@ describe('batches', () => {
 })
 
 describe('reputation', () => {
-  it('CMP-10 is nothing for a newcomer, grows with evidence and falls with dissent', () => {
+  it('CMP-10 starts at zero, grows with agreement and falls with dissent', () => {
     expect(wilsonLowerBound(0, 0)).toBe(0)
     // Worked example of the interval: 10 of 10 at 95 %.
     expect(wilsonLowerBound(10, 10)).toBeCloseTo(0.7225, 3)
@@ -165,7 +165,7 @@ describe('reputation', () => {
     expect(wilsonLowerBound(99, 100)).toBeLessThan(wilsonLowerBound(100, 100))
   })
 
-  it('CMP-10 stays with whom version 0.1 had found reliable, whatever is known of them since', () => {
+  it('CMP-10 earned under version 0.1 is kept even if a newer source scores the node lower', () => {
     const database = openDatabase(':memory:', JOURNAL_MIGRATIONS)
     database.prepare("INSERT INTO conduct (node, agreed, decided) VALUES ('anna', 10, 10)").run()
     const since = new Map([

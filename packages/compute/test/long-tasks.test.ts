@@ -36,7 +36,10 @@ class Driver extends CoordinatorDriver {
     return this.feed({ type: 'lost', losses: [{ lease, node, reason }] })
   }
 
-  /** Lets time pass while the nodes that `fails` names fail at once and the others hold their leases. @returns the attempts */
+  /**
+   * Advances time while the nodes selected by `fails` fail immediately and the others hold their leases.
+   * @returns the attempts
+   */
   run(span: number, reason: string, fails: (node: string) => boolean = () => true): number {
     let attempts = 0
     for (let passed = 0; passed < span && this.task().outcome === null; passed += 5000) {
@@ -70,7 +73,7 @@ describe('the lease of a long task', () => {
     }
   }
 
-  it('CMP-4 outlasts a task at a share of 1 %, but ends without progress and under endless claims of it', () => {
+  it('CMP-4 is renewed at a 1 % CPU share, but expires without progress or with endless progress claims', () => {
     expect(expiry(0)).toBe(60)
     expect(expiry(10)).toBeGreaterThan(1000)
     expect(expiry(1000)).toBe(620)
@@ -210,7 +213,7 @@ describe('votes on checkpoints', () => {
     expect([report(0, 'x'), report(1, 'x'), report(2, 'x')?.index]).toEqual([undefined, undefined, 'x'])
   })
 
-  it('CON-2 start one upload at a time, and let a node rest three times as long', () => {
+  it("CON-2 start one upload at a time, and pause a node for three times its upload's duration", () => {
     const { report, votes, leaseOf } = voting(['v8'], { f: 0 })
     expect(report(0, 'a')).toBeDefined()
     expect(report(0, 'b', { fuel: 20n, now: 50 })).toBeUndefined()

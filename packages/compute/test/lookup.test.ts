@@ -8,14 +8,14 @@ const CAMPAIGNS = new Map(
   IDS.map((id, i) => [id, { signed: { id, manifest: { purpose: `purpose ${i}` } } } as unknown as Campaign]),
 )
 
-describe('a campaign named by the beginning of its id', () => {
-  it('CLI-1 is found by its id, and by as many characters as name it alone', () => {
+describe('campaign lookup', () => {
+  it('CLI-1 finds a campaign by its id or a unique prefix', () => {
     for (const id of IDS) expect(findCampaign(CAMPAIGNS, id).signed.id).toBe(id)
     expect(findCampaign(CAMPAIGNS, 'abce').signed.id).toBe(IDS[2])
     expect(findCampaign(CAMPAIGNS, 'abcd2').signed.id).toBe(IDS[1])
   })
 
-  it('CLI-1 is asked for more when it could be several, which are named', () => {
+  it('CLI-1 rejects an ambiguous prefix and lists the matches', () => {
     expect(() => findCampaign(CAMPAIGNS, 'abcd')).toThrow(
       expect.objectContaining({
         code: 'compute/ambiguous-campaign',
@@ -26,7 +26,7 @@ describe('a campaign named by the beginning of its id', () => {
     )
   })
 
-  it('CLI-1 is not guessed from fewer than four characters, nor from others', () => {
+  it('CLI-1 rejects a prefix that is shorter than four characters or matches nothing', () => {
     for (const [id, text] of [
       ['abc', /at least the first 4/],
       ['', /at least the first 4/],

@@ -11,8 +11,8 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-describe('who may have a block', () => {
-  it('CMP-9 CON-1 module and inputs are for nodes that work for the running campaign, nobody else', async () => {
+describe('block access control', () => {
+  it('CMP-9 CON-1 serves the module and inputs only to nodes that work for the running campaign', async () => {
     const requester = await cluster.requester()
     const known = await cluster.volunteer(silent)
     const stranger = createIdentity(cluster.random).id
@@ -30,7 +30,7 @@ describe('who may have a block', () => {
     expect(open(known.id)).toEqual([false, false, false, false, false])
   })
 
-  it('GOV-4 CMP-9 who takes nothing new still gets the inputs of what it has begun, and then no more', async () => {
+  it('GOV-4 CMP-9 serves inputs to a node that takes no new work only while it holds leases', async () => {
     const requester = await cluster.requester()
     const { id: node, worker } = await cluster.volunteer(silent)
     const id = await requester.submit(campaignOf(3))
@@ -44,7 +44,7 @@ describe('who may have a block', () => {
     await expect.poll(() => requester.mayFetch(node, digestOf(EMPTY_MODULE))).toBe(false)
   })
 
-  it('CMP-9 two campaigns with the same module are told apart', async () => {
+  it('CMP-9 distinguishes two campaigns with the same module', async () => {
     const requester = await cluster.requester()
     const known = await cluster.volunteer(silent)
     const [first, second] = [await requester.submit(campaignOf(1)), await requester.submit(campaignOf(1))]
@@ -57,7 +57,7 @@ describe('who may have a block', () => {
     expect(requester.mayFetch(known.id, digestOf(EMPTY_MODULE))).toBe(false)
   })
 
-  it('CMP-3 CMP-9 an output is for the requester of its lease, while the lease is held', async () => {
+  it("CMP-3 CMP-9 serves an output only to its lease's requester, while the lease is held", async () => {
     const requester = await cluster.requester()
     const { worker } = await cluster.volunteer(honest)
     await cluster.volunteer(silent)

@@ -9,8 +9,8 @@ function refuse(driver: CoordinatorDriver, { lease, node }: Lease): void {
 
 const standing = ({ state, now }: CoordinatorDriver) => volunteersOf(state, now)
 
-describe('a node whose consent could never hold a task', () => {
-  it('CON-2 is not asked for it again under that consent, is counted as that, and harms no other', () => {
+describe('a node whose consent allows too little storage for a task', () => {
+  it('CON-2 is reported as such and not given the task again under that consent, without affecting other nodes', () => {
     const driver = new CoordinatorDriver({ f: 0 })
     driver.join('a', 'v8')
     driver.now += 3000
@@ -24,13 +24,13 @@ describe('a node whose consent could never hold a task', () => {
     expect(driver.task()).toMatchObject({ losses: 0, pausedUntil: 0 })
     driver.restart()
     expect(standing(driver)).toMatchObject({ ready: 0, cramped: 1 })
-    // Under another consent it is another matter.
+    // A new consent makes it eligible again.
     driver.join('a', 'v8', 'wider')
     expect(standing(driver)).toMatchObject({ ready: 1, cramped: 0 })
     expect(driver.assign()).toHaveLength(1)
   })
 
-  it('CMP-3 is named when nobody else comes and the campaign is given up', () => {
+  it('CMP-3 is mentioned in the failure reason when no other node joins', () => {
     const driver = new CoordinatorDriver({ f: 0 })
     driver.join('a', 'v8')
     driver.now += 3000
@@ -43,7 +43,7 @@ describe('a node whose consent could never hold a task', () => {
     })
   })
 
-  it('CON-2 is given other tasks ever later, until it does one', () => {
+  it('CON-2 backs off increasingly from other tasks until it completes one', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 100 })
     driver.join('a', 'v8')
     driver.now += 3000

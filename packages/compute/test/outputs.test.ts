@@ -41,7 +41,7 @@ function journaled(): number {
 }
 
 describe('large outputs', () => {
-  it('STO-2 CMP-9 are files beside the journal, and there after a restart', async () => {
+  it('STO-2 CMP-9 are stored as separate files and survive a restart', async () => {
     await cluster.volunteers(3)
     let requester = await cluster.requester(journal, { results: await files() })
     const id = await requester.submit(largeTasks(4))
@@ -56,12 +56,12 @@ describe('large outputs', () => {
     expect((await requester.wait(id)).tasks).toEqual(tasks)
     const digest = digestOf(tasks[0]!.result!.output)
     expect(await requester.outputSize(id, digest)).toBe(MAX_OUTPUT_BYTES_OF_TESTS)
-    // What a crash left before the journal had it.
+    // A file that a crash left without a journal entry.
     expect(await results.has(stray)).toBe(false)
     expect(() => requester.report(id)).toThrow(expect.objectContaining({ code: 'compute/large-results' }))
   })
 
-  it('CMP-2 that were outvoted leave the disk with their campaign, those of others stay', async () => {
+  it('CMP-2 are deleted at the end of their campaign if they were outvoted, and kept otherwise', async () => {
     const results = await files()
     const requester = await cluster.requester(journal, { results })
     await cluster.volunteers(3)
@@ -81,7 +81,7 @@ describe('large outputs', () => {
     await expect.poll(() => Math.floor(results.size() / results.diskBytes(MAX_OUTPUT_BYTES_OF_TESTS))).toBe(6)
   })
 
-  it('STO-2 wait for room on a full disk, and their workers are not blamed', async () => {
+  it('STO-2 wait for space on a full disk, and their workers are not blamed', async () => {
     const store = await files()
     let refusals = 0
     const results = decorate(store, {
@@ -103,8 +103,8 @@ describe('large outputs', () => {
   })
 })
 
-describe('a journal that holds large outputs itself', () => {
-  it('STO-2 opens with all of them', async () => {
+describe('an older journal with large outputs stored inline', () => {
+  it('STO-2 opens with all its outputs', async () => {
     // Written by the version before outputs were files: one campaign of three tasks is over, of the other five of eight are decided.
     writeFileSync(
       journal,

@@ -38,8 +38,8 @@ function replicasOf({ tasks }: CampaignReport): number {
   return tasks.reduce((sum, { replicas }) => sum + replicas, 0) / tasks.length
 }
 
-describe('a requester that trusts', () => {
-  it('CMP-5 has fewer computed twice the longer it knows its volunteers, over restarts', async () => {
+describe('a requester with adaptive replication', () => {
+  it('CMP-5 replicates fewer tasks as its volunteers earn trust, across restarts', async () => {
     const journal = join(directory, 'journal.db')
     await cluster.volunteers(4, unhurried)
     const spec = campaignOf(60, ADAPTIVE)
@@ -47,7 +47,7 @@ describe('a requester that trusts', () => {
     const first = await requester.wait(await requester.submit(spec))
     expectRight(first, spec)
     const id = await requester.submit(spec)
-    // Some results that one node alone vouches for are there when it ends.
+    // Some results are still unreplicated when it stops.
     await expect.poll(() => requester.list()[0]?.provisional, { interval: 2 }).toBeGreaterThan(2)
     const known = requester.report(id).tasks.filter(({ provisional }) => provisional)
     expect(known.map(({ result }) => result)).toEqual(known.map(() => null))
@@ -65,7 +65,7 @@ describe('a requester that trusts', () => {
     expect(replicasOf(second)).toBeLessThan(1.5)
   })
 
-  it('CMP-5 computes again what a node did alone that turns out to lie', async () => {
+  it('CMP-5 recomputes the unreplicated results of a node that is caught cheating', async () => {
     await cluster.volunteers(4, unhurried)
     let answers = 0
     const lie = wrong(3)
@@ -81,7 +81,7 @@ describe('a requester that trusts', () => {
     expect(new Set(report.accused.map(({ node }) => node))).toEqual(new Set([turncoat.id]))
   })
 
-  it('CMP-5 binds itself to the draw of checks in a manifest that every released version takes', async () => {
+  it('CMP-5 commits to its spot-check secret in a manifest that every released version accepts', async () => {
     const journal = join(directory, 'journal.db')
     const requester = await cluster.requester(journal)
     await requester.submit(campaignOf(1, ADAPTIVE))

@@ -12,7 +12,7 @@ function join(driver: CoordinatorDriver, name: string, features: readonly Featur
   driver.join(name, 'v8', 'c0', features)
 }
 
-/** Two nodes have answered each task, or the first `answered` of them, each in its own way. */
+/** Sets up two nodes with different results for each task, or for the first `answered` tasks. */
 function quarrel(
   features?: readonly Feature[],
   count = 1,
@@ -27,7 +27,7 @@ function quarrel(
   return { driver, leases }
 }
 
-/** What came out between the two. */
+/** Builds the outcome of the dispute between the two nodes. */
 function end(driver: CoordinatorDriver, [one, other]: readonly Lease[], liars: readonly Lease[]): void {
   const leases = [one?.lease, other?.lease] as [LeaseId, LeaseId]
   const guilty = liars.map(({ lease }) => ({ lease, proof: PROOF }))
@@ -39,7 +39,7 @@ function disputesAmong(effects: readonly CoordinatorEffect[]): readonly LeaseId[
 }
 
 describe('an adaptive task', () => {
-  it('CMP-5 goes to 2f+1 nodes while nobody knows them, and to f+1 when one of them is trusted', () => {
+  it('CMP-5 goes to 2f+1 nodes while none is trusted, and to f+1 when one of them is', () => {
     const names = ['a', 'b', 'c', 'd']
     const assigned = (...trusted: string[]): number => {
       const driver = new CoordinatorDriver({ adaptive: { secret: '00', provisional: 0 }, count: 1 })
@@ -50,14 +50,14 @@ describe('an adaptive task', () => {
   })
 })
 
-describe('two answers that differ', () => {
-  it('CMP-8 are compared again after a restart, and the one that is not refuted needs another that is equal', () => {
+describe('a dispute between two results', () => {
+  it('CMP-8 resumes after a restart, and the unrefuted result still needs a matching vote', () => {
     const { driver, leases } = quarrel()
     const [first, second] = leases as [Lease, Lease]
     driver.restart()
     expect(disputesAmong(driver.feed({ type: 'resumed' }))).toEqual([[first.lease, second.lease]])
     end(driver, leases, [first])
-    // Who refutes a liar may lie too, further on.
+    // A node that refutes a cheater may itself cheat at a later step.
     expect(driver.task().outcome).toBeNull()
     join(driver, 'c')
     driver.vote(driver.assign(), () => `of ${second.node}`)
@@ -65,7 +65,7 @@ describe('two answers that differ', () => {
     expect(driver.state.accusations).toMatchObject([{ node: first.node, proof: PROOF }])
   })
 
-  it('CMP-8 of a proven liar count for nothing in other tasks either, without another dispute', () => {
+  it("CMP-8 discards a proven cheater's votes in other tasks without another dispute", () => {
     const { driver, leases } = quarrel(undefined, 2)
     const first = leases.filter(({ task }) => task === 0)
     expect(leases).toHaveLength(4)
@@ -80,7 +80,7 @@ describe('two answers that differ', () => {
     expect(driver.state.accusations).toHaveLength(1)
   })
 
-  it('CMP-8 of a proven liar count for nothing either after it offers itself again', () => {
+  it("CMP-8 keeps discarding a proven cheater's votes after it offers again", () => {
     const { driver, leases } = quarrel(undefined, 2, 1)
     const [first = [], second = []] = [0, 1].map((index) => leases.filter(({ task }) => task === index))
     for (const lease of second) driver.commit(lease, 'the same')
@@ -90,7 +90,7 @@ describe('two answers that differ', () => {
     expect(driver.task(1).outcome).toBeNull()
   })
 
-  it('CMP-8 are left to others, all of them, where one of the two does not say how it came to its own', () => {
+  it('CMP-8 falls back to voting for all disputed tasks of a node that provides no trace', () => {
     const { driver, leases } = quarrel(undefined, 2)
     const [silent, other] = leases.filter(({ task }) => task === 0) as [Lease, Lease]
     const event = { task: 0, leases: [silent.lease, other.lease], guilty: [] } as const
@@ -103,7 +103,7 @@ describe('two answers that differ', () => {
     )
   })
 
-  it('CMP-8 CMP-5 leave nothing more to the word of a node that does not say how it came to its own', () => {
+  it('CMP-8 CMP-5 ends unreplicated results for a node that provides no trace', () => {
     const adaptive = { secret: '00', provisional: 9 }
     const driver = new CoordinatorDriver({ adaptive, disputes: true, count: 9 })
     for (const name of ['a', 'b']) join(driver, name)
@@ -114,7 +114,7 @@ describe('two answers that differ', () => {
     const silent = [{ lease: one.lease, reason: 'no-trace' }]
     driver.feed({ type: 'disputed', task: 0, leases: [one.lease, other.lease], guilty: [], silent })
     driver.sweep(10_000)
-    // It has room for one task, and is asked about this one again.
+    // It has capacity for one task, and is assigned this one again.
     driver.vote(driver.assign(), (node) => `of ${node}`)
     const alone = (name: string): number => {
       driver.assign(name)
@@ -124,7 +124,7 @@ describe('two answers that differ', () => {
     expect(alone(other.node)).toBeGreaterThan(0)
   })
 
-  it('CMP-8 leave nothing to accept when both are refuted: then f+1 others have to agree', () => {
+  it('CMP-8 needs f+1 other nodes to agree when both results are refuted', () => {
     const { driver, leases } = quarrel()
     end(driver, leases, leases)
     for (const name of ['c', 'd']) join(driver, name)
@@ -134,7 +134,7 @@ describe('two answers that differ', () => {
     expect(driver.task().outcome).toMatchObject({ vote: { output: outputOf('right') } })
   })
 
-  it('CMP-8 are compared as well after another node was proven to lie about the task: neither is believed alone', () => {
+  it('CMP-8 also starts after an earlier dispute on the task exposed another node, so neither result is accepted alone', () => {
     const { driver, leases } = quarrel(undefined, 2, 1)
     const first = leases.filter(({ task }) => task === 0)
     const [liar, gone] = leases.filter(({ task }) => task === 1) as [Lease, Lease]
@@ -151,9 +151,9 @@ describe('two answers that differ', () => {
   })
 
   it.each([
-    ['of nodes that do not know the feature', []],
-    ['about which nothing can be found out', undefined],
-  ])('CMP-8 %s are decided by a third node', (_, features) => {
+    ['the nodes do not support disputes', []],
+    ['it is inconclusive', undefined],
+  ])('CMP-8 is replaced by a third replica when %s', (_, features) => {
     const { driver, leases } = quarrel(features)
     if (features === undefined) end(driver, leases, [])
     expect(driver.task().wanted).toBe(3)
@@ -164,7 +164,7 @@ describe('two answers that differ', () => {
   })
 })
 
-it('CMP-8 two nodes that never say how they came to their answers hold up their own task as long as another may take for it, and others for 20 s', async () => {
+it('CMP-8 two nodes that never provide a trace delay their task by its time limit, and other disputes by 20 s', async () => {
   const { driver } = quarrel(undefined, 2)
   // The tasks waited in their queues.
   for (const lease of [...driver.state.leases.values()]) lease.committedAt += 3_600_000

@@ -28,7 +28,7 @@ const unhurried: TaskFunction = async (request) => {
   return honest(request)
 }
 
-/** A busy machine pauses processes for longer than the tests over memory usually wait. */
+/** Longer timeouts, because a busy machine stalls processes for longer than in-memory tests usually wait. */
 const PATIENT: Partial<RequesterInit> = {
   silence: 5000,
   disconnectGrace: 2000,
@@ -36,7 +36,7 @@ const PATIENT: Partial<RequesterInit> = {
   policy: { ...FAST.policy, revealTimeout: 10_000 },
 }
 
-describe('a requester that comes back', () => {
+describe('a restarted requester', () => {
   it('CMP-2 keeps what was accepted, accepts nothing twice, and ends the campaign', async () => {
     const journal = join(directory, 'journal.db')
     await cluster.volunteers(4, unhurried)
@@ -73,7 +73,7 @@ describe('a requester that comes back', () => {
     expect(credited).toBeGreaterThanOrEqual(40n * 2n * 4n)
   })
 
-  it('CMP-4 does not hold against workers what was journaled for them and never sent', async () => {
+  it('CMP-4 does not blame workers for leases that were journaled but never sent', async () => {
     const journal = join(directory, 'journal.db')
     await cluster.volunteers(3)
     const deaf = (mesh: Mesh): Mesh =>
@@ -99,7 +99,7 @@ describe('a requester that comes back', () => {
     expect(lost).toEqual(new Set(['undelivered']))
   })
 
-  it('CMP-2 keeps the report of a finished campaign, its evidence and what it learned of nodes', async () => {
+  it("CMP-2 keeps a finished campaign's report and evidence, and its nodes' reputations", async () => {
     const journal = join(directory, 'journal.db')
     await cluster.volunteers(4)
     const liar = await cluster.volunteer(wrong(3))
@@ -117,7 +117,7 @@ describe('a requester that comes back', () => {
     expect((await requester.wait(id)).accused[0]?.evidence.length).toBe(4)
   })
 
-  it('CMP-10 knows reliable nodes from earlier campaigns and admits only them when asked to', async () => {
+  it('CMP-10 admits only nodes proven reliable in earlier campaigns when a minimum reputation is set', async () => {
     const requester = await cluster.requester(join(directory, 'journal.db'))
     const known = await cluster.volunteers(3)
     await requester.wait(await requester.submit(campaignOf(30)))
@@ -134,7 +134,7 @@ describe('a requester that comes back', () => {
 })
 
 describe('submission', () => {
-  it('CMP-9 keeps module and inputs of a campaign together, until it ends, or refuses it whole', async () => {
+  it("CMP-9 pins a campaign's module and inputs until it ends, or rejects the whole campaign", async () => {
     const maxBytes = 2_000_000
     const blocks = await createBlockStore({ clock: systemClock }, { directory, maxBytes })
     cluster = new Cluster(blocks)
@@ -144,7 +144,7 @@ describe('submission', () => {
     const code = await requester.submit(campaignOf(0, { inputs: inputs(12) })).catch((error) => error.code)
     expect(code).toBe('blocks/full')
     expect(requester.list()).toEqual([])
-    // Nothing of the refused one is in the way.
+    // The rejected campaign left nothing pinned.
     const own = inputs(9)
     const id = await requester.submit(campaignOf(0, { inputs: own }))
     const digests = [digestOf(EMPTY_MODULE), ...own.map((input) => digestOf(input))]
@@ -158,7 +158,7 @@ describe('submission', () => {
     expect(await held()).toBeLessThan(3)
   })
 
-  it('CMP-1 refuses what is out of range or not admitted, before anything is sent', async () => {
+  it('CMP-1 rejects out-of-range options and inadmissible modules before anything is sent', async () => {
     const requester = await cluster.requester()
     const code = (spec: Parameters<typeof campaignOf>[1]): Promise<string> =>
       requester.submit(campaignOf(1, spec)).then(
@@ -180,7 +180,7 @@ describe('submission', () => {
 })
 
 describe('a finished campaign', () => {
-  it('NET-5 is tidied up once, and no message about it is written or looked at again', async () => {
+  it('NET-5 is cleaned up once, and later messages about it are neither journaled nor processed', async () => {
     const journal = join(directory, 'journal.db')
     const requester = await cluster.requester(journal)
     const [volunteer] = await cluster.volunteers(3)
@@ -203,7 +203,7 @@ describe('a finished campaign', () => {
     database.close()
   })
 
-  it('STO-2 is tidied up by the next start when the agent was killed before', async () => {
+  it('STO-2 is cleaned up at the next start if the agent was killed first', async () => {
     const journal = join(directory, 'journal.db')
     const id = 'ca'.repeat(32)
     const requester = await cluster.requester(journal)
@@ -217,7 +217,7 @@ describe('a finished campaign', () => {
     database.exec('UPDATE campaigns SET tidy = 0')
     const put = database.prepare('INSERT INTO blobs (campaign, digest, bytes) VALUES (?, ?, ?)')
     put.run(finished, 'an input', Buffer.from('input'))
-    // Of one that was not wholly written when its agent was killed.
+    // A blob of a campaign that was only partly written when its agent was killed.
     put.run(id, 'another', Buffer.from('input'))
     await requester.start()
     await expect.poll(tidy).toEqual([1])

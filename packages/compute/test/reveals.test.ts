@@ -19,7 +19,7 @@ import { honest, silent } from './support/function-executor.ts'
 import { gatedWork } from './support/gated.ts'
 import { largeTasks, MAX_OUTPUT_BYTES_OF_TESTS } from './support/large-tasks.ts'
 
-/** Longer than a busy machine stands still. */
+/** Longer than any stall on a busy machine. */
 const REVEAL_TIMEOUT = 1500
 
 let cluster: Cluster
@@ -28,7 +28,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** Runs a campaign of large outputs; what was lost on the way. */
+/** Runs a campaign with large outputs, and collects its lost leases. */
 async function run(
   count: number,
   wrap: (mesh: Mesh) => Mesh,
@@ -55,7 +55,7 @@ async function run(
 }
 
 describe('large outputs', () => {
-  it('CMP-9 are fetched one after the other from each worker, and that takes time without blame', async () => {
+  it('CMP-9 are fetched sequentially from each worker, without blame for the time that this takes', async () => {
     const running = new Map<NodeId, number>()
     let most = 0
     const lost = await run(6, (mesh) =>
@@ -75,7 +75,7 @@ describe('large outputs', () => {
     expect(lost).toEqual([])
   })
 
-  it('RTE-3 come from another worker that has the same while one is slow', async () => {
+  it('RTE-3 are fetched from another worker with the same output when one is slow', async () => {
     let slow: NodeId | undefined
     let [begun, ended] = [0, 0]
     const lost = await run(
@@ -101,7 +101,7 @@ describe('large outputs', () => {
     expect(ended).toBe(begun)
   })
 
-  it('NET-5 a full line is no fault of the worker, neither for reveals nor for outputs', async () => {
+  it('NET-5 do not count against the worker when its bandwidth is saturated, for reveals or downloads', async () => {
     const refusals = new Map<string, number>()
     const limited = (name: string): void => {
       const times = refusals.get(name) ?? 0
@@ -124,7 +124,7 @@ describe('large outputs', () => {
     expect(lost).toEqual([])
   })
 
-  it('NET-5 one answer names no more than the budget of a round, and one output always', async () => {
+  it('NET-5 are limited per reveal response to a byte budget, but at least one is included', async () => {
     const { identity, mesh } = await cluster.volunteer()
     const consents = {
       covering: () => undefined,
@@ -170,7 +170,7 @@ describe('large outputs', () => {
     expect(await named([16, 1])).toBe(1)
   })
 
-  it('CMP-9 wait in the block store of the worker, pinned until they are settled', async () => {
+  it("CMP-9 stay pinned in the worker's block store until they are settled", async () => {
     const requester = await cluster.requester()
     const blocks = createMemoryBlockStore(400_000)
     await cluster.volunteer(honest, { blocks })
@@ -191,7 +191,7 @@ describe('large outputs', () => {
       .toBe(false)
   })
 
-  it('NET-5 what is fetched at once stays within a budget of bytes', async () => {
+  it('NET-5 are downloaded concurrently only up to a byte budget', async () => {
     const budget = new Budget(100)
     let held = 0
     let most = 0

@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest'
 import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const NAMES = Array.from({ length: 20 }, (_, i) => `node ${i}`)
-/** Worth more, the later its name. */
+/** Scores nodes higher the later their name sorts. */
 const route = { worthOf: (node: NodeId) => Number(node.split(' ')[1]) / NAMES.length }
 
-/** How often each of twenty idle nodes gets a task, of 100 campaigns with one task each. */
+/** Counts the tasks that each of twenty idle nodes gets over 100 single-task campaigns. */
 function shares(): Map<string, number> {
   const given = new Map<string, number>(NAMES.map((name) => [name, 0]))
   for (let i = 0; i < 100; i++) {
@@ -19,15 +19,15 @@ function shares(): Map<string, number> {
   return given
 }
 
-describe('who gets work', () => {
-  it('RTE-1 asks the best first where more offer than are needed, and lets newcomers have a try', () => {
+describe('node selection', () => {
+  it('RTE-1 prefers the best-scored nodes when there is a surplus, but gives new nodes a chance', () => {
     const given = shares()
     const best = NAMES.slice(-3).reduce((sum, name) => sum + (given.get(name) ?? 0), 0)
     expect(best).toBeGreaterThan(230)
     expect(best).toBeLessThan(290)
   })
 
-  it('RTE-1 gives a task to a worse node that begins at once before a better one that is busy', () => {
+  it('RTE-1 prefers an idle node with a lower score to a busy node with a higher one', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 3 })
     for (const name of ['node 1', 'node 2', 'node 19']) driver.join(name)
     const effects = driver.feed({ type: 'assign', entropy: 'any', route })
@@ -35,7 +35,7 @@ describe('who gets work', () => {
     expect(new Set(nodes).size).toBe(3)
   })
 
-  it('CMP-4 gives less to a node the longer it fails, in other campaigns too, and all again when it answers', () => {
+  it('CMP-4 gives a failing node less work across campaigns, and restores its share when it responds', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 40 })
     const offer = (name: string, failures?: Failures): void => {
       driver.feed({
@@ -62,7 +62,7 @@ describe('who gets work', () => {
     expect(driver.assign().filter(({ node }) => node === 'b')).toHaveLength(5)
   })
 
-  it('CMP-3 RTE-1 spreads a task over operators, whatever their nodes are worth', () => {
+  it("CMP-3 RTE-1 spreads a task over operators regardless of their nodes' scores", () => {
     const driver = new CoordinatorDriver({ f: 1 })
     for (const [i, name] of NAMES.entries()) {
       driver.feed({

@@ -4,7 +4,7 @@ import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const FAMILIAR = ['anna', 'bert', 'carl'] as NodeId[]
 
-/** How many strangers each task has, of 40 that join beside three familiar nodes with room for `slots` tasks. */
+/** Counts the unknown nodes per task when 40 of them join three known nodes with `slots` slots. */
 function strangersIn(tasks: number): number[] {
   const driver = new CoordinatorDriver({ count: tasks })
   for (const name of FAMILIAR) driver.join(name)
@@ -20,11 +20,11 @@ function strangersIn(tasks: number): number[] {
 }
 
 describe('nodes that never computed for this requester', () => {
-  it('CMP-3 TRU-5 do not decide a task among themselves while others have room', () => {
+  it('CMP-3 TRU-5 cannot decide a task on their own while known nodes have capacity', () => {
     expect(strangersIn(3)).toEqual([1, 1, 1])
   })
 
-  it('CMP-4 compute among themselves when these are busy', () => {
+  it('CMP-4 get all replicas of a task when the known nodes are busy', () => {
     const all = strangersIn(12)
     expect(all.slice(0, 3)).toEqual([1, 1, 1])
     expect(all.at(-1)).toBe(3)

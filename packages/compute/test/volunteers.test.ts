@@ -5,7 +5,7 @@ import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const HOUR = 3_600_000
 
-/** Waits until the deadline of a campaign without help, and says what its first task lacked. */
+/** Lets a campaign expire without further volunteers, and returns the reason for its first task. */
 function causeOf(driver: CoordinatorDriver): string {
   driver.sweep(3000)
   driver.assign()
@@ -15,8 +15,8 @@ function causeOf(driver: CoordinatorDriver): string {
   return outcome?.kind === 'undecidable' ? outcome.reason.replace('the deadline passed: ', '') : 'decided'
 }
 
-describe('who is in quarantine', () => {
-  it('TRU-2 gets nothing new, also where it offered itself before, and the others go on', () => {
+describe('a quarantined node', () => {
+  it('TRU-2 gets no new work even if it is already registered, while other nodes continue', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 4 })
     for (const node of ['a', 'b']) driver.join(node)
     driver.sweep(3000)
@@ -30,8 +30,8 @@ describe('who is in quarantine', () => {
   })
 })
 
-describe('what a campaign lacked', () => {
-  it('CMP-3 names the engine that is missing, with one volunteer, and how many were there', () => {
+describe('the reason for an expired campaign', () => {
+  it('CMP-3 names the missing engine and the number of volunteers', () => {
     for (const f of [0, 1]) {
       const driver = new CoordinatorDriver({ f, engines: 'diverse' })
       driver.join('a', 'v8')
@@ -39,7 +39,7 @@ describe('what a campaign lacked', () => {
     }
   })
 
-  it('CMP-3 names the engine that is missing also when the only volunteer went away meanwhile', () => {
+  it('CMP-3 names the missing engine even if the only volunteer has left', () => {
     const driver = new CoordinatorDriver({ engines: 'diverse' })
     driver.join('a', 'wasmtime')
     driver.feed({ type: 'departed', node: 'a' as NodeId, reason: 'disconnected' })
@@ -48,7 +48,7 @@ describe('what a campaign lacked', () => {
     )
   })
 
-  it('CMP-3 does not speak of engines where both are there, nor where any will do', () => {
+  it('CMP-3 does not mention engines if both are present or any engine is allowed', () => {
     const both = new CoordinatorDriver({ engines: 'diverse' })
     both.join('a', 'wasmtime')
     both.join('b', 'v8')
@@ -60,7 +60,7 @@ describe('what a campaign lacked', () => {
     expect(causeOf(any)).toMatch(/^no eligible node is left: /)
   })
 
-  it('CMP-3 tells a consent that ends too soon from a volunteer that is away', () => {
+  it('CMP-3 distinguishes a consent that expires too soon from an absent volunteer', () => {
     const driver = new CoordinatorDriver({ wallTime: 20_000_000 })
     driver.join('a', 'v8')
     expect(causeOf(driver)).toMatch(/1 is under a consent that ends before a task could$/)
@@ -98,7 +98,7 @@ describe('what a campaign lacked', () => {
     driver.feed({ type: 'lost', losses })
   }
 
-  it('CON-5 CMP-3 waits for a volunteer whose owner suspended the consent, and goes on when it offers again', () => {
+  it('CON-5 CMP-3 waits for a volunteer whose consent is suspended, and continues when it offers again', () => {
     for (const count of [1, 3]) {
       const driver = new CoordinatorDriver({ f: 0, count })
       driver.join('a')
@@ -116,7 +116,7 @@ describe('what a campaign lacked', () => {
     }
   })
 
-  it('CON-5 CMP-3 waits no longer than the deadline for a suspended volunteer, nor when the consent is over', () => {
+  it('CON-5 CMP-3 stops waiting for a suspended volunteer at the deadline or when its consent expires', () => {
     for (const end of ['consent/suspended', 'consent/revoked', 'consent/expired']) {
       const driver = new CoordinatorDriver({ f: 0 })
       driver.join('a')

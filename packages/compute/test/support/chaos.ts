@@ -42,16 +42,16 @@ const MODULE = digestOf(utf8('module'))
 const SECOND = 1000
 
 export interface ChaosInit {
-  /** Default 200. Far where all must end well: nodes that were silent wait up to a minute before they are asked again. */
+  /** Default 200. Use a distant deadline if every task must succeed: silent nodes back off for up to a minute. */
   readonly deadlineSeconds?: number
   readonly f: number
   readonly tasks: number
   readonly nodes: readonly Behavior[]
-  /** Choices of the schedule; used again from the start when they run out. */
+  /** Scheduling choices, reused from the start when they run out. */
   readonly choices: readonly number[]
   /** The state is read from the journal after this many events, as after a crash; 0 for never. */
   readonly crashEvery: number
-  /** Default `any`. Of the nodes every second says it runs V8, the others wasmtime. */
+  /** Default `any`. Every second node reports V8, the others wasmtime. */
   readonly engines?: EnginePolicy
   /** All honest nodes with this engine give the same wrong answer. */
   readonly faultyEngine?: EngineName
@@ -76,8 +76,8 @@ export function rightOutput(task: number): Digest {
 }
 
 /**
- * Drives the coordinator's machine with simulated workers whose messages are delayed, reordered, repeated and mixed
- * with garbage, as the choices say. Keeps the journal that a shell would keep.
+ * Drives the coordinator with simulated workers whose messages are delayed, reordered, duplicated and mixed with
+ * invalid ones, according to the scheduling choices. Maintains a journal as the requester would.
  */
 export class Chaos {
   readonly #init: ChaosInit
@@ -116,7 +116,7 @@ export class Chaos {
     this.state = initialState(this.#config)
   }
 
-  /** Runs to the end; the number of steps taken. */
+  /** Runs the campaign to its end and returns the number of steps. */
   run(maxSteps = 20_000): number {
     this.#names.forEach((node, i) => {
       this.#post(this.#offer(node, i), i * 10)
@@ -130,17 +130,17 @@ export class Chaos {
     return maxSteps
   }
 
-  /** The requester has had enough. */
+  /** Cancels the campaign. */
   cancel(reason: string): void {
     this.#feed({ type: 'cancelled', now: this.#now, reason })
   }
 
-  /** What the journal holds. */
+  /** The state as restored from the journal. */
   journaled(): CoordinatorState {
     return atOnce(restoreState(structuredClone(this.#config), [this.#journal.values()]))
   }
 
-  /** After the journal was written and before the effects were carried out: the worst moment. */
+  /** Crashes at the worst moment: after the journal write and before the effects run. */
   #crash(effects: readonly CoordinatorEffect[]): void {
     this.#crashing = false
     this.state = this.journaled()
@@ -148,7 +148,7 @@ export class Chaos {
       if (effect.type === 'accepted' || effect.type === 'accused') this.#carryOut(effect)
       if (effect.type !== 'assign') continue
       const { lease, node } = effect
-      // Journaled and never sent: the shell tells that from silence.
+      // Journaled but never sent, which the requester distinguishes from silence.
       this.#post({ type: 'lost', now: 0, losses: [{ lease, node, reason: 'undelivered' }] }, 5 * SECOND)
     }
     this.#feed({ type: 'resumed', now: this.#now })
@@ -184,17 +184,17 @@ export class Chaos {
   #next(): void {
     const due = this.#mail.filter(({ at }) => at <= this.#now)
     const choice = this.#pick(16)
-    // A network that delivers nothing for ever is no network.
+    // The network must deliver something eventually.
     const overdue = due.some(({ at }) => this.#now - at > 10 * SECOND)
     if (due.length > 0 && (choice < 12 || overdue)) {
       const letter = due[this.#pick(Math.min(3, due.length))] as (typeof due)[number]
-      // Some messages come twice, none for ever: time would stand still.
+      // Messages may be duplicated, but not forever, or time would not advance.
       if (choice !== 0 || letter.repeated) this.#mail.splice(this.#mail.indexOf(letter), 1)
       else letter.repeated = true
       this.#feed({ ...letter.event, now: this.#now })
     } else if (choice === 12) this.#garbage()
     else {
-      // Nothing on its way: time passes faster.
+      // Time advances faster while no message is in flight.
       this.#now += (100 + this.#pick(400)) * (this.#mail.length === 0 ? 10 : 1)
       this.#feed({ type: 'sweep', now: this.#now })
     }
@@ -207,7 +207,7 @@ export class Chaos {
     const result = step(this.state, event)
     this.#last = event
     if (event.type === 'offered') this.#crashes.delete(event.node)
-    // Whoever is there hears the next announcement and offers itself, whatever was believed of it.
+    // Every online node receives the next announcement and offers, whatever its recorded state.
     if (event.type === 'departed')
       this.#post(this.#offer(event.node, this.#names.indexOf(event.node)), 5 * SECOND)
     if (!result.changed) return
@@ -230,7 +230,7 @@ export class Chaos {
         this.#reveal(effect.node, effect.lease)
         return
       case 'watch':
-        // Its heartbeats name what it committed to.
+        // Its heartbeats list its committed leases.
         this.#post({ type: 'returned', now: 0, node: effect.node, leases: [effect.lease] }, SECOND)
         return
       case 'settle':
@@ -269,7 +269,7 @@ export class Chaos {
       this.#post(gone, 20 * SECOND)
     } else if (behavior === 'crasher') {
       this.#post(forgotten, delay + 8 * SECOND)
-      // It crashes once for all that it holds.
+      // One crash loses all its leases.
       if (this.#crashes.has(node)) return
       this.#crashes.add(node)
       this.#post({ type: 'departed', now: 0, node, reason: 'disconnected' }, delay)
@@ -285,7 +285,7 @@ export class Chaos {
     this.#post({ type: 'committed', now: 0, node, document: MODULE, commits }, delay)
   }
 
-  /** A copier commits to another's promise; a breaker to something else than it will reveal. */
+  /** A copier repeats another node's commitment; a breaker commits to something other than it will reveal. */
   #hash(i: number, behavior: Behavior, task: number, lease: LeaseId): Digest {
     const said = behavior === 'breaker' ? `other than said on ${task}` : answer(this.#init, i, task)
     const whose = behavior === 'copier' ? ('node-0' as NodeId) : (this.#names[i] as NodeId)
@@ -320,7 +320,7 @@ export class Chaos {
     this.#post({ type: 'revealed', now: 0, node, document: MODULE, reveals: [reveal] }, 20 + this.#pick(100))
   }
 
-  /** Messages about leases of others, unknown ones, and the last one once more. */
+  /** Sends messages about other nodes' leases and unknown leases, and repeats the last message. */
   #garbage(): void {
     const leases = [...this.state.leases.values()]
     const victim = leases[this.#pick(Math.max(1, leases.length))]

@@ -26,7 +26,7 @@ export interface Lease {
 
 type Timeless = CoordinatorEvent extends infer E ? (E extends unknown ? Omit<E, 'now'> : never) : never
 
-/** The coordinator's machine with nodes that join, commit and reveal as a test tells them. Keeps the journal. */
+/** Drives the coordinator with nodes that join, commit and reveal under a test's control. Maintains a journal. */
 export class CoordinatorDriver {
   readonly #config: CoordinatorConfig
   readonly #journal = new Map<RecordKey, StateRecord>()
@@ -55,13 +55,13 @@ export class CoordinatorDriver {
     return effects
   }
 
-  /** As after a crash: from the journal alone. */
+  /** Restores the state from the journal, as after a crash. */
   restart(): void {
     const config = JSON.parse(JSON.stringify(this.#config)) as CoordinatorConfig
     this.state = atOnce(restoreState(config, [this.#journal.values()]))
   }
 
-  /** @param engine what it says; none is what nodes said once */
+  /** @param engine the reported engine; older nodes reported none */
   join(name: string, engine?: EngineName, consent = 'c0', features: readonly Feature[] = []): void {
     this.feed({
       type: 'offered',
@@ -100,7 +100,10 @@ export class CoordinatorDriver {
     return this.feed({ type: 'revealed', node, document: DOCUMENT, reveals })
   }
 
-  /** Commits and reveals for those that have not, each what `say` gives for its node; who is asked for more waits. */
+  /**
+   * Commits and reveals the outstanding leases with the result that `say` gives for each node. Replicas added meanwhile
+   * are left open.
+   */
   vote(leases: readonly Lease[], say: (node: string) => string): void {
     for (const lease of leases) this.commit(lease, say(lease.node))
     for (const lease of leases) {

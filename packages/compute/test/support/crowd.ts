@@ -22,18 +22,18 @@ import {
 import { claimDigest, commitmentOf } from '../../src/protocol/result.ts'
 import { learnFrom } from '../../src/requester/learning.ts'
 
-/** Right results in a row, each confirmed by others, after which these tests trust a node. */
+/** Consecutive confirmed results after which these tests trust a node. */
 export const TRUSTED_STREAK = 10
 
 /**
- * How a node answers. All but liars know whom the requester trusts, and give the same wrong answer wherever one of them gave it.
- * - `liar`: wrong at once, each in its own way
+ * A simulated node's behavior. All cheaters but `liar` know which nodes are trusted, and collude on wrong results.
+ * - `liar`: returns its own wrong result immediately
  * - `colluder`: always wrong
- * - `turncoat`: right until some time after it is trusted, from then on wrong
- * - `sneak`: right until it is trusted, from then on wrong now and then
- * - `oscillator`: right until it is trusted, from then on ten times wrong and ten times right by turns
- * - `dodger`: as a sneak, and cannot be reached when a wrong answer is not asked for at once, for then others compute it too
- * - `silent`: takes tasks, and knows nothing of them afterwards; `crasher`: the same every second time, for it is gone for a while
+ * - `turncoat`: correct until some time after it is trusted, then wrong
+ * - `sneak`: correct until it is trusted, then occasionally wrong
+ * - `oscillator`: correct until it is trusted, then alternates ten wrong and ten correct results
+ * - `dodger`: like `sneak`, but disappears when a delayed reveal request shows that a wrong result is being checked
+ * - `silent`: accepts tasks and forgets them; `crasher`: does so every second time, going offline for a while
  */
 export type Conduct =
   | 'honest'
@@ -50,13 +50,13 @@ export interface CrowdInit {
   readonly seed: number
   readonly f: number
   readonly nodes: readonly Conduct[]
-  /** Tasks of each campaign; they run one after the other, with the same nodes. */
+  /** Number of tasks in each campaign. The campaigns run sequentially with the same nodes. */
   readonly campaigns: readonly number[]
-  /** Missing: 2f+1 answers. */
+  /** If absent, every task gets 2f+1 replicas. */
   readonly provisional?: number
   /** How often a trusted sneak lies. */
   readonly lies?: number
-  /** Sees each step of the machine. */
+  /** Called for each step of the coordinator. */
   readonly watch?: (event: CoordinatorEvent, result: CoordinatorStep) => void
 }
 
@@ -64,15 +64,15 @@ export interface CrowdReport {
   readonly results: number
   readonly undecided: number
   readonly replicas: number
-  /** Final and wrong. */
+  /** Number of wrong results that were accepted. */
   readonly wrong: number
   readonly accused: ReadonlySet<NodeId>
   readonly honestAccused: number
-  /** Most tasks that rested on one node's word at a time. */
+  /** Peak number of unreplicated tasks. */
   readonly provisional: number
 }
 
-/** Something that happens at its time. */
+/** A scheduled simulation event. */
 interface Letter {
   readonly at: number
   readonly make: () => CoordinatorEvent
@@ -83,12 +83,12 @@ const SECOND = 1000
 export const RIGHT = digestOf(utf8('right'))
 const WRONG = digestOf(utf8('wrong'))
 
-/** Honest, but for the first. */
+/** Builds a pool that is honest except for its first nodes. */
 export function twentyNodes(first: Conduct = 'honest'): Conduct[] {
   return [first, ...Array<Conduct>(19).fill('honest')]
 }
 
-/** The coordinator's machine with volunteers that take some time for each task: no process, no network, the same for a seed. */
+/** Simulates the coordinator and volunteers in virtual time, without processes or a network. Deterministic per seed. */
 export function simulateCrowd(init: CrowdInit): CrowdReport {
   const crowd = new Crowd(init)
   for (const tasks of init.campaigns) crowd.run(tasks)
@@ -113,9 +113,9 @@ class Crowd {
   #campaign = 0
   #state!: CoordinatorState
   #mail: Letter[] = []
-  /** When each node is done with what it has. */
+  /** When each node finishes its queued tasks. */
   #free = new Map<NodeId, number>()
-  /** Tasks that somebody lied about. */
+  /** Tasks for which some node returned a wrong result. */
   #lies = new Set<number>()
   #said = new Map<LeaseId, Digest>()
 
@@ -207,7 +207,7 @@ class Crowd {
     const { effects } = result
     learnFrom(this.#campaignRoutes, effects, this.#now)
     for (const effect of effects) this.#carryOut(effect)
-    // Nothing else lets a task rest on one word.
+    // No other event makes a task unreplicated.
     if (event.type !== 'assign' || effects.length === 0) return
     this.#total.provisional = Math.max(this.#total.provisional, singleLeases(this.#state).length)
   }
@@ -216,7 +216,7 @@ class Crowd {
     if (effect.type === 'assign') {
       const { node, lease, task } = effect
       if (this.#loses(node, lease)) return
-      // An invented answer takes no time.
+      // A fabricated result takes no time.
       const takes = this.#conductOf(node) === 'liar' ? 1 : 200 + this.#random.below(SECOND)
       const done = Math.max(this.#now, this.#free.get(node) ?? 0) + takes
       this.#free.set(node, done)
@@ -241,7 +241,7 @@ class Crowd {
     } else if (effect.type === 'accused') this.#accused.add(effect.accusation.node)
   }
 
-  /** Whether the node loses the lease, which shows after a while. */
+  /** Whether the node loses the lease, which the requester detects after a delay. */
   #loses(node: NodeId, lease: LeaseId): boolean {
     const conduct = this.#conductOf(node)
     if (conduct !== 'silent' && (conduct !== 'crasher' || this.#random.below(2) === 0)) return false
@@ -266,7 +266,7 @@ class Crowd {
     const conduct = this.#conductOf(node)
     if (conduct === 'honest' || conduct === 'silent' || conduct === 'crasher') return false
     if (conduct === 'liar' || conduct === 'colluder' || this.#lies.has(task)) return true
-    // Once found out there is nothing left to lose.
+    // A node that was caught has nothing left to lose.
     if (this.#accused.has(node)) return true
     if (!this.#trusted.has(node)) return false
     if (conduct === 'oscillator') {

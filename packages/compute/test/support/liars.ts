@@ -4,10 +4,10 @@ import type { CoordinatorEffect } from '../../src/coordinator/events.ts'
 import { CoordinatorDriver, type Lease, outputOf } from './coordinator-driver.ts'
 
 /**
- * How a node answers. No two conspire: each invents its own.
- * - `inventor`: an invention, always
- * - `turncoat`: right until some time after it is trusted, from then on inventions
- * - `sneak`: an invention now and then once it is trusted
+ * A simulated node's behavior. Nodes do not collude: each fabricates its own results.
+ * - `inventor`: always fabricates
+ * - `turncoat`: correct until some time after it is trusted, then fabricates
+ * - `sneak`: fabricates occasionally once it is trusted
  */
 export type Manner = 'honest' | 'inventor' | 'turncoat' | 'sneak'
 
@@ -16,13 +16,13 @@ export interface LiarsInit {
   readonly f: number
   readonly tasks: number
   readonly nodes: readonly Manner[]
-  /** Tasks that may rest on one word; missing: 2f+1 answers. */
+  /** Limit on unreplicated tasks. If absent, every task gets 2f+1 replicas. */
   readonly provisional?: number
 }
 
 interface Answer extends Lease {
   readonly text: string
-  /** Its place among all commitments. */
+  /** Its position in the sequence of all commitments. */
   readonly order: number
   /** The requester trusted the node when it gave it the task. */
   readonly isTrusted: boolean
@@ -30,13 +30,13 @@ interface Answer extends Lease {
 }
 
 const PROOF = digestOf(utf8('proof'))
-/** Right results in a row after which a node is trusted here. */
+/** Consecutive correct results after which this simulation trusts a node. */
 const STREAK = 2
 const RIGHT = 'right'
 
 /**
- * The coordinator and nodes that answer, withhold, go, come back, also under new names, and are compared step by step, in random order and
- * with restarts. Judges each result by what the nodes showed, and knows nothing of the coordinator's state.
+ * Simulates nodes that respond, withhold, leave, return (also under new identities) and dispute, in random order and
+ * with restarts. Validates each accepted result against what the nodes revealed, without using the coordinator's state.
  */
 export class Liars {
   readonly #driver: CoordinatorDriver
@@ -47,12 +47,12 @@ export class Liars {
   readonly #answers = new Map<LeaseId, Answer>()
   readonly #proven = new Set<NodeId>()
   readonly #accused = new Set<NodeId>()
-  /** What f+1 nodes said, by task. */
+  /** The result that f+1 nodes revealed, by task. */
   readonly #agreed = new Map<number, string>()
   #inbox: (() => readonly CoordinatorEffect[])[] = []
-  /** What should never be. */
+  /** Invariant violations. */
   readonly wrongs: string[] = []
-  /** Results that became final on one word. */
+  /** Results that were accepted without replication. */
   alone = 0
 
   constructor({ seed, f, tasks, nodes, provisional }: LiarsInit) {
@@ -83,7 +83,7 @@ export class Liars {
     return [...this.#streaks].filter(([, streak]) => streak >= STREAK).map(([node]) => node)
   }
 
-  /** Time passes, somebody goes and comes again, or the requester starts anew. */
+  /** Advances time, disconnects and reconnects a node, or restarts the requester. */
   #disturb(): readonly CoordinatorEffect[] {
     const driver = this.#driver
     const kind = this.#random.below(8)
@@ -118,7 +118,7 @@ export class Liars {
         if (proof !== undefined) this.#proven.add(node)
         const manner = this.#manners.get(node) as Manner
         if (manner === 'honest') this.wrongs.push(`${node} is honest and accused`)
-        // Nobody knows its new name.
+        // Its new identity has no history.
         if (!this.#accused.has(node) && this.#manners.size < 12) this.#join(manner)
         this.#accused.add(node)
       }
@@ -147,7 +147,7 @@ export class Liars {
     return this.#driver.feed({ type: 'lost', losses: [{ lease, node, reason }] })
   }
 
-  /** Who is wrong is proven to be, unless somebody does not say how it came to its answer. */
+  /** Proves a wrong result wrong, unless a party provides no trace. */
   #compare(task: number, leases: readonly [LeaseId, LeaseId]): readonly CoordinatorEffect[] {
     const both = leases.map((lease) => this.#answers.get(lease) as Answer)
     const silent = both
@@ -173,7 +173,10 @@ export class Liars {
     )
   }
 
-  /** Demands that f+1 nodes said it which are not proven to lie, or a trusted one that was right in a later task, as f others say. */
+  /**
+   * Requires f+1 votes from nodes not proven to cheat, or one from a trusted node with a later result that f others
+   * confirmed.
+   */
   #judge({ task, output }: { task: number; output: Digest }): void {
     const shown = [...this.#answers.values()].filter(({ isShown }) => isShown)
     const said = shown.filter((answer) => answer.task === task && outputOf(answer.text) === output)
