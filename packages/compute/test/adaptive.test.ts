@@ -142,7 +142,7 @@ describe('adaptive replication', () => {
       other: 'undecidable',
     },
     {
-      how: 'when there are no more tasks, and others take long,',
+      how: 'when no new task is left and other nodes are slow',
       end: (driver: CoordinatorDriver) => {
         driver.sweep(60_000)
         driver.assign('a')

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { areDiverse, type EngineName, onlyEngine } from '../src/coordinator/engines.ts'
+import { type EngineName, meetsEnginePolicy, onlyEngine } from '../src/coordinator/engines.ts'
 import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
 
 const SETTLE = 2000
@@ -85,7 +85,7 @@ describe('engine diversity: assignment', () => {
   it('CMP-3 does not count a node without a reported engine toward diversity', () => {
     const nodes = (...engines: (EngineName | null)[]) => engines.map((engine) => ({ engine }))
     const counts = (...engines: (EngineName | null)[]) =>
-      areDiverse({ engines: 'diverse' }, nodes(...engines))
+      meetsEnginePolicy({ engines: 'diverse' }, nodes(...engines))
     expect([counts(null, null), counts('v8', null), counts(null, 'v8'), counts()]).not.toContain(true)
     expect(counts('v8', null, 'wasmtime')).toBe(true)
     expect(onlyEngine(nodes(null, 'v8', null))).toBe('v8')

@@ -3,7 +3,7 @@ import { createMemoryBlockStore, seededRandom, VirtualTime } from '@askee/core/t
 import { createIdentity } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { COMMON_INPUT_BYTES, MAX_INPUT_BYTES } from '../src/protocol/names.ts'
-import { keepInputs } from '../src/requester/inputs.ts'
+import { storeInputs } from '../src/requester/inputs.ts'
 import { prepare } from '../src/requester/submit.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
 
@@ -40,12 +40,12 @@ describe('inputs of a campaign', () => {
     const mesh = await cluster.node(createIdentity(cluster.random), blocks)
     const held = await blocks.put(new Uint8Array(60_000))
     const gone = 'ab'.repeat(32) as Digest
-    await expect(keepInputs({ blocks, mesh, clock: time, timers: time }, [held, gone])).rejects.toMatchObject(
-      {
-        code: 'compute/unknown-input',
-        message: expect.stringMatching(/^input 1 .*--storage-gb/),
-      },
-    )
+    await expect(
+      storeInputs({ blocks, mesh, clock: time, timers: time }, [held, gone]),
+    ).rejects.toMatchObject({
+      code: 'compute/unknown-input',
+      message: expect.stringMatching(/^input 1 .*--storage-gb/),
+    })
     await blocks.put(new Uint8Array(90_000))
     expect(await blocks.has(held)).toBe(false)
   })
@@ -62,7 +62,7 @@ describe('inputs of a campaign', () => {
     const blocks = { ...createMemoryBlockStore(), sizeOf: async () => MAX_INPUT_BYTES + 1 }
     const mesh = await cluster.node(createIdentity(cluster.random), blocks)
     await expect(
-      keepInputs({ blocks, mesh, clock: time, timers: time }, ['cd'.repeat(32) as Digest]),
+      storeInputs({ blocks, mesh, clock: time, timers: time }, ['cd'.repeat(32) as Digest]),
     ).rejects.toMatchObject({
       code: 'compute/spec',
     })

@@ -13,7 +13,7 @@ import {
   unwatch,
   watch,
 } from '../src/coordinator/liveness.ts'
-import { Lane } from '../src/requester/lane.ts'
+import { BatchQueue } from '../src/requester/batch-queue.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 import { createJournalReputation, wilsonLowerBound } from '../src/requester/reputation.ts'
 
@@ -132,7 +132,7 @@ describe('batches', () => {
         async (gaps, size) => {
           const got: number[] = []
           let running = 0
-          const lane = new Lane<number>(
+          const lane = new BatchQueue<number>(
             (queue) => Math.min(size, queue.length),
             async (batch) => {
               expect(++running).toBe(1)

@@ -6,7 +6,7 @@ import { DEFAULT_POLICY, initialState } from '../src/coordinator/state.ts'
 import type { SignedManifest } from '../src/protocol/manifest.ts'
 import { createCampaign } from '../src/requester/campaign.ts'
 import { createJournal } from '../src/requester/journal.ts'
-import { Loop } from '../src/requester/loop.ts'
+import { CoordinatorLoop } from '../src/requester/loop.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 
 it('CMP-9 keeps accepting events during a journal sync, and runs effects only once they are on disk', async () => {
@@ -25,7 +25,7 @@ it('CMP-9 keeps accepting events during a journal sync, and runs effects only on
   const campaign = createCampaign({ signed, submitted: 0, inputs: [], state, routes }, 1000)
   const carriedOut: string[] = []
   const errors: unknown[] = []
-  const loop = new Loop(
+  const loop = new CoordinatorLoop(
     {
       ...{ journal: createJournal(database), log, trusted: new Set() },
       ...{ clock: systemClock, timers: systemTimers, random: systemRandom },

@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { tellVolunteers, volunteersOf } from '../src/coordinator/volunteers.ts'
+import { countVolunteers, formatVolunteers } from '../src/coordinator/volunteers.ts'
 import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const HOUR = 3_600_000
@@ -64,7 +64,7 @@ describe('the reason for an expired campaign', () => {
     const driver = new CoordinatorDriver({ wallTime: 20_000_000 })
     driver.join('a', 'v8')
     expect(causeOf(driver)).toMatch(/1 is under a consent that ends before a task could$/)
-    expect(volunteersOf(driver.state, driver.now)).toMatchObject({
+    expect(countVolunteers(driver.state, driver.now)).toMatchObject({
       ready: 0,
       engines: {},
       ending: 1,
@@ -77,7 +77,7 @@ describe('the reason for an expired campaign', () => {
     for (const name of ['a', 'b', 'c', 'd']) driver.join(name, name < 'c' ? 'v8' : 'wasmtime')
     driver.feed({ type: 'departed', node: 'd' as NodeId, reason: 'disconnected' })
     driver.state.nodes['a' as NodeId]!.accused = true
-    const volunteers = volunteersOf(driver.state, driver.now)
+    const volunteers = countVolunteers(driver.state, driver.now)
     expect(volunteers).toEqual({
       ready: 2,
       engines: { v8: 1, wasmtime: 1 },
@@ -88,7 +88,7 @@ describe('the reason for an expired campaign', () => {
       disreputable: 0,
       unattested: 0,
     })
-    expect(tellVolunteers(volunteers)).toBe(
+    expect(formatVolunteers(volunteers)).toBe(
       '2 volunteers are here (v8 1, wasmtime 1), 1 is gone, 1 is proven wrong',
     )
   })
@@ -108,7 +108,7 @@ describe('the reason for an expired campaign', () => {
       driver.restart()
       driver.sweep(HOUR / 10)
       expect(driver.state.tasks.map(({ outcome }) => outcome)).toEqual(Array(count).fill(null))
-      expect(volunteersOf(driver.state, driver.now)).toMatchObject({ ready: 0, gone: 1 })
+      expect(countVolunteers(driver.state, driver.now)).toMatchObject({ ready: 0, gone: 1 })
       driver.join('a')
       driver.sweep(3000)
       for (let i = 0; i < count; i++) driver.vote(driver.assign(), () => 'same')

@@ -1,41 +1,41 @@
 import type { LeaseId, NodeId } from '@askee/core'
-import { isCheckerDoubtful, suspectsOf } from './checks.ts'
+import { isCheckerRejectingAll, suspectNodes } from './checks.ts'
 import type { Context } from './context.ts'
-import { acceptSingles, checkSingle } from './decision.ts'
-import { areDiverse, barredEngine, type EngineName, suits } from './engines.ts'
+import { acceptUnreplicated, replicateTask } from './decision.ts'
+import { type EngineName, excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { Entropy } from './entropy.ts'
 import type { CoordinatorEvent } from './events.ts'
-import { anyNode, isAvailable, mayTake } from './pool.ts'
+import { anyNode, canTakeTaskNow, isAvailable } from './pool.ts'
 import {
-  dueSingles,
-  isUnproven,
-  lastUnchecked,
-  type Singles,
-  singleLeases,
-  singlesOf,
+  isAtUntrustedLimit,
+  tasksToSpotCheck,
+  type UnreplicatedWork,
+  unreplicatedLeases,
+  unreplicatedToAccept,
+  unreplicatedWork,
 } from './provisional.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import { missingReplicas } from './votes.ts'
 
 /** Candidate nodes considered per task. In a larger pool, a random sample is as good and keeps the cost constant. */
-const SAMPLE = 64
+const SAMPLE_SIZE = 64
 
 /** One in this many replicas ignores routing scores, so that new nodes can earn a score. */
-const CHANCE_ONE_IN = 8
+const EXPLORE_ONE_IN = 8
 
 type Assign = CoordinatorEvent & { type: 'assign' }
 
 interface Pool {
   /** Available nodes with spare capacity, in random order. */
-  roomy: NodeRecord[]
+  withCapacity: NodeRecord[]
   /** Number of available nodes, with or without spare capacity. */
   readonly available: number
   readonly settled: boolean
   readonly entropy: Entropy
   /** Set if the campaign may accept a result from a single node. */
-  readonly singles: Singles | null
+  readonly singles: UnreplicatedWork | null
   readonly trusted: ReadonlySet<NodeId>
-  readonly isStranger: (node: NodeRecord) => boolean
+  readonly isUnknown: (node: NodeRecord) => boolean
   readonly suspects: ReadonlySet<NodeId>
   readonly route: Assign['route']
   readonly stopped: Assign['stopped']
@@ -48,30 +48,30 @@ interface Pool {
 export function assign(ctx: Context, event: Assign): void {
   const { state } = ctx
   if (state.phase !== 'running') return
-  const trusted = believed(state, event)
+  const trusted = trustedNodes(state, event)
   if (state.config.adaptive !== undefined) {
-    const singles = singleLeases(state)
-    for (const { node, task } of singles) if (!trusted.has(node)) checkSingle(ctx, task)
-    acceptSingles(ctx, dueSingles(state, ctx.now, singles.length))
+    const singles = unreplicatedLeases(state)
+    for (const { node, task } of singles) if (!trusted.has(node)) replicateTask(ctx, task)
+    acceptUnreplicated(ctx, unreplicatedToAccept(state, ctx.now, singles.length))
   }
   const pool = poolOf(ctx, event, trusted)
-  if (pool.roomy.length === 0) return
-  if (pool.singles !== null) checkLast(ctx, pool.singles)
+  if (pool.withCapacity.length === 0) return
+  if (pool.singles !== null) replicateLastResults(ctx, pool.singles)
   assignRetries(ctx, pool)
-  if (isCheckerDoubtful(state)) return
-  pool.roomy = pool.roomy.filter(({ id }) => mayStart(pool, id) && !pool.suspects.has(id))
+  if (isCheckerRejectingAll(state)) return
+  pool.withCapacity = pool.withCapacity.filter(({ id }) => mayStart(pool, id) && !pool.suspects.has(id))
   while (state.nextFresh < state.config.count) {
     const index = state.nextFresh
     const task = state.tasks[index] as TaskRecord
     if (task.outcome === null) {
-      const target = targetOf(ctx, pool, task)
-      if (pool.roomy.length < target || target === 0) return
+      const target = requiredNodes(ctx, pool, task)
+      if (pool.withCapacity.length < target || target === 0) return
       // Nodes of one engine must not run ahead of the others, with votes that could not decide anything.
-      if (!areDiverse(state.config, pool.roomy)) return
-      place(ctx, pool, index, task, task.wanted)
-      if (isAmongStrangers(state, task, trusted)) {
+      if (!meetsEnginePolicy(state.config, pool.withCapacity)) return
+      assignReplicas(ctx, pool, index, task, task.wanted)
+      if (hasOnlyUntrustedReplicas(state, task, trusted)) {
         task.wanted = 2 * state.config.f + 1
-        place(ctx, pool, index, task, missingReplicas(state, task))
+        assignReplicas(ctx, pool, index, task, missingReplicas(state, task))
       }
       state.active[index] = true
       if (missingReplicas(state, task) > 0) state.retry.push(index)
@@ -82,7 +82,7 @@ export function assign(ctx: Context, event: Assign): void {
 }
 
 /** Whether no replica of an adaptive task is on a trusted node. One person may control f+1 untrusted nodes. */
-function isAmongStrangers(
+function hasOnlyUntrustedReplicas(
   { config, leases }: CoordinatorState,
   task: TaskRecord,
   trusted: ReadonlySet<NodeId>,
@@ -92,7 +92,7 @@ function isAmongStrangers(
 }
 
 /** Nodes whose result may be accepted without a second replica. */
-function believed({ nodes }: CoordinatorState, { trusted = new Set() }: Assign): ReadonlySet<NodeId> {
+function trustedNodes({ nodes }: CoordinatorState, { trusted = new Set() }: Assign): ReadonlySet<NodeId> {
   const secretive = Object.values(nodes).filter(({ isSecretive }) => isSecretive)
   return secretive.length === 0 ? trusted : trusted.difference(new Set(secretive.map(({ id }) => id)))
 }
@@ -105,53 +105,53 @@ function poolOf(
   const { state, now } = ctx
   const { adaptive, check, engines, f } = state.config
   const entropy = new Entropy(seed)
-  const roomy: { readonly node: NodeRecord; readonly tie: number }[] = []
+  const withCapacity: { readonly node: NodeRecord; readonly tie: number }[] = []
   let available = 0
   for (const node of Object.values(state.nodes)) {
     if (!isAvailable(state, node, now) || stopped?.has(node.id)) continue
     available++
-    if (node.inFlight < node.window) roomy.push({ node, tie: entropy.word() })
+    if (node.inFlight < node.window) withCapacity.push({ node, tie: entropy.word() })
   }
-  roomy.sort((a, b) => a.tie - b.tie)
+  withCapacity.sort((a, b) => a.tie - b.tie)
   const isChecked = check !== undefined
-  const mayBeSingle = adaptive !== undefined && engines !== 'diverse' && f > 0
+  const allowsUnreplicated = adaptive !== undefined && engines !== 'diverse' && f > 0
   return {
-    roomy: roomy.map((entry) => entry.node),
+    withCapacity: withCapacity.map((entry) => entry.node),
     available,
     settled: now - state.poolChangedAt >= state.config.policy.poolSettle,
     entropy,
     // Two engines need two nodes, f = 0 needs only one result anyway, and nothing is assigned without capacity.
-    singles: (isChecked || mayBeSingle) && roomy.length > 0 ? singlesOf(state) : null,
+    singles: (isChecked || allowsUnreplicated) && withCapacity.length > 0 ? unreplicatedWork(state) : null,
     // A node with a result that passed the checker may have more tasks at a time.
     trusted: isChecked ? new Set([...trusted, ...(Object.keys(state.credit) as NodeId[])]) : trusted,
-    isStranger: ({ id }) => familiar !== undefined && !familiar.has(id),
-    suspects: suspectsOf(state),
+    isUnknown: ({ id }) => familiar !== undefined && !familiar.has(id),
+    suspects: suspectNodes(state),
     route,
     stopped,
   }
 }
 
 /** Replicates the unreplicated results that no later vote of their node would confirm. */
-function checkLast(ctx: Context, { unchecked }: Singles): void {
-  for (const index of lastUnchecked(ctx.state, ctx.now)) {
+function replicateLastResults(ctx: Context, { unchecked }: UnreplicatedWork): void {
+  for (const index of tasksToSpotCheck(ctx.state, ctx.now)) {
     const node = ctx.state.leases.get(ctx.state.tasks[index]?.single as LeaseId)?.node
     if (node !== undefined) unchecked.delete(node)
-    checkSingle(ctx, index)
+    replicateTask(ctx, index)
   }
 }
 
 /** How many nodes must have spare capacity before a new task starts. */
-function targetOf({ state }: Context, pool: Pool, task: TaskRecord): number {
-  if (mayStartSingle(state, pool) && pool.roomy.some(({ id }) => pool.trusted.has(id))) return 1
+function requiredNodes({ state }: Context, pool: Pool, task: TaskRecord): number {
+  if (mayStartUnreplicated(state, pool) && pool.withCapacity.some(({ id }) => pool.trusted.has(id))) return 1
   return pool.settled ? Math.min(task.wanted, pool.available) : task.wanted
 }
 
 /** Whether the node may be given tasks that have no replica yet. */
 function mayStart({ singles, trusted }: Pool, node: NodeId): boolean {
-  return singles === null || !isUnproven(singles, trusted, node)
+  return singles === null || !isAtUntrustedLimit(singles, trusted, node)
 }
 
-function mayStartSingle({ config }: CoordinatorState, { singles }: Pool): boolean {
+function mayStartUnreplicated({ config }: CoordinatorState, { singles }: Pool): boolean {
   return singles !== null && singles.count < (config.adaptive?.provisional ?? 0)
 }
 
@@ -162,47 +162,51 @@ function assignRetries(ctx: Context, pool: Pool): void {
     const task = state.tasks[index]
     if (task === undefined || task.outcome !== null) continue
     const missing = missingReplicas(state, task)
-    if (missing > 0 && pool.roomy.length > 0 && ctx.now >= task.pausedUntil)
-      place(ctx, pool, index, task, missing)
+    if (missing > 0 && pool.withCapacity.length > 0 && ctx.now >= task.pausedUntil)
+      assignReplicas(ctx, pool, index, task, missing)
     if (missingReplicas(state, task) > 0) left.push(index)
   }
   state.retry = left
 }
 
 /** Summary of the nodes that hold a replica of a task. */
-interface Voices {
+interface ReplicaHolders {
   readonly operators: Set<NodeId>
   /** Whether one of them has never computed for this requester. */
-  hasStranger: boolean
+  hasUnknownNode: boolean
 }
 
 /** Gives up to `count` replicas of a task to distinct nodes. */
-function place(ctx: Context, pool: Pool, index: number, task: TaskRecord, count: number): void {
-  const voices: Voices = { operators: new Set(), hasStranger: false }
+function assignReplicas(ctx: Context, pool: Pool, index: number, task: TaskRecord, count: number): void {
+  const holders: ReplicaHolders = { operators: new Set(), hasUnknownNode: false }
   const add = (node: NodeRecord): void => {
-    voices.operators.add(node.operator)
-    voices.hasStranger ||= pool.isStranger(node)
+    holders.operators.add(node.operator)
+    holders.hasUnknownNode ||= pool.isUnknown(node)
   }
   for (const id of task.leases) {
     const node = ctx.state.nodes[ctx.state.leases.get(id)?.node as NodeId]
     if (node !== undefined) add(node)
   }
-  const candidates = sample(ctx, pool, task, Math.max(SAMPLE, 2 * count))
+  const candidates = sample(ctx, pool, task, Math.max(SAMPLE_SIZE, 2 * count))
   for (let given = 0; given < count; given++) {
     // An earlier replica may exist on an unreachable node.
     const isFirst = missingReplicas(ctx.state, task) === task.wanted
-    const barred = barredEngine(ctx.state, task)
-    const route = pool.route && pool.entropy.word() % CHANCE_ONE_IN > 0 ? pool.route : undefined
+    const barred = excludedEngine(ctx.state, task)
+    const route = pool.route && pool.entropy.word() % EXPLORE_ONE_IN > 0 ? pool.route : undefined
     const chosen = takeBest(candidates, (node) => {
-      if (!suits(node, barred)) return Number.POSITIVE_INFINITY
-      return rank(node, pool, voices) + reluctance(node, route) + (isFirst ? 0 : worthAsVoter(pool, node.id))
+      if (!isEngineAllowed(node, barred)) return Number.POSITIVE_INFINITY
+      return (
+        collusionPenalty(node, pool, holders) +
+        schedulingCost(node, route) +
+        (isFirst ? 0 : voterCost(pool, node.id))
+      )
     })
     if (chosen === undefined) return
     add(chosen)
     const id = lease(ctx, pool, index, task, chosen)
     pool.singles?.unchecked.delete(chosen.id)
     if (pool.singles === null || !isFirst || !pool.trusted.has(chosen.id)) continue
-    if (!mayStartSingle(ctx.state, pool)) continue
+    if (!mayStartUnreplicated(ctx.state, pool)) continue
     pool.singles.count++
     task.single = id
     task.wanted = 1
@@ -216,11 +220,11 @@ function sample(ctx: Context, pool: Pool, task: TaskRecord, size: number): NodeR
   const taken = new Map<EngineName | null, number>()
   const out: NodeRecord[] = []
   const mayWait = pool.suspects.size > 0 && othersMayTake(ctx, pool, task)
-  for (const node of pool.roomy) {
+  for (const node of pool.withCapacity) {
     if (!isDiverse && out.length >= size) break
     if (mayWait && pool.suspects.has(node.id)) continue
     const same = taken.get(node.engine) ?? 0
-    if (same >= size || !mayTake(ctx.state, task, node.id, ctx.now)) continue
+    if (same >= size || !canTakeTaskNow(ctx.state, task, node.id, ctx.now)) continue
     taken.set(node.engine, same + 1)
     out.push(node)
   }
@@ -236,17 +240,17 @@ function othersMayTake(ctx: Context, { suspects, stopped }: Pool, task: TaskReco
       !suspects.has(node.id) &&
       !stopped?.has(node.id) &&
       isAvailable(state, node, now) &&
-      mayTake(state, task, node.id, now),
+      canTakeTaskNow(state, task, node.id, now),
   )
 }
 
 /** Removes and returns the first candidate with the lowest rank. */
 function takeBest(candidates: NodeRecord[], rankOf: (node: NodeRecord) => number): NodeRecord | undefined {
   let best = -1
-  let least = Number.POSITIVE_INFINITY
+  let lowest = Number.POSITIVE_INFINITY
   for (const [i, node] of candidates.entries()) {
     const own = rankOf(node)
-    if (own < least) [best, least] = [i, own]
+    if (own < lowest) [best, lowest] = [i, own]
   }
   return best < 0 ? undefined : candidates.splice(best, 1)[0]
 }
@@ -255,17 +259,21 @@ function takeBest(candidates: NodeRecord[], rankOf: (node: NodeRecord) => number
  * Penalty for replicas that may collude: highest for a repeated operator, then for a second unknown node, because
  * identities are free and one person may control all unknown nodes. All other costs sum to less than 3.
  */
-function rank(node: NodeRecord, { isStranger }: Pool, { operators, hasStranger }: Voices): number {
-  const isSame = operators.has(node.operator) ? 6 : 0
-  const isSecondStranger = hasStranger && isStranger(node) ? 3 : 0
-  return isSame + isSecondStranger
+function collusionPenalty(
+  node: NodeRecord,
+  { isUnknown }: Pool,
+  { operators, hasUnknownNode }: ReplicaHolders,
+): number {
+  const sameOperatorPenalty = operators.has(node.operator) ? 6 : 0
+  const unknownNodePenalty = hasUnknownNode && isUnknown(node) ? 3 : 0
+  return sameOperatorPenalty + unknownNodePenalty
 }
 
 /**
  * Scheduling cost, below 1 for a node with spare capacity. Nodes with a free slot come first, by routing score; the
  * others follow by load. The pool's random order breaks ties.
  */
-function reluctance(node: NodeRecord, route: Assign['route']): number {
+function schedulingCost(node: NodeRecord, route: Assign['route']): number {
   const load = node.inFlight / node.window
   if (route === undefined) return load
   if (node.inFlight >= node.slots) return (1 + load) / 2
@@ -276,7 +284,7 @@ function reluctance(node: NodeRecord, route: Assign['route']): number {
  * Cost of using the node as a voter: 0 if its vote also confirms its earlier results, 2 if it is untrusted and has many
  * undecided tasks, otherwise 1.
  */
-function worthAsVoter(pool: Pool, node: NodeId): 0 | 1 | 2 {
+function voterCost(pool: Pool, node: NodeId): 0 | 1 | 2 {
   if (pool.singles === null || pool.singles.unchecked.has(node)) return 0
   return mayStart(pool, node) ? 1 : 2
 }
@@ -303,11 +311,11 @@ function lease(ctx: Context, pool: Pool, index: number, task: TaskRecord, node: 
   task.stuckSince = null
   node.inFlight++
   // Rotates the pool, so that a sample of a large pool is a fresh one for each task.
-  const at = pool.roomy.indexOf(node)
-  pool.roomy.splice(at, 1)
+  const at = pool.withCapacity.indexOf(node)
+  pool.withCapacity.splice(at, 1)
   const undecided = pool.singles?.undecided
   undecided?.set(node.id, (undecided.get(node.id) ?? 0) + 1)
-  if (node.inFlight < node.window && mayStart(pool, node.id)) pool.roomy.push(node)
+  if (node.inFlight < node.window && mayStart(pool, node.id)) pool.withCapacity.push(node)
   const turns = Math.ceil(node.inFlight / node.slots)
   ctx.changes.add(`lease/${record.id}`).add(`task/${index}`).add(`node/${node.id}`)
   ctx.effects.push({

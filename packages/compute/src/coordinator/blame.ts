@@ -22,7 +22,7 @@ const FAILURES: ReadonlySet<string> = new Set([
   'unknown-to-worker',
   'output-missing',
 ])
-const RESTS: ReadonlySet<string> = new Set([
+const OVERLOADS: ReadonlySet<string> = new Set([
   'compute/busy',
   // The consent's storage quota is currently used up.
   'consent/storage',
@@ -45,7 +45,7 @@ const ABSENCES: ReadonlySet<string> = new Set([
 ])
 /** Normal events in the life of a volunteer's machine. */
 const BLAMELESS: ReadonlySet<string> = new Set(['frozen', 'interrupted', 'compute/queued'])
-const NOBODYS: ReadonlySet<string> = new Set(['accused', 'not-needed', 'undelivered'])
+const UNATTRIBUTED: ReadonlySet<string> = new Set(['accused', 'not-needed', 'undelivered'])
 
 /**
  * Classifies a lost lease. Only a node's own faults count against it for a task: honest nodes also lose leases to
@@ -54,10 +54,10 @@ const NOBODYS: ReadonlySet<string> = new Set(['accused', 'not-needed', 'undelive
  */
 export function blameOf(reason: string): Blame {
   if (FAILURES.has(reason) || /^(fault|wasm|codec|signature)\//.test(reason)) return 'failure'
-  if (RESTS.has(reason)) return 'rest'
+  if (OVERLOADS.has(reason)) return 'rest'
   if (ABSENCES.has(reason)) return 'away'
   if (reason === 'consent/storage-never' || isVolunteerLimit(reason)) return 'misfit'
-  if (NOBODYS.has(reason) || reason.startsWith('consent/')) return 'none'
+  if (UNATTRIBUTED.has(reason) || reason.startsWith('consent/')) return 'none'
   return 'strike'
 }
 

@@ -1,5 +1,5 @@
 import type { Digest, Milliseconds, NodeId } from '@askee/core'
-import { areDiverse, type EngineName } from './engines.ts'
+import { type EngineName, meetsEnginePolicy } from './engines.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
 
 /** A checkpoint as one replica reports it. */
@@ -51,7 +51,7 @@ export class CheckpointVotes {
         ? []
         : votes.filter(({ fuel, index }) => fuel === report.fuel && index === report.index),
     )
-    if (equal.length <= state.config.f || !areDiverse(state.config, equal)) return undefined
+    if (equal.length <= state.config.f || !meetsEnginePolicy(state.config, equal)) return undefined
     if (this.#downloads.has(task) || now < (this.#busyUntil.get(node) ?? now)) return undefined
     this.#downloads.set(task, now)
     this.#busyUntil.set(node, Number.POSITIVE_INFINITY)

@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 import type { Context } from './context.ts'
-import { strike } from './pool.ts'
+import { penalizeNode } from './pool.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
 import { groupVotes } from './votes.ts'
 
@@ -8,7 +8,7 @@ import { groupVotes } from './votes.ts'
 export type CheckVerdict = 'right' | 'wrong' | 'none'
 
 /** The next step for a task, given the checker's verdicts on its results. */
-export type Weighed =
+export type CheckDecision =
   | { readonly kind: 'accepted'; readonly winners: readonly LeaseRecord[] }
   | { readonly kind: 'undecidable'; readonly reason: string }
   /** `wanted` is the number of results that the task now needs. */
@@ -20,7 +20,7 @@ export function awaitsCheck({ config }: CoordinatorState, { vote, check }: Lease
 }
 
 /** Requests a check of a result that was just revealed, or whose check a restart interrupted. */
-export function askCheck(ctx: Context, lease: LeaseRecord): void {
+export function requestCheck(ctx: Context, lease: LeaseRecord): void {
   if (lease.stage !== 'revealed' || lease.vote === null || !awaitsCheck(ctx.state, lease)) return
   const { id, node, task, vote } = lease
   ctx.effects.push({ type: 'check', lease: id, node, task, output: vote.output })
@@ -30,42 +30,45 @@ export function askCheck(ctx: Context, lease: LeaseRecord): void {
  * Decides a task from the checker's verdicts. One result that passes is final, whichever node sent it. Each rejected
  * result adds a replica, up to a limit. A trap cannot be checked, so it needs f+1 equal votes.
  */
-export function weigh({ config }: CoordinatorState, revealed: readonly LeaseRecord[]): Weighed {
+export function decideByChecker(
+  { config }: CoordinatorState,
+  revealed: readonly LeaseRecord[],
+): CheckDecision {
   const right = revealed.find(({ check }) => check?.verdict === 'right')
   if (right !== undefined) return { kind: 'accepted', winners: [right] }
-  const looked = revealed.filter(({ vote, check }) => vote?.trap !== null || check !== undefined)
-  if (looked.length < revealed.length) return { kind: 'open', wanted: looked.length + 1 }
-  const [trapped = []] = groupVotes(looked.filter(({ vote }) => vote?.trap !== null))
+  const checked = revealed.filter(({ vote, check }) => vote?.trap !== null || check !== undefined)
+  if (checked.length < revealed.length) return { kind: 'open', wanted: checked.length + 1 }
+  const [trapped = []] = groupVotes(checked.filter(({ vote }) => vote?.trap !== null))
   if (trapped.length > config.f) return { kind: 'accepted', winners: trapped }
-  if (looked.length < config.policy.voteFactor * (2 * config.f + 1)) {
-    return { kind: 'open', wanted: looked.length + 1 }
+  if (checked.length < config.policy.voteFactor * (2 * config.f + 1)) {
+    return { kind: 'open', wanted: checked.length + 1 }
   }
   return {
     kind: 'undecidable',
-    reason: `the checker finds none of ${looked.length} answers right${why(looked)}`,
+    reason: `the checker finds none of ${checked.length} answers right${lastRemark(checked)}`,
   }
 }
 
-function why(looked: readonly LeaseRecord[]): string {
-  const last = looked.findLast(({ check }) => check?.remark)?.check
+function lastRemark(checked: readonly LeaseRecord[]): string {
+  const last = checked.findLast(({ check }) => check?.remark)?.check
   if (last === undefined) return ''
   return `; ${last.verdict === 'none' ? 'it gave no verdict' : 'its last remark'}: ${last.remark}`
 }
 
 /** Records a verdict. A rejected node gets less work but is not accused yet, because the checker may be faulty. */
-export function noteCheck(ctx: Context, lease: LeaseRecord, verdict: CheckVerdict, remark: string): void {
+export function recordVerdict(ctx: Context, lease: LeaseRecord, verdict: CheckVerdict, remark: string): void {
   lease.check = { verdict, remark }
   ctx.changes.add(`lease/${lease.id}`)
   const node = ctx.state.nodes[lease.node]
-  if (verdict !== 'right' && node !== undefined) strike(ctx, node)
+  if (verdict !== 'right' && node !== undefined) penalizeNode(ctx, node)
 }
 
 /** Counts the results of undecided tasks that did not pass the checker. */
-export function refusedAnswers({ leases }: CoordinatorState): number {
-  return [...leases.values()].filter(isRefused).length
+export function countRejectedResults({ leases }: CoordinatorState): number {
+  return [...leases.values()].filter(isRejected).length
 }
 
-function isRefused({ check }: LeaseRecord): boolean {
+function isRejected({ check }: LeaseRecord): boolean {
   return check !== undefined && check.verdict !== 'right'
 }
 
@@ -74,12 +77,12 @@ function isRefused({ check }: LeaseRecord): boolean {
  * fault, and those whose first result awaits its check. Fabricating results is fast, so a cheating node would otherwise
  * hold most tasks by then.
  */
-export function suspectsOf(state: CoordinatorState): ReadonlySet<NodeId> {
+export function suspectNodes(state: CoordinatorState): ReadonlySet<NodeId> {
   const suspects = new Set<NodeId>()
   if (state.config.check === undefined) return suspects
   for (const lease of state.leases.values()) {
     const isNew = state.credit[lease.node] === undefined
-    if (isRefused(lease) || (isNew && lease.stage !== 'live')) suspects.add(lease.node)
+    if (isRejected(lease) || (isNew && lease.stage !== 'live')) suspects.add(lease.node)
   }
   return suspects
 }
@@ -88,6 +91,6 @@ export function suspectsOf(state: CoordinatorState): ReadonlySet<NodeId> {
  * Whether the checker has rejected results and never passed one. No new task starts then, so that a faulty checker
  * wastes no volunteer time.
  */
-export function isCheckerDoubtful(state: CoordinatorState): boolean {
-  return state.config.check !== undefined && !state.isCheckerProven && refusedAnswers(state) > 0
+export function isCheckerRejectingAll(state: CoordinatorState): boolean {
+  return state.config.check !== undefined && !state.isCheckerProven && countRejectedResults(state) > 0
 }

@@ -1,29 +1,29 @@
 import type { Digest, Milliseconds } from '@askee/core'
-import { awaitsCheck, weigh } from './checks.ts'
+import { awaitsCheck, decideByChecker } from './checks.ts'
 import type { Context } from './context.ts'
-import { dismissLiars, isDisputed } from './disputes.ts'
+import { awaitOrStartDispute, discardCheaterVotes } from './disputes.ts'
 import {
-  agreedByOne,
-  areDiverse,
-  barredEngine,
   type EngineName,
-  needsOther,
+  excludedEngine,
+  isEngineAllowed,
+  meetsEnginePolicy,
+  missingEngineReason,
   onlyEngine,
-  suits,
+  singleEngineMajority,
 } from './engines.ts'
 import { loseLease, settleLease } from './leases.ts'
-import { anyNode, isAvailable, mayTake } from './pool.ts'
+import { anyNode, canTakeTaskNow, isAvailable } from './pool.ts'
 import {
   CONFIRMATIONS,
-  confirm,
   isConfirmed,
   isProvisional,
-  judgeSingle,
-  singleLeases,
-  wantVote,
+  nextUnreplicatedStep,
+  recordConfirmation,
+  requireQuorum,
+  unreplicatedLeases,
 } from './provisional.ts'
 import type { LeaseRecord, TaskOutcome, TaskRecord } from './state.ts'
-import { groupVotes, keyOf, missingReplicas, type Standing, standing } from './votes.ts'
+import { groupVotes, type LeasesByStage, leasesByStage, missingReplicas, voteKey } from './votes.ts'
 
 /**
  * A result that took this much CPU time is collected at once, because its machine may be off by the time the others finish. Only the
@@ -36,11 +36,11 @@ const LONG_TASK: Milliseconds = 60_000
  * accepted only when f+1 nodes revealed it after committing, on as many engines as the campaign requires, and no other
  * group could still reach f+1. With at most f faulty voters one of the f+1 is honest, so the result is correct.
  */
-export function evaluate(ctx: Context, index: number): void {
+export function evaluateTask(ctx: Context, index: number): void {
   const task = ctx.state.tasks[index]
   if (task === undefined) return
   if (task.outcome !== null) {
-    judgeLate(ctx, index, task)
+    settleDecidedTask(ctx, index, task)
     return
   }
   if (ctx.state.config.check !== undefined) {
@@ -48,60 +48,60 @@ export function evaluate(ctx: Context, index: number): void {
     return
   }
   if (task.single !== undefined) {
-    const next = judgeSingle(ctx, index, task)
-    if (typeof next === 'object') askReveal(ctx, next)
+    const next = nextUnreplicatedStep(ctx, index, task)
+    if (typeof next === 'object') requestReveal(ctx, next)
     if (next !== 'vote') return
   }
   const { config } = ctx.state
-  dismissLiars(ctx, index, task)
-  const now = standing(ctx.state, task)
-  const [leading = [], second = []] = groupVotes(now.revealed)
+  discardCheaterVotes(ctx, index, task)
+  const stages = leasesByStage(ctx.state, task)
+  const [leading = [], second = []] = groupVotes(stages.revealed)
 
   if (leading.length > config.f) {
     // Two groups of f+1 need 2f+2 votes; with fewer, no unrevealed vote can contradict the leading group.
-    const hidden = now.committed.length + now.asked.length
-    if (hidden > 0 && hidden + now.revealed.length > 2 * config.f + 1) {
-      for (const lease of now.committed) askReveal(ctx, lease)
+    const hidden = stages.committed.length + stages.asked.length
+    if (hidden > 0 && hidden + stages.revealed.length > 2 * config.f + 1) {
+      for (const lease of stages.committed) requestReveal(ctx, lease)
       return
     }
     if (second.length > config.f) {
-      undecidable(ctx, index, contradiction(leading, second))
+      markUndecidable(ctx, index, contradiction(leading, second))
       return
     }
-    if (areDiverse(config, leading)) {
+    if (meetsEnginePolicy(config, leading)) {
       accept(ctx, index, task, leading)
       return
     }
   }
 
-  if (isDisputed(ctx, index, task, now)) return
-  wantMore(ctx, index, task, now, leading.length)
+  if (awaitOrStartDispute(ctx, index, task, stages)) return
+  addReplicas(ctx, index, task, stages, leading.length)
   if (task.wanted > config.policy.voteFactor * (2 * config.f + 1)) {
-    const alone = agreedByOne(config, now.revealed)
-    undecidable(
+    const alone = singleEngineMajority(config, stages.revealed)
+    markUndecidable(
       ctx,
       index,
       alone === null
-        ? `no ${config.f + 1} equal results among ${now.revealed.length} replicas`
-        : `${needsOther(alone)} that agrees: none did among ${now.revealed.length} replicas`,
+        ? `no ${config.f + 1} equal results among ${stages.revealed.length} replicas`
+        : `${missingEngineReason(alone)} that agrees: none did among ${stages.revealed.length} replicas`,
     )
     return
   }
   if (missingReplicas(ctx.state, task) > 0 && !ctx.state.retry.includes(index)) ctx.state.retry.push(index)
-  considerReveal(ctx, index, task, now)
+  considerReveal(ctx, index, task, stages)
 }
 
 /** Evaluates a task of a campaign with a checker, where each result is revealed without waiting for others. */
 function evaluateChecked(ctx: Context, index: number, task: TaskRecord): void {
-  const now = standing(ctx.state, task)
-  for (const lease of now.committed) askReveal(ctx, lease)
-  const next = weigh(ctx.state, now.revealed)
+  const stages = leasesByStage(ctx.state, task)
+  for (const lease of stages.committed) requestReveal(ctx, lease)
+  const next = decideByChecker(ctx.state, stages.revealed)
   if (next.kind === 'accepted') {
-    noteTimes(ctx, next.winners)
+    recordTurnaround(ctx, next.winners)
     accept(ctx, index, task, next.winners)
-  } else if (next.kind === 'undecidable') undecidable(ctx, index, next.reason)
+  } else if (next.kind === 'undecidable') markUndecidable(ctx, index, next.reason)
   else {
-    const wanted = isLate(ctx, now) ? next.wanted + now.live.length : next.wanted
+    const wanted = isLate(ctx, stages) ? next.wanted + stages.live.length : next.wanted
     if (wanted > task.wanted) {
       task.wanted = wanted
       ctx.changes.add(`task/${index}`)
@@ -110,7 +110,7 @@ function evaluateChecked(ctx: Context, index: number, task: TaskRecord): void {
   }
 }
 
-function noteTimes({ state, changes }: Context, answers: readonly LeaseRecord[]): void {
+function recordTurnaround({ state, changes }: Context, answers: readonly LeaseRecord[]): void {
   const slowest = Math.max(...answers.map(({ committedAt, issued }) => committedAt - issued))
   if (slowest <= (state.slowestRight ?? 0)) return
   state.slowestRight = slowest
@@ -121,13 +121,13 @@ function noteTimes({ state, changes }: Context, answers: readonly LeaseRecord[])
  * Whether the task needs an extra replica because its current ones are far slower than earlier results and no new task
  * is left to start. At most f nodes are assumed to be unresponsive.
  */
-function isLate({ state, now }: Context, { live, committed, asked }: Standing): boolean {
+function isLate({ state, now }: Context, { live, committed, asked }: LeasesByStage): boolean {
   const { config, nextFresh, slowestRight } = state
   const { stragglerFloor, stragglerFactor } = config.policy
   const isWaiting = live.length > 0 && live.length <= config.f && committed.length + asked.length === 0
   if (!isWaiting || nextFresh < config.count || slowestRight === undefined) return false
-  const patience = Math.max(stragglerFloor, stragglerFactor * slowestRight)
-  return live.every(({ issued }) => now - issued > patience)
+  const timeout = Math.max(stragglerFloor, stragglerFactor * slowestRight)
+  return live.every(({ issued }) => now - issued > timeout)
 }
 
 function contradiction(one: readonly LeaseRecord[], other: readonly LeaseRecord[]): string {
@@ -139,29 +139,35 @@ function contradiction(one: readonly LeaseRecord[], other: readonly LeaseRecord[
 }
 
 /** Raises the number of replicas when the existing ones cannot reach a decision. */
-function wantMore(ctx: Context, index: number, task: TaskRecord, now: Standing, best: number): void {
+function addReplicas(
+  ctx: Context,
+  index: number,
+  task: TaskRecord,
+  stages: LeasesByStage,
+  best: number,
+): void {
   const { config } = ctx.state
-  const awaited = [...now.live, ...now.committed, ...now.asked]
-  const alone = agreedByOne(config, now.revealed)
+  const awaited = [...stages.live, ...stages.committed, ...stages.asked]
+  const alone = singleEngineMajority(config, stages.revealed)
   let wanted = task.wanted
   if (alone !== null) {
     // Only a replica on another engine can help.
     if (awaited.every(({ engine }) => engine === alone)) wanted = task.leases.length + 1
-  } else if (awaited.length === 0) wanted = now.revealed.length + config.f + 1 - best
+  } else if (awaited.length === 0) wanted = stages.revealed.length + config.f + 1 - best
   if (wanted <= task.wanted) return
   task.wanted = wanted
   ctx.changes.add(`task/${index}`)
 }
 
 /** Requests reveals once all replicas have committed or the straggler timeout has passed. */
-function considerReveal(ctx: Context, index: number, task: TaskRecord, now: Standing): void {
+function considerReveal(ctx: Context, index: number, task: TaskRecord, stages: LeasesByStage): void {
   const { f, policy } = ctx.state.config
-  const hidden = [...now.committed, ...now.asked]
-  if (now.committed.some(({ progress }) => (progress?.cpuTime ?? 0) >= LONG_TASK)) {
-    for (const lease of now.committed) askReveal(ctx, lease)
+  const hidden = [...stages.committed, ...stages.asked]
+  if (stages.committed.some(({ progress }) => (progress?.cpuTime ?? 0) >= LONG_TASK)) {
+    for (const lease of stages.committed) requestReveal(ctx, lease)
     return
   }
-  if (now.committed.length === 0 || hidden.length + now.revealed.length <= f) return
+  if (stages.committed.length === 0 || hidden.length + stages.revealed.length <= f) return
   if (task.stragglersUntil === null) {
     const slowest = Math.max(...hidden.map((lease) => lease.committedAt - lease.issued))
     task.stragglersUntil = ctx.now + Math.max(policy.stragglerFloor, policy.stragglerFactor * slowest)
@@ -169,22 +175,22 @@ function considerReveal(ctx: Context, index: number, task: TaskRecord, now: Stan
   }
   const waited = ctx.now >= task.stragglersUntil
   const complete =
-    now.live.length === 0 && (missingReplicas(ctx.state, task) <= 0 || !someoneAvailable(ctx, task))
-  if (complete || waited) for (const lease of now.committed) askReveal(ctx, lease)
+    stages.live.length === 0 && (missingReplicas(ctx.state, task) <= 0 || !hasAvailableNode(ctx, task))
+  if (complete || waited) for (const lease of stages.committed) requestReveal(ctx, lease)
 }
 
-function someoneAvailable(ctx: Context, task: TaskRecord): boolean {
-  const barred = barredEngine(ctx.state, task)
+function hasAvailableNode(ctx: Context, task: TaskRecord): boolean {
+  const barred = excludedEngine(ctx.state, task)
   return anyNode(
     ctx,
     (node) =>
       isAvailable(ctx.state, node, ctx.now) &&
-      suits(node, barred) &&
-      mayTake(ctx.state, task, node.id, ctx.now),
+      isEngineAllowed(node, barred) &&
+      canTakeTaskNow(ctx.state, task, node.id, ctx.now),
   )
 }
 
-function askReveal(ctx: Context, lease: LeaseRecord): void {
+function requestReveal(ctx: Context, lease: LeaseRecord): void {
   lease.stage = 'asked'
   lease.askedAt = ctx.now
   ctx.changes.add(`lease/${lease.id}`)
@@ -216,34 +222,34 @@ function accept(ctx: Context, index: number, task: TaskRecord, winners: readonly
     ctx.changes.add('campaign')
   }
   ctx.effects.push({ type: 'accepted', task: index, output: vote.output })
-  judgeLate(ctx, index, task)
+  settleDecidedTask(ctx, index, task)
 }
 
 /** Ends a task without a result, and without blame or credit for any node. */
-export function undecidable(ctx: Context, index: number, reason: string): void {
+export function markUndecidable(ctx: Context, index: number, reason: string): void {
   const task = ctx.state.tasks[index]
   if (task === undefined || task.outcome !== null) return
   close(ctx, index, task, { kind: 'undecidable', reason })
   ctx.effects.push({ type: 'undecidable', task: index, reason })
-  judgeLate(ctx, index, task)
+  settleDecidedTask(ctx, index, task)
 }
 
 /**
  * Settles the leases of a decided task. Committed replicas must still reveal, to receive credit or blame; uncommitted
  * ones are cancelled.
  */
-function judgeLate(ctx: Context, index: number, task: TaskRecord): void {
-  const now = standing(ctx.state, task)
+function settleDecidedTask(ctx: Context, index: number, task: TaskRecord): void {
+  const stages = leasesByStage(ctx.state, task)
   const outcome = task.outcome
   if (outcome === null) return
   if (outcome.kind === 'undecidable') {
-    for (const lease of Object.values(now).flat()) settleLease(ctx, lease, 'cancelled')
+    for (const lease of Object.values(stages).flat()) settleLease(ctx, lease, 'cancelled')
     return
   }
-  for (const lease of [...now.live, ...now.away]) letStragglerGo(ctx, lease)
-  for (const lease of now.committed) askReveal(ctx, lease)
-  for (const lease of now.revealed) {
-    const isSame = lease.vote !== null && keyOf(lease.vote) === keyOf(outcome.vote)
+  for (const lease of [...stages.live, ...stages.away]) cancelStraggler(ctx, lease)
+  for (const lease of stages.committed) requestReveal(ctx, lease)
+  for (const lease of stages.revealed) {
+    const isSame = lease.vote !== null && voteKey(lease.vote) === voteKey(outcome.vote)
     if (!isSame && awaitsCheck(ctx.state, lease)) continue
     // A task may have several correct results.
     const agreed = isSame || lease.check?.verdict === 'right'
@@ -253,25 +259,25 @@ function judgeLate(ctx: Context, index: number, task: TaskRecord): void {
     if (agreed && lease.engine !== null) countEngine(ctx, index, task, lease.engine)
     settleLease(ctx, lease, agreed ? 'accepted' : 'rejected')
     if (!agreed) accuse(ctx, lease, 'wrong-result', index, outcome.receipts)
-    else if (task.single === undefined) vouch(ctx, lease)
+    else if (task.single === undefined) confirmEarlierResults(ctx, lease)
   }
 }
 
 /**
  * Records a confirmed result, and accepts the node's earlier unreplicated results that now have enough confirmations.
  */
-function vouch(ctx: Context, right: LeaseRecord): void {
+function confirmEarlierResults(ctx: Context, right: LeaseRecord): void {
   if (ctx.state.config.adaptive === undefined || ctx.state.nodes[right.node]?.accused) return
-  confirm(ctx, right)
-  const own = singleLeases(ctx.state).filter(({ node }) => node === right.node)
-  acceptSingles(
+  recordConfirmation(ctx, right)
+  const own = unreplicatedLeases(ctx.state).filter(({ node }) => node === right.node)
+  acceptUnreplicated(
     ctx,
     own.filter((lease) => isConfirmed(ctx.state, lease, CONFIRMATIONS)),
   )
 }
 
 /** Accepts the unreplicated results of these leases. */
-export function acceptSingles(ctx: Context, leases: readonly LeaseRecord[]): void {
+export function acceptUnreplicated(ctx: Context, leases: readonly LeaseRecord[]): void {
   for (const lease of leases) {
     const task = ctx.state.tasks[lease.task]
     if (task !== undefined && isProvisional(ctx.state, task)) accept(ctx, lease.task, task, [lease])
@@ -284,7 +290,7 @@ function countEngine(ctx: Context, index: number, task: TaskRecord, engine: Engi
 }
 
 /** Cancels a replica of a decided task. Its node gets a strike if it had enough time and reported no progress. */
-function letStragglerGo(ctx: Context, lease: LeaseRecord): void {
+function cancelStraggler(ctx: Context, lease: LeaseRecord): void {
   const { id, node } = lease
   // A replica that reports progress is slower or throttled, which is its owner's right.
   const isIdle = !lease.away && (lease.progress?.spent ?? 0) === 0
@@ -325,7 +331,7 @@ export function accuse(
 }
 
 /** Handles a reveal that does not match its commitment: the vote is discarded and the commitment is the evidence. */
-export function breakCommitment(ctx: Context, lease: LeaseRecord): void {
+export function handleBrokenCommitment(ctx: Context, lease: LeaseRecord): void {
   ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'dissented' })
   accuse(ctx, lease, 'broken-commitment', lease.task, [])
   settleLease(ctx, lease, 'rejected')
@@ -337,26 +343,26 @@ function expel(ctx: Context, accused: LeaseRecord): void {
   if (node === undefined || node.accused) return
   node.accused = true
   ctx.changes.add(`node/${node.id}`)
-  dropLive(ctx, accused.node, 'accused')
+  dropLiveLeases(ctx, accused.node, 'accused')
 }
 
 /** Replicates a task that was assigned to a single trusted node. */
-export function checkSingle(ctx: Context, index: number): void {
+export function replicateTask(ctx: Context, index: number): void {
   const task = ctx.state.tasks[index]
   if (task === undefined) return
-  wantVote(ctx, index, task)
-  evaluate(ctx, index)
+  requireQuorum(ctx, index, task)
+  evaluateTask(ctx, index)
 }
 
 /**
  * Reassigns the uncommitted leases of a departed or excluded node. A disconnected node keeps them in case it returns.
  */
-export function dropLive(ctx: Context, node: LeaseRecord['node'], reason: string): void {
+export function dropLiveLeases(ctx: Context, node: LeaseRecord['node'], reason: string): void {
   const touched = new Set<number>()
   for (const lease of [...ctx.state.leases.values()]) {
     if (lease.node !== node || lease.stage !== 'live') continue
     touched.add(lease.task)
     loseLease(ctx, lease, reason, reason === 'disconnected' ? 'away' : 'none')
   }
-  for (const index of touched) evaluate(ctx, index)
+  for (const index of touched) evaluateTask(ctx, index)
 }

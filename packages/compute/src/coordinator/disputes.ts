@@ -2,13 +2,13 @@ import type { Digest, LeaseId } from '@askee/core'
 import type { Context } from './context.ts'
 import { settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
-import { groupVotes, type Standing, standing } from './votes.ts'
+import { groupVotes, type LeasesByStage, leasesByStage } from './votes.ts'
 
 /** The two leases whose results differ. */
 export type Disputants = readonly [LeaseId, LeaseId]
 
 /** How a dispute ended. */
-export interface DisputeEnd {
+export interface DisputeOutcome {
   /** Leases whose signed documents contradict the task's actual execution. */
   readonly guilty: readonly {
     readonly lease: LeaseId
@@ -36,10 +36,15 @@ function disputantsOf(
 }
 
 /** Whether the task is waiting for a dispute. Starts one if possible when no other replica is outstanding. */
-export function isDisputed(ctx: Context, index: number, task: TaskRecord, now: Standing): boolean {
+export function awaitOrStartDispute(
+  ctx: Context,
+  index: number,
+  task: TaskRecord,
+  stages: LeasesByStage,
+): boolean {
   if (typeof task.dispute === 'object') return true
-  if (now.live.length + now.committed.length + now.asked.length > 0) return false
-  const disputants = disputantsOf(ctx.state, task, groupVotes(now.revealed))
+  if (stages.live.length + stages.committed.length + stages.asked.length > 0) return false
+  const disputants = disputantsOf(ctx.state, task, groupVotes(stages.revealed))
   if (disputants === undefined) return false
   const leases = [disputants[0].id, disputants[1].id] as const
   task.dispute = leases
@@ -49,8 +54,8 @@ export function isDisputed(ctx: Context, index: number, task: TaskRecord, now: S
 }
 
 /** Discards the votes of nodes with a fraud proof against them, and ends the disputes about those votes. */
-export function dismissLiars(ctx: Context, index: number, task: TaskRecord): void {
-  for (const lease of standing(ctx.state, task).revealed) {
+export function discardCheaterVotes(ctx: Context, index: number, task: TaskRecord): void {
+  for (const lease of leasesByStage(ctx.state, task).revealed) {
     if (ctx.state.nodes[lease.node]?.isProven !== true) continue
     if (typeof task.dispute === 'object' && task.dispute.includes(lease.id)) {
       delete task.dispute

@@ -1,6 +1,6 @@
 import type { EngineDescription } from '@askee/sandbox'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
-import { groupVotes, missingReplicas, standing } from './votes.ts'
+import { groupVotes, leasesByStage, missingReplicas } from './votes.ts'
 
 /** The WebAssembly engine that a node reports. The requester cannot verify it. */
 export type EngineName = EngineDescription['engine']
@@ -12,10 +12,10 @@ export type EngineName = EngineDescription['engine']
  */
 export type EnginePolicy = 'any' | 'diverse'
 
-type Engined = Pick<NodeRecord, 'engine'>
+type HasEngine = Pick<NodeRecord, 'engine'>
 
 /** The engine shared by all entries that report one, or null if there are several or none. */
-export function onlyEngine(all: Iterable<Engined>): EngineName | null {
+export function onlyEngine(all: Iterable<HasEngine>): EngineName | null {
   let only: EngineName | null = null
   for (const { engine } of all) {
     if (only !== null && engine !== null && engine !== only) return null
@@ -25,9 +25,9 @@ export function onlyEngine(all: Iterable<Engined>): EngineName | null {
 }
 
 /** Whether the entries cover as many engines as the campaign requires. Unreported engines do not count. */
-export function areDiverse(
+export function meetsEnginePolicy(
   { engines }: Pick<CoordinatorConfig, 'engines'>,
-  all: readonly Engined[],
+  all: readonly HasEngine[],
 ): boolean {
   const known = new Set(all.map(({ engine }) => engine).filter((engine) => engine !== null))
   return engines !== 'diverse' || known.size > 1
@@ -37,16 +37,19 @@ export function areDiverse(
  * The engine that the task's next replica may not run on, or null: that of f+1 equal votes which are all from one engine,
  * and that of all replicas so far when the next one is the last.
  */
-export function barredEngine(state: CoordinatorState, task: TaskRecord): EngineName | null {
+export function excludedEngine(state: CoordinatorState, task: TaskRecord): EngineName | null {
   if (state.config.engines !== 'diverse') return null
-  const { live, committed, asked, revealed } = standing(state, task)
-  const agreed = agreedByOne(state.config, revealed)
+  const { live, committed, asked, revealed } = leasesByStage(state, task)
+  const agreed = singleEngineMajority(state.config, revealed)
   if (agreed !== null || missingReplicas(state, task) > 1) return agreed
   return onlyEngine([...live, ...committed, ...asked, ...revealed])
 }
 
 /** The engine of f+1 equal votes that do not count yet, because no other engine agrees. */
-export function agreedByOne(config: CoordinatorConfig, revealed: readonly LeaseRecord[]): EngineName | null {
+export function singleEngineMajority(
+  config: CoordinatorConfig,
+  revealed: readonly LeaseRecord[],
+): EngineName | null {
   if (config.engines !== 'diverse') return null
   const leading = groupVotes(revealed)[0] ?? []
   return leading.length > config.f ? onlyEngine(leading) : null
@@ -54,13 +57,13 @@ export function agreedByOne(config: CoordinatorConfig, revealed: readonly LeaseR
 
 /**
  * Whether the node's engine is allowed.
- * @param barred the result of `barredEngine`; null allows every engine
+ * @param barred the result of `excludedEngine`; null allows every engine
  */
-export function suits(node: Engined, barred: EngineName | null): boolean {
+export function isEngineAllowed(node: HasEngine, barred: EngineName | null): boolean {
   return barred === null || node.engine !== barred
 }
 
 /** The reason reported for a task that needs a second engine. */
-export function needsOther(engine: EngineName): string {
+export function missingEngineReason(engine: EngineName): string {
   return `needs an engine other than ${engine}`
 }

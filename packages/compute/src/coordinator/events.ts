@@ -3,7 +3,7 @@ import type { Failures, Route } from '@askee/routing'
 import type { Feature } from '../protocol/features.ts'
 import type { SavedProgress } from '../protocol/messages.ts'
 import type { CheckVerdict } from './checks.ts'
-import type { Disputants, DisputeEnd } from './disputes.ts'
+import type { Disputants, DisputeOutcome } from './disputes.ts'
 import type { EngineName } from './engines.ts'
 import type { AccusationRecord, AgreedCheckpoint, SettlementRecord, Vote } from './state.ts'
 
@@ -111,7 +111,7 @@ export type CoordinatorEvent =
       readonly now: Timestamp
       readonly task: number
       readonly leases: Disputants
-    } & DisputeEnd)
+    } & DisputeOutcome)
   /** The settlements of these leases were delivered or are undeliverable. */
   | { readonly type: 'settled'; readonly now: Timestamp; readonly leases: readonly LeaseId[] }
   /** The requester cancelled the campaign. */

@@ -2,20 +2,20 @@ import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
 import { type Blame, blameOf, isBlameless } from './blame.ts'
 import type { Context } from './context.ts'
 import { recordFailure } from './failures.ts'
-import { noteFailure, noteMisfit, rest, strike } from './pool.ts'
+import { backOffAfterFailure, backOffBusyNode, markTaskTooLarge, penalizeNode } from './pool.ts'
 import type { LeaseRecord, SettlementRecord, TaskRecord } from './state.ts'
 
 /** Longest wait for an absent replica before another node gets its task. */
-const MAX_AWAITED: Milliseconds = 600_000
+const MAX_ABSENCE_WAIT: Milliseconds = 600_000
 
 /** The lease, if this node holds it. Messages about other nodes' leases are ignored even if validly signed. */
 export function leaseOf(ctx: Context, lease: LeaseId, node: NodeId): LeaseRecord | undefined {
-  const held = ctx.state.leases.get(lease)
-  return held?.node === node ? held : undefined
+  const record = ctx.state.leases.get(lease)
+  return record?.node === node ? record : undefined
 }
 
 /** Takes a lease off its node's load when it stops being live. */
-export function endLive(ctx: Context, lease: LeaseRecord): void {
+export function releaseLeaseSlot(ctx: Context, lease: LeaseRecord): void {
   if (lease.stage === 'live' || lease.away) ctx.effects.push({ type: 'unwatch', lease: lease.id })
   if (lease.stage === 'live' && !lease.away) changeLoad(ctx, lease.node, -1)
 }
@@ -28,7 +28,7 @@ function changeLoad(ctx: Context, id: NodeId, by: 1 | -1): void {
 }
 
 function removeLease(ctx: Context, lease: LeaseRecord): void {
-  endLive(ctx, lease)
+  releaseLeaseSlot(ctx, lease)
   ctx.state.leases.delete(lease.id)
   const task = ctx.state.tasks[lease.task]
   if (task !== undefined) task.leases = task.leases.filter((id) => id !== lease.id)
@@ -50,20 +50,20 @@ export function loseLease(
   const reason = isInterrupted ? 'interrupted' : cause
   const task = ctx.state.tasks[lease.task]
   const node = ctx.state.nodes[lease.node]
-  const isNews = !lease.away
+  const isNewLoss = !lease.away
   if (blame === 'away' && task?.outcome === null) setAway(ctx, task, lease, reason === 'frozen')
   else {
-    noteSecret(ctx, lease)
+    markWithholder(ctx, lease)
     removeLease(ctx, lease)
   }
   if (task !== undefined) recordFailure(ctx, task, lease, reason)
-  if (task !== undefined && blame === 'failure') noteFailure(ctx, task, lease, reason)
+  if (task !== undefined && blame === 'failure') backOffAfterFailure(ctx, task, lease, reason)
   if (node !== undefined) {
-    if (task !== undefined && blame === 'misfit') noteMisfit(ctx, task, lease.task, node, reason)
+    if (task !== undefined && blame === 'misfit') markTaskTooLarge(ctx, task, lease.task, node, reason)
     if (blame === 'away') {
-      if (isNews && !isBlameless(reason)) strike(ctx, node)
-    } else if (blame === 'rest' || isBlameless(reason)) rest(ctx, node)
-    else if (blame !== 'none') strike(ctx, node)
+      if (isNewLoss && !isBlameless(reason)) penalizeNode(ctx, node)
+    } else if (blame === 'rest' || isBlameless(reason)) backOffBusyNode(ctx, node)
+    else if (blame !== 'none') penalizeNode(ctx, node)
     // A node without consent gets no more requests. It offers again once it has a new consent.
     if (reason.startsWith('consent/') && blame === 'none') {
       node.present = false
@@ -71,7 +71,7 @@ export function loseLease(
       ctx.changes.add(`node/${node.id}`)
     }
   }
-  if (!isNews) return
+  if (!isNewLoss) return
   ctx.effects.push({ type: 'lease-lost', task: lease.task, node: lease.node, lease: lease.id, reason })
 }
 
@@ -79,7 +79,7 @@ export function loseLease(
  * Marks a node that lost a lease after committing to it. A delayed reveal request or a dispute shows a node that its
  * task is replicated, and a cheating node would then disappear until the other replicas finish.
  */
-function noteSecret({ state, changes }: Context, { node: id, commitment }: LeaseRecord): void {
+function markWithholder({ state, changes }: Context, { node: id, commitment }: LeaseRecord): void {
   const node = state.nodes[id]
   if (state.config.adaptive === undefined || commitment === null || node === undefined) return
   node.isSecretive = true
@@ -92,7 +92,7 @@ function setAway(ctx: Context, task: TaskRecord, lease: LeaseRecord, isFrozen: b
   if (lease.stage === 'live' && lease.progress !== undefined) {
     // Waits as long as a replacement would need to catch up. A frozen task usually continues soon, so it gets longer.
     const saved = isFrozen ? 0 : (task.agreedCheckpoint?.cpuTime ?? 0)
-    lease.awaitedUntil = ctx.now + Math.min(MAX_AWAITED, lease.progress.cpuTime - saved)
+    lease.awaitedUntil = ctx.now + Math.min(MAX_ABSENCE_WAIT, lease.progress.cpuTime - saved)
   }
   if (lease.stage === 'live') changeLoad(ctx, lease.node, -1)
   else {
@@ -105,7 +105,7 @@ function setAway(ctx: Context, task: TaskRecord, lease: LeaseRecord, isFrozen: b
 }
 
 /** Restores an away lease whose node has returned. The caller must evaluate its task. */
-export function comeBack(ctx: Context, lease: LeaseRecord): void {
+export function restoreLease(ctx: Context, lease: LeaseRecord): void {
   if (!lease.away) return
   if (lease.stage === 'live') changeLoad(ctx, lease.node, 1)
   else ctx.effects.push({ type: 'unwatch', lease: lease.id })

@@ -3,19 +3,19 @@ import { fromHex } from '@askee/core'
 import { MEMORY_GUARD_TRAP } from '../protocol/memory-guard.ts'
 import { commitmentOf } from '../protocol/result.ts'
 import { assign } from './assignment.ts'
-import { askCheck, noteCheck } from './checks.ts'
+import { recordVerdict, requestCheck } from './checks.ts'
 import type { Context } from './context.ts'
-import { breakCommitment, dropLive, evaluate } from './decision.ts'
-import { endDispute } from './dispute-end.ts'
-import { cancel } from './ending.ts'
+import { dropLiveLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
+import { endDispute } from './dispute-outcome.ts'
 import type { CoordinatorEffect, CoordinatorEvent } from './events.ts'
 import { OVER_VOLUNTEER_MEMORY, OVER_VOLUNTEER_TIME } from './failures.ts'
-import { clearAbsence, comeBack, endLive, leaseOf, loseLease } from './leases.ts'
-import { baseTermsFor, offered, rewardCommit } from './pool.ts'
+import { clearAbsence, leaseOf, loseLease, releaseLeaseSlot, restoreLease } from './leases.ts'
+import { adjustLeaseWindow, baseTermsFor, registerOffer } from './pool.ts'
 import { cancelSurplus, recordCheckpoint, recordProgress, renewCampaign } from './progress.ts'
 import type { RecordKey } from './records.ts'
 import { type CoordinatorState, DEADLINE_PASSED } from './state.ts'
 import { sweep } from './sweep.ts'
+import { cancelCampaign } from './termination.ts'
 
 export interface CoordinatorStep {
   readonly state: CoordinatorState
@@ -42,7 +42,7 @@ export function step(state: CoordinatorState, event: CoordinatorEvent): Coordina
 function apply(ctx: Context, event: CoordinatorEvent): void {
   switch (event.type) {
     case 'offered':
-      offered(ctx, event)
+      registerOffer(ctx, event)
       return
     case 'refused':
       refused(ctx, event)
@@ -90,7 +90,7 @@ function apply(ctx: Context, event: CoordinatorEvent): void {
       resumed(ctx)
       return
     case 'cancelled':
-      cancel(ctx, event.reason)
+      cancelCampaign(ctx, event.reason)
       return
     case 'assign':
       assign(ctx, event)
@@ -108,7 +108,7 @@ function refused(ctx: Context, event: CoordinatorEvent & { type: 'refused' }): v
     const lease = leaseOf(ctx, id, event.node)
     if (lease?.stage !== 'live') continue
     loseLease(ctx, lease, code)
-    evaluate(ctx, lease.task)
+    evaluateTask(ctx, lease.task)
   }
 }
 
@@ -117,7 +117,7 @@ function committed(ctx: Context, event: CoordinatorEvent & { type: 'committed' }
   for (const { lease: id, hash } of event.commits) {
     const lease = leaseOf(ctx, id, event.node)
     if (lease?.stage !== 'live' || node === undefined) continue
-    endLive(ctx, lease)
+    releaseLeaseSlot(ctx, lease)
     clearAbsence(lease)
     lease.stage = 'committed'
     lease.commitment = { hash, document: event.document }
@@ -125,9 +125,9 @@ function committed(ctx: Context, event: CoordinatorEvent & { type: 'committed' }
     ctx.changes.add(`lease/${id}`)
     const took = ctx.now - lease.issued
     ctx.effects.push({ type: 'committed', task: lease.task, node: event.node, lease: id, took })
-    rewardCommit(ctx, node, took)
+    adjustLeaseWindow(ctx, node, took)
     renewCampaign(ctx)
-    evaluate(ctx, lease.task)
+    evaluateTask(ctx, lease.task)
   }
 }
 
@@ -140,27 +140,27 @@ function revealed(ctx: Context, event: CoordinatorEvent & { type: 'revealed' }):
     lease.receipt = event.document
     ctx.changes.add(`lease/${lease.id}`)
     const hash = commitmentOf(reveal.claim, fromHex(reveal.nonce), event.node, lease.id)
-    if (hash !== lease.commitment.hash) breakCommitment(ctx, lease)
+    if (hash !== lease.commitment.hash) handleBrokenCommitment(ctx, lease)
     else if (reveal.vote.trap === MEMORY_GUARD_TRAP && baseTermsFor(ctx.state, lease.node)?.hasLessMemory) {
       // Not a result: with the memory that it declares, the module would have continued.
       loseLease(ctx, lease, OVER_VOLUNTEER_MEMORY)
     } else {
       lease.stage = 'revealed'
       lease.vote = reveal.vote
-      askCheck(ctx, lease)
+      requestCheck(ctx, lease)
     }
   }
-  for (const index of touched) evaluate(ctx, index)
+  for (const index of touched) evaluateTask(ctx, index)
 }
 
 function checked(ctx: Context, event: CoordinatorEvent & { type: 'checked' }): void {
   const lease = leaseOf(ctx, event.lease, event.node)
   if (lease?.stage !== 'revealed' || lease.check !== undefined) return
-  noteCheck(ctx, lease, event.verdict, event.remark)
-  evaluate(ctx, lease.task)
+  recordVerdict(ctx, lease, event.verdict, event.remark)
+  evaluateTask(ctx, lease.task)
   const outcome = ctx.state.tasks[lease.task]?.outcome
   // The checker has never passed a result, so every other task would fail in the same way.
-  if (outcome?.kind === 'undecidable' && !ctx.state.isCheckerProven) cancel(ctx, outcome.reason)
+  if (outcome?.kind === 'undecidable' && !ctx.state.isCheckerProven) cancelCampaign(ctx, outcome.reason)
 }
 
 function progressed(ctx: Context, event: CoordinatorEvent & { type: 'progressed' }): void {
@@ -180,7 +180,7 @@ function lost(ctx: Context, event: CoordinatorEvent & { type: 'lost' }): void {
     if (base !== undefined && reason === 'fault/wall-time') loseLease(ctx, lease, OVER_VOLUNTEER_TIME)
     else if (base !== undefined && ctx.now >= base.deadline) loseLease(ctx, lease, 'not-needed')
     else loseLease(ctx, lease, reason)
-    evaluate(ctx, lease.task)
+    evaluateTask(ctx, lease.task)
   }
 }
 
@@ -190,7 +190,7 @@ function departed(ctx: Context, event: CoordinatorEvent & { type: 'departed' }):
   node.present = false
   delete node.paused
   ctx.changes.add(`node/${event.node}`)
-  dropLive(ctx, event.node, event.reason)
+  dropLiveLeases(ctx, event.node, event.reason)
 }
 
 function saved(ctx: Context, event: CoordinatorEvent & { type: 'saved' }): void {
@@ -207,13 +207,13 @@ function returned(ctx: Context, event: CoordinatorEvent & { type: 'returned' }):
   for (const id of event.leases) {
     const lease = leaseOf(ctx, id, event.node)
     if (lease?.away === undefined || node === undefined) continue
-    comeBack(ctx, lease)
+    restoreLease(ctx, lease)
     node.present = true
     delete node.paused
     ctx.changes.add(`node/${event.node}`)
     const task = ctx.state.tasks[lease.task]
     if (task !== undefined) cancelSurplus(ctx, task)
-    evaluate(ctx, lease.task)
+    evaluateTask(ctx, lease.task)
   }
 }
 
@@ -226,7 +226,7 @@ function resumed(ctx: Context): void {
   // No task could advance while the requester was down.
   if (state.phase === 'running') renewCampaign(ctx)
   for (const lease of state.leases.values()) {
-    askCheck(ctx, lease)
+    requestCheck(ctx, lease)
     if (lease.stage !== 'asked') continue
     lease.askedAt = now
     ctx.changes.add(`lease/${lease.id}`)

@@ -12,15 +12,15 @@ const MAX_WINDOW = 256
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 
 /** Registers a node with its capabilities, or updates its record (CMP-10). */
-export function offered(ctx: Context, event: CoordinatorEvent & { type: 'offered' }): void {
+export function registerOffer(ctx: Context, event: CoordinatorEvent & { type: 'offered' }): void {
   const { state, now } = ctx
   const known = state.nodes[event.node]
   const slots = Math.min(event.slots, MAX_SLOTS)
   const queue = Math.min(event.queue, MAX_WINDOW)
   const base = Math.min(queue, slots + state.config.policy.prefetch)
   const { count: strikes, last } = event.failures ?? { count: 0, last: 0 }
-  const rested = strikes === 0 ? 0 : last + backoff(state.config.policy, strikes)
-  if (event.replaces !== null) forget(ctx, event.replaces)
+  const backoffEnd = strikes === 0 ? 0 : last + backoff(state.config.policy, strikes)
+  if (event.replaces !== null) evictNode(ctx, event.replaces)
   const node: NodeRecord = {
     id: event.node,
     consent: event.consent,
@@ -38,7 +38,7 @@ export function offered(ctx: Context, event: CoordinatorEvent & { type: 'offered
     inFlight: known?.inFlight ?? 0,
     window: Math.min(queue, known?.window ?? (strikes === 0 ? base : 1)),
     strikes: known?.strikes ?? strikes,
-    backoffUntil: known?.backoffUntil ?? rested,
+    backoffUntil: known?.backoffUntil ?? backoffEnd,
     ...(known?.cramped === true && known.consent === event.consent ? { cramped: true as const } : {}),
   }
   // Nodes repeat their offer at every announcement, so an unchanged record is not journaled again.
@@ -57,7 +57,7 @@ export function isReplaceable(node: NodeRecord): boolean {
   return !node.present && !node.accused && node.inFlight === 0
 }
 
-function forget({ state, changes }: Context, id: NodeId): void {
+function evictNode({ state, changes }: Context, id: NodeId): void {
   const node = Object.hasOwn(state.nodes, id) ? state.nodes[id] : undefined
   if (node === undefined || !isReplaceable(node)) return
   delete state.nodes[id]
@@ -65,7 +65,7 @@ function forget({ state, changes }: Context, id: NodeId): void {
 }
 
 /** Whether the node could work for this campaign, now or after a back-off. */
-export function isPotential(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
+export function isEligible(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
   const { base, wallTime } = state.config
   return (
     node.present &&
@@ -86,7 +86,7 @@ export function baseTermsFor(
 
 /** Whether the node can be given work now. */
 export function isAvailable(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
-  return isPotential(state, node, now) && now >= node.backoffUntil
+  return isEligible(state, node, now) && now >= node.backoffUntil
 }
 
 /** Whether any registered node satisfies the predicate. */
@@ -102,7 +102,7 @@ export function anyNode(ctx: Context, fits: (node: NodeRecord) => boolean): bool
  * Whether the node is eligible for the task: it has no replica of it yet, has attempts left, and its consent is not
  * known to rule the task out.
  */
-export function couldTake(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
+export function isEligibleForTask(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
   if ((task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS) return false
   const misfit = task.misfits?.[node]
   if (misfit !== undefined && misfit === state.nodes[node]?.consent) return false
@@ -110,15 +110,20 @@ export function couldTake(state: CoordinatorState, task: TaskRecord, node: NodeI
 }
 
 /** Whether the node is eligible for the task and not backing off after failing at it. */
-export function mayTake(state: CoordinatorState, task: TaskRecord, node: NodeId, now: Timestamp): boolean {
-  return now >= (task.tried[node]?.until ?? 0) && couldTake(state, task, node)
+export function canTakeTaskNow(
+  state: CoordinatorState,
+  task: TaskRecord,
+  node: NodeId,
+  now: Timestamp,
+): boolean {
+  return now >= (task.tried[node]?.until ?? 0) && isEligibleForTask(state, task, node)
 }
 
 /**
  * Records a failure that is the node's fault. The node may retry after a backoff. After many failures the task itself
  * backs off, so that a task that fails everywhere cannot keep a large pool busy.
  */
-export function noteFailure(
+export function backOffAfterFailure(
   { state, now, changes }: Context,
   task: TaskRecord,
   { node, task: index }: LeaseRecord,
@@ -134,7 +139,7 @@ export function noteFailure(
 }
 
 /** Records that the task needs more disk, memory or time than the node's current consent allows. */
-export function noteMisfit(
+export function markTaskTooLarge(
   { changes }: Context,
   task: TaskRecord,
   index: number,
@@ -151,21 +156,21 @@ function backoff({ backoffBase, backoffCap }: CoordinatorPolicy, times: number):
 }
 
 /** Clears a node's strikes after a commitment, and adapts its lease window to its turnaround time. */
-export function rewardCommit({ state, changes }: Context, node: NodeRecord, turnaround: number): void {
+export function adjustLeaseWindow({ state, changes }: Context, node: NodeRecord, turnaround: number): void {
   const { policy } = state.config
   changes.add(`node/${node.id}`)
-  const usual = Math.min(node.queue, node.slots + policy.prefetch)
-  if (node.strikes > 0) node.window = Math.max(node.window, usual)
+  const defaultWindow = Math.min(node.queue, node.slots + policy.prefetch)
+  if (node.strikes > 0) node.window = Math.max(node.window, defaultWindow)
   node.strikes = 0
   delete node.cramped
   if (turnaround <= policy.quickTurnaround) node.window = Math.min(node.queue, node.window + 1)
   else if (turnaround > policy.slowTurnaround) {
-    node.window = Math.max(usual, node.window - 1)
+    node.window = Math.max(defaultWindow, node.window - 1)
   }
 }
 
 /** Penalizes a node for a lost lease: shrinks its window to one lease and starts an exponential backoff. */
-export function strike(ctx: Context, node: NodeRecord): void {
+export function penalizeNode(ctx: Context, node: NodeRecord): void {
   const { policy } = ctx.state.config
   // Leases lost in one batch count as one strike.
   if (node.backoffUntil > ctx.now) return
@@ -176,7 +181,7 @@ export function strike(ctx: Context, node: NodeRecord): void {
 }
 
 /** Halves a busy node's window and backs off briefly, without a strike. */
-export function rest(ctx: Context, node: NodeRecord): void {
+export function backOffBusyNode(ctx: Context, node: NodeRecord): void {
   node.window = Math.max(1, Math.floor(node.window / 2))
   node.backoffUntil = Math.max(node.backoffUntil, ctx.now + ctx.state.config.policy.busyBackoff)
   ctx.changes.add(`node/${node.id}`)

@@ -3,7 +3,7 @@ import type { Context } from './context.ts'
 import type { CoordinatorEvent } from './events.ts'
 import { leaseOf, settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
-import { missingReplicas, standing } from './votes.ts'
+import { leasesByStage, missingReplicas } from './votes.ts'
 
 /** The smallest CPU share of a consent is 1 %, so CPU time takes at most this multiple on the clock. */
 const MAX_THROTTLING = 100
@@ -48,7 +48,7 @@ export function recordCheckpoint(
   if (task?.outcome !== null) return
   task.agreedCheckpoint = event.checkpoint
   ctx.changes.add(`task/${event.task}`)
-  for (const lease of standing(ctx.state, task).away) {
+  for (const lease of leasesByStage(ctx.state, task).away) {
     const isBehind = lease.progress !== undefined && fuelOf(lease) < BigInt(event.checkpoint.fuel)
     if (lease.stage === 'live' && isBehind) settleLease(ctx, lease, 'cancelled')
   }
@@ -57,7 +57,7 @@ export function recordCheckpoint(
 /** Cancels the least advanced replicas of a long task that has more than it needs, after an absent one has returned. */
 export function cancelSurplus(ctx: Context, task: TaskRecord): void {
   const { state } = ctx
-  const { live, away } = standing(state, task)
+  const { live, away } = leasesByStage(state, task)
   const surplus = -missingReplicas(state, task) - away.filter(({ awaitedUntil }) => awaitedUntil).length
   if (surplus <= 0 || live.every(({ progress }) => progress === undefined)) return
   // An older node reports no progress and may be nearly done.
@@ -74,7 +74,7 @@ export function progressOf(
   if (task.outcome !== null) return undefined
   const reports = [...task.leases.map((id) => state.leases.get(id)?.progress), task.agreedCheckpoint]
   const [best] = reports.filter((report) => report !== undefined).sort((a, b) => b.cpuTime - a.cpuTime)
-  return best && { cpuTime: best.cpuTime, fuel: best.fuel, running: standing(state, task).live.length }
+  return best && { cpuTime: best.cpuTime, fuel: best.fuel, running: leasesByStage(state, task).live.length }
 }
 
 function fuelOf({ progress }: LeaseRecord): bigint {

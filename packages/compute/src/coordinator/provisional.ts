@@ -1,19 +1,19 @@
 import { createHash } from 'node:crypto'
 import type { NodeId, Timestamp } from '@askee/core'
 import type { Context } from './context.ts'
-import type { AnswerTime, CoordinatorConfig, CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
+import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultOrder, TaskRecord } from './state.ts'
 
 /**
  * One in this many results of a trusted node is spot-checked. A node that cheats occasionally gets fewer wrong results
  * than this accepted, on average, before it is caught.
  */
-const CHECK_ONE_IN = 32
+const SPOT_CHECK_ONE_IN = 32
 
 /**
  * At least one of this many consecutive results of a node is spot-checked, so a run of wrong results of this length is
  * caught before any of them is accepted.
  */
-const CHECKED_AMONG = 10
+const MAX_SPOT_CHECK_INTERVAL = 10
 
 /**
  * Later results of a node that other nodes must confirm before its unreplicated result is accepted. This catches a node
@@ -25,7 +25,7 @@ export const CONFIRMATIONS = 4
  * Maximum undecided tasks of an untrusted node before new tasks go to others. Fabricating results is fast, so a
  * cheating node would otherwise join most votes before the first is decided.
  */
-const UNPROVEN_TASKS = 3
+const MAX_UNTRUSTED_TASKS = 3
 
 /** Settings for accepting unreplicated results from trusted nodes. */
 export interface AdaptivePolicy {
@@ -38,7 +38,7 @@ export interface AdaptivePolicy {
 }
 
 /** Counts of unreplicated and undecided work, used during assignment. */
-export interface Singles {
+export interface UnreplicatedWork {
   /** Number of unreplicated tasks. */
   count: number
   /** Nodes with unreplicated results that no later result confirms. Their next vote checks those too. */
@@ -48,8 +48,12 @@ export interface Singles {
 }
 
 /** Whether the node is untrusted and has reached its limit of undecided tasks. */
-export function isUnproven({ undecided }: Singles, trusted: ReadonlySet<NodeId>, node: NodeId): boolean {
-  return !trusted.has(node) && (undecided.get(node) ?? 0) >= UNPROVEN_TASKS
+export function isAtUntrustedLimit(
+  { undecided }: UnreplicatedWork,
+  trusted: ReadonlySet<NodeId>,
+  node: NodeId,
+): boolean {
+  return !trusted.has(node) && (undecided.get(node) ?? 0) >= MAX_UNTRUSTED_TASKS
 }
 
 export function assuranceOf({
@@ -61,24 +65,24 @@ export function assuranceOf({
 }
 
 /** The only lease of an unreplicated task, or undefined. */
-function singleOf(state: CoordinatorState, task: TaskRecord): LeaseRecord | undefined {
+function unreplicatedLease(state: CoordinatorState, task: TaskRecord): LeaseRecord | undefined {
   return task.single === undefined ? undefined : state.leases.get(task.single)
 }
 
 /** Whether the task is undecided and has a revealed result from a single node. */
 export function isProvisional(state: CoordinatorState, task: TaskRecord): boolean {
-  return task.outcome === null && singleOf(state, task)?.stage === 'revealed'
+  return task.outcome === null && unreplicatedLease(state, task)?.stage === 'revealed'
 }
 
 /** The leases of unreplicated tasks, whether or not they have a result yet. */
-export function singleLeases({ leases, tasks }: CoordinatorState): LeaseRecord[] {
+export function unreplicatedLeases({ leases, tasks }: CoordinatorState): LeaseRecord[] {
   const singles: LeaseRecord[] = []
   for (const lease of leases.values()) if (tasks[lease.task]?.single === lease.id) singles.push(lease)
   return singles
 }
 
-export function singlesOf(state: CoordinatorState): Singles {
-  const singles: Singles = { count: 0, unchecked: new Set(), undecided: new Map() }
+export function unreplicatedWork(state: CoordinatorState): UnreplicatedWork {
+  const singles: UnreplicatedWork = { count: 0, unchecked: new Set(), undecided: new Map() }
   for (const lease of state.leases.values()) {
     const { id, node, task, stage } = lease
     singles.undecided.set(node, (singles.undecided.get(node) ?? 0) + 1)
@@ -94,18 +98,25 @@ export function singlesOf(state: CoordinatorState): Singles {
  * is needed when the result is drawn for a spot check (which its node cannot know before committing), when the node is
  * lost, or when another replica exists.
  */
-export function judgeSingle(ctx: Context, index: number, task: TaskRecord): LeaseRecord | 'wait' | 'vote' {
+export function nextUnreplicatedStep(
+  ctx: Context,
+  index: number,
+  task: TaskRecord,
+): LeaseRecord | 'wait' | 'vote' {
   const { adaptive } = ctx.state.config
-  const lease = singleOf(ctx.state, task)
+  const lease = unreplicatedLease(ctx.state, task)
   const isLost = lease === undefined || (lease.away === true && !isAwaited(ctx, lease))
   if (adaptive === undefined || isLost || isAnsweredByOthers(ctx.state, task)) {
-    wantVote(ctx, index, task)
+    requireQuorum(ctx, index, task)
     return 'vote'
   }
   if (lease.stage !== 'committed') return 'wait'
-  if (!isDrawn(adaptive.secret, lease) && answersSinceCheck(ctx.state, lease) < CHECKED_AMONG - 1)
+  if (
+    !isSpotChecked(adaptive.secret, lease) &&
+    answersSinceCheck(ctx.state, lease) < MAX_SPOT_CHECK_INTERVAL - 1
+  )
     return lease
-  wantVote(ctx, index, task)
+  requireQuorum(ctx, index, task)
   return 'vote'
 }
 
@@ -120,7 +131,7 @@ function isAwaited({ state, now }: Context, { stage, issued }: LeaseRecord): boo
 }
 
 /** Requires f+1 equal results for the task. Its existing replica may be one of them. */
-export function wantVote({ state, changes }: Context, index: number, task: TaskRecord): void {
+export function requireQuorum({ state, changes }: Context, index: number, task: TaskRecord): void {
   delete task.single
   task.wanted = Math.max(task.wanted, state.config.f + 1)
   changes.add(`task/${index}`)
@@ -130,15 +141,15 @@ function isAnsweredByOthers(state: CoordinatorState, task: TaskRecord): boolean 
   return task.leases.some((id) => id !== task.single && state.leases.get(id)?.away === undefined)
 }
 
-function isDrawn(secret: string, { id, commitment }: LeaseRecord): boolean {
+function isSpotChecked(secret: string, { id, commitment }: LeaseRecord): boolean {
   const draw = createHash('sha256').update(`${secret}/${id}/${commitment?.hash}`).digest()
-  return draw.readUInt32LE(0) % CHECK_ONE_IN === 0
+  return draw.readUInt32LE(0) % SPOT_CHECK_ONE_IN === 0
 }
 
 /** Counts the node's unreplicated results since its last replicated one. */
 function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease: LeaseRecord): number {
   const alone: LeaseRecord[] = []
-  let checked: AnswerTime | undefined = confirmed[lease.node]?.at(-1)
+  let checked: ResultOrder | undefined = confirmed[lease.node]?.at(-1)
   for (const other of leases.values()) {
     if (other.node !== lease.node || other.stage === 'live' || other === lease) continue
     if (tasks[other.task]?.single === other.id) alone.push(other)
@@ -151,16 +162,19 @@ function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease
  * Whether a node committed to `one` before `other`. Results committed together are ordered by assignment, so that one
  * spot check covers the whole batch.
  */
-export function isEarlier(one: AnswerTime, other: AnswerTime): boolean {
+export function isEarlier(one: ResultOrder, other: ResultOrder): boolean {
   return orderOf(one, other) < 0
 }
 
-function orderOf(one: AnswerTime, other: AnswerTime): number {
+function orderOf(one: ResultOrder, other: ResultOrder): number {
   return one.committedAt - other.committedAt || one.issued - other.issued || one.task - other.task
 }
 
 /** Records that other nodes confirmed this lease's result. */
-export function confirm({ state, changes }: Context, { node, committedAt, issued, task }: LeaseRecord): void {
+export function recordConfirmation(
+  { state, changes }: Context,
+  { node, committedAt, issued, task }: LeaseRecord,
+): void {
   const known = [...(state.confirmed[node] ?? []), { committedAt, issued, task }]
   state.confirmed[node] = known.sort(orderOf).slice(-CONFIRMATIONS)
   changes.add(`confirmed/${node}`)
@@ -173,8 +187,8 @@ export function isConfirmed({ confirmed }: CoordinatorState, lease: LeaseRecord,
 }
 
 /** Unreplicated results whose node has a later confirmed result and is not accused. */
-export function confirmedSingles(state: CoordinatorState): LeaseRecord[] {
-  return singleLeases(state).filter(
+export function confirmedUnreplicated(state: CoordinatorState): LeaseRecord[] {
+  return unreplicatedLeases(state).filter(
     (lease) =>
       lease.stage === 'revealed' && isConfirmed(state, lease) && state.nodes[lease.node]?.accused === false,
   )
@@ -186,15 +200,15 @@ export function confirmedSingles(state: CoordinatorState): LeaseRecord[] {
  * is nearly reached.
  * @param length the current number of unreplicated tasks
  */
-export function dueSingles(state: CoordinatorState, now: Timestamp, length: number): LeaseRecord[] {
+export function unreplicatedToAccept(state: CoordinatorState, now: Timestamp, length: number): LeaseRecord[] {
   const { config, nextFresh, open } = state
   const allowed = config.adaptive?.provisional ?? 0
   const isEnding = nextFresh === config.count
   // Fast path: this runs on every assignment.
   if (!isEnding && length <= 0.9 * allowed) return []
-  const confirmed = confirmedSingles(state)
+  const confirmed = confirmedUnreplicated(state)
   if (confirmed.length === open) return confirmed
-  const last = isEnding ? lastSingles(state, now) : []
+  const last = isEnding ? lastUnreplicated(state, now) : []
   const waiting = last.filter(({ committedAt }) => now - committedAt >= config.policy.revealTimeout)
   const done = new Set(waiting.map(({ node }) => node))
   const excess = length > 0.9 * allowed ? length - 0.8 * allowed : 0
@@ -205,7 +219,10 @@ export function dueSingles(state: CoordinatorState, now: Timestamp, length: numb
 /**
  * The last unreplicated result of each node that has no work left or has long been idle, and so will not vote again.
  */
-function lastSingles({ leases, tasks, config, nextFresh }: CoordinatorState, now: Timestamp): LeaseRecord[] {
+function lastUnreplicated(
+  { leases, tasks, config, nextFresh }: CoordinatorState,
+  now: Timestamp,
+): LeaseRecord[] {
   const latest = new Map<NodeId, LeaseRecord | null>()
   for (const lease of leases.values()) {
     if (lease.away) continue
@@ -228,7 +245,7 @@ function lastSingles({ leases, tasks, config, nextFresh }: CoordinatorState, now
  * The tasks to spot-check among those last results. Each check involves f more nodes and confirms their results too, so
  * a fraction of the nodes is enough.
  */
-export function lastUnchecked(state: CoordinatorState, now: Timestamp): number[] {
-  const due = lastSingles(state, now).filter((lease) => !isConfirmed(state, lease))
+export function tasksToSpotCheck(state: CoordinatorState, now: Timestamp): number[] {
+  const due = lastUnreplicated(state, now).filter((lease) => !isConfirmed(state, lease))
   return due.slice(0, Math.ceil(due.length / (state.config.f + 1))).map(({ task }) => task)
 }

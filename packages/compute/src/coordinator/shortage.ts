@@ -1,9 +1,15 @@
 import type { Context } from './context.ts'
-import { areDiverse, barredEngine, type EngineName, needsOther, suits } from './engines.ts'
-import { anyNode, couldTake, isPotential } from './pool.ts'
+import {
+  type EngineName,
+  excludedEngine,
+  isEngineAllowed,
+  meetsEnginePolicy,
+  missingEngineReason,
+} from './engines.ts'
+import { anyNode, isEligible, isEligibleForTask } from './pool.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
-import { commonEngine, tellVolunteers, volunteersOf } from './volunteers.ts'
-import { standing } from './votes.ts'
+import { commonEngine, countVolunteers, formatVolunteers } from './volunteers.ts'
+import { leasesByStage } from './votes.ts'
 
 /** Whether some task has no eligible node, so that the campaign needs more volunteers. */
 export function isStuck({ stuckSince, active, tasks }: CoordinatorState): boolean {
@@ -13,36 +19,34 @@ export function isStuck({ stuckSince, active, tasks }: CoordinatorState): boolea
 }
 
 /** Tracks since when a task has needed a replica that no registered node could take. */
-export function watchForHelp(ctx: Context, index: number, task: TaskRecord): void {
+export function trackStuckTask(ctx: Context, index: number, task: TaskRecord): void {
   const { state, now } = ctx
-  const barred = barredEngine(state, task)
+  const barred = excludedEngine(state, task)
   const couldHelp = (node: NodeRecord): boolean =>
-    isPotential(state, node, now) && suits(node, barred) && couldTake(state, task, node.id)
-  const { live, asked } = standing(state, task)
-  const isHelpless = live.length + asked.length === 0 && !anyNode(ctx, couldHelp)
-  const since = isHelpless ? (task.stuckSince ?? now) : null
+    isEligible(state, node, now) && isEngineAllowed(node, barred) && isEligibleForTask(state, task, node.id)
+  const { live, asked } = leasesByStage(state, task)
+  const hasNoCandidate = live.length + asked.length === 0 && !anyNode(ctx, couldHelp)
+  const since = hasNoCandidate ? (task.stuckSince ?? now) : null
   if (since !== task.stuckSince) ctx.changes.add(`task/${index}`)
   task.stuckSince = since
 }
 
 /** Tracks since when the unassigned tasks have had no eligible node, once any node has registered. */
-export function watchFreshTasks(ctx: Context): void {
+export function trackUnassignedTasks(ctx: Context): void {
   const { state, now } = ctx
   const isWaiting = state.nextFresh < state.config.count && Object.keys(state.nodes).length > 0
-  const potential = isWaiting
-    ? Object.values(state.nodes).filter((node) => isPotential(state, node, now))
-    : []
-  const isHelpless = isWaiting && (potential.length === 0 || !areDiverse(state.config, potential))
-  const since = isHelpless ? (state.stuckSince ?? now) : null
+  const potential = isWaiting ? Object.values(state.nodes).filter((node) => isEligible(state, node, now)) : []
+  const hasNoCandidate = isWaiting && (potential.length === 0 || !meetsEnginePolicy(state.config, potential))
+  const since = hasNoCandidate ? (state.stuckSince ?? now) : null
   if (since !== state.stuckSince) ctx.changes.add('campaign')
   state.stuckSince = since
 }
 
 /** Describes which volunteers the task lacks, or returns null if it is not stuck. */
-export function shortageOf(ctx: Context, index: number, task: TaskRecord): string | null {
+export function describeShortage(ctx: Context, index: number, task: TaskRecord): string | null {
   const isFresh = index >= ctx.state.nextFresh
   if ((isFresh ? ctx.state.stuckSince : task.stuckSince) === null) return null
-  return shortage(ctx, task, isFresh ? null : barredEngine(ctx.state, task))
+  return shortage(ctx, task, isFresh ? null : excludedEngine(ctx.state, task))
 }
 
 /** @param barred the engine that cannot contribute further votes to the task */
@@ -53,9 +57,9 @@ function shortage(ctx: Context, task: TaskRecord, barred: EngineName | null): st
   const cause =
     engine === null
       ? 'no eligible node is left'
-      : `${needsOther(engine)}, and no eligible node with another one came or is left`
-  const { committed, asked, revealed } = standing(state, task)
+      : `${missingEngineReason(engine)}, and no eligible node with another one came or is left`
+  const { committed, asked, revealed } = leasesByStage(state, task)
   const answered = committed.length + asked.length + revealed.length
   const answers = `${answered} of ${task.wanted} replicas have an answer, ${config.f + 1} equal ${config.f === 0 ? 'one is' : 'ones are'} needed`
-  return `${cause}: ${answers}; ${tellVolunteers(volunteersOf(state, now))}`
+  return `${cause}: ${answers}; ${formatVolunteers(countVolunteers(state, now))}`
 }

@@ -43,7 +43,7 @@ export interface CoordinatorState {
   /** Decimal fuel by node. */
   readonly credit: Record<NodeId, string>
   /** Each node's latest results that other nodes confirmed, oldest first (see `provisional.ts`). */
-  readonly confirmed: Record<NodeId, readonly AnswerTime[]>
+  readonly confirmed: Record<NodeId, readonly ResultOrder[]>
   /** Settlements not yet delivered to their workers. */
   readonly unsettled: Record<LeaseId, SettlementRecord>
 }
@@ -248,7 +248,7 @@ export interface LeaseRecord {
 }
 
 /** The fields that order a node's results in time. */
-export type AnswerTime = Pick<LeaseRecord, 'committedAt' | 'issued' | 'task'>
+export type ResultOrder = Pick<LeaseRecord, 'committedAt' | 'issued' | 'task'>
 
 export interface NodeRecord {
   readonly id: NodeId

@@ -1,31 +1,31 @@
 import type { Context } from './context.ts'
-import { evaluate, undecidable } from './decision.ts'
-import { expire } from './ending.ts'
+import { evaluateTask, markUndecidable } from './decision.ts'
 import { describeFailure, failureOf, hasFailed } from './failures.ts'
 import { loseLease } from './leases.ts'
 import { isExpired, renewCampaign } from './progress.ts'
-import { watchForHelp, watchFreshTasks } from './shortage.ts'
+import { trackStuckTask, trackUnassignedTasks } from './shortage.ts'
+import { expireCampaign } from './termination.ts'
 
 /** Applies time-based transitions: the deadline, reveal timeouts, stragglers and tasks without an eligible node. */
 export function sweep(ctx: Context): void {
   const { state } = ctx
   if (state.advancedAt === undefined) renewCampaign(ctx)
   if (state.phase === 'running' && isExpired(ctx)) {
-    expire(ctx)
+    expireCampaign(ctx)
     return
   }
   loseWithheld(ctx)
   stopAwaiting(ctx)
   for (const key of Object.keys(state.active)) {
     const index = Number(key)
-    evaluate(ctx, index)
+    evaluateTask(ctx, index)
     const task = state.tasks[index]
     if (task?.outcome !== null || task.single !== undefined) continue
-    watchForHelp(ctx, index, task)
+    trackStuckTask(ctx, index, task)
     const failure = hasFailed(ctx, task) ? failureOf(task) : undefined
-    if (failure !== undefined) undecidable(ctx, index, describeFailure(failure))
+    if (failure !== undefined) markUndecidable(ctx, index, describeFailure(failure))
   }
-  watchFreshTasks(ctx)
+  trackUnassignedTasks(ctx)
 }
 
 /** Absent replicas that did not return in time are replaced. They still count if they return before the decision. */
@@ -42,6 +42,6 @@ function loseWithheld(ctx: Context): void {
   for (const lease of [...state.leases.values()]) {
     if (lease.stage !== 'asked' || now - lease.askedAt < state.config.policy.revealTimeout) continue
     loseLease(ctx, lease, 'withheld')
-    evaluate(ctx, lease.task)
+    evaluateTask(ctx, lease.task)
   }
 }

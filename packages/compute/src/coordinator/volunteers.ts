@@ -1,7 +1,7 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { type EngineName, onlyEngine } from './engines.ts'
 import { isVolunteerLimit } from './failures.ts'
-import { isPotential } from './pool.ts'
+import { isEligible } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 
 /** Counts of the nodes that offered to work on a campaign, by availability. */
@@ -31,13 +31,13 @@ export interface Volunteers {
 }
 
 /** Why the offer of a node that could work for other campaigns was refused. */
-export type TurnedAway = 'disreputable' | 'unattested' | 'paused'
+export type OfferRefusal = 'disreputable' | 'unattested' | 'paused'
 
 /** @param turnedAway nodes whose offers were refused */
-export function volunteersOf(
+export function countVolunteers(
   state: CoordinatorState,
   now: Timestamp,
-  turnedAway: ReadonlyMap<NodeId, TurnedAway> = new Map(),
+  turnedAway: ReadonlyMap<NodeId, OfferRefusal> = new Map(),
 ): Volunteers {
   const count = { ready: 0, gone: 0, accused: 0, ending: 0, cramped: 0, disreputable: 0, unattested: 0 }
   const detail = { paused: 0, frozen: 0, limited: 0 }
@@ -50,12 +50,12 @@ export function volunteersOf(
   const limited = limitedNodes(state)
   const engines: Partial<Record<EngineName, number>> = {}
   for (const node of Object.values(state.nodes)) {
-    const standing = standingOf(state, node, now)
-    count[standing]++
-    if (standing === 'gone' && (node.paused || turnedAway.get(node.id) === 'paused')) detail.paused++
-    if (standing === 'ready' && frozen.has(node.id)) detail.frozen++
-    if (standing === 'ready' && limited.has(node.id)) detail.limited++
-    if (node.engine === null || standing !== 'ready') continue
+    const availability = availabilityOf(state, node, now)
+    count[availability]++
+    if (availability === 'gone' && (node.paused || turnedAway.get(node.id) === 'paused')) detail.paused++
+    if (availability === 'ready' && frozen.has(node.id)) detail.frozen++
+    if (availability === 'ready' && limited.has(node.id)) detail.limited++
+    if (node.engine === null || availability !== 'ready') continue
     engines[node.engine] = (engines[node.engine] ?? 0) + 1
   }
   return { ...count, engines, ...Object.fromEntries(Object.entries(detail).filter(([, n]) => n > 0)) }
@@ -68,12 +68,12 @@ function limitedNodes({ active, tasks }: CoordinatorState): ReadonlySet<string> 
   return new Set(failures.filter(([, { code }]) => isVolunteerLimit(code)).map(([node]) => node))
 }
 
-function standingOf(
+function availabilityOf(
   state: CoordinatorState,
   node: NodeRecord,
   now: Timestamp,
 ): Exclude<keyof Volunteers, 'engines' | 'paused' | 'frozen' | 'limited'> {
-  if (isPotential(state, node, now)) return node.cramped === true ? 'cramped' : 'ready'
+  if (isEligible(state, node, now)) return node.cramped === true ? 'cramped' : 'ready'
   if (node.accused) return 'accused'
   if (!node.present) return 'gone'
   return node.reputation < state.config.minReputation ? 'disreputable' : 'ending'
@@ -82,12 +82,12 @@ function standingOf(
 /** The engine shared by all eligible nodes or, if none is eligible, by all registered nodes. */
 export function commonEngine(state: CoordinatorState, now: Timestamp): EngineName | null {
   const all = Object.values(state.nodes)
-  const ready = all.filter((node) => isPotential(state, node, now))
+  const ready = all.filter((node) => isEligible(state, node, now))
   return onlyEngine(ready.length > 0 ? ready : all)
 }
 
 /** Formats the counts, as in `2 volunteers are here (wasmtime 2), 1 is gone`. */
-export function tellVolunteers(volunteers: Volunteers): string {
+export function formatVolunteers(volunteers: Volunteers): string {
   const { ready, engines, gone, accused, ending, cramped, disreputable } = volunteers
   const names = Object.entries(engines).map(([engine, count]) => `${engine} ${count}`)
   const here = `${ready === 1 ? '1 volunteer is' : `${ready} volunteers are`} here`

@@ -1,12 +1,12 @@
 import type { CoordinatorState, LeaseRecord, TaskRecord, Vote } from './state.ts'
 
 /** Two votes are equal when output digest, trap and fuel are. */
-export function keyOf(vote: Vote): string {
+export function voteKey(vote: Vote): string {
   return `${vote.output}/${vote.trap ?? ''}/${vote.fuel}`
 }
 
 /** A task's leases grouped by stage. */
-export interface Standing {
+export interface LeasesByStage {
   readonly live: LeaseRecord[]
   readonly committed: LeaseRecord[]
   readonly asked: LeaseRecord[]
@@ -15,8 +15,8 @@ export interface Standing {
   readonly away: LeaseRecord[]
 }
 
-export function standing(state: CoordinatorState, task: TaskRecord): Standing {
-  const out: Standing = { live: [], committed: [], asked: [], revealed: [], away: [] }
+export function leasesByStage(state: CoordinatorState, task: TaskRecord): LeasesByStage {
+  const out: LeasesByStage = { live: [], committed: [], asked: [], revealed: [], away: [] }
   for (const id of task.leases) {
     const lease = state.leases.get(id)
     if (lease !== undefined) out[lease.away ? 'away' : lease.stage].push(lease)
@@ -38,10 +38,10 @@ export function groupVotes(revealed: readonly LeaseRecord[]): LeaseRecord[][] {
   const groups = new Map<string, LeaseRecord[]>()
   for (const lease of revealed) {
     if (lease.vote === null) continue
-    const key = keyOf(lease.vote)
-    const held = groups.get(key)
-    if (held === undefined) groups.set(key, [lease])
-    else held.push(lease)
+    const key = voteKey(lease.vote)
+    const group = groups.get(key)
+    if (group === undefined) groups.set(key, [lease])
+    else group.push(lease)
   }
   return [...groups.values()].sort((a, b) => b.length - a.length)
 }

@@ -23,7 +23,7 @@ import { isProven } from '../protocol/manifest.ts'
 import { type ChunkedCheckpoint, type ProgressReport, progressSchema } from '../protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
-import type { Loop } from './loop.ts'
+import type { CoordinatorLoop } from './loop.ts'
 
 export interface AgreedCheckpointsComponents {
   readonly mesh: Mesh
@@ -31,7 +31,7 @@ export interface AgreedCheckpointsComponents {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  readonly loop: Loop
+  readonly loop: CoordinatorLoop
   readonly find: (id: CampaignId) => Campaign | undefined
   /** Whether the node registered for any campaign here. Constant time. */
   readonly isRegistered: (node: NodeId) => boolean

@@ -3,7 +3,7 @@ import type { CampaignRoutes } from '@askee/routing'
 import type { CoordinatorEvent } from '../coordinator/events.ts'
 import { initialLiveness, type LivenessState } from '../coordinator/liveness.ts'
 import type { CoordinatorState } from '../coordinator/state.ts'
-import type { TurnedAway } from '../coordinator/volunteers.ts'
+import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
 import type { JournalEntry } from './journal.ts'
 
@@ -25,7 +25,7 @@ export interface Campaign {
   state: CoordinatorState
   readonly liveness: LivenessState
   /** Nodes whose offers were refused. Not journaled: they offer again after a restart. */
-  readonly turnedAway: Map<NodeId, TurnedAway>
+  readonly turnedAway: Map<NodeId, OfferRefusal>
   readonly routes: CampaignRoutes
   pending: PendingEvent[]
   /** Aborts the campaign's pending operations. */

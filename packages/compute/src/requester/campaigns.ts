@@ -3,11 +3,11 @@ import type { CampaignSummary } from '../api.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
 import type { Campaign } from './campaign.ts'
 import type { Journal } from './journal.ts'
-import { findCampaign, type Named } from './lookup.ts'
-import { type Reported, summaryOf } from './report.ts'
+import { type CampaignIdentity, findCampaign } from './lookup.ts'
+import { type ReportSource, summaryOf } from './report.ts'
 
 /** What stays in memory of a campaign that has ended and is fully settled. The rest is in the journal. */
-interface EndedCampaign extends Named {
+interface EndedCampaign extends CampaignIdentity {
   readonly summary: CampaignSummary
 }
 
@@ -49,7 +49,7 @@ export class Campaigns {
   }
 
   /** Reads a campaign from memory if it is active, otherwise from the journal, page by page. */
-  *read(id: CampaignId, journal: Journal): Generator<void, Reported> {
+  *read(id: CampaignId, journal: Journal): Generator<void, ReportSource> {
     const found = findCampaign(this.#all, id)
     if (!isEnded(found)) return found
     const { manifest, ...held } = yield* journal.reading(found.signed.id)

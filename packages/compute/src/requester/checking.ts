@@ -20,8 +20,8 @@ import { isProven } from '../protocol/manifest.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
 import type { Journal } from './journal.ts'
-import type { Loop } from './loop.ts'
-import type { Outputs } from './outputs.ts'
+import type { CoordinatorLoop } from './loop.ts'
+import type { OutputStore } from './outputs.ts'
 
 const PAGE_BYTES = 65_536
 /** Output limit of a checker, in bytes. */
@@ -29,7 +29,7 @@ const VERDICT_BYTES = 1024
 /** Attempts to verify one proof when the local verifier fails. */
 const VERIFY_ATTEMPTS = 3
 /** Maximum concurrent checks across all campaigns. */
-const AT_ONCE = 2
+const MAX_CONCURRENT_CHECKS = 2
 
 type Check = CoordinatorEffect & { type: 'check' }
 interface Verdict {
@@ -37,11 +37,11 @@ interface Verdict {
   readonly remark: string
 }
 
-export interface CheckingComponents {
+export interface ResultCheckerComponents {
   readonly journal: Journal
-  readonly outputs: Outputs
+  readonly outputs: OutputStore
   readonly blocks: BlockStore
-  readonly loop: Loop
+  readonly loop: CoordinatorLoop
   readonly clock: Clock
   readonly logger: Logger
   /** Started when the first result needs a check. */
@@ -50,13 +50,13 @@ export interface CheckingComponents {
 }
 
 /** Runs each campaign's checker or proof verifier on revealed results. */
-export class Checking {
-  readonly #components: CheckingComponents
-  readonly #turns = new Budget(AT_ONCE)
+export class ResultChecker {
+  readonly #components: ResultCheckerComponents
+  readonly #semaphore = new Budget(MAX_CONCURRENT_CHECKS)
   readonly #modules = new Map<CampaignId, ReturnType<typeof admitChecker>>()
   #started: Promise<Executor> | null = null
 
-  constructor(components: CheckingComponents) {
+  constructor(components: ResultCheckerComponents) {
     this.#components = components
   }
 
@@ -81,18 +81,19 @@ export class Checking {
     const { loop, clock, logger } = this.#components
     const { signal } = campaign.abort
     try {
-      const said = await this.#turns
-        .use(1, () => this.#look(campaign, node, task, output), signal)
+      const result = await this.#semaphore
+        .use(1, () => this.#verdictFor(campaign, node, task, output), signal)
         .catch(noVerdict)
       if (signal.aborted) return
-      if (said.verdict !== 'right') logger.debug({ campaign: campaign.signed.id, node, ...said }, 'checked')
-      loop.post(campaign, { type: 'checked', now: clock.now(), node, lease, ...said })
+      if (result.verdict !== 'right')
+        logger.debug({ campaign: campaign.signed.id, node, ...result }, 'checked')
+      loop.post(campaign, { type: 'checked', now: clock.now(), node, lease, ...result })
     } catch (error) {
       logger.warn({ error: errorText(error) }, 'a verdict of the checker was lost')
     }
   }
 
-  async #look(campaign: Campaign, node: NodeId, task: number, output: Digest): Promise<Verdict> {
+  async #verdictFor(campaign: Campaign, node: NodeId, task: number, output: Digest): Promise<Verdict> {
     const { id, manifest } = campaign.signed
     const [input, answer] = await Promise.all([
       this.#inputOf(campaign, task),
@@ -203,8 +204,8 @@ function verdictOf(outcome: ExecutionOutcome): Verdict {
   if (outcome.kind !== 'completed') return noVerdict(outcome.kind)
   const { output, trap } = outcome.result
   if (trap !== null) return noVerdict(`it ended with the trap ${trap}`)
-  const said = Buffer.from(output).toString('latin1').trim()
-  if (said === 'right' || said === 'wrong') return { verdict: said, remark: '' }
+  const text = Buffer.from(output).toString('latin1').trim()
+  if (text === 'right' || text === 'wrong') return { verdict: text, remark: '' }
   return noVerdict(`expected it to write "right" or "wrong", received ${output.byteLength} bytes`)
 }
 

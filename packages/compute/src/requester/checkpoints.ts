@@ -16,14 +16,14 @@ import { goesOnElsewhere } from '../protocol/manifest.ts'
 import { checkpointSchema, type SavedProgress } from '../protocol/messages.ts'
 import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
-import type { Loop } from './loop.ts'
+import type { CoordinatorLoop } from './loop.ts'
 
-export interface CheckpointsComponents {
+export interface LegacyCheckpointsComponents {
   readonly mesh: Mesh
   readonly blocks: BlockStore
   readonly clock: Clock
   readonly logger: Logger
-  readonly loop: Loop
+  readonly loop: CoordinatorLoop
   readonly find: (id: CampaignId) => Campaign | undefined
   /** Whether the node registered for any campaign here. Constant time. */
   readonly isRegistered: (node: NodeId) => boolean
@@ -33,14 +33,14 @@ export interface CheckpointsComponents {
  * Checkpoints of workers without the feature `long-tasks`: one block, from one node. Used only with f = 0, because a liar could
  * otherwise vote through the honest node that resumes from its checkpoint.
  */
-export class Checkpoints {
-  readonly #components: CheckpointsComponents
+export class LegacyCheckpoints {
+  readonly #components: LegacyCheckpointsComponents
   /** Unpin functions for each task's checkpoint. */
   readonly #pins = new Map<string, () => void>()
   /** The `node/digest` pairs of checkpoints that nodes were assigned to resume from. */
   readonly #given = new Set<string>()
 
-  constructor(components: CheckpointsComponents) {
+  constructor(components: LegacyCheckpointsComponents) {
     this.#components = components
   }
 
@@ -58,7 +58,7 @@ export class Checkpoints {
       if (campaign === undefined || lease?.node !== from) {
         throw new AskeeError('compute/no-lease', 'the node has no such lease')
       }
-      if (goesOnElsewhere(campaign.signed.manifest)) void this.#take(campaign, lease, message.saved)
+      if (goesOnElsewhere(campaign.signed.manifest)) void this.#download(campaign, lease, message.saved)
       return encode({})
     })
     return () => {
@@ -93,7 +93,7 @@ export class Checkpoints {
   }
 
   /** Downloads and pins a checkpoint. Never rejects: without it, a replacement restarts the task. */
-  async #take(campaign: Campaign, { id, node, task }: LeaseRecord, saved: SavedProgress): Promise<void> {
+  async #download(campaign: Campaign, { id, node, task }: LeaseRecord, saved: SavedProgress): Promise<void> {
     const { mesh, blocks, clock, loop, logger } = this.#components
     try {
       const { signal } = campaign.abort

@@ -5,7 +5,7 @@ import type { Prover } from '@askee/proofs'
 import type { Routes } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
 import type { Sealing } from '@askee/store'
-import type { ConsentListener } from './doors.ts'
+import type { ConsentListener } from './handlers.ts'
 import type { ReputationSource } from './reputation.ts'
 
 /** The dependencies of a requester. */

@@ -7,16 +7,16 @@ import type { SignedManifest } from '../protocol/manifest.ts'
 import { encodeInputList } from './campaign.ts'
 import { admitChecker } from './checking.ts'
 import type { RequesterComponents } from './components.ts'
-import { keepInputs } from './inputs.ts'
+import { storeInputs } from './inputs.ts'
 import {
   adaptivePolicyOf,
   assertCheckable,
-  assertNumbers,
+  assertProvableInputs,
   checkModule,
   configOf,
   isDisputable,
   prepare,
-  provable,
+  withProofChecker,
 } from './submit.ts'
 
 /** A signed campaign that has not been journaled or announced yet. */
@@ -44,7 +44,7 @@ export async function draftCampaign(
   admissions: Budget,
 ): Promise<Draft> {
   const { clock, blocks, mesh, random, prover, checkExecutor } = components
-  const spec = asked.prove === undefined ? asked : provable(asked, prover)
+  const spec = asked.prove === undefined ? asked : withProofChecker(asked, prover)
   const adaptive = adaptivePolicyOf(random, spec)
   const admission = await admissions.use(1, () => checkModule(spec))
   const { check } = spec
@@ -52,9 +52,9 @@ export async function draftCampaign(
     assertCheckable(spec, checkExecutor !== undefined)
     if (spec.prove === undefined) await admissions.use(1, () => admitChecker(check))
   }
-  const { digests, small, unpin, largest } = await keepInputs(components, inputs)
+  const { digests, small, unpin, largest } = await storeInputs(components, inputs)
   try {
-    if (spec.prove) await assertNumbers(digests, (digest) => small.get(digest) ?? blocks.get(digest))
+    if (spec.prove) await assertProvableInputs(digests, (digest) => small.get(digest) ?? blocks.get(digest))
     const submitted = clock.now()
     const list = encodeInputList(digests)
     const about = { list: digestOf(list), count: digests.length, largest }
@@ -76,7 +76,7 @@ export async function draftCampaign(
     const blobs = [[signed.manifest.inputs, list] as const, ...checker, ...small]
     return { signed, submitted, config, inputs: digests, blobs, unpin }
   } catch (error) {
-    for (const letGo of unpin) letGo()
+    for (const release of unpin) release()
     throw error
   }
 }

@@ -15,7 +15,7 @@ import { INLINE_INPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 const JOURNALED_BYTES = 32 * 1024 * 1024
 
 /** A campaign's inputs, stored until it ends. */
-export interface KeptInputs {
+export interface StoredInputs {
   /** Digests of all inputs, in order. */
   readonly digests: readonly Digest[]
   /** The inputs to write to the journal. */
@@ -30,7 +30,7 @@ export interface KeptInputs {
  * @param inputs bytes, or the digest of a block in the local store
  * @throws AskeeError `compute/spec`, `compute/unknown-input`, `blocks/full`
  */
-export async function keepInputs(
+export async function storeInputs(
   components: {
     readonly blocks: BlockStore
     readonly mesh: Mesh
@@ -38,7 +38,7 @@ export async function keepInputs(
     readonly timers: Timers
   },
   inputs: readonly (Uint8Array | Digest)[],
-): Promise<KeptInputs> {
+): Promise<StoredInputs> {
   const { blocks, mesh } = components
   const turn = new TurnLimit(components)
   const digests: Digest[] = []
@@ -73,7 +73,7 @@ export async function keepInputs(
       await turn.pause()
     }
   } catch (error) {
-    for (const letGo of unpin) letGo()
+    for (const release of unpin) release()
     throw error
   }
   return { digests, small, unpin, largest }

@@ -35,7 +35,7 @@ export interface JournaledCampaign {
 type Blob = readonly [Digest, Uint8Array]
 
 /** Rows read or written per transaction. */
-const PAGE = 500
+const PAGE_SIZE = 500
 
 /**
  * The requester's durable state: decisions, written before their effects run, and the data that they refer to. Reading
@@ -79,7 +79,7 @@ export interface Journal {
 }
 
 /** Deletes blobs without a campaign. It seeks from one campaign id to the next instead of scanning all blobs. */
-const FORGET_UNBEGUN = `
+const DELETE_ORPHANED_BLOBS = `
   WITH RECURSIVE named (id) AS (
     SELECT min(campaign) FROM blobs
     UNION ALL SELECT (SELECT min(campaign) FROM blobs WHERE campaign > named.id) FROM named WHERE named.id IS NOT NULL
@@ -115,7 +115,7 @@ export function createJournal(database: Database): Journal {
     'SELECT document AS value FROM documents WHERE campaign = ? AND digest = ?',
   )
   const selectRecords = database.prepare(
-    `SELECT key, value FROM records WHERE campaign = ? AND key > ? ORDER BY key LIMIT ${PAGE}`,
+    `SELECT key, value FROM records WHERE campaign = ? AND key > ? ORDER BY key LIMIT ${PAGE_SIZE}`,
   )
   const selectCampaign = database.prepare('SELECT config, snapshot FROM campaigns WHERE id = ?')
 
@@ -168,14 +168,14 @@ export function createJournal(database: Database): Journal {
 
   return {
     *create(campaign, config, blobs) {
-      const last = Math.max(0, Math.ceil(blobs.length / PAGE) - 1) * PAGE
+      const last = Math.max(0, Math.ceil(blobs.length / PAGE_SIZE) - 1) * PAGE_SIZE
       const write = database.transaction((from: number) => {
-        for (const [digest, bytes] of blobs.slice(from, from + PAGE))
+        for (const [digest, bytes] of blobs.slice(from, from + PAGE_SIZE))
           insertBlob.run(campaign.id, digest, bytes)
         if (from === last)
           insertCampaign.run(campaign.id, campaign.manifest, JSON.stringify(config), campaign.submitted)
       })
-      for (let from = 0; from <= last; from += PAGE) {
+      for (let from = 0; from <= last; from += PAGE_SIZE) {
         write(from)
         yield
       }
@@ -185,7 +185,7 @@ export function createJournal(database: Database): Journal {
     }),
     *load() {
       // Clean up after a crash during `create`.
-      database.exec(FORGET_UNBEGUN)
+      database.exec(DELETE_ORPHANED_BLOBS)
       const rows = database.prepare('SELECT id FROM campaigns ORDER BY submitted, id').all()
       for (const { id } of rows as { id: CampaignId }[]) yield read(id)
     },
@@ -211,7 +211,7 @@ export function createJournal(database: Database): Journal {
       for (const table of ['blobs', 'files', 'documents'] as const) {
         const kind = table === 'documents' ? 'kind' : 'NULL'
         const select = database.prepare(
-          `SELECT digest, ${kind} AS kind FROM ${table} WHERE campaign = ? AND digest > ? ORDER BY digest LIMIT ${PAGE}`,
+          `SELECT digest, ${kind} AS kind FROM ${table} WHERE campaign = ? AND digest > ? ORDER BY digest LIMIT ${PAGE_SIZE}`,
         )
         const drop = database.prepare(`DELETE FROM ${table} WHERE campaign = ? AND digest = ?`)
         const dropSome = database.transaction((digests: readonly Digest[]) => {

@@ -4,7 +4,7 @@ import { type Blame, blameOf, isBlameless } from '../coordinator/blame.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 
 /** Losses that lower a node's routing score, whoever is at fault, because the task waited in vain. */
-const IN_VAIN: ReadonlySet<Blame> = new Set(['failure', 'strike', 'away'])
+const ROUTING_FAILURES: ReadonlySet<Blame> = new Set(['failure', 'strike', 'away'])
 
 /** Reports lease assignments and outcomes to the campaign's router. */
 export function learnFrom(
@@ -16,7 +16,8 @@ export function learnFrom(
     if (effect.type === 'assign') routes.handedOut(effect.lease, effect.node)
     else if (effect.type === 'committed') routes.answered(effect.lease, effect.node, effect.took)
     else if (effect.type === 'lease-lost') {
-      if (IN_VAIN.has(blameOf(effect.reason)) && !isBlameless(effect.reason)) routes.failed(effect.lease, now)
+      if (ROUTING_FAILURES.has(blameOf(effect.reason)) && !isBlameless(effect.reason))
+        routes.failed(effect.lease, now)
       else routes.returned(effect.lease)
     }
   }

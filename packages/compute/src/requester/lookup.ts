@@ -1,29 +1,34 @@
 import { AskeeError, type CampaignId } from '@askee/core'
 
 /** The fields used to look up a campaign and to name it in errors. */
-export interface Named {
+export interface CampaignIdentity {
   readonly signed: { readonly id: CampaignId; readonly manifest: { readonly purpose: string } }
 }
 
 /** Minimum length of an id prefix. A shorter one is probably a typo. */
-const LEAST_PREFIX = 4
+const MIN_PREFIX_LENGTH = 4
 /** Maximum number of matches listed in an error. */
-const NAMED = 5
-const NAMED_CHARACTERS = 12
+const MAX_LISTED = 5
+const LISTED_ID_LENGTH = 12
 
 /**
  * Finds a campaign by its id or a unique prefix of it.
  * @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign`
  */
-export function findCampaign<C extends Named>(campaigns: ReadonlyMap<CampaignId, C>, id: string): C {
+export function findCampaign<C extends CampaignIdentity>(
+  campaigns: ReadonlyMap<CampaignId, C>,
+  id: string,
+): C {
   const exact = campaigns.get(id as CampaignId)
   if (exact !== undefined) return exact
   const all = [...campaigns.values()]
-  const matches = id.length < LEAST_PREFIX ? [] : all.filter(({ signed }) => signed.id.startsWith(id))
+  const matches = id.length < MIN_PREFIX_LENGTH ? [] : all.filter(({ signed }) => signed.id.startsWith(id))
   const [only, ...others] = matches
   if (only === undefined) {
     const hint =
-      id.length < LEAST_PREFIX ? `; give its id, or at least the first ${LEAST_PREFIX} characters of it` : ''
+      id.length < MIN_PREFIX_LENGTH
+        ? `; give its id, or at least the first ${MIN_PREFIX_LENGTH} characters of it`
+        : ''
     throw new AskeeError(
       'compute/unknown-campaign',
       `no campaign ${id} is known here${hint} (list them: askee campaigns)`,
@@ -31,12 +36,12 @@ export function findCampaign<C extends Named>(campaigns: ReadonlyMap<CampaignId,
   }
   if (others.length === 0) return only
   const named = matches
-    .slice(0, NAMED)
+    .slice(0, MAX_LISTED)
     .map(
       ({ signed }) =>
-        `${signed.id.slice(0, Math.max(NAMED_CHARACTERS, id.length + 4))} (${signed.manifest.purpose})`,
+        `${signed.id.slice(0, Math.max(LISTED_ID_LENGTH, id.length + 4))} (${signed.manifest.purpose})`,
     )
-  const rest = matches.length > NAMED ? ` and ${matches.length - NAMED} more` : ''
+  const rest = matches.length > MAX_LISTED ? ` and ${matches.length - MAX_LISTED} more` : ''
   throw new AskeeError(
     'compute/ambiguous-campaign',
     `${matches.length} campaigns begin with ${id}, give more of it: ${named.join(', ')}${rest}`,

@@ -19,7 +19,7 @@ import type { Attachments, Campaign, PendingEvent } from './campaign.ts'
 import type { Journal, JournalEntry } from './journal.ts'
 import { learnFrom } from './learning.ts'
 
-export interface LoopComponents {
+export interface CoordinatorLoopComponents {
   readonly journal: Journal
   /** The write-ahead log of the journal's database, which is synced asynchronously. */
   readonly log: LateLog
@@ -39,14 +39,14 @@ export interface LoopComponents {
 const steps = channel('askee:campaign')
 
 /** Delay before retrying a failed disk sync. */
-const SYNC_AGAIN: Milliseconds = 1000
+const SYNC_RETRY_DELAY: Milliseconds = 1000
 
 /**
  * Feeds events to the coordinators of all campaigns. Events are batched briefly, applied and journaled in one
  * transaction. Their effects run, and they are acknowledged, only once that transaction is on disk.
  */
-export class Loop {
-  readonly #components: LoopComponents
+export class CoordinatorLoop {
+  readonly #components: CoordinatorLoopComponents
   readonly #period: Milliseconds
   readonly #carryOut: (campaign: Campaign, effects: readonly CoordinatorEffect[]) => void
   readonly #dirty = new Set<Campaign>()
@@ -57,7 +57,7 @@ export class Loop {
 
   /** @param period how long events are batched before a group commit */
   constructor(
-    components: LoopComponents,
+    components: CoordinatorLoopComponents,
     period: Milliseconds,
     carryOut: (campaign: Campaign, effects: readonly CoordinatorEffect[]) => void,
   ) {
@@ -115,11 +115,11 @@ export class Loop {
       if (entries.length > 0) log.late(() => journal.append(entries))
     } catch (cause) {
       this.#undo(stepped, cause)
-      this.#goOn()
+      this.#scheduleNext()
       return
     }
     if (entries.length === 0) this.#acknowledge(stepped)
-    else void this.#written(stepped)
+    else void this.#syncAndAcknowledge(stepped)
   }
 
   #flushIn(delay: Milliseconds): void {
@@ -131,16 +131,16 @@ export class Loop {
    * Schedules the next flush if events are pending.
    * @param delay time for more events to join the batch
    */
-  #goOn(delay: Milliseconds = 0): void {
+  #scheduleNext(delay: Milliseconds = 0): void {
     if (this.#dirty.size > 0) this.#flushIn(delay)
   }
 
   /**
    * Waits until a committed transaction is on disk, retrying because it cannot be rolled back, then runs its effects.
    */
-  async #written(stepped: readonly Stepped[]): Promise<void> {
+  async #syncAndAcknowledge(stepped: readonly Stepped[]): Promise<void> {
     const { log, timers } = this.#components
-    const isInTurns = this.#dirty.size > 0
+    const hasBacklog = this.#dirty.size > 0
     this.#isWriting = true
     for (let isOnDisk = false; !isOnDisk; ) {
       try {
@@ -149,24 +149,24 @@ export class Loop {
       } catch (error) {
         // The database is closed, or is about to close and sync.
         if (this.#stopped) break
-        this.#refused(error)
-        await timers.sleep(SYNC_AGAIN)
+        this.#logWriteError(error)
+        await timers.sleep(SYNC_RETRY_DELAY)
       }
     }
     this.#isWriting = false
-    this.#goOn(isInTurns ? 0 : this.#period)
+    this.#scheduleNext(hasBacklog ? 0 : this.#period)
     this.#acknowledge(stepped)
   }
 
   #acknowledge(stepped: readonly Stepped[]): void {
-    this.#goOn()
+    this.#scheduleNext()
     for (const { campaign, effects, pending } of stepped) {
       for (const { done } of pending) done.resolve()
       this.#carryOut(campaign, effects)
     }
   }
 
-  #refused(cause: unknown): void {
+  #logWriteError(cause: unknown): void {
     this.#components.logger.error({ error: String(cause) }, 'the journal could not be written')
   }
 
@@ -214,7 +214,7 @@ export class Loop {
 
   /** After a failed write, reloads the state from the journal and rejects the batch without running its effects. */
   #undo(stepped: readonly Stepped[], cause: unknown): void {
-    this.#refused(cause)
+    this.#logWriteError(cause)
     for (const { campaign, pending } of stepped) {
       campaign.state = this.#components.journal.state(campaign.signed.id)
       const error = new AskeeError('compute/journal', 'the journal could not be written', {}, { cause })

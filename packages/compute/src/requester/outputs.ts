@@ -4,10 +4,10 @@ import type { Attachments } from './campaign.ts'
 import type { Journal } from './journal.ts'
 
 /** Outputs above this many bytes are stored as separate files, and the journal holds only their digests. */
-const FILED_BYTES = 64 * 1024
+const MAX_JOURNALED_OUTPUT_BYTES = 64 * 1024
 
 /** An output that is already on disk, or is written with its event. */
-interface KeptOutput {
+interface StoredOutput {
   /** What to journal with the event. */
   readonly attachments: Attachments
   /** Call once the event is journaled. From then on the journal entry retains the file. */
@@ -15,7 +15,7 @@ interface KeptOutput {
 }
 
 /** Stores the outputs of all campaigns: small ones in the journal, large ones as files. */
-export class Outputs {
+export class OutputStore {
   readonly #journal: Journal
   readonly #files: BlockStore | undefined
 
@@ -29,8 +29,8 @@ export class Outputs {
    * Writes a large output to its file.
    * @throws AskeeError `compute/journal` if the write fails
    */
-  async keep(bytes: Uint8Array, digest: Digest): Promise<KeptOutput> {
-    if (this.#files === undefined || bytes.byteLength <= FILED_BYTES) {
+  async keep(bytes: Uint8Array, digest: Digest): Promise<StoredOutput> {
+    if (this.#files === undefined || bytes.byteLength <= MAX_JOURNALED_OUTPUT_BYTES) {
       return { attachments: { outputs: [bytes] }, release: () => undefined }
     }
     try {

@@ -8,24 +8,24 @@ import type {
   TaskProgress,
   TaskReport,
 } from '../api.ts'
-import { refusedAnswers } from '../coordinator/checks.ts'
+import { countRejectedResults } from '../coordinator/checks.ts'
 import { failureOf } from '../coordinator/failures.ts'
 import { progressOf } from '../coordinator/progress.ts'
 import { assuranceOf, isProvisional } from '../coordinator/provisional.ts'
 import type { AccusationRecord, CoordinatorState, TaskRecord, Vote } from '../coordinator/state.ts'
-import { volunteersOf } from '../coordinator/volunteers.ts'
+import { countVolunteers } from '../coordinator/volunteers.ts'
 import { enginesOf } from '../protocol/manifest.ts'
 import { taskIdOf } from '../protocol/task-id.ts'
 import type { Campaign } from './campaign.ts'
 import type { Journal } from './journal.ts'
 
 /** The campaign data that reports need, from memory or from the journal. */
-export type Reported = Pick<Campaign, 'signed' | 'state' | 'submitted'> &
+export type ReportSource = Pick<Campaign, 'signed' | 'state' | 'submitted'> &
   Partial<Pick<Campaign, 'turnedAway'>>
 
 /** Summarizes a campaign for a list, without outputs or evidence. */
 export function summaryOf(
-  { signed, state, submitted, turnedAway }: Reported,
+  { signed, state, submitted, turnedAway }: ReportSource,
   now: Timestamp,
 ): CampaignSummary {
   const failing = state.tasks.filter(({ failures, outcome }) => failures && outcome?.kind !== 'accepted')
@@ -40,11 +40,11 @@ export function summaryOf(
     state: state.phase,
     cancelled: state.cancelled ?? null,
     submitted,
-    volunteers: volunteersOf(state, now, turnedAway),
+    volunteers: countVolunteers(state, now, turnedAway),
     tasks: state.tasks.length,
     accepted: state.tasks.filter((task) => task.outcome?.kind === 'accepted').length,
     provisional: state.tasks.filter((task) => isProvisional(state, task)).length,
-    refused: refusedAnswers(state),
+    refused: countRejectedResults(state),
     undecided: state.tasks.filter((task) => task.outcome?.kind === 'undecidable').length,
     ...(failed > 0 && { failed }),
     ...(failure && { failure }),
@@ -69,7 +69,7 @@ export function reportOf(
 }
 
 /** Builds a campaign's report without its outputs. */
-export function overviewOf(journal: Journal, campaign: Reported, now: Timestamp): CampaignOverview {
+export function overviewOf(journal: Journal, campaign: ReportSource, now: Timestamp): CampaignOverview {
   const { signed, state, submitted, turnedAway } = campaign
   return {
     id: signed.id,
@@ -77,7 +77,7 @@ export function overviewOf(journal: Journal, campaign: Reported, now: Timestamp)
     kind: signed.manifest.kind,
     state: state.phase,
     cancelled: state.cancelled ?? null,
-    volunteers: volunteersOf(state, now, turnedAway),
+    volunteers: countVolunteers(state, now, turnedAway),
     f: signed.manifest.f,
     engines: enginesOf(signed.manifest),
     assurance: assuranceOf(state.config),
@@ -92,7 +92,7 @@ export function overviewOf(journal: Journal, campaign: Reported, now: Timestamp)
 
 /** Builds one task's report without its output. */
 export function taskOf(
-  campaign: Pick<Reported, 'signed' | 'state'>,
+  campaign: Pick<ReportSource, 'signed' | 'state'>,
   task: TaskRecord,
   index: number,
 ): TaskOverview {
@@ -132,7 +132,7 @@ function resultOf({ output, trap, fuel }: Vote): NonNullable<TaskOverview['resul
 /** An accusation with its evidence: the accused node's own documents first. */
 export function accusationOf(
   journal: Journal,
-  campaign: Pick<Reported, 'signed'>,
+  campaign: Pick<ReportSource, 'signed'>,
   record: AccusationRecord,
 ): Accusation {
   const { id } = campaign.signed

@@ -17,26 +17,26 @@ import { initialState } from '../coordinator/state.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
 import { AgreedCheckpoints } from './agreed-checkpoints.ts'
 import { type Announcement, announce } from './announcer.ts'
-import { Artefacts } from './artefacts.ts'
-import { Attendance } from './attendance.ts'
 import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'
+import { CampaignBlocks } from './campaign-blocks.ts'
+import { toCampaignEvent } from './campaign-events.ts'
 import { Campaigns } from './campaigns.ts'
-import { Checking } from './checking.ts'
-import { Checkpoints } from './checkpoints.ts'
+import { ResultChecker } from './checking.ts'
+import { LegacyCheckpoints } from './checkpoints.ts'
 import type { RequesterComponents } from './components.ts'
-import { Delivery } from './delivery.ts'
-import { Disputing } from './disputing.ts'
-import { openRequesterDoors } from './doors.ts'
+import { DisputeResolver } from './dispute-resolver.ts'
 import { draftCampaign } from './draft.ts'
+import { EffectSender } from './effect-sender.ts'
+import { registerRequesterHandlers } from './handlers.ts'
 import { atOnce, inTurns } from './in-turns.ts'
 import { type RequesterInit, resolveRequesterInit } from './init.ts'
 import { createJournal, type Journal, type JournaledCampaign } from './journal.ts'
-import { Loop } from './loop.ts'
+import { CoordinatorLoop } from './loop.ts'
 import { JOURNAL_MIGRATIONS } from './migrations.ts'
-import { narrate } from './narration.ts'
-import { Outputs } from './outputs.ts'
-import { accusationOf, overviewOf, type Reported, reportOf, taskOf } from './report.ts'
+import { OutputStore } from './outputs.ts'
+import { accusationOf, overviewOf, type ReportSource, reportOf, taskOf } from './report.ts'
 import { createJournalReputation } from './reputation.ts'
+import { WorkerMonitor } from './worker-monitor.ts'
 
 /** Creates the requester's side of replicated computation. See {@link Requester}. */
 export function createRequester(components: RequesterComponents, init: RequesterInit): Requester {
@@ -51,12 +51,12 @@ class JournalingRequester implements Requester {
   readonly #admissions = new Budget(1)
   readonly #campaigns = new Campaigns()
   readonly #announcements = new Map<Campaign, Announcement>()
-  readonly #artefacts = new Artefacts()
+  readonly #campaignBlocks = new CampaignBlocks()
   readonly #routes: Routes
   /** Nodes that registered for any campaign. */
   readonly #registered = new Set<NodeId>()
   readonly #cleanup: (() => void)[] = []
-  #live: Live | null = null
+  #services: Services | null = null
 
   constructor(components: RequesterComponents, init: RequesterInit) {
     this.#components = components
@@ -66,7 +66,7 @@ class JournalingRequester implements Requester {
 
   async start(signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted()
-    if (this.#live !== null) return
+    if (this.#services !== null) return
     const { sealing } = this.#components
     const database = openDatabase(
       this.#init.journal,
@@ -76,42 +76,42 @@ class JournalingRequester implements Requester {
     const log = createLateLog(database)
     const journal = createJournal(database)
     const { mesh, clock, revocations, trusted = new Set<NodeId>() } = this.#components
-    const loop = new Loop(
+    const loop = new CoordinatorLoop(
       { ...this.#components, journal, log, trusted },
       this.#init.commitPeriod,
       (campaign, effects) => this.#carryOut(campaign, effects),
     )
-    const outputs = new Outputs(journal, this.#components.results)
+    const outputs = new OutputStore(journal, this.#components.results)
     const find = (id: CampaignId): Campaign | undefined => this.#campaigns.current(id)
     const isRegistered = (node: NodeId): boolean => this.#registered.has(node)
-    const checkpoints = new Checkpoints({ ...this.#components, loop, find, isRegistered })
+    const checkpoints = new LegacyCheckpoints({ ...this.#components, loop, find, isRegistered })
     const agreedCheckpoints = new AgreedCheckpoints(
       { ...this.#components, loop, find, isRegistered },
       this.#init,
     )
     const announcementOf = (campaign: Campaign) => this.#announcements.get(campaign)
-    const attendance = new Attendance(
+    const monitor = new WorkerMonitor(
       { ...this.#components, loop, campaigns: this.#campaigns, announcementOf },
       this.#init,
     )
-    const delivery = new Delivery(
+    const delivery = new EffectSender(
       { ...this.#components, journal, outputs, checkpoints, agreedCheckpoints },
       this.#init,
       loop,
     )
-    const checking = new Checking({ ...this.#components, journal, outputs, loop })
-    const disputing = new Disputing(
+    const checking = new ResultChecker({ ...this.#components, journal, outputs, loop })
+    const disputing = new DisputeResolver(
       { ...this.#components, journal, loop, executor: () => checking.executor() },
       this.#init,
     )
-    const parts = { delivery, checkpoints, agreedCheckpoints, attendance, checking, disputing }
-    this.#live = { database, log, journal, outputs, loop, ...parts }
+    const parts = { delivery, checkpoints, agreedCheckpoints, monitor, checking, disputing }
+    this.#services = { database, log, journal, outputs, loop, ...parts }
     // Delete output files that a crash left without a journal entry.
     await outputs.tidy()
-    for (const held of journal.load()) await this.#resume(held)
+    for (const stored of journal.load()) await this.#resume(stored)
     const reputation = createJournalReputation(database, this.#components.reputation)
     this.#cleanup.push(
-      openRequesterDoors({
+      registerRequesterHandlers({
         mesh,
         clock,
         verifyToken: this.#components.verifyToken,
@@ -128,22 +128,22 @@ class JournalingRequester implements Requester {
       }),
       checkpoints.open(),
       agreedCheckpoints.open(),
-      () => attendance.stop(),
-      revocations?.onRevoked(({ tokens }) => attendance.revoked(tokens)) ?? (() => {}),
+      () => monitor.stop(),
+      revocations?.onRevoked(({ tokens }) => monitor.revoked(tokens)) ?? (() => {}),
       mesh.onPeer((peer, state) => {
-        if (state === 'disconnected') attendance.disconnected(peer)
+        if (state === 'disconnected') monitor.disconnected(peer)
         else for (const announcement of this.#announcements.values()) announcement.joined()
       }),
     )
   }
 
   async stop(): Promise<void> {
-    const live = this.#live
-    if (live === null) return
-    this.#live = null
+    const services = this.#services
+    if (services === null) return
+    this.#services = null
     for (const clean of this.#cleanup.splice(0)) clean()
     for (const announcement of this.#announcements.values()) announcement.end()
-    live.loop.stop()
+    services.loop.stop()
     const stopped = new AskeeError('compute/stopped', 'the requester has stopped')
     for (const campaign of this.#campaigns.currents()) {
       campaign.abort.abort(stopped)
@@ -151,12 +151,12 @@ class JournalingRequester implements Requester {
       campaign.finished.reject(stopped)
     }
     this.#announcements.clear()
-    this.#artefacts.clear()
+    this.#campaignBlocks.clear()
     this.#registered.clear()
     this.#campaigns.clear()
-    await live.checking.stop()
-    await live.log.close()
-    live.database.close()
+    await services.checking.stop()
+    await services.log.close()
+    services.database.close()
   }
 
   async submit(request: CampaignRequest): Promise<CampaignId> {
@@ -174,7 +174,7 @@ class JournalingRequester implements Requester {
       this.#open(campaign)
       return signed.id
     } catch (error) {
-      for (const letGo of unpin) letGo()
+      for (const release of unpin) release()
       throw error
     }
   }
@@ -261,35 +261,35 @@ class JournalingRequester implements Requester {
   }
 
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] } {
-    return { blocks: this.#artefacts.digests(), results: [...this.#started().journal.files()] }
+    return { blocks: this.#campaignBlocks.digests(), results: [...this.#started().journal.files()] }
   }
 
   mayFetch(peer: NodeId, digest: Digest): boolean {
     return (
-      this.#artefacts.isFor(peer, digest, this.#components.clock.now()) ||
-      (this.#live?.checkpoints.isFor(peer, digest) ?? false) ||
-      (this.#live?.agreedCheckpoints.isFor(peer, digest) ?? false)
+      this.#campaignBlocks.isFor(peer, digest, this.#components.clock.now()) ||
+      (this.#services?.checkpoints.isFor(peer, digest) ?? false) ||
+      (this.#services?.agreedCheckpoints.isFor(peer, digest) ?? false)
     )
   }
 
-  #started(): Live {
-    if (this.#live === null) throw new AskeeError('compute/stopped', 'the requester is not started')
-    return this.#live
+  #started(): Services {
+    if (this.#services === null) throw new AskeeError('compute/stopped', 'the requester is not started')
+    return this.#services
   }
 
-  #read(id: CampaignId): Reported {
+  #read(id: CampaignId): ReportSource {
     return atOnce(this.#campaigns.read(id, this.#started().journal))
   }
 
   /** Resumes a journaled campaign from its last durable state. */
-  async #resume(held: JournaledCampaign): Promise<void> {
+  async #resume(stored: JournaledCampaign): Promise<void> {
     const { journal, loop, agreedCheckpoints } = this.#started()
-    const signed = verifyManifest(held.manifest)
+    const signed = verifyManifest(stored.manifest)
     const list =
       journal.blob(signed.id, signed.manifest.inputs) ??
       (await this.#components.blocks.get(signed.manifest.inputs))
     const inputs = list === undefined ? [] : decodeInputList(list)
-    const { submitted, state } = held
+    const { submitted, state } = stored
     for (const node of Object.keys(state.nodes)) this.#registered.add(node as NodeId)
     const routes = this.#routes.open(signed.manifest.kind)
     const campaign = createCampaign({ signed, submitted, state, inputs, routes }, this.#init.silence)
@@ -297,7 +297,7 @@ class JournalingRequester implements Requester {
       this.#campaigns.add(campaign)
       campaign.finished.resolve()
       if (Object.keys(state.unsettled).length === 0) {
-        this.#end(campaign, held.isTidy)
+        this.#end(campaign, stored.isTidy)
         return
       }
     } else {
@@ -321,11 +321,11 @@ class JournalingRequester implements Requester {
   #open(campaign: Campaign): void {
     const { signed } = campaign
     this.#campaigns.add(campaign)
-    this.#artefacts.add(campaign)
+    this.#campaignBlocks.add(campaign)
     campaign.finished.promise.catch(() => undefined)
     const { announceFirst: first, announceLongest: longest } = this.#init
     this.#announcements.set(campaign, announce(this.#components, { first, longest }, signed))
-    this.#started().attendance.begin()
+    this.#started().monitor.begin()
   }
 
   #largeInputs(campaign: Campaign): readonly Campaign['inputs'][number][] {
@@ -334,17 +334,19 @@ class JournalingRequester implements Requester {
   }
 
   #carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
-    const live = this.#live
-    if (live === null) return
-    live.delivery.carryOut(campaign, effects)
-    live.agreedCheckpoints.carryOut(campaign, effects)
-    live.checking.carryOut(campaign, effects)
-    live.disputing.carryOut(campaign, effects)
+    const services = this.#services
+    if (services === null) return
+    services.delivery.carryOut(campaign, effects)
+    services.agreedCheckpoints.carryOut(campaign, effects)
+    services.checking.carryOut(campaign, effects)
+    services.disputing.carryOut(campaign, effects)
     for (const effect of effects) {
       if (effect.type === 'finished') this.#finish(campaign)
       if (effect.type === 'registered') this.#registered.add(effect.node)
-      const event = narrate(campaign, effect, (record) => accusationOf(live.journal, campaign, record))
-      if (event !== undefined) this.#tell(event)
+      const event = toCampaignEvent(campaign, effect, (record) =>
+        accusationOf(services.journal, campaign, record),
+      )
+      if (event !== undefined) this.#emit(event)
     }
     const { state } = campaign
     const isOver = state.phase !== 'running' && Object.keys(state.unsettled).length === 0
@@ -368,18 +370,18 @@ class JournalingRequester implements Requester {
 
   #inTurns<T>(steps: Generator<void, T>): Promise<T> {
     const { journal } = this.#started()
-    return inTurns(this.#components, steps, () => this.#live?.journal === journal)
+    return inTurns(this.#components, steps, () => this.#services?.journal === journal)
   }
 
   #finish(campaign: Campaign): void {
     this.#announcements.get(campaign)?.end()
     this.#announcements.delete(campaign)
-    this.#artefacts.remove(campaign)
+    this.#campaignBlocks.remove(campaign)
     for (const unpin of campaign.unpin.splice(0)) unpin()
     campaign.finished.resolve()
   }
 
-  #tell(event: CampaignEvent): void {
+  #emit(event: CampaignEvent): void {
     for (const listener of this.#listeners) {
       try {
         listener(event)
@@ -391,16 +393,16 @@ class JournalingRequester implements Requester {
 }
 
 /** The resources and services that exist between `start` and `stop`. */
-interface Live {
-  readonly attendance: Attendance
+interface Services {
+  readonly monitor: WorkerMonitor
   readonly database: Database
   readonly log: LateLog
   readonly journal: Journal
-  readonly outputs: Outputs
-  readonly loop: Loop
-  readonly delivery: Delivery
-  readonly checkpoints: Checkpoints
+  readonly outputs: OutputStore
+  readonly loop: CoordinatorLoop
+  readonly delivery: EffectSender
+  readonly checkpoints: LegacyCheckpoints
   readonly agreedCheckpoints: AgreedCheckpoints
-  readonly checking: Checking
-  readonly disputing: Disputing
+  readonly checking: ResultChecker
+  readonly disputing: DisputeResolver
 }

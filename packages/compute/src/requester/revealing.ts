@@ -13,23 +13,23 @@ import type { Reveal } from '../coordinator/events.ts'
 import { isInContact } from '../coordinator/liveness.ts'
 import { REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
-import { Arrivals } from './arrivals.ts'
 import type { Attachments, Campaign } from './campaign.ts'
-import type { Loop } from './loop.ts'
-import type { Outputs } from './outputs.ts'
-import { openReveals, type RevealRound } from './reveals.ts'
+import { DownloadRace } from './download-race.ts'
+import type { CoordinatorLoop } from './loop.ts'
+import type { OutputStore } from './outputs.ts'
+import { parseRevealResponse, type RevealResponse } from './reveal-response.ts'
 
-export interface RevealingComponents {
+export interface RevealCollectorComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly timers: Timers
-  readonly loop: Loop
-  readonly outputs: Outputs
+  readonly loop: CoordinatorLoop
+  readonly outputs: OutputStore
   /** Sends a reveal request to the worker and returns its response. */
   readonly ask: (campaign: Campaign, node: NodeId, leases: readonly LeaseId[]) => Promise<Uint8Array>
 }
 
-export interface RevealingInit {
+export interface RevealCollectorInit {
   /** How long an unresponsive worker is retried. A responsive one gets the policy's `revealTimeout`. */
   readonly retryFor: Milliseconds
   readonly retryDelay: Milliseconds
@@ -38,20 +38,20 @@ export interface RevealingInit {
 /** Maximum bytes of large outputs being downloaded at once, across all workers. */
 const FETCH_BUDGET_BYTES = 64 * 1024 * 1024
 /** The lowest bandwidth that timeouts allow for, in bytes per millisecond (1 Mbit/s). */
-const SLOWEST_LINE = 125
+const MIN_BANDWIDTH = 125
 
 /**
  * Requests reveals and downloads their outputs. Large outputs are fetched sequentially per worker, each journaled
  * before the next, within a shared byte budget. The reveal timeout runs only while nothing arrives.
  */
-export class Revealing {
-  readonly #components: RevealingComponents
-  readonly #init: RevealingInit
+export class RevealCollector {
+  readonly #components: RevealCollectorComponents
+  readonly #init: RevealCollectorInit
   readonly #budget = new Budget(FETCH_BUDGET_BYTES)
   /** Keyed by campaign and digest, so that a slow worker cannot delay an output that another worker also has. */
-  readonly #arrivals = new Arrivals()
+  readonly #downloads = new DownloadRace()
 
-  constructor(components: RevealingComponents, init: RevealingInit) {
+  constructor(components: RevealCollectorComponents, init: RevealCollectorInit) {
     this.#components = components
     this.#init = init
   }
@@ -63,7 +63,7 @@ export class Revealing {
     let since = clock.monotonic()
     while (left.length > 0 && !campaign.abort.signal.aborted) {
       try {
-        const round = openReveals(campaign, node, left, await ask(campaign, node, left))
+        const round = parseRevealResponse(campaign, node, left, await ask(campaign, node, left))
         this.#lose(campaign, node, round.lost)
         const { reveals, outputs } = round.shown
         if (reveals.length > 0) {
@@ -99,10 +99,10 @@ export class Revealing {
     // A full local disk is not the worker's fault.
     if (code === 'compute/journal') return false
     if (code !== 'compute/busy' && !code.startsWith('mesh/')) return true
-    const patience = this.#isThere(campaign, node)
+    const timeout = this.#isReachable(campaign, node)
       ? campaign.state.config.policy.revealTimeout
       : this.#init.retryFor
-    return waited >= patience
+    return waited >= timeout
   }
 
   #reasonOf(campaign: Campaign, node: NodeId, code: string): string {
@@ -110,12 +110,12 @@ export class Revealing {
     if (code === 'compute/no-lease') return 'unknown-to-worker'
     if (code.startsWith('compute/')) return 'withheld'
     if (!code.startsWith('mesh/')) return code
-    if (!this.#isThere(campaign, node)) return 'mesh/unreachable'
+    if (!this.#isReachable(campaign, node)) return 'mesh/unreachable'
     return code === 'mesh/not-found' || code === 'mesh/too-large' ? 'output-missing' : 'withheld'
   }
 
   /** Whether the worker is reachable. A sleeping machine may appear connected for a while, but sends no heartbeats. */
-  #isThere({ liveness }: Campaign, node: NodeId): boolean {
+  #isReachable({ liveness }: Campaign, node: NodeId): boolean {
     const { mesh, clock } = this.#components
     return mesh.peers().includes(node) && isInContact(liveness, node, clock.monotonic())
   }
@@ -124,7 +124,7 @@ export class Revealing {
   async #fetchAll(
     campaign: Campaign,
     node: NodeId,
-    round: RevealRound,
+    round: RevealResponse,
   ): Promise<{ leases: LeaseId[]; error: unknown }> {
     const missing: { leases: LeaseId[]; error: unknown } = { leases: [], error: null }
     if (round.large.length === 0) return missing
@@ -155,12 +155,12 @@ export class Revealing {
   }
 
   /** Fetches and journals one output, and returns its size. */
-  #fetch(campaign: Campaign, node: NodeId, round: RevealRound, reveal: Reveal): Promise<number> {
+  #fetch(campaign: Campaign, node: NodeId, round: RevealResponse, reveal: Reveal): Promise<number> {
     const { mesh, timers, outputs } = this.#components
     const maxBytes = campaign.signed.manifest.resources.outputBytes
     return this.#budget.use(maxBytes, async () => {
       const late = new AbortController()
-      const allowed = campaign.state.config.policy.revealTimeout + maxBytes / SLOWEST_LINE
+      const allowed = campaign.state.config.policy.revealTimeout + maxBytes / MIN_BANDWIDTH
       const cancel = timers.after(allowed, () =>
         late.abort(new AskeeError('mesh/timeout', `the output did not arrive within ${allowed} ms`)),
       )
@@ -169,15 +169,15 @@ export class Revealing {
         const { output } = reveal.vote
         const bytes =
           (await outputs.read(campaign.signed.id, output)) ??
-          (await this.#arrivals.first(`${campaign.signed.id} ${output}`, signal, (over) =>
+          (await this.#downloads.first(`${campaign.signed.id} ${output}`, signal, (over) =>
             mesh.getBlock(output, { providers: [node], maxBytes, signal: over, keep: false }),
           ))
-        const kept = await outputs.keep(bytes, output)
+        const stored = await outputs.keep(bytes, output)
         try {
           // The download time does not count against later reveals.
-          await this.#feed(campaign, node, round, [reveal], kept.attachments)
+          await this.#feed(campaign, node, round, [reveal], stored.attachments)
         } finally {
-          kept.release()
+          stored.release()
         }
         return bytes.byteLength
       } finally {
@@ -189,7 +189,7 @@ export class Revealing {
   #feed(
     campaign: Campaign,
     node: NodeId,
-    { document: bytes }: RevealRound,
+    { document: bytes }: RevealResponse,
     reveals: Reveal[],
     output: Attachments,
   ): Promise<void> {

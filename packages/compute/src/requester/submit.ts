@@ -30,7 +30,7 @@ import { COMMON_INPUT_BYTES, MAX_MODULE_BYTES } from '../protocol/names.ts'
 type Spec = Omit<CampaignSpec, 'inputs'>
 
 /** The lowest bandwidth that timeouts allow for, in bytes per millisecond (1 Mbit/s). */
-const SLOWEST_LINE = 125
+const MIN_BANDWIDTH = 125
 
 /** Nodes without the feature `long-tasks` offer no more memory than this. */
 const OLDER_NODE_MEMORY = 1024 ** 3
@@ -135,7 +135,7 @@ export function assertCheckable(
  * Converts a request for proofs into a checked campaign, with enough memory for proving and enough output for a proof.
  * @throws AskeeError `compute/spec`, `proofs/unavailable` if this node cannot verify proofs
  */
-export function provable(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefined): Spec {
+export function withProofChecker(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefined): Spec {
   if (spec.check !== undefined) {
     throw new AskeeError(
       'compute/spec',
@@ -155,7 +155,7 @@ export function provable(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefin
  * Checks that every input is a number that proofs support.
  * @throws AskeeError `proofs/number` naming the first invalid input
  */
-export async function assertNumbers(
+export async function assertProvableInputs(
   inputs: readonly Digest[],
   read: (input: Digest) => Promise<Uint8Array | undefined> | Uint8Array | undefined,
 ): Promise<void> {
@@ -184,13 +184,13 @@ export function isDisputable(
 }
 
 /** Default limit on provisional results at a time. */
-const PROVISIONAL = 1000
+const DEFAULT_PROVISIONAL = 1000
 
 /**
  * Maximum output bytes for provisional results. Volunteers store a result until it is accepted, so larger ones would
  * fill their storage quota.
  */
-const PROVISIONAL_OUTPUT = 1_048_576
+const MAX_PROVISIONAL_OUTPUT_BYTES = 1_048_576
 
 /**
  * The adaptive policy for a request, or undefined if it is not adaptive.
@@ -200,7 +200,7 @@ export function adaptivePolicyOf(
   random: Random,
   {
     assurance,
-    provisional = PROVISIONAL,
+    provisional = DEFAULT_PROVISIONAL,
     resources,
   }: Pick<CampaignSpec, 'assurance' | 'provisional' | 'resources'>,
 ): AdaptivePolicy | undefined {
@@ -211,7 +211,7 @@ export function adaptivePolicyOf(
       `provisional: expected a whole number from 0, received ${provisional}`,
     )
   }
-  const isLarge = resources.outputBytes > PROVISIONAL_OUTPUT
+  const isLarge = resources.outputBytes > MAX_PROVISIONAL_OUTPUT_BYTES
   return { secret: toHex(random.bytes(32)), provisional: isLarge ? 0 : provisional }
 }
 
@@ -253,6 +253,6 @@ export function configOf(
     ...(check && { check }),
     ...(disputes && { disputes }),
     ...(claims && { claims }),
-    policy: { ...policy, leaseSlack: policy.leaseSlack + Math.ceil(largest / SLOWEST_LINE) },
+    policy: { ...policy, leaseSlack: policy.leaseSlack + Math.ceil(largest / MIN_BANDWIDTH) },
   }
 }

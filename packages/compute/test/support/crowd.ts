@@ -12,7 +12,7 @@ import { seededRandom } from '@askee/core/testing'
 import { type CampaignRoutes, createRoutes } from '@askee/routing'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
 import { type CoordinatorStep, step } from '../../src/coordinator/machine.ts'
-import { singleLeases } from '../../src/coordinator/provisional.ts'
+import { unreplicatedLeases } from '../../src/coordinator/provisional.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
@@ -209,7 +209,7 @@ class Crowd {
     for (const effect of effects) this.#carryOut(effect)
     // No other event makes a task unreplicated.
     if (event.type !== 'assign' || effects.length === 0) return
-    this.#total.provisional = Math.max(this.#total.provisional, singleLeases(this.#state).length)
+    this.#total.provisional = Math.max(this.#total.provisional, unreplicatedLeases(this.#state).length)
   }
 
   #carryOut(effect: CoordinatorEffect): void {

@@ -1,5 +1,5 @@
 /** Races concurrent downloads of the same block from different peers: the first to finish completes them all. */
-export class Arrivals {
+export class DownloadRace {
   readonly #waiting = new Map<string, Set<(bytes: Uint8Array) => void>>()
 
   /**
@@ -18,7 +18,7 @@ export class Arrivals {
     const over = new AbortController()
     try {
       const bytes = await Promise.race([promise, fetch(AbortSignal.any([signal, over.signal]))])
-      for (const tell of waiting) tell(bytes)
+      for (const notify of waiting) notify(bytes)
       return bytes
     } finally {
       over.abort()

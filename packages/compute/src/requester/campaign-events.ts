@@ -5,7 +5,7 @@ import { taskIdOf } from '../protocol/task-id.ts'
 import type { Campaign } from './campaign.ts'
 
 /** Converts an effect to a public campaign event, or returns undefined if the effect is internal. */
-export function narrate(
+export function toCampaignEvent(
   { signed: { id: campaign } }: Campaign,
   effect: CoordinatorEffect,
   accusation: (record: AccusationRecord) => Accusation,

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { Liars, type Manner } from './support/liars.ts'
+import { CheaterSimulation, type NodeBehavior } from './support/cheaters.ts'
 
 it('CMP-3 CMP-5 accepts only results from f+1 nodes or from a trusted node confirmed later, with any number of cheaters', () => {
   let onOneWord = 0
@@ -9,7 +9,7 @@ it('CMP-3 CMP-5 accepts only results from f+1 nodes or from a trusted node confi
       seed: fc.nat(),
       f: fc.integer({ min: 1, max: 2 }),
       tasks: fc.integer({ min: 1, max: 30 }),
-      nodes: fc.array(fc.constantFrom<Manner>('honest', 'honest', 'inventor', 'turncoat', 'sneak'), {
+      nodes: fc.array(fc.constantFrom<NodeBehavior>('honest', 'honest', 'inventor', 'turncoat', 'sneak'), {
         minLength: 2,
         maxLength: 8,
       }),
@@ -19,7 +19,7 @@ it('CMP-3 CMP-5 accepts only results from f+1 nodes or from a trusted node confi
   )
   fc.assert(
     fc.property(pool, (init) => {
-      const { wrongs, alone } = new Liars(init).run(250)
+      const { wrongs, alone } = new CheaterSimulation(init).run(250)
       onOneWord += alone
       expect(wrongs).toEqual([])
     }),

@@ -7,7 +7,7 @@ import { claimDigest } from '../protocol/result.ts'
 import type { Campaign } from './campaign.ts'
 
 /** A parsed and verified response to a reveal request. */
-export interface RevealRound {
+export interface RevealResponse {
   /** The signed receipts. */
   readonly document: Uint8Array
   /** Reveals with inline outputs, and those outputs. */
@@ -25,15 +25,15 @@ export interface RevealRound {
  * lease, task, module, input and consent. Each inline output must match the digest in its receipt.
  * @throws AskeeError `codec/*`, `signature/*` if the response is malformed or wrongly signed
  */
-export function openReveals(
+export function parseRevealResponse(
   campaign: Campaign,
   node: NodeId,
   asked: readonly LeaseId[],
   body: Uint8Array,
-): RevealRound {
+): RevealResponse {
   const answer = decode(body, revealAnswerSchema, MAX_MESSAGE_BYTES)
   const left = new Set(asked)
-  const out: RevealRound = {
+  const out: RevealResponse = {
     document: answer.document ?? new Uint8Array(),
     shown: { reveals: [], outputs: [] },
     large: [],
@@ -52,7 +52,7 @@ export function openReveals(
     const receipts = verifyReceipts(answer.document, node).value
     const inline = new Map(answer.reveals.map(({ lease, output }) => [lease, output]))
     for (const receipt of receipts.receipts) {
-      if (!fits(campaign, node, receipts, receipt) || !left.delete(receipt.lease)) continue
+      if (!matchesLease(campaign, node, receipts, receipt) || !left.delete(receipt.lease)) continue
       const bytes = inline.get(receipt.lease) ?? null
       if (bytes === null) out.large.push(asReveal(receipts, receipt))
       else if (isOutput(campaign, receipt, bytes)) {
@@ -69,7 +69,7 @@ function isOutput(campaign: Campaign, { output }: Receipt, bytes: Uint8Array): b
   return bytes.byteLength <= campaign.signed.manifest.resources.outputBytes && digestOf(bytes) === output
 }
 
-function fits(campaign: Campaign, node: NodeId, receipts: Receipts, receipt: Receipt): boolean {
+function matchesLease(campaign: Campaign, node: NodeId, receipts: Receipts, receipt: Receipt): boolean {
   const { id, manifest } = campaign.signed
   const lease = campaign.state.leases.get(receipt.lease)
   return (

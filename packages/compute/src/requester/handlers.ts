@@ -16,7 +16,7 @@ import {
 import type { Routes } from '@askee/routing'
 import { contacted, froze, heard } from '../coordinator/liveness.ts'
 import { isReplaceable } from '../coordinator/pool.ts'
-import type { TurnedAway } from '../coordinator/volunteers.ts'
+import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import { assertClaimed, CHALLENGE_BYTES } from '../protocol/claims.ts'
 import { type ProvableCommitment, verifyCommitment } from '../protocol/documents.ts'
 import { CONDUCT_TOLD, FEATURES, type Feature, knownFeatures, missingFeatures } from '../protocol/features.ts'
@@ -33,7 +33,7 @@ import {
 import { MAX_MESSAGE_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import { requiredLimits } from '../protocol/task-limits.ts'
 import type { Campaign } from './campaign.ts'
-import type { Loop } from './loop.ts'
+import type { CoordinatorLoop } from './loop.ts'
 import type { ReputationSource } from './reputation.ts'
 
 /** Receives the consent under which a node offers, and whether it allows its reliability to be shared (`told`). */
@@ -42,14 +42,14 @@ export type ConsentListener = (
   agreed: { readonly consent: string; readonly expires: Timestamp; readonly conduct: 'told' | 'kept' },
 ) => void
 
-export interface DoorComponents {
+export interface HandlerComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly verifyToken: TokenVerifier
   readonly reputation: ReputationSource
   readonly mayWork: (node: NodeId) => boolean
   readonly onConsent: ConsentListener
-  readonly loop: Loop
+  readonly loop: CoordinatorLoop
   readonly routes: Pick<Routes, 'met'>
   readonly find: (id: CampaignId) => Campaign | undefined
   readonly maxNodes: number
@@ -61,17 +61,17 @@ export interface DoorComponents {
 }
 
 /** Registers the handlers for workers' messages. The returned function unregisters them. */
-export function openRequesterDoors(components: DoorComponents): () => void {
+export function registerRequesterHandlers(components: HandlerComponents): () => void {
   const { mesh } = components
   const closers = [
     mesh.handle(PROTOCOLS.offer, PROTOCOL_LIMITS.offer, async ({ from, body }) => {
       const offer = decode(body, offerSchema, PROTOCOL_LIMITS.offer.maxRequestBytes)
-      await takeOffer(components, from, { ...offer, features: [] })
+      await handleOffer(components, from, { ...offer, features: [] })
       return encode({})
     }),
     mesh.handle(PROTOCOLS.featuredOffer, PROTOCOL_LIMITS.featuredOffer, async ({ from, body }) => {
       const { maxRequestBytes } = PROTOCOL_LIMITS.featuredOffer
-      await takeOffer(components, from, decode(body, featuredOfferSchema, maxRequestBytes))
+      await handleOffer(components, from, decode(body, featuredOfferSchema, maxRequestBytes))
       return encode({ features: [...FEATURES] })
     }),
     mesh.handle(PROTOCOLS.paused, PROTOCOL_LIMITS.paused, async ({ from, body }) => {
@@ -82,13 +82,13 @@ export function openRequesterDoors(components: DoorComponents): () => void {
       return encode({})
     }),
     mesh.handle(PROTOCOLS.commit, PROTOCOL_LIMITS.commit, ({ from, body }) =>
-      takeCommit(components, from, body),
+      handleCommit(components, from, body),
     ),
     mesh.handle(PROTOCOLS.heartbeat, PROTOCOL_LIMITS.heartbeat, async ({ from, body }) =>
-      takeHeartbeat(components, from, body),
+      handleHeartbeat(components, from, body),
     ),
     mesh.handle(PROTOCOLS.frozen, PROTOCOL_LIMITS.frozen, async ({ from, body }) =>
-      takeFrozen(components, from, body),
+      handleFrozen(components, from, body),
     ),
   ]
   return () => {
@@ -96,7 +96,7 @@ export function openRequesterDoors(components: DoorComponents): () => void {
   }
 }
 
-function running(components: DoorComponents, id: CampaignId): Campaign {
+function running(components: HandlerComponents, id: CampaignId): Campaign {
   const campaign = components.find(id)
   if (campaign === undefined)
     throw new AskeeError('compute/unknown-campaign', `no campaign ${id} is run here`)
@@ -107,8 +107,8 @@ function running(components: DoorComponents, id: CampaignId): Campaign {
 }
 
 /** CMP-10: a node registers with its capabilities and the consent under which it would work. */
-async function takeOffer(
-  components: DoorComponents,
+async function handleOffer(
+  components: HandlerComponents,
   from: NodeId,
   offer: Omit<FeaturedOffer, 'v'>,
 ): Promise<void> {
@@ -133,9 +133,9 @@ async function takeOffer(
   if (!components.mayWork(from)) {
     throw new AskeeError('compute/quarantined', 'the node is in quarantine and gets no new work')
   }
-  const place = (): NodeId | null =>
-    Object.hasOwn(campaign.state.nodes, from) ? null : placeFor(campaign, components.maxNodes)
-  place()
+  const checkCapacity = (): NodeId | null =>
+    Object.hasOwn(campaign.state.nodes, from) ? null : nodeToEvict(campaign, components.maxNodes)
+  checkCapacity()
   const claims = await components.verifyToken(offer.token, {
     subject: from,
     audience: components.mesh.self,
@@ -149,7 +149,7 @@ async function takeOffer(
     requesterReputation: 1,
   })
   const reputation = components.reputation.of(from)
-  const turnedAway = (why: TurnedAway): void => {
+  const turnedAway = (why: OfferRefusal): void => {
     if (campaign.turnedAway.size < components.maxNodes) campaign.turnedAway.set(from, why)
   }
   if (reputation < manifest.minReputation) {
@@ -169,7 +169,7 @@ async function takeOffer(
   const { id: consent, expires } = claims
   const conduct = offer.features.includes(CONDUCT_TOLD) ? 'told' : 'kept'
   // Check again: another offer may have reached the node limit meanwhile.
-  const replaces = place()
+  const replaces = checkCapacity()
   components.onConsent(from, { consent, expires, conduct })
   contacted(campaign.liveness, from, components.clock.monotonic())
   const failures = components.routes.met(from, claims.grantor)
@@ -195,7 +195,7 @@ async function takeOffer(
  * @throws AskeeError `compute/claims`
  */
 async function assertSoftware(
-  { mesh, random, version }: DoorComponents,
+  { mesh, random, version }: HandlerComponents,
   from: NodeId,
   { features, capabilities }: Pick<FeaturedOffer, 'features' | 'capabilities'>,
 ): Promise<void> {
@@ -213,7 +213,7 @@ async function assertSoftware(
  * The node to evict so that another can register, or null while the campaign is below its node limit.
  * @throws AskeeError `compute/enough-nodes`
  */
-function placeFor({ state }: Campaign, maxNodes: number): NodeId | null {
+function nodeToEvict({ state }: Campaign, maxNodes: number): NodeId | null {
   const nodes = Object.values(state.nodes)
   if (nodes.length < maxNodes) return null
   const gone = nodes.find(isReplaceable)
@@ -222,12 +222,16 @@ function placeFor({ state }: Campaign, maxNodes: number): NodeId | null {
 }
 
 /** Handles a commit message. It is acknowledged only once it is on disk, so that the worker can rely on it. */
-async function takeCommit(components: DoorComponents, from: NodeId, body: Uint8Array): Promise<Uint8Array> {
+async function handleCommit(
+  components: HandlerComponents,
+  from: NodeId,
+  body: Uint8Array,
+): Promise<Uint8Array> {
   assertKnown(components, from)
   const message = decode(body, commitSchema, MAX_MESSAGE_BYTES)
   const campaign = components.find(message.campaign)
   if (campaign !== undefined) assertRegistered(campaign, from)
-  if (campaign?.state.phase !== 'running') return encode({ drop: namedIn(message, from, campaign) })
+  if (campaign?.state.phase !== 'running') return encode({ drop: leasesToDrop(message, from, campaign) })
   const now = components.clock.now()
   const waits: Promise<void>[] = []
   const named: LeaseId[] = []
@@ -240,7 +244,7 @@ async function takeCommit(components: DoorComponents, from: NodeId, body: Uint8A
     if (value.campaign !== message.campaign) {
       throw new AskeeError('compute/campaign', 'the commitment is for another campaign')
     }
-    if (value.v === 2) assertAbout(campaign, value)
+    if (value.v === 2) assertCommitmentMatches(campaign, value)
     named.push(...value.commitments.map(({ lease }) => lease))
     waits.push(
       components.loop.feed(
@@ -257,11 +261,11 @@ async function takeCommit(components: DoorComponents, from: NodeId, body: Uint8A
     )
   }
   await Promise.all(waits)
-  return encode({ drop: strangers(campaign, from, named) })
+  return encode({ drop: leasesNotHeld(campaign, from, named) })
 }
 
 /** Checks a commitment's deadline and inputs. A broken commitment is provable only if they are correct. */
-function assertAbout(
+function assertCommitmentMatches(
   { state, signed, inputs }: Campaign,
   { deadline, commitments }: ProvableCommitment,
 ): void {
@@ -274,15 +278,15 @@ function assertAbout(
 }
 
 /** The leases that the worker should drop, from a commit message for an ended or unknown campaign. */
-function namedIn(message: Commit, from: NodeId, campaign: Campaign | undefined): LeaseId[] {
+function leasesToDrop(message: Commit, from: NodeId, campaign: Campaign | undefined): LeaseId[] {
   const failed = message.failed.map(({ lease }) => lease)
   if (message.document === null) return failed
   const { commitments } = verifyCommitment(message.document, from).value
   const committed = commitments.map(({ lease }) => lease)
-  return [...failed, ...(campaign === undefined ? committed : strangers(campaign, from, committed))]
+  return [...failed, ...(campaign === undefined ? committed : leasesNotHeld(campaign, from, committed))]
 }
 
-function takeHeartbeat(components: DoorComponents, from: NodeId, body: Uint8Array): Uint8Array {
+function handleHeartbeat(components: HandlerComponents, from: NodeId, body: Uint8Array): Uint8Array {
   assertKnown(components, from)
   const message = decode(body, heartbeatSchema, MAX_MESSAGE_BYTES)
   const drop: LeaseId[] = []
@@ -300,14 +304,14 @@ function takeHeartbeat(components: DoorComponents, from: NodeId, body: Uint8Arra
           leases: back,
         })
       }
-      drop.push(...strangers(campaign, from, leases))
+      drop.push(...leasesNotHeld(campaign, from, leases))
     }
   }
   return encode({ drop })
 }
 
 /** Handles a notice of frozen tasks. Other nodes may take them over, but a result that arrives in time still counts. */
-function takeFrozen(components: DoorComponents, from: NodeId, body: Uint8Array): Uint8Array {
+function handleFrozen(components: HandlerComponents, from: NodeId, body: Uint8Array): Uint8Array {
   assertKnown(components, from)
   const message = decode(body, heartbeatSchema, MAX_MESSAGE_BYTES)
   const drop: LeaseId[] = []
@@ -323,13 +327,13 @@ function takeFrozen(components: DoorComponents, from: NodeId, body: Uint8Array):
       .map((lease) => ({ lease, node: from, reason: 'frozen' }))
     if (losses.length > 0)
       components.loop.post(campaign, { type: 'lost', now: components.clock.now(), losses })
-    drop.push(...strangers(campaign, from, leases))
+    drop.push(...leasesNotHeld(campaign, from, leases))
   }
   return encode({ drop })
 }
 
 /** A cheap admission check before a message of up to 1 MiB is decoded (NET-5). */
-function assertKnown({ isRegistered }: DoorComponents, from: NodeId): void {
+function assertKnown({ isRegistered }: HandlerComponents, from: NodeId): void {
   if (!isRegistered(from)) {
     throw new AskeeError('compute/not-registered', `${from} has not offered itself for any campaign`)
   }
@@ -342,7 +346,7 @@ function assertRegistered(campaign: Campaign, from: NodeId): void {
 }
 
 /** The leases that this node does not hold. A lease with an undelivered settlement still counts as held. */
-function strangers(campaign: Campaign, from: NodeId, leases: readonly LeaseId[]): LeaseId[] {
+function leasesNotHeld(campaign: Campaign, from: NodeId, leases: readonly LeaseId[]): LeaseId[] {
   const { state } = campaign
   return leases.filter(
     (lease) => state.leases.get(lease)?.node !== from && state.unsettled[lease]?.node !== from,

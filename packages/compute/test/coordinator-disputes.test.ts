@@ -3,7 +3,7 @@ import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/events.ts'
 import type { Feature } from '../src/protocol/features.ts'
-import { Disputing } from '../src/requester/disputing.ts'
+import { DisputeResolver } from '../src/requester/dispute-resolver.ts'
 import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
 
 const PROOF = digestOf(utf8('proof'))
@@ -13,7 +13,7 @@ function join(driver: CoordinatorDriver, name: string, features: readonly Featur
 }
 
 /** Sets up two nodes with different results for each task, or for the first `answered` tasks. */
-function quarrel(
+function startDispute(
   features?: readonly Feature[],
   count = 1,
   answered = count,
@@ -52,7 +52,7 @@ describe('an adaptive task', () => {
 
 describe('a dispute between two results', () => {
   it('CMP-8 resumes after a restart, and the unrefuted result still needs a matching vote', () => {
-    const { driver, leases } = quarrel()
+    const { driver, leases } = startDispute()
     const [first, second] = leases as [Lease, Lease]
     driver.restart()
     expect(disputesAmong(driver.feed({ type: 'resumed' }))).toEqual([[first.lease, second.lease]])
@@ -66,7 +66,7 @@ describe('a dispute between two results', () => {
   })
 
   it("CMP-8 discards a proven cheater's votes in other tasks without another dispute", () => {
-    const { driver, leases } = quarrel(undefined, 2)
+    const { driver, leases } = startDispute(undefined, 2)
     const first = leases.filter(({ task }) => task === 0)
     expect(leases).toHaveLength(4)
     end(driver, first, first.slice(0, 1))
@@ -81,7 +81,7 @@ describe('a dispute between two results', () => {
   })
 
   it("CMP-8 keeps discarding a proven cheater's votes after it offers again", () => {
-    const { driver, leases } = quarrel(undefined, 2, 1)
+    const { driver, leases } = startDispute(undefined, 2, 1)
     const [first = [], second = []] = [0, 1].map((index) => leases.filter(({ task }) => task === index))
     for (const lease of second) driver.commit(lease, 'the same')
     end(driver, first, first.slice(0, 1))
@@ -91,7 +91,7 @@ describe('a dispute between two results', () => {
   })
 
   it('CMP-8 falls back to voting for all disputed tasks of a node that provides no trace', () => {
-    const { driver, leases } = quarrel(undefined, 2)
+    const { driver, leases } = startDispute(undefined, 2)
     const [silent, other] = leases.filter(({ task }) => task === 0) as [Lease, Lease]
     const event = { task: 0, leases: [silent.lease, other.lease], guilty: [] } as const
     driver.feed({ type: 'disputed', ...event, silent: [{ lease: silent.lease, reason: 'no-trace' }] })
@@ -125,7 +125,7 @@ describe('a dispute between two results', () => {
   })
 
   it('CMP-8 needs f+1 other nodes to agree when both results are refuted', () => {
-    const { driver, leases } = quarrel()
+    const { driver, leases } = startDispute()
     end(driver, leases, leases)
     for (const name of ['c', 'd']) join(driver, name)
     const others = driver.assign()
@@ -135,7 +135,7 @@ describe('a dispute between two results', () => {
   })
 
   it('CMP-8 also starts after an earlier dispute on the task exposed another node, so neither result is accepted alone', () => {
-    const { driver, leases } = quarrel(undefined, 2, 1)
+    const { driver, leases } = startDispute(undefined, 2, 1)
     const first = leases.filter(({ task }) => task === 0)
     const [liar, gone] = leases.filter(({ task }) => task === 1) as [Lease, Lease]
     for (const lease of [liar, gone]) driver.commit(lease, `of ${lease.node}`)
@@ -154,7 +154,7 @@ describe('a dispute between two results', () => {
     ['the nodes do not support disputes', []],
     ['it is inconclusive', undefined],
   ])('CMP-8 is replaced by a third replica when %s', (_, features) => {
-    const { driver, leases } = quarrel(features)
+    const { driver, leases } = startDispute(features)
     if (features === undefined) end(driver, leases, [])
     expect(driver.task().wanted).toBe(3)
     join(driver, 'c')
@@ -165,13 +165,13 @@ describe('a dispute between two results', () => {
 })
 
 it('CMP-8 two nodes that never provide a trace delay their task by its time limit, and other disputes by 20 s', async () => {
-  const { driver } = quarrel(undefined, 2)
+  const { driver } = startDispute(undefined, 2)
   // The tasks waited in their queues.
   for (const lease of [...driver.state.leases.values()]) lease.committedAt += 3_600_000
   const time = new VirtualTime(0)
   const ended: [after: number, CoordinatorEvent][] = []
   const bytes = utf8('a document')
-  const disputing = new Disputing(
+  const disputing = new DisputeResolver(
     {
       clock: time,
       timers: time,

@@ -5,38 +5,38 @@ import { isStuck } from '../coordinator/shortage.ts'
 import type { Announcement } from './announcer.ts'
 import type { Campaign } from './campaign.ts'
 import type { Campaigns } from './campaigns.ts'
-import type { Loop } from './loop.ts'
+import type { CoordinatorLoop } from './loop.ts'
 
 /** The loss reason for leases under a revoked consent. */
 const REVOKED = 'consent/revoked'
 /** A timer that fires later than this indicates that the machine slept or the process was suspended. */
-const STANDSTILL: Milliseconds = 1000
+const SUSPEND_THRESHOLD: Milliseconds = 1000
 
-export interface AttendanceComponents {
+export interface WorkerMonitorComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly timers: Timers
-  readonly loop: Loop
+  readonly loop: CoordinatorLoop
   readonly campaigns: Campaigns
   readonly announcementOf: (campaign: Campaign) => Announcement | undefined
 }
 
-export interface AttendanceInit {
+export interface WorkerMonitorInit {
   readonly sweepPeriod: Milliseconds
   /** How long a disconnected worker has to reconnect. */
   readonly disconnectGrace: Milliseconds
 }
 
 /** Detects workers that drop out of running campaigns: by silence, disconnection or a revoked consent. */
-export class Attendance {
-  readonly #components: AttendanceComponents
-  readonly #init: AttendanceInit
+export class WorkerMonitor {
+  readonly #components: WorkerMonitorComponents
+  readonly #init: WorkerMonitorInit
   readonly #waits = new Set<() => void>()
   #endSweeps: (() => void) | null = null
   /** Time of the last sweep on both clocks, because on some machines only one of them advances during sleep. */
   #swept: { readonly wall: number; readonly monotonic: number } | null = null
 
-  constructor(components: AttendanceComponents, init: AttendanceInit) {
+  constructor(components: WorkerMonitorComponents, init: WorkerMonitorInit) {
     this.#components = components
     this.#init = init
   }
@@ -45,11 +45,11 @@ export class Attendance {
   begin(): void {
     this.#endSweeps ??= this.#components.timers.every(this.#init.sweepPeriod, () => {
       if (this.#running().length > 0) this.#sweep()
-      else this.#rest()
+      else this.#stopSweeps()
     })
   }
 
-  #rest(): void {
+  #stopSweeps(): void {
     this.#endSweeps?.()
     this.#endSweeps = null
     this.#swept = null
@@ -61,10 +61,10 @@ export class Attendance {
     const monotonic = clock.monotonic()
     const { wall: last, monotonic: before } = this.#swept ?? { wall: now, monotonic }
     this.#swept = { wall: now, monotonic }
-    const latest = this.#init.sweepPeriod + STANDSTILL
-    const stoodStill = monotonic - before > latest || now - last > latest
+    const latest = this.#init.sweepPeriod + SUSPEND_THRESHOLD
+    const wasSuspended = monotonic - before > latest || now - last > latest
     for (const campaign of this.#running()) {
-      if (stoodStill) this.#forgive(campaign, monotonic - before)
+      if (wasSuspended) this.#discountSuspension(campaign, monotonic - before)
       const losses = checkLiveness(campaign.liveness, clock.monotonic())
       if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
       loop.post(campaign, { type: 'sweep', now })
@@ -74,7 +74,7 @@ export class Attendance {
   }
 
   /** Discounts the time in which this node was suspended from workers' silence and reveal timeouts. */
-  #forgive(campaign: Campaign, span: Milliseconds): void {
+  #discountSuspension(campaign: Campaign, span: Milliseconds): void {
     const { clock, loop } = this.#components
     standStill(campaign.liveness, span, clock.monotonic())
     const asked = [...campaign.state.leases.values()].filter(({ stage }) => stage === 'asked')
@@ -116,7 +116,7 @@ export class Attendance {
   }
 
   stop(): void {
-    this.#rest()
+    this.#stopSweeps()
     for (const cancel of this.#waits) cancel()
     this.#waits.clear()
   }

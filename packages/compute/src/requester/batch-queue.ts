@@ -2,7 +2,7 @@
  * A queue that sends items to one peer in sequential batches. The next batch fills while one is in flight, so batches
  * grow with load and a single item is sent without delay.
  */
-export class Lane<T> {
+export class BatchQueue<T> {
   readonly #send: (batch: T[]) => Promise<void>
   readonly #take: (queue: readonly T[]) => number
   #queue: T[] = []

@@ -17,7 +17,7 @@ import {
 } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 import { Budget } from '../budget.ts'
-import type { DisputeEnd } from '../coordinator/disputes.ts'
+import type { DisputeOutcome } from '../coordinator/disputes.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
 import { type Gap, narrowed, type Pair, questionOf } from '../disputes/bisect.ts'
@@ -29,26 +29,26 @@ import { refusalCode } from '../protocol/refusal.ts'
 import { type Place, verifyTrace } from '../protocol/trace.ts'
 import type { Campaign } from './campaign.ts'
 import type { Journal, SignedEvidence } from './journal.ts'
-import type { Loop } from './loop.ts'
+import type { CoordinatorLoop } from './loop.ts'
 
 /**
  * Both nodes recompute the task, and parts of it repeatedly. Their timeout is this multiple of the slower node's
  * turnaround, capped at the task's time limit, plus a start-up allowance.
  */
-const PATIENCE_FACTOR = 3
-const PATIENCE_FLOOR: Milliseconds = 20_000
+const TIMEOUT_FACTOR = 3
+const STARTUP_ALLOWANCE: Milliseconds = 20_000
 const STRAGGLER_FLOOR: Milliseconds = 3000
 /** Maximum wait for earlier disputes. After that, another replica decides the task. */
-const TURN_WITHIN: Milliseconds = 20_000
+const MAX_QUEUE_WAIT: Milliseconds = 20_000
 
 type Dispute = CoordinatorEffect & { type: 'dispute' }
-type Said = FraudProof['said']
+type SignedClaim = FraudProof['said']
 
-export interface DisputingComponents {
+export interface DisputeResolverComponents {
   readonly mesh: Mesh
   readonly journal: Journal
   readonly blocks: BlockStore
-  readonly loop: Loop
+  readonly loop: CoordinatorLoop
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -56,7 +56,7 @@ export interface DisputingComponents {
   readonly executor: () => Promise<Executor>
 }
 
-export interface DisputingInit {
+export interface DisputeResolverInit {
   readonly requestTimeout: Milliseconds
   /** How long an unresponsive node is retried, and the delay between attempts. */
   readonly retryFor: Milliseconds
@@ -68,7 +68,7 @@ interface Party {
   readonly lease: LeaseRecord
   readonly receipts: Uint8Array
   /** Monotonic deadline for all its responses. */
-  readonly patience: Milliseconds
+  readonly deadline: Milliseconds
   /** Monotonic deadline for the current request. */
   until: Milliseconds
 }
@@ -80,9 +80,9 @@ interface Answer {
 }
 
 /** Thrown when a party does not respond, which leaves the dispute inconclusive. */
-class Silence extends Error {
-  readonly end: DisputeEnd['silent'][number]
-  constructor(end: DisputeEnd['silent'][number]) {
+class UnresponsiveError extends Error {
+  readonly end: DisputeOutcome['silent'][number]
+  constructor(end: DisputeOutcome['silent'][number]) {
     super(end.reason)
     this.end = end
   }
@@ -92,13 +92,13 @@ class Silence extends Error {
  * Determines which of two nodes cheated on a task. It narrows their execution traces down to one step where they agree
  * on the start state but not on the end state, and runs that step locally.
  */
-export class Disputing {
-  readonly #components: DisputingComponents
-  readonly #init: DisputingInit
+export class DisputeResolver {
+  readonly #components: DisputeResolverComponents
+  readonly #init: DisputeResolverInit
   /** One dispute at a time, because each may hold several task states in memory. */
-  readonly #turns = new Budget(1)
+  readonly #semaphore = new Budget(1)
 
-  constructor(components: DisputingComponents, init: DisputingInit) {
+  constructor(components: DisputeResolverComponents, init: DisputeResolverInit) {
     this.#components = components
     this.#init = init
   }
@@ -113,17 +113,17 @@ export class Disputing {
     const { loop, clock, timers, logger } = this.#components
     const { signal } = campaign.abort
     const late = new AbortController()
-    const cancel = timers.after(TURN_WITHIN, () =>
+    const cancel = timers.after(MAX_QUEUE_WAIT, () =>
       late.abort(new Error('the dispute before it takes too long')),
     )
     const documents: SignedEvidence[] = []
-    let end: DisputeEnd = { guilty: [], silent: [] }
+    let end: DisputeOutcome = { guilty: [], silent: [] }
     try {
       const either = AbortSignal.any([signal, late.signal])
-      end = await this.#turns.use(1, () => this.#judge(campaign, dispute, documents), either)
+      end = await this.#semaphore.use(1, () => this.#judge(campaign, dispute, documents), either)
     } catch (error) {
       if (signal.aborted) return
-      if (error instanceof Silence) end = { guilty: [], silent: [error.end] }
+      if (error instanceof UnresponsiveError) end = { guilty: [], silent: [error.end] }
       logger.debug({ campaign: campaign.signed.id, error: errorText(error) }, 'a dispute proved nothing')
     } finally {
       cancel()
@@ -135,7 +135,11 @@ export class Disputing {
     )
   }
 
-  async #judge(campaign: Campaign, { task, leases }: Dispute, kept: SignedEvidence[]): Promise<DisputeEnd> {
+  async #judge(
+    campaign: Campaign,
+    { task, leases }: Dispute,
+    evidence: SignedEvidence[],
+  ): Promise<DisputeOutcome> {
     // Another dispute may have made this one obsolete while it was queued.
     if (campaign.state.tasks[task]?.dispute?.toString() !== leases.toString()) throw new Error('it is over')
     const input = await this.#inputOf(campaign, task)
@@ -150,7 +154,10 @@ export class Disputing {
       )
     })
     let gap: Gap = { from: null, until: ends as unknown as Pair<Place> }
-    let said: readonly Said[] = parties.map(({ receipts }) => ({ kind: 'receipts', document: receipts }))
+    let said: readonly SignedClaim[] = parties.map(({ receipts }) => ({
+      kind: 'receipts',
+      document: receipts,
+    }))
     let traces: readonly Uint8Array[] = []
     for (let at = questionOf(gap); at.length > 0; at = questionOf(gap)) {
       const answers = await this.#askBoth(campaign, parties, input, at)
@@ -163,7 +170,7 @@ export class Disputing {
     const state = gap.from && (await this.#stateAt(campaign, parties, input, gap.from))
     const executor = await this.#components.executor()
     const bytes = (await this.#components.blocks.get(module)) ?? fail('the module')
-    const guilty: DisputeEnd['guilty'][number][] = []
+    const guilty: DisputeOutcome['guilty'][number][] = []
     for (const [index, { lease }] of parties.entries()) {
       const trace = traces[index]
       const proof = encodeProof({
@@ -172,7 +179,7 @@ export class Disputing {
         module: bytes,
         input,
         from: state && trace ? { state, trace } : null,
-        said: said[index] as Said,
+        said: said[index] as SignedClaim,
       })
       const isProven = await verifyFraud(proof, executor).then(
         () => true,
@@ -182,7 +189,7 @@ export class Disputing {
         },
       )
       if (!isProven) continue
-      kept.push({ kind: 'proof', bytes: proof })
+      evidence.push({ kind: 'proof', bytes: proof })
       guilty.push({ lease: lease.id, proof: digestOf(proof) })
     }
     return { guilty, silent: [] }
@@ -198,9 +205,9 @@ export class Disputing {
     if (found.length < leases.length) throw new Error('the task was decided meanwhile')
     const slowest = Math.max(...found.map(({ lease }) => lease.committedAt - lease.issued))
     // The slower node's turnaround includes its queueing time.
-    const allowed = Math.min(PATIENCE_FACTOR * slowest, campaign.state.config.wallTime)
-    const patience = clock.monotonic() + allowed + PATIENCE_FLOOR
-    return found.map((party) => ({ ...party, patience, until: patience })) as unknown as Pair<Party>
+    const allowed = Math.min(TIMEOUT_FACTOR * slowest, campaign.state.config.wallTime)
+    const deadline = clock.monotonic() + allowed + STARTUP_ALLOWANCE
+    return found.map((party) => ({ ...party, deadline, until: deadline })) as unknown as Pair<Party>
   }
 
   /**
@@ -215,11 +222,11 @@ export class Disputing {
   ): Promise<Answer[]> {
     const { clock } = this.#components
     const since = clock.monotonic()
-    for (const party of parties) party.until = party.patience
+    for (const party of parties) party.until = party.deadline
     const asked = parties.map(async (party) => {
       const answer = await this.#ask(campaign, party, input, at, false)
       const now = clock.monotonic()
-      const until = now + PATIENCE_FACTOR * (now - since) + STRAGGLER_FLOOR
+      const until = now + TIMEOUT_FACTOR * (now - since) + STRAGGLER_FLOOR
       for (const other of parties) other.until = Math.min(other.until, until)
       return answer
     })
@@ -235,7 +242,7 @@ export class Disputing {
   ): Promise<Uint8Array> {
     const { state } = await Promise.any(
       parties.map(async (party) => {
-        party.until = party.patience
+        party.until = party.deadline
         const answer = await this.#ask(campaign, party, input, [at], true)
         if (answer.state === null || digestOf(answer.state) !== digest) throw new Error('another state')
         return answer
@@ -270,7 +277,7 @@ export class Disputing {
     }
     const body = encode(question)
     const { maxResponseBytes } = PROTOCOL_LIMITS.trace
-    let heard = clock.monotonic()
+    let lastResponse = clock.monotonic()
     let reason = 'no-trace'
     while (clock.monotonic() < party.until && campaign.state.leases.get(lease.id) !== undefined) {
       try {
@@ -280,21 +287,21 @@ export class Disputing {
           traceAnswerSchema,
           maxResponseBytes,
         )
-        heard = clock.monotonic()
-        if (answer.document !== null) return opened(answer.document, answer.state, lease.node, question)
+        lastResponse = clock.monotonic()
+        if (answer.document !== null) return verifyAnswer(answer.document, answer.state, lease.node, question)
       } catch (error) {
         signal.throwIfAborted()
         reason = refusalCode(error)
         // Nobody is at fault; more replicas decide the task.
         if (reason === 'compute/large-state') throw error
         const isBusy = reason === 'compute/busy'
-        if (isBusy) heard = clock.monotonic()
-        const mayPass = isBusy || reason.startsWith('mesh/')
-        if (!mayPass || clock.monotonic() - heard >= retryFor) break
+        if (isBusy) lastResponse = clock.monotonic()
+        const isTransient = isBusy || reason.startsWith('mesh/')
+        if (!isTransient || clock.monotonic() - lastResponse >= retryFor) break
       }
       await timers.sleep(retryDelay, signal)
     }
-    throw new Silence({ lease: lease.id, reason })
+    throw new UnresponsiveError({ lease: lease.id, reason })
   }
 
   async #inputOf({ signed: { id }, inputs }: Campaign, task: number): Promise<Uint8Array> {
@@ -312,7 +319,7 @@ function fail(what: string): never {
  * Verifies a signed trace.
  * @throws AskeeError if it does not match the request
  */
-function opened(
+function verifyAnswer(
   document: Uint8Array,
   state: Uint8Array | null,
   node: NodeId,

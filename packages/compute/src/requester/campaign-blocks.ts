@@ -2,17 +2,17 @@ import type { Digest, NodeId, Timestamp } from '@askee/core'
 import type { Campaign } from './campaign.ts'
 
 /** Maps each block (module, input list or input) to the running campaigns that use it. */
-export class Artefacts {
+export class CampaignBlocks {
   readonly #owners = new Map<Digest, readonly Campaign[]>()
 
   add(campaign: Campaign): void {
-    for (const digest of artefactsOf(campaign)) {
+    for (const digest of blocksOf(campaign)) {
       this.#owners.set(digest, [...(this.#owners.get(digest) ?? []), campaign])
     }
   }
 
   remove(campaign: Campaign): void {
-    for (const digest of artefactsOf(campaign)) {
+    for (const digest of blocksOf(campaign)) {
       const left = (this.#owners.get(digest) ?? []).filter((owner) => owner !== campaign)
       if (left.length === 0) this.#owners.delete(digest)
       else this.#owners.set(digest, left)
@@ -39,6 +39,6 @@ export class Artefacts {
   }
 }
 
-function artefactsOf({ signed: { manifest }, inputs }: Campaign): ReadonlySet<Digest> {
+function blocksOf({ signed: { manifest }, inputs }: Campaign): ReadonlySet<Digest> {
   return new Set([manifest.module, manifest.inputs, ...inputs])
 }

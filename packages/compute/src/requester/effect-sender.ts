@@ -24,27 +24,27 @@ import {
 } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
 import type { AgreedCheckpoints } from './agreed-checkpoints.ts'
+import { BatchQueue } from './batch-queue.ts'
 import type { Campaign } from './campaign.ts'
-import type { Checkpoints } from './checkpoints.ts'
+import type { LegacyCheckpoints } from './checkpoints.ts'
 import type { Journal } from './journal.ts'
-import { Lane } from './lane.ts'
-import type { Loop } from './loop.ts'
-import type { Outputs } from './outputs.ts'
-import { Revealing } from './revealing.ts'
+import type { CoordinatorLoop } from './loop.ts'
+import type { OutputStore } from './outputs.ts'
+import { RevealCollector } from './revealing.ts'
 
-export interface DeliveryComponents {
+export interface EffectSenderComponents {
   readonly mesh: Mesh
   readonly identity: Identity
   readonly journal: Journal
-  readonly outputs: Outputs
-  readonly checkpoints: Checkpoints
+  readonly outputs: OutputStore
+  readonly checkpoints: LegacyCheckpoints
   readonly agreedCheckpoints: AgreedCheckpoints
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
 }
 
-export interface DeliveryInit {
+export interface EffectSenderInit {
   /** How long a worker may take to answer one request. */
   readonly requestTimeout: Milliseconds
   /** How long reveals and settlements are retried. */
@@ -59,27 +59,27 @@ interface QueuedAssign {
   readonly bytes: Uint8Array | null
 }
 
-interface Lanes {
-  readonly assign: Lane<QueuedAssign>
-  readonly reveal: Lane<LeaseId>
-  readonly settle: Lane<Settle>
+interface NodeQueues {
+  readonly assign: BatchQueue<QueuedAssign>
+  readonly reveal: BatchQueue<LeaseId>
+  readonly settle: BatchQueue<Settle>
 }
 
 /** Sends the coordinator's effects to workers in batches, with one queue per node and message type. */
-export class Delivery {
-  readonly #components: DeliveryComponents
-  readonly #init: DeliveryInit
-  readonly #loop: Loop
-  readonly #revealing: Revealing
-  readonly #lanes = new Map<Campaign, Map<NodeId, Lanes>>()
+export class EffectSender {
+  readonly #components: EffectSenderComponents
+  readonly #init: EffectSenderInit
+  readonly #loop: CoordinatorLoop
+  readonly #revealCollector: RevealCollector
+  readonly #queues = new Map<Campaign, Map<NodeId, NodeQueues>>()
 
-  constructor(components: DeliveryComponents, init: DeliveryInit, loop: Loop) {
+  constructor(components: EffectSenderComponents, init: EffectSenderInit, loop: CoordinatorLoop) {
     this.#components = components
     this.#init = init
     this.#loop = loop
     const ask = (campaign: Campaign, node: NodeId, leases: readonly LeaseId[]): Promise<Uint8Array> =>
       this.#request(campaign, node, PROTOCOLS.reveal, { v: 1, campaign: campaign.signed.id, leases })
-    this.#revealing = new Revealing({ ...components, loop, ask }, init)
+    this.#revealCollector = new RevealCollector({ ...components, loop, ask }, init)
   }
 
   /** Runs the effects that concern workers and their liveness, and ignores all others. */
@@ -87,8 +87,8 @@ export class Delivery {
     const inputs = new Map<number, Uint8Array | null>()
     for (const effect of effects) {
       if (effect.type === 'assign') this.#assign(campaign, effect, inputs)
-      else if (effect.type === 'reveal') this.#lanesOf(campaign, effect.node).reveal.push(effect.lease)
-      else if (effect.type === 'settle') this.#lanesOf(campaign, effect.node).settle.push(effect)
+      else if (effect.type === 'reveal') this.#queuesOf(campaign, effect.node).reveal.push(effect.lease)
+      else if (effect.type === 'settle') this.#queuesOf(campaign, effect.node).settle.push(effect)
       else if (effect.type === 'unwatch') unwatch(campaign.liveness, effect.lease)
       else if (effect.type === 'renew')
         renew(campaign.liveness, effect.lease, effect.by, this.#components.clock.monotonic())
@@ -101,7 +101,7 @@ export class Delivery {
 
   /** Drops the queues of a campaign that has ended. */
   forget(campaign: Campaign): void {
-    this.#lanes.delete(campaign)
+    this.#queues.delete(campaign)
   }
 
   /** @param inputs cache of inputs already read for other replicas; null if an input is not sent inline */
@@ -111,29 +111,31 @@ export class Delivery {
     let bytes = inputs.get(effect.task)
     if (bytes === undefined) {
       const input = campaign.inputs[effect.task]
-      const held = input && this.#components.journal.blob(campaign.signed.id, input)
-      bytes = held !== undefined && held.byteLength <= INLINE_INPUT_BYTES ? held : null
+      const stored = input && this.#components.journal.blob(campaign.signed.id, input)
+      bytes = stored !== undefined && stored.byteLength <= INLINE_INPUT_BYTES ? stored : null
       inputs.set(effect.task, bytes)
     }
-    this.#lanesOf(campaign, effect.node).assign.push({ effect, bytes })
+    this.#queuesOf(campaign, effect.node).assign.push({ effect, bytes })
   }
 
-  #lanesOf(campaign: Campaign, node: NodeId): Lanes {
-    let nodes = this.#lanes.get(campaign)
+  #queuesOf(campaign: Campaign, node: NodeId): NodeQueues {
+    let nodes = this.#queues.get(campaign)
     if (nodes === undefined) {
       nodes = new Map()
-      this.#lanes.set(campaign, nodes)
+      this.#queues.set(campaign, nodes)
     }
-    let lanes = nodes.get(node)
-    if (lanes === undefined) {
-      lanes = {
-        assign: new Lane<QueuedAssign>(assignBatch, (batch) => this.#sendAssign(campaign, node, batch)),
-        reveal: new Lane<LeaseId>(revealBatch, (batch) => this.#revealing.reveal(campaign, node, batch)),
-        settle: new Lane<Settle>(fullBatch, (batch) => this.#sendSettle(campaign, node, batch)),
+    let queues = nodes.get(node)
+    if (queues === undefined) {
+      queues = {
+        assign: new BatchQueue<QueuedAssign>(assignBatch, (batch) => this.#sendAssign(campaign, node, batch)),
+        reveal: new BatchQueue<LeaseId>(revealBatch, (batch) =>
+          this.#revealCollector.reveal(campaign, node, batch),
+        ),
+        settle: new BatchQueue<Settle>(fullBatch, (batch) => this.#sendSettle(campaign, node, batch)),
       }
-      nodes.set(node, lanes)
+      nodes.set(node, queues)
     }
-    return lanes
+    return queues
   }
 
   async #sendAssign(campaign: Campaign, node: NodeId, queued: QueuedAssign[]): Promise<void> {

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { DEFAULT_POLICY } from '../src/coordinator/state.ts'
-import { volunteersOf } from '../src/coordinator/volunteers.ts'
+import { countVolunteers } from '../src/coordinator/volunteers.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 
 function refuse(driver: CoordinatorDriver, { lease, node }: Lease): void {
   driver.feed({ type: 'refused', node, refusals: [{ lease, code: 'consent/storage-never' }] })
 }
 
-const standing = ({ state, now }: CoordinatorDriver) => volunteersOf(state, now)
+const standing = ({ state, now }: CoordinatorDriver) => countVolunteers(state, now)
 
 describe('a node whose consent allows too little storage for a task', () => {
   it('CON-2 is reported as such and not given the task again under that consent, without affecting other nodes', () => {

@@ -1,5 +1,5 @@
 import type { Context } from './context.ts'
-import { accuse, evaluate } from './decision.ts'
+import { accuse, evaluateTask } from './decision.ts'
 import type { CoordinatorEvent } from './events.ts'
 import { loseLease, settleLease } from './leases.ts'
 import type { LeaseRecord } from './state.ts'
@@ -30,7 +30,7 @@ export function endDispute(ctx: Context, event: CoordinatorEvent & { type: 'disp
     ctx.changes.add(`node/${node.id}`)
     for (const other of ctx.state.leases.values()) if (other.node === node.id) touched.add(other.task)
   }
-  for (const index of touched) evaluate(ctx, index)
+  for (const index of touched) evaluateTask(ctx, index)
 }
 
 /** Ends an unresponsive node's disputes and excludes it from new ones. Returns the affected tasks. */

@@ -9,13 +9,13 @@ import { CoordinatorDriver, type Lease, outputOf } from './coordinator-driver.ts
  * - `turncoat`: correct until some time after it is trusted, then fabricates
  * - `sneak`: fabricates occasionally once it is trusted
  */
-export type Manner = 'honest' | 'inventor' | 'turncoat' | 'sneak'
+export type NodeBehavior = 'honest' | 'inventor' | 'turncoat' | 'sneak'
 
-export interface LiarsInit {
+export interface CheaterSimulationInit {
   readonly seed: number
   readonly f: number
   readonly tasks: number
-  readonly nodes: readonly Manner[]
+  readonly nodes: readonly NodeBehavior[]
   /** Limit on unreplicated tasks. If absent, every task gets 2f+1 replicas. */
   readonly provisional?: number
 }
@@ -38,10 +38,10 @@ const RIGHT = 'right'
  * Simulates nodes that respond, withhold, leave, return (also under new identities) and dispute, in random order and
  * with restarts. Validates each accepted result against what the nodes revealed, without using the coordinator's state.
  */
-export class Liars {
+export class CheaterSimulation {
   readonly #driver: CoordinatorDriver
   readonly #random: { below(bound: number): number }
-  readonly #manners = new Map<NodeId, Manner>()
+  readonly #manners = new Map<NodeId, NodeBehavior>()
   readonly #streaks = new Map<NodeId, number>()
   readonly #turned = new Set<NodeId>()
   readonly #answers = new Map<LeaseId, Answer>()
@@ -55,7 +55,7 @@ export class Liars {
   /** Results that were accepted without replication. */
   alone = 0
 
-  constructor({ seed, f, tasks, nodes, provisional }: LiarsInit) {
+  constructor({ seed, f, tasks, nodes, provisional }: CheaterSimulationInit) {
     const adaptive = provisional !== undefined && { adaptive: { secret: `${seed}`, provisional } }
     this.#driver = new CoordinatorDriver({ f, count: tasks, disputes: true, ...adaptive })
     this.#random = seededRandom(seed)
@@ -73,7 +73,7 @@ export class Liars {
     return this
   }
 
-  #join(manner: Manner): void {
+  #join(manner: NodeBehavior): void {
     const node = `node-${this.#manners.size}` as NodeId
     this.#manners.set(node, manner)
     this.#driver.join(node, 'v8', 'c0', ['disputes'])
@@ -116,7 +116,7 @@ export class Liars {
       } else if (effect.type === 'accused') {
         const { node, proof } = effect.accusation
         if (proof !== undefined) this.#proven.add(node)
-        const manner = this.#manners.get(node) as Manner
+        const manner = this.#manners.get(node) as NodeBehavior
         if (manner === 'honest') this.wrongs.push(`${node} is honest and accused`)
         // Its new identity has no history.
         if (!this.#accused.has(node) && this.#manners.size < 12) this.#join(manner)
