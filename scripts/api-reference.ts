@@ -1,9 +1,7 @@
 /** Generates docs/api-reference.md from the route table. Run it after you change a route or its schemas. */
 import { writeFileSync } from 'node:fs'
 import { ROUTES_BY_FEATURE, type Route } from '@askee/client'
-import { z } from 'zod'
-
-type JsonSchema = z.core.JSONSchema.JSONSchema
+import { type JsonSchema, jsonSchema } from '../apps/agent/src/http/openapi.ts'
 
 export const REFERENCE_PAGE = new URL('../docs/api-reference.md', import.meta.url)
 
@@ -51,9 +49,9 @@ function sectionOf(name: string, { method, path, summary, query, body, response 
   ].join('\n')
 }
 
-function describe(format: z.ZodType | keyof typeof FORMATS, io: 'input' | 'output'): string {
+function describe(format: NonNullable<Route['body' | 'response']>, io: 'input' | 'output'): string {
   if (typeof format === 'string') return FORMATS[format]
-  return `\`${typeOf(z.toJSONSchema(format, { io, unrepresentable: 'any' }), true)}\``
+  return `\`${typeOf(jsonSchema(format, io), true)}\``
 }
 
 /** A schema in TypeScript notation. Nested objects are not expanded. */

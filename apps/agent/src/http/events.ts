@@ -1,7 +1,7 @@
 import type { nodeRoutes } from '@askee/client'
 import type { CampaignEvent, Requester } from '@askee/compute'
 import { type Random, toHex } from '@askee/core'
-import type { AuditParts } from '../features/audit/routes.ts'
+import type { AuditService } from '../features/audit/service.ts'
 import type { GovernorService } from '../features/governor/service.ts'
 import { EventLog, type LoggedEvent } from './event-log.ts'
 import type { Handlers } from './register-routes.ts'
@@ -11,7 +11,7 @@ const MAX_BACKLOG_BYTES = 1024 * 1024
 
 export interface EventRouteParts {
   readonly requester: Requester
-  readonly audit: AuditParts
+  readonly audit: AuditService
   readonly governorService: GovernorService
   readonly random: Random
 }

@@ -63,7 +63,10 @@ function content(format: z.ZodType | keyof typeof TYPES, io: 'input' | 'output')
     : { 'application/json': { schema: jsonSchema(format, io) } }
 }
 
-function jsonSchema(schema: z.ZodType, io: 'input' | 'output'): object {
+export type JsonSchema = z.core.JSONSchema.JSONSchema
+
+/** Converts a schema to JSON Schema, for what it accepts (`input`) or for what it produces (`output`). */
+export function jsonSchema(schema: z.ZodType, io: 'input' | 'output'): JsonSchema {
   const { $schema: _, ...plain } = z.toJSONSchema(schema, { io, unrepresentable: 'any' })
   return plain
 }

@@ -2,11 +2,11 @@ import { type ComplianceProfile, checkCompliance, countHolds, listRemovals, PROF
 import type { complianceRoutes } from '@askee/client'
 import { AskeeError, type Clock } from '@askee/core'
 import type { Handlers } from '../../http/register-routes.ts'
-import type { AuditParts } from './routes.ts'
+import type { AuditService } from './service.ts'
 
 export interface ComplianceRouteParts {
   readonly clock: Clock
-  readonly audit: AuditParts
+  readonly audit: AuditService
 }
 
 export function complianceHandlers({

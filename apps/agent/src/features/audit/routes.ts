@@ -1,21 +1,12 @@
-import {
-  type AuditLog,
-  type Exporter,
-  openCheckpoint,
-  parseEntry,
-  type ReadEntry,
-  type Retention,
-  verifyLog,
-} from '@askee/audit'
+import { type AuditLog, openCheckpoint, parseEntry, type ReadEntry, verifyLog } from '@askee/audit'
 import type { AuditEntryView, AuditVerificationView, auditRoutes } from '@askee/client'
 import type { ConsentRegistry } from '@askee/consent'
-import { errorCode, parse, type Timers, toHex } from '@askee/core'
+import { errorCode, parse, toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { Database, Vault } from '@askee/store'
 import { z } from 'zod'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { NodeKeys } from '../keys/service.ts'
-import type { AuditMonitor } from './monitor.ts'
+import type { AuditService } from './service.ts'
 import { auditHealthView, verdictOf, witnessView } from './views.ts'
 
 export interface AuditRouteParts {
@@ -23,18 +14,7 @@ export interface AuditRouteParts {
   readonly volunteer: Identity
   readonly consents: ConsentRegistry
   readonly nodeKeys: NodeKeys
-  readonly audit: AuditParts
-}
-
-/** The log and what stands around it. */
-export interface AuditParts {
-  readonly log: AuditLog
-  readonly database: Database
-  readonly vault: Vault
-  readonly watch: AuditMonitor
-  readonly exporter: Exporter
-  readonly retention: Retention
-  readonly timers: Timers
+  readonly audit: AuditService
 }
 
 /** How many entries are decrypted before yielding to the event loop, so that a revocation can still kill tasks promptly. */

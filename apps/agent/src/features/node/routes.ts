@@ -7,7 +7,7 @@ import type { Libp2pMesh } from '@askee/network'
 import type { Executor } from '@askee/sandbox'
 import type { Handlers } from '../../http/register-routes.ts'
 import { campaignSummary, consentSummary, decimals, executorView } from '../../http/views.ts'
-import type { AuditParts } from '../audit/routes.ts'
+import type { AuditService } from '../audit/service.ts'
 import { auditHealthView } from '../audit/views.ts'
 import type { GovernorService } from '../governor/service.ts'
 import { deviceKeyView } from '../keys/routes.ts'
@@ -26,7 +26,7 @@ export interface NodeRouteParts {
   readonly blocks: BlockStore
   readonly storageBytes: number
   readonly version: string
-  readonly audit: AuditParts
+  readonly audit: AuditService
   readonly backups: BackupService
   readonly keyUsage: KeyUsageMonitor
   readonly governorService: GovernorService
