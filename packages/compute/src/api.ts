@@ -18,50 +18,57 @@ import type { Volunteers } from './coordinator/volunteers.ts'
 export type { EngineName, EnginePolicy, FailureCause, TaskFailure, Volunteers }
 
 /**
- * - `strict`: 2f+1 nodes compute each task
- * - `adaptive`: f+1 do, and more where they differ. One does when this requester trusts it: its result is provisional until the
- *   same node has passed later checks, and computed again when it fails one
+ * How results are verified.
+ * - `strict`: 2f+1 nodes compute each task.
+ * - `adaptive`: f+1 nodes do, and more if their results differ. One trusted node is enough for a provisional result,
+ * which becomes final when that node passes later spot checks and is recomputed if it fails one.
  */
 export type Assurance = 'strict' | 'adaptive'
 
-/** What the tasks of a campaign may use, each. */
+/** Resource limits of each task in a campaign. */
 export interface TaskResources {
   readonly fuel: Fuel
   readonly memoryBytes: number
   readonly outputBytes: number
-  /** CPU time. Older nodes count time on the clock. */
+  /** CPU time limit. Older nodes apply it to wall-clock time. */
   readonly wallTime: Milliseconds
 }
 
-/** What a requester asks for. The requester's node turns it into a signed manifest. */
+/** The parameters of a campaign. The requester's node turns them into a signed manifest. */
 export interface CampaignSpec {
-  /** In plain words, shown to people. */
+  /** A plain-language description that is shown to volunteers. */
   readonly purpose: string
   readonly kind: TaskKind
-  /** The module as written, not instrumented. */
+  /** The original WebAssembly module, before instrumentation. */
   readonly module: Uint8Array
-  /** One task an input, in order. */
+  /** One input per task, in task order. */
   readonly inputs: readonly Uint8Array[]
   readonly resources: TaskResources
   /** Faulty nodes tolerated per task: 2f+1 replicas, f+1 equal results decide. */
   readonly f: number
-  /** Whether results must come from nodes with different engines; default `any`. */
+  /** Whether matching results must come from different WebAssembly engines. Default `any`. */
   readonly engines?: EnginePolicy
   /** Default `strict`. */
   readonly assurance?: Assurance
-  /** With `adaptive`: results that may be provisional at a time; default 1,000. With 0 all come from f+1 nodes. */
+  /**
+   * With `adaptive`: the maximum number of provisional results at a time. Default 1,000. With 0, every result needs f+1
+   * nodes.
+   */
   readonly provisional?: number
   /**
-   * A module that looks at each answer on this machine: one that it finds right is final, and one node computes each task. Excludes
-   * `adaptive` and `diverse`. See docs/checkers.md.
+   * A checker module that verifies each result on the requester's machine. One node computes each task, and a result
+   * that passes is final. Cannot be combined with `adaptive` or `diverse`. See docs/checkers.md.
    */
   readonly check?: Uint8Array
   /**
-   * `factors`: each input is a number, the module finds a factor of it, and the result is a proof that its node knows one, not the factor.
-   * Else as `check`, which it excludes.
+   * `factors`: each input is a number and the module finds a factor. The result is a zero-knowledge proof that the node
+   * knows a factor. Otherwise behaves like `check`, and cannot be combined with it.
    */
   readonly prove?: 'factors'
-  /** Only nodes that sign that they contain tasks, in the requester's version of Askee or a newer one. Default: any. */
+  /**
+   * Use only nodes that sign a claim that they run tasks in the native sandbox, with the requester's version of Askee
+   * or a newer one. By default any node is used.
+   */
   readonly claims?: boolean
   /** Time until the campaign expires; at most 90 days. */
   readonly deadline: Milliseconds
@@ -74,11 +81,14 @@ export interface CampaignSpec {
    * modules with a memory guard. Default: `resources`, with at most the 1 GiB that they accept.
    */
   readonly baseline?: Pick<TaskResources, 'memoryBytes' | 'wallTime'>
-  /** 0 to 1, of the requester's own evidence: the lower bound of how often a node agreed with the decision. */
+  /**
+   * Minimum reputation of a volunteer, from 0 to 1: the lower confidence bound of how often its results agreed with
+   * this requester's decisions.
+   */
   readonly minReputation: number
 }
 
-/** A request whose inputs are bytes, or digests of blocks that this node's store holds. */
+/** A campaign spec whose inputs may also be digests of blocks in this node's store. */
 export interface CampaignRequest extends Omit<CampaignSpec, 'inputs'> {
   readonly inputs: readonly (Uint8Array | Digest)[]
 }
@@ -91,15 +101,15 @@ export interface TaskReport {
   readonly state: TaskState
   /** The accepted result. */
   readonly result: TaskResult | null
-  /** Whether there is a result that one trusted node alone vouches for. */
+  /** Whether the task has a result from a single trusted node that is not final yet. */
   readonly provisional: boolean
-  /** Whether the campaign's checker found the result right; else equal answers decided. */
+  /** Whether the campaign's checker, rather than a vote, accepted the result. */
   readonly checked: boolean
-  /** Leases handed out for this task so far. */
+  /** Number of leases issued for this task so far. */
   readonly replicas: number
-  /** Votes for the accepted result by the engine that their nodes say they have; empty without a result. */
+  /** Votes for the accepted result, counted by each node's self-reported engine. Empty without a result. */
   readonly engines: Readonly<Partial<Record<EngineName, number>>>
-  /** Why it is undecidable, in words. */
+  /** A human-readable reason why the task is undecidable. */
   readonly reason: string | null
   /** Present while a task without a result has failed somewhere. The failure is final once the task is undecidable. */
   readonly failure?: TaskFailure
@@ -119,22 +129,25 @@ export interface TaskProgress {
   readonly checkpoint?: { readonly cpuTimeMs: Milliseconds; readonly fuel: string; readonly bytes: number }
 }
 
-/** A task without its output: what it takes does not grow with results. */
+/** A task report without the output bytes, so its size does not depend on the result. */
 export interface TaskOverview extends Omit<TaskReport, 'result'> {
-  /** The accepted result; `output` names the bytes. */
+  /** The accepted result, with the digest of the output in place of its bytes. */
   readonly result: (Omit<TaskResult, 'output'> & { readonly output: Digest }) | null
 }
 
-/** Something a node provably did wrong in this campaign. */
+/** Provable misbehavior of a node in this campaign. */
 export interface Accusation {
   readonly node: NodeId
   readonly task: TaskId
   readonly lease: LeaseId
-  /** `wrong-result`: outvoted by f+1 equal results, or proven wrong. `broken-commitment`: revealed other than it committed to. */
+  /**
+   * `wrong-result`: outvoted by f+1 equal results, or proven wrong.
+   * `broken-commitment`: the revealed result does not match the commitment.
+   */
   readonly offence: 'wrong-result' | 'broken-commitment'
-  /** The signed documents that show it. */
+  /** The signed documents that prove the offence. */
   readonly evidence: readonly Uint8Array[]
-  /** Names the proof that the answer is wrong, for anybody who has nothing else (`Requester.proof`); missing where others outvoted it. */
+  /** Digest of a self-contained fraud proof (see `Requester.proof`). Absent if the node was only outvoted. */
   readonly proof?: Digest
 }
 
@@ -143,9 +156,9 @@ export interface CampaignReport {
   readonly purpose: string
   readonly kind: TaskKind
   readonly state: 'running' | 'finished' | 'expired' | 'cancelled'
-  /** Why its requester cancelled it, in its words; null when it did not. */
+  /** The reason given for cancelling the campaign, or null if it was not cancelled. */
   readonly cancelled: string | null
-  /** Who offered themselves so far. */
+  /** The volunteers that have offered to work so far. */
   readonly volunteers: Volunteers
   readonly f: number
   readonly engines: EnginePolicy
@@ -162,7 +175,7 @@ export interface CampaignOverview extends Omit<CampaignReport, 'tasks'> {
   readonly tasks: readonly TaskOverview[]
 }
 
-/** What happened, for progress displays. Small: never carries results. */
+/** An event for progress displays. Events never carry results, so they stay small. */
 export type CampaignEvent =
   | { readonly type: 'offer'; readonly campaign: CampaignId; readonly node: NodeId }
   | { readonly type: 'assigned'; readonly campaign: CampaignId; readonly task: TaskId; readonly node: NodeId }
@@ -179,7 +192,7 @@ export type CampaignEvent =
       readonly task: TaskId
       readonly reason: string
     }
-  /** Enough others gave the same result as this node. */
+  /** Enough other nodes returned the same result as this node. */
   | { readonly type: 'agreed'; readonly campaign: CampaignId; readonly node: NodeId }
   | { readonly type: 'accused'; readonly campaign: CampaignId; readonly accusation: Accusation }
   | {
@@ -191,17 +204,17 @@ export type CampaignEvent =
     }
   | { readonly type: 'finished'; readonly campaign: CampaignId }
 
-/** A campaign in a list. */
+/** One entry in the list of campaigns. */
 export interface CampaignSummary
   extends Pick<CampaignReport, 'id' | 'purpose' | 'state' | 'cancelled' | 'submitted' | 'volunteers'> {
   readonly tasks: number
   readonly accepted: number
-  /** Results that one trusted node alone vouches for; they are not accepted yet. */
+  /** Number of results from a single trusted node that are not accepted yet. */
   readonly provisional: number
-  /** Answers that its checker did not find right, of tasks without a result. */
+  /** Number of results that the checker rejected, among tasks that have no accepted result. */
   readonly refused: number
   readonly undecided: number
-  /** Of the undecided tasks: those that ended with a failure. Missing when 0. */
+  /** Number of undecided tasks that ended with a failure. Absent when 0. */
   readonly failed?: number
   /** The failure of the first task that has one, final or not. */
   readonly failure?: TaskFailure
@@ -212,49 +225,56 @@ export interface CampaignSummary
 /** The requester's side: publishes campaigns and decides their results. */
 export interface Requester extends Startable {
   /**
-   * Admits the module, signs and journals the campaign, and announces it.
-   * @throws AskeeError `wasm/*` when the module is refused, `compute/spec` when the request is out of range, `blocks/full`
-   *   when module and inputs do not fit into the block store together, `compute/unknown-input`
+   * Validates the module, then signs, journals and announces the campaign.
+   * @throws AskeeError `wasm/*` if the module is rejected, `compute/spec` if the request is out of range, `blocks/full`
+   * if the module and inputs do not fit into the block store, `compute/unknown-input`
    */
   submit(request: CampaignRequest): Promise<CampaignId>
   /** All campaigns, newest first. */
   list(): readonly CampaignSummary[]
   /**
-   * The campaign of this id, or the only one whose id begins with these at least four characters.
-   * @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign` naming those that it could be
+   * Resolves a campaign id, or a unique prefix of at least four characters.
+   * @throws AskeeError `compute/unknown-campaign`, or `compute/ambiguous-campaign` with the candidates
    */
   find(id: string): CampaignId
   /**
-   * Ends a campaign: its undecided tasks get no result, workers are told to stop and forget. Resolves when that is on disk;
-   * accepted results stay. Cancelling it again changes nothing.
-   * @throws AskeeError `compute/unknown-campaign`, `compute/over` when nothing of it is undecided, `compute/journal`
+   * Cancels a campaign: undecided tasks get no result, and workers are asked to drop them. Accepted results stay.
+   * Resolves once the cancellation is on disk. Idempotent.
+   * @throws AskeeError `compute/unknown-campaign`, `compute/over` if every task is decided, `compute/journal`
    */
   cancel(id: CampaignId, reason: string): Promise<void>
   /**
-   * With every output in memory: for campaigns whose results are small.
-   * @throws AskeeError `compute/unknown-campaign`, `compute/large-results` when one is a file of its own: `wait` reads these too
+   * Returns the report with every output in memory. Meant for campaigns with small results.
+   * @throws AskeeError `compute/unknown-campaign`, or `compute/large-results` if an output is stored in a separate
+   * file; `wait` reads those too
    */
   report(id: CampaignId): CampaignReport
   /** @throws AskeeError `compute/unknown-campaign` */
   overview(id: CampaignId): Promise<CampaignOverview>
-  /** One task of a campaign that is under way. Constant time. @throws AskeeError `compute/unknown-campaign`, `compute/unknown-task` */
+  /**
+   * Returns one task of a running campaign, in constant time.
+   * @throws AskeeError `compute/unknown-campaign`, `compute/unknown-task`
+   */
   task(id: CampaignId, index: number): TaskOverview
   /** The bytes of an accepted result, or undefined when the campaign has none of that digest. */
   output(id: CampaignId, digest: Digest): Promise<Uint8Array | undefined>
-  /** What shows anybody that an accused node lied; undefined where there is no such proof. */
+  /** The fraud proof with this digest, which any third party can verify, or undefined if there is none. */
   proof(id: CampaignId, digest: Digest): Uint8Array | undefined
-  /** How many they are; reads none of them. */
+  /** The size of an accepted output in bytes, without reading it. */
   outputSize(id: CampaignId, digest: Digest): Promise<number | undefined>
   /** Resolves when the campaign is finished, expired or cancelled. */
   ended(id: CampaignId, signal?: AbortSignal): Promise<void>
-  /** The report once it has ended. */
+  /** Resolves with the report once the campaign has ended. */
   wait(id: CampaignId, signal?: AbortSignal): Promise<CampaignReport>
   onEvent(listener: (event: CampaignEvent) => void): () => void
-  /** What campaigns need beside the journal, as it is now: blocks of those that run, and results that are files of their own. */
+  /**
+   * The data that a backup needs besides the journal: blocks of running campaigns, and results stored as separate
+   * files.
+   */
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] }
   /**
-   * Whether `peer` may have this block from here: it is registered, with a consent that is live, in a running campaign
-   * of which this is the module, the list of inputs or an input. Constant time.
+   * Whether `peer` may download this block: it must be registered, with a live consent, in a running campaign that uses
+   * the block as its module, input list or input. Constant time.
    */
   mayFetch(peer: NodeId, digest: Digest): boolean
 }
@@ -262,56 +282,60 @@ export interface Requester extends Startable {
 /** The volunteer's side: offers itself for campaigns that a consent covers, and does the work. */
 export interface Worker extends Startable {
   status(): WorkerStatus
-  /** Whether `peer` may have this block from here: it asked for the work whose output this is. Constant time. */
+  /** Whether `peer` may download this block: it must be the requester of the task that produced it. Constant time. */
   mayFetch(peer: NodeId, digest: Digest): boolean
   /**
-   * Resolves when so many bytes of a block that `peer` may have may go to it under the consent that it is held under.
-   * @throws AskeeError `mesh/rate-limited` when that would take long: the peer asks again
+   * Resolves when the consent's bandwidth limit allows sending `bytes` of this block to `peer`.
+   * @throws AskeeError `mesh/rate-limited` if the wait would be too long; the peer then retries
    */
   paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void>
-  /** Whether this node announced work lately that no consent here covers. */
+  /** Whether the requester recently announced a campaign that no local consent covers. */
   hasUncovered(requester: NodeId): boolean
-  /** Of all processors, in per cent: what all tasks together take now, and may. */
+  /** Current and allowed CPU use of all tasks together, as a percentage of all CPUs. */
   processorUse(): { readonly used: number; readonly allowed: number }
-  /** @param consents all tokens of one consent, the newest first */
+  /**
+   * Current resource use under one consent.
+   * @param consents all tokens of the consent, newest first
+   */
   use(consents: readonly string[]): Promise<ConsentUse>
-  /** What a consent, named by any of its tokens, takes on disk and may take; undefined when nothing is counted for it. */
+  /** Disk use and limit of the consent that a token belongs to, or undefined if the consent is unknown. */
   storageUse(consent: string): Promise<StorageUse | undefined>
   /**
-   * What may be done from now on, until the next call. What may not any more is given back at once, and its requester told as of a
-   * suspended consent; results that are done stay, and are shown when they are asked for.
+   * Sets which work is admitted from now on. Leases that are no longer admitted are returned at once, and their
+   * requesters are notified as for a suspended consent. Finished results are kept and revealed on request.
    */
   admit(work: AdmittedWork): void
   /**
-   * Share of all processors that all tasks together may take from now on, in per cent; at first 100. Not kept where the system cannot
-   * freeze a task.
+   * Limits all tasks together to a percentage of all CPUs, initially 100. Not enforced on systems that cannot freeze a
+   * task.
    */
   limit(percent: number): void
-  /** So many tasks run at once from now on, at least 1. Those that run already go on. */
+  /** Sets the number of concurrent tasks, at least 1. Tasks that are already running continue. */
   setSlots(slots: number): void
-  /** Resolves when nothing that was begun under these consents runs any more: every process of it is gone. */
+  /** Resolves when every process started under these consents has exited. */
   untilStopped(consents: readonly string[]): Promise<void>
   /** @deprecated Use `untilStopped`. */
   quiet(consents: readonly string[]): Promise<void>
 }
 
-/** What the work under one consent takes now. */
+/** Current resource use under one consent. */
 export interface ConsentUse {
-  /** Of the task that takes most: per cent of one processor, and memory. */
+  /** The highest use by any single task: percent of one CPU, and memory. */
   readonly processor: number
   readonly memoryBytes: number
-  /** Of all its work together. */
+  /** Totals over all tasks of the consent. */
   readonly storageBytes: number
   readonly bytesPerSecond: number
 }
 
 /**
- * - `begun`: what has begun comes to its end, and nothing else is taken
- * - `frozen`: what runs stands still until the next call, and nothing else is taken
+ * Which work the worker admits. Only `all` accepts new leases.
+ * - `begun`: tasks that have started run to completion.
+ * - `frozen`: running tasks are suspended until the setting changes.
  */
 export type AdmittedWork = 'all' | 'begun' | 'frozen' | 'nothing'
 
-/** Disk of one consent. Bytes, whole pages of the file system included. */
+/** Disk use and limit of one consent in bytes, rounded up to whole file system blocks. */
 export interface StorageUse {
   readonly used: number
   readonly allowed: number
@@ -326,22 +350,22 @@ export interface WorkerStatus {
     readonly requester: NodeId
     readonly consent: string
     readonly module: Digest
-    /** Of the campaign, as its requester states them. */
+    /** The campaign's purpose and kind, as stated by its requester. */
     readonly purpose: string
     readonly kind: TaskKind
     readonly state: 'queued' | 'fetching' | 'running' | 'committed' | 'revealed'
     readonly since: Timestamp
-    /** Longest time that the task may run. */
+    /** The task's time limit. */
     readonly wallTime: Milliseconds
-    /** When it will have run so long; null while it does not run. */
+    /** When the task will reach its time limit, or null while it is not running. */
     readonly ends: Timestamp | null
   }[]
   readonly completed: number
-  /** Tasks that failed here; neither those that a consent ended nor those that had not begun in time. */
+  /** Number of tasks that failed here. Excludes tasks ended by their consent and tasks that did not start in time. */
   readonly failed: number
   readonly refused: number
-  /** Processor time of all tasks, by requester, over restarts. */
+  /** Total CPU time of tasks per requester. Survives restarts. */
   readonly worked: ReadonlyMap<NodeId, Milliseconds>
-  /** Agreed fuel, by requester, as the requesters' signed settlements say. */
+  /** Fuel credited by each requester in its signed settlements. */
   readonly credit: ReadonlyMap<NodeId, Fuel>
 }

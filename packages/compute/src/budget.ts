@@ -1,4 +1,4 @@
-/** Something that may be in use so much at once, bytes or threads; who wants more than is free waits in line. */
+/** A weighted first-in, first-out semaphore for a limited resource such as bytes or threads. */
 export class Budget {
   #total: number
   readonly #waiting: { readonly amount: number; readonly grant: () => void }[] = []
@@ -9,7 +9,7 @@ export class Budget {
     this.#free = total
   }
 
-  /** What is reserved stays so, also where it is more than there is now. */
+  /** Changes the capacity. Existing reservations stay valid even if they exceed it. */
   resize(total: number): void {
     this.#free += total - this.#total
     this.#total = total
@@ -17,9 +17,9 @@ export class Budget {
   }
 
   /**
-   * Runs `work` with `amount` reserved; more than there are at all counts as all.
-   * @param signal ends the waiting in line, not the work
-   * @throws the signal's reason, or what `work` throws
+   * Runs `work` with `amount` reserved. An amount above the capacity reserves the whole capacity.
+   * @param signal aborts the wait, but not the work
+   * @throws the signal's reason, or whatever `work` throws
    */
   async use<T>(amount: number, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const wanted = Math.min(amount, this.#total)
@@ -47,7 +47,7 @@ export class Budget {
       if (at < 0) return
       this.#waiting.splice(at, 1)
       reject(signal?.reason)
-      // Those behind it may want less.
+      // The next waiter may need less.
       this.#next()
     }
     signal?.addEventListener('abort', leave, { once: true })

@@ -1,6 +1,6 @@
 /**
- * Floor 7: replicated computation. A requester's node coordinates its own campaigns; volunteers' nodes work for those
- * they consented to help; every result is decided by a Byzantine vote after commit and reveal.
+ * Replicated computation (layer 7). A requester's node coordinates its own campaigns, and volunteers' nodes work for
+ * the requesters they consented to help. Results are decided by a Byzantine vote after commit and reveal.
  */
 export * from './api.ts'
 export { type Blame, blameOf, mishapOf } from './coordinator/blame.ts'

@@ -1,6 +1,6 @@
 /**
- * The machines of requester and worker by themselves, for a simulator that brings time, network, disk and entropy of its own. What
- * they decide is the product's; who feeds them carries out their effects.
+ * The requester's and worker's state machines without I/O, for a simulator that supplies its own time, network, disk
+ * and randomness. The caller executes the effects that they return.
  */
 export { CheckpointVotes, type ReportedCheckpoint } from './coordinator/checkpoint-votes.ts'
 export type { CoordinatorEffect, CoordinatorEvent, Reveal } from './coordinator/events.ts'

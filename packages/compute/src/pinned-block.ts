@@ -1,11 +1,11 @@
 import { AskeeError, type BlockStore, type Digest } from '@askee/core'
 
-/** Puts that a crowd of others may push out again before the pin holds. */
+/** Concurrent writes may evict the block before it is pinned, so the write is retried. */
 const ATTEMPTS = 3
 
 /**
- * Keeps a block that must not be evicted until the returned function is called.
- * @param put how it is kept; default: in the store alone, without telling anybody
+ * Stores a block and protects it from eviction until the returned function is called.
+ * @param put stores the block; by default locally, without announcing it
  * @throws AskeeError `blocks/full`
  */
 export async function putPinned(
@@ -16,7 +16,7 @@ export async function putPinned(
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     const digest = await put(bytes)
     const unpin = blocks.pin(digest)
-    // Another put may have made room with it in between.
+    // Another write may have evicted it before the pin.
     if (await blocks.has(digest)) return unpin
     unpin()
   }

@@ -1,23 +1,23 @@
 import type { Fuel } from '@askee/core'
 import { isSame, MAX_PLACES, type Place } from '../protocol/trace.ts'
 
-/** What two nodes say of one run, the one that began the quarrel first. */
+/** One value for each of the two nodes in a dispute, the challenger's first. */
 export type Pair<T> = readonly [T, T]
 
-/** Where two runs of a task part: between a state that both name and a place that each describes in its own way. */
+/** The interval in which two runs of a task diverge: from a state they agree on to a point where they differ. */
 export interface Gap {
-  /** The last state that both name; null: the beginning. */
+  /** The last state that both nodes agree on, or null for the start of the task. */
   readonly from: Place | null
   readonly until: Pair<Place>
-  /** Nothing more is to be asked: what both say of the places between leaves no room for what one of them said before. */
+  /** Set when bisection cannot continue, because the answers inside the interval contradict an earlier answer. */
   readonly isClosed?: true
 }
 
-/** Places to ask both for; none when one step is left, or as good as one. */
+/** The fuel values at which to query both nodes next. Empty when the interval cannot be narrowed further. */
 export function questionOf({ from, until, isClosed }: Gap): Fuel[] {
   const first = (from?.reached ?? 0n) + 1n
   const [one, other] = until
-  // The limit of a task says little about what it uses.
+  // A task may use far less fuel than its limit.
   const used = one.reached > other.reached ? one.reached : other.reached
   const end = one.end && other.end && used < one.at ? used + 1n : one.at
   const span = end - first
@@ -29,7 +29,7 @@ export function questionOf({ from, until, isClosed }: Gap): Fuel[] {
   return [...new Set(places)] as Fuel[]
 }
 
-/** What is left of the gap after both answered `questionOf` it. */
+/** Narrows the interval, given both nodes' answers for its query points. */
 export function narrowed({ from, until }: Gap, [one, other]: Pair<readonly Place[]>): Gap {
   let last = from
   for (const [index, place] of one.entries()) {

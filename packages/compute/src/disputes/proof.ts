@@ -20,7 +20,7 @@ import { isSame, MAX_TRACE_BYTES, type Place, verifyTrace } from '../protocol/tr
 import { endOf, type Replayed, replay } from './replay.ts'
 
 const ENVELOPE = 1024
-/** One step takes a moment; whoever makes up a proof wants it to take longer. */
+/** Time limit for verifying a proof. A real step is short, but a forged proof could run for long. */
 const LONGEST_RUN: Milliseconds = 600_000
 export const MAX_PROOF_BYTES =
   MAX_MODULE_BYTES + COMMON_INPUT_BYTES + MAX_STATE_BYTES + MAX_RECEIPTS_BYTES + 64 * 1024
@@ -30,16 +30,16 @@ const proofSchema = z.strictObject({
   manifest: blobField(MAX_MANIFEST_BYTES + ENVELOPE),
   module: blobField(MAX_MODULE_BYTES),
   input: blobField(COMMON_INPUT_BYTES),
-  /** A state of the task and the signed trace that names it; null: the beginning. */
+  /** A state of the task and the signed trace that contains its digest, or null for the start of the task. */
   from: z.strictObject({ state: blobField(MAX_STATE_BYTES), trace: blobField(MAX_TRACE_BYTES) }).nullable(),
-  /** What comes of it, as the same node signed it: a trace, or the receipts of its result. */
+  /** What the same node signed as following from that state: a trace, or the receipts of its result. */
   said: z.discriminatedUnion('kind', [
     z.strictObject({ kind: z.literal('trace'), document: blobField(MAX_TRACE_BYTES) }),
     z.strictObject({ kind: z.literal('receipts'), document: blobField(MAX_RECEIPTS_BYTES) }),
   ]),
 })
 
-/** That a node signed what a task does not do. Everything that a stranger needs to see it. */
+/** Self-contained evidence that a node signed a state or result that the task does not produce. */
 export type FraudProof = z.output<typeof proofSchema>
 
 export interface Fraud {
@@ -53,9 +53,9 @@ export function encodeProof(proof: FraudProof): Uint8Array {
 }
 
 /**
- * Looks for itself: runs the task from the state on, mostly a single step, and compares.
- * @throws AskeeError `compute/no-fraud` for documents that prove nothing; `codec/*`, `signature/*`, `wasm/*`; `compute/replay`
- *   where this machine could not run the task, which says nothing about the node
+ * Verifies a fraud proof by running the task from the given state, usually for one step, and comparing.
+ * @throws AskeeError `compute/no-fraud` if the documents prove nothing; `codec/*`, `signature/*`, `wasm/*`;
+ * `compute/replay` if this machine could not run the task, which is no evidence about the node
  */
 export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promise<Fraud> {
   const proof = decode(bytes, proofSchema, MAX_PROOF_BYTES)
@@ -81,7 +81,7 @@ export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promis
   throw nothing('the task does what the node signed')
 }
 
-/** Runs what `replay` makes in an executor of this machine, for itself alone. */
+/** Runs replays in a local executor, without caching compiled code. */
 function runHere(executor: Executor, limits: ExecutionLimits, input: Uint8Array): Replayed['run'] {
   return async (module, resumeFrom) => {
     const resumed = resumeFrom === undefined ? {} : { resumeFrom }
@@ -98,7 +98,7 @@ interface About {
   readonly input: Digest
 }
 
-/** Fuel used in the state, which the node signed. */
+/** The fuel used at the proof's starting state. Throws unless the node signed that state. */
 function reachedIn({ state, trace }: NonNullable<FraudProof['from']>, about: About): bigint {
   const digest = digestOf(state)
   const place = placesOf(trace, about).find((one) => !one.end && one.digest === digest)
@@ -106,7 +106,7 @@ function reachedIn({ state, trace }: NonNullable<FraudProof['from']>, about: Abo
   return place.reached
 }
 
-/** What the node says that comes next. */
+/** The trace points that the node claims follow the starting state. */
 function placesAfter(
   from: bigint,
   { kind, document }: FraudProof['said'],

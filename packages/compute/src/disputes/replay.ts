@@ -4,26 +4,26 @@ import { pausingAt } from '@askee/wasm'
 import { type Claim, claimDigest } from '../protocol/result.ts'
 import type { Place } from '../protocol/trace.ts'
 
-/** A stepwise task and a way to run it. */
+/** A stepwise task and a function that runs it. */
 export interface Replayed {
-  /** Digest of the module as it was signed. */
+  /** Digest of the module as named in the manifest. */
   readonly module: Digest
-  /** The same instrumented. */
+  /** The instrumented module. */
   readonly bytes: Uint8Array
   readonly input: Uint8Array
-  /** Limit of a run from the beginning. */
+  /** Fuel limit of the whole task. */
   readonly fuel: Fuel
-  /** Runs a module on the input from a checkpoint, or from the beginning, and asks for a checkpoint at once. */
+  /** Runs a module from a checkpoint or from the start, and requests a checkpoint immediately. */
   readonly run: (module: Uint8Array, checkpoint: Uint8Array | undefined) => Promise<ExecutionOutcome>
 }
 
-/** A place and the state there; null at the end. */
+/** A trace point and the task's state there. The state is null at the end of the task. */
 export interface Reached {
   readonly place: Place
   readonly state: Uint8Array | null
 }
 
-/** The end of a run as its receipt claims it: no run uses more than the limit. */
+/** The final trace point that a receipt claims. It lies past the fuel limit, which no run can exceed. */
 export function endOf(claim: Omit<Claim, 'module'>, module: Digest, limit: Fuel): Place {
   return {
     at: (limit + 1n) as Fuel,
@@ -34,9 +34,10 @@ export function endOf(claim: Omit<Claim, 'module'>, module: Digest, limit: Fuel)
 }
 
 /**
- * Where the task is at `at`.
- * @param from a state of it with less fuel used; missing: from the beginning
- * @throws AskeeError `fault/*`, `compute/killed`: this machine could not run it, which says nothing about the task
+ * Runs the task until it has used `at` fuel.
+ * @param from an earlier state to resume from; by default the task runs from the start
+ * @throws AskeeError `fault/*` or `compute/killed` if this machine could not run it, which is no evidence about the
+ * task
  */
 export async function replay(task: Replayed, at: Fuel, from?: Uint8Array): Promise<Reached> {
   const module = pausingAt(task.bytes, task.fuel - at)

@@ -4,10 +4,10 @@ import { verifyCommitment, verifyReceipts } from './documents.ts'
 import { claimDigest, commitmentOf } from './result.ts'
 
 /**
- * Whether a commitment and receipts, both signed by one node, contradict each other: it promised one result of a task and showed another. An
- * honest node gives the same of both whatever its requester does, so nobody can bring this about for it.
- * @param documents a commitment of version 2, and receipts
- * @returns whose they are, and when the commitment was signed at the latest
+ * Verifies that a node committed to one result of a task and revealed another. An honest node's commitments and
+ * receipts are deterministic, so a requester cannot provoke this evidence against it.
+ * @param documents a version 2 commitment and receipts, signed by the same node
+ * @returns the signer, and the latest time at which the commitment can have been signed
  * @throws AskeeError `compute/no-proof`, `codec/*`, `signature/*`
  */
 export function verifyBrokenCommitment(documents: readonly Uint8Array[]): {

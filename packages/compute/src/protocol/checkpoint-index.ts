@@ -10,7 +10,7 @@ export interface Chunk {
 const MIB = 1024 * 1024
 const MIN_CHUNK_BYTES = MIB
 export const MAX_CHUNK_BYTES = 4 * MIB
-/** A digest and a size. */
+/** Size of one index entry: a digest and a length. */
 const ENTRY_BYTES = 36
 /** Enough for 4 GiB of memory and the largest output, in chunks of the minimum size. */
 export const MAX_INDEX_BYTES = 4200 * ENTRY_BYTES

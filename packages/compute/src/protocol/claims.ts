@@ -9,15 +9,15 @@ export const MAX_CLAIMS_BYTES = 1024
 
 const claimsSchema = z.strictObject({
   v: z.literal(1),
-  /** Of Askee: numbers with dots. */
+  /** The Askee version, as dot-separated numbers. */
   version: z.string().regex(/^\d{1,6}(?:\.\d{1,6}){1,3}$/),
   engine: z.enum(['v8', 'wasmtime']),
   tier: z.enum(['contained', 'process']),
-  /** What who asks chose at random: an old answer is none. */
+  /** The requester's random challenge, which prevents replay. */
   challenge: z.instanceof(Uint8Array),
 })
 
-/** What a node says of its software, with its signature. Nothing shows that it is true; but it was said. */
+/** A node's signed statement about its software. It is attributable to the node, but not verified. */
 export type Claims = z.output<typeof claimsSchema>
 
 export function signClaims(
@@ -28,7 +28,7 @@ export function signClaims(
 }
 
 /**
- * Whether a node says that it contains tasks, in this version or a newer one, and has what it offered.
+ * Checks that a node claims native containment, at least the expected version, and the engine that it offered.
  * @throws AskeeError `compute/claims` with the reason, `codec/*`, `signature/*`
  */
 export function assertClaimed(

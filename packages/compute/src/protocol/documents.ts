@@ -18,7 +18,7 @@ const RECEIPTS_DOMAIN = 'askee/receipts/1'
 const SETTLEMENT_DOMAIN = 'askee/settlement/1'
 
 const MAX_COMMITMENT_BYTES = 128 * 1024
-/** Receipts under one signature: a verification costs as much as everything else about a receipt together. */
+/** Maximum receipts per signature. They are batched because verifying a signature is half the cost of a receipt. */
 export const MAX_RECEIPTS = 128
 export const MAX_RECEIPTS_BYTES = 64 * 1024
 const MAX_SETTLEMENT_BYTES = 128 * 1024
@@ -33,13 +33,13 @@ const plainCommitmentSchema = z.strictObject({
     .max(MAX_BATCH),
 })
 
-/** Commitments under one signature that anybody can hold against their node: together with receipts they fit into one gossip message. */
+/** Maximum provable commitments per signature, so that they fit into one gossip message with their receipts. */
 export const MAX_PROVABLE = 128
 
 const provableCommitmentSchema = z.strictObject({
   v: z.literal(2),
   campaign: campaignField,
-  /** Of the campaign: says when it was signed at the latest. */
+  /** The campaign's deadline, an upper bound on the time of signing. */
   deadline: z.number().int().nonnegative(),
   commitments: z
     .array(z.strictObject({ lease: leaseField, input: digestField, hash: digestField }))
@@ -65,7 +65,7 @@ const receiptsSchema = z.strictObject({
         output: digestField,
         trap: trapField,
         fuel: fuelField,
-        /** Opens the commitment; with it, receipt and commitment alone prove a broken promise to anybody. */
+        /** Opens the commitment, so that any third party can check the receipt against it. */
         nonce: bytesField(32),
       }),
     )
@@ -80,7 +80,7 @@ const settlementSchema = z.strictObject({
     .array(
       z.strictObject({
         lease: leaseField,
-        /** `cancelled`: not needed any more; says nothing about the work. */
+        /** `cancelled`: the result is no longer needed. It is not a judgment of the work. */
         outcome: z.enum(['accepted', 'rejected', 'cancelled']),
         credit: fuelField,
         /** Digest of the signed receipts that the credit is for (CMP-6). */
@@ -91,13 +91,13 @@ const settlementSchema = z.strictObject({
     .max(MAX_BATCH),
 })
 
-/** What a worker committed to, in one signed batch. */
+/** A signed batch of a worker's commitments to results. */
 export type Commitment = z.output<typeof commitmentSchema>
 export type ProvableCommitment = z.output<typeof provableCommitmentSchema>
-/** What a worker did, under which consent, and what came out (CMP-6): a batch under one signature. */
+/** A signed batch of receipts: which tasks a worker ran, under which consent, with which results (CMP-6). */
 export type Receipts = z.output<typeof receiptsSchema>
 export type Receipt = Receipts['receipts'][number]
-/** How the requester decided. */
+/** The requester's decision and credit for each lease in a batch. */
 export type Settlement = z.output<typeof settlementSchema>
 
 export function signCommitment(identity: Identity, value: Commitment): Uint8Array {

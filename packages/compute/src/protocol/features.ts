@@ -1,29 +1,28 @@
 import { FACTORS_STATEMENT } from '@askee/proofs'
 
 /**
- * Additions to the protocol since its first release, by name. An agent tells which ones it knows when it offers itself, and the
- * requester's answer tells the requester's. Whoever does not name a feature is never asked for it.
- *
- * To add a message: give it a name of its own in `names.ts`, add a feature here, and send the message only to nodes that
- * know the feature. To add something that the tasks of a campaign depend on: name the feature in the manifest's `needs`.
- * A message or a manifest that was released never changes.
+ * Protocol features added since the first release. A worker lists its features in its offer, and the requester lists
+ * its own in the response. A feature is never used with a peer that did not list it.
+ * To add a message, give it a new name in `names.ts`, add a feature here, and send it only to nodes with that feature.
+ * To add something that a campaign's tasks depend on, list the feature in the manifest's `needs`. Released messages and
+ * manifests never change.
  */
 export const FEATURES = [
-  /** Inputs of up to 256 MiB; who does not know it takes 16. */
+  /** Inputs of up to 256 MiB instead of 16 MiB. */
   'large-inputs',
-  /** A long task goes on elsewhere from where its last node saved it. */
+  /** A long task can resume on another node from its last checkpoint. */
   'checkpoints',
-  /** The requester hears that a task stands still because a person uses the volunteer's machine. */
+  /** The worker reports tasks that are frozen because the volunteer is using the machine. */
   'frozen-tasks',
   /** Modules that export `askee_deep_stack` have eight times the stack. */
   'deep-stack',
-  /** Commitments that say which input they are about, so that a broken one is proven to anybody. */
+  /** Commitments include their input, so that any third party can verify a broken commitment. */
   'provable-commitments',
-  /** Says where a task stood on the way to its result, when another node gave another result. */
+  /** The worker reports intermediate states of a task when another node returned a different result. */
   'disputes',
-  /** Shows that it knows the factors of a number, and not the factors. Told only by who has what it takes. */
+  /** The worker can prove that it knows a number's factors without revealing them. Listed only if it has a prover. */
   FACTORS_STATEMENT,
-  /** Says with its signature which software it is. */
+  /** The worker signs a statement about its software. */
   'claims',
   /** Campaign extensions, progress reports, and checkpoints that f+1 replicas agree on. */
   'long-tasks',
@@ -32,21 +31,21 @@ export const FEATURES = [
 export type Feature = (typeof FEATURES)[number]
 
 /**
- * Named in an offer, beside the features, whose consent says that the requester may tell others how reliable the node is. Nothing is told of
- * those who do not name it.
+ * A flag in an offer's feature list: the consent allows the requester to share reports on this node's reliability.
+ * Without it, no such reports are shared.
  */
 export const CONDUCT_TOLD = 'conduct-told'
 
-/** Features that one node names, at most, and characters of each. */
+/** Maximum number of features that a node may list, and maximum length of each name. */
 export const MAX_FEATURES = 64
 export const MAX_FEATURE_LENGTH = 64
 
-/** Those of the names that this version knows. */
+/** Filters the names to the features that this version supports. */
 export function knownFeatures(names: readonly string[]): Feature[] {
   return FEATURES.filter((feature) => names.includes(feature))
 }
 
-/** Those of the names that are not among `known`. */
+/** Returns the names that are not in `known`. */
 export function missingFeatures(names: readonly string[], known: readonly string[] = FEATURES): string[] {
   return names.filter((name) => !known.includes(name))
 }

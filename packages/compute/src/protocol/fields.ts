@@ -35,13 +35,13 @@ export const nodeField = z.custom<NodeId>((value) => {
   }
 }, 'expected a node id')
 
-/** Fuel: dag-cbor gives small integers as numbers and large ones as bigints; inside it is always a bigint. */
+/** A fuel amount. dag-cbor decodes small integers as numbers and large ones as bigints; both become a bigint. */
 export const fuelField = z
   .union([z.number().int().nonnegative(), z.bigint().nonnegative()])
   .transform((value) => BigInt(value) as Fuel)
   .refine((value) => value < 1n << 63n, 'expected at most 63 bits')
 
-/** `length` bytes exactly. */
+/** A byte string of exactly `length` bytes. */
 export function bytesField(length: number) {
   return z.custom<Uint8Array>(
     (value) => value instanceof Uint8Array && value.byteLength === length,
@@ -49,7 +49,7 @@ export function bytesField(length: number) {
   )
 }
 
-/** At most `max` bytes. */
+/** A byte string of at most `max` bytes. */
 export function blobField(max: number) {
   return z.custom<Uint8Array>(
     (value) => value instanceof Uint8Array && value.byteLength <= max,

@@ -11,18 +11,18 @@ const DOMAIN = 'askee/campaign/1'
 export const MAX_MANIFEST_BYTES = 8192
 const HOUR = 3_600_000
 
-/** Longest task of each approved kind (CMP-1), and the longest campaign without an extension. Milliseconds. */
+/** Maximum duration in milliseconds of a task of each kind (CMP-1), and of a campaign without an extension. */
 export const KIND_DEADLINES: Readonly<Record<TaskKind, number>> = {
   'ml-training': 24 * HOUR,
   'data-processing': 8 * HOUR,
   'scientific-compute': 48 * HOUR,
 }
 
-/** Longest campaign. Milliseconds. */
+/** Maximum duration of a campaign in milliseconds. */
 export const MAX_CAMPAIGN_DURATION = 90 * 24 * HOUR
 
 const MAX_TASKS = 100_000
-/** 21 replicas a task: more cost more than they could protect. */
+/** Allows 21 replicas per task. More would cost more than the protection is worth. */
 const MAX_F = 10
 const MAX_PURPOSE_LENGTH = 2000
 
@@ -55,9 +55,8 @@ const engines = z.enum(['any', 'diverse'])
 const needs = z.array(z.string().min(1).max(MAX_FEATURE_LENGTH)).min(1).max(MAX_FEATURES)
 
 /**
- * Version 2 says which engines must agree; version 1 has no such field and means `any`. Version 3 names the features that a
- * node must know for the tasks. A campaign is published in the lowest version that can say what it asks for, so that as many
- * nodes as possible can work for it.
+ * Version 2 adds the engine policy, which is `any` in version 1. Version 3 adds the features that the tasks require. A
+ * campaign uses the lowest version that can express it, so that as many nodes as possible can work for it.
  */
 const manifestSchema = z
   .discriminatedUnion('v', [
@@ -102,7 +101,7 @@ const extensionSchema = z
 
 type Extension = z.output<typeof extensionSchema>
 
-/** What can be read of a manifest that needs a newer version of this program. */
+/** The readable part of a manifest that needs a newer version of Askee. */
 const newerSchema = z.object({
   v: z.number().int().min(3),
   requester: nodeField,
@@ -116,7 +115,7 @@ const newerSchema = z.object({
 
 const announcedSchema = z.union([newerSchema, extensionSchema, manifestSchema])
 
-/** The version of a manifest with its own fields: the lowest that can say this. */
+/** The lowest manifest version that can express these requirements, with the fields specific to that version. */
 export function manifestVersion(
   engines: EnginePolicy,
   needs: readonly Feature[],
@@ -125,7 +124,7 @@ export function manifestVersion(
   return engines === 'any' ? { v: 1 } : { v: 2, engines }
 }
 
-/** Tasks shorter than this begin anew elsewhere: asking for a checkpoint would cost each of them. Milliseconds. */
+/** Tasks with a time limit up to this many milliseconds restart instead of migrating, to save the checkpoint cost. */
 const LONG_TASK = 300_000
 
 /**
@@ -134,17 +133,17 @@ const LONG_TASK = 300_000
  */
 export function goesOnElsewhere(manifest: Manifest): boolean {
   const { f, resources } = manifest
-  // A checkpoint would show what is only to be proven.
+  // A checkpoint would reveal the answer that the proof keeps secret.
   const isOpen = enginesOf(manifest) === 'any' && !isProven(manifest)
   return f === 0 && isOpen && resources.wallTime > LONG_TASK
 }
 
-/** Features that a node must know to work for the campaign. */
+/** Features that a node must support to work for the campaign. */
 export function needsOf(manifest: Manifest): readonly string[] {
   return manifest.v === 3 ? manifest.needs : []
 }
 
-/** Whether nodes show that they know the answers, and not the answers. */
+/** Whether nodes return zero-knowledge proofs instead of results. */
 export function isProven(manifest: Manifest): boolean {
   return needsOf(manifest).includes(FACTORS_STATEMENT)
 }
@@ -215,8 +214,8 @@ function applyExtension(extension: Extension, bytes: Uint8Array): SignedManifest
 }
 
 /**
- * A manifest from outside: size, form, ranges, signature, and that the signer is the requester it names.
- * @throws AskeeError `codec/*`, `signature/*`, `compute/needs` when its tasks need a newer version of this program
+ * Parses an untrusted manifest. Checks its size, schema and signature, and that the requester it names signed it.
+ * @throws AskeeError `codec/*`, `signature/*`, or `compute/needs` if its tasks need a newer version of Askee
  */
 export function verifyManifest(bytes: Uint8Array): SignedManifest {
   const manifest = verifyAnnouncement(bytes)
@@ -230,7 +229,7 @@ export function verifyManifest(bytes: Uint8Array): SignedManifest {
 }
 
 /**
- * The same for whoever only passes it on: a manifest that needs features unknown here is checked as far as it can be read.
+ * Verifies a manifest for forwarding. One that needs unknown features is checked as far as it can be parsed.
  * @throws AskeeError `codec/*`, `signature/*`
  */
 export function verifyAnnouncement(bytes: Uint8Array): z.output<typeof announcedSchema> {
@@ -239,15 +238,15 @@ export function verifyAnnouncement(bytes: Uint8Array): z.output<typeof announced
   return document.value
 }
 
-/** How far the clocks of two machines that work together may differ. Milliseconds. */
+/** Maximum tolerated clock difference between two nodes, in milliseconds. */
 export const MAX_CLOCK_SKEW = 300_000
 
-/** Whether the manifest says that it was made later than this clock's time allows: its deadline would be worth nothing. */
+/** Whether the creation time is too far in the future. Such a manifest could evade the maximum campaign duration. */
 export function isFromFuture(manifest: Pick<Manifest, 'created'>, now: Timestamp): boolean {
   return manifest.created > now + MAX_CLOCK_SKEW
 }
 
-/** Whether the campaign is over by this clock. */
+/** Whether the campaign's deadline has passed. */
 export function isPast(manifest: Pick<Manifest, 'deadline'>, now: Timestamp): boolean {
   return now >= manifest.deadline
 }

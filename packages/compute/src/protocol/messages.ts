@@ -14,16 +14,16 @@ import { MAX_MANIFEST_BYTES } from './manifest.ts'
 import { INLINE_INPUT_BYTES, INLINE_OUTPUT_BYTES, MAX_BATCH, MAX_STATE_BYTES } from './names.ts'
 import { MAX_PLACES, MAX_TRACE_BYTES } from './trace.ts'
 
-/** Room for the envelope of a signed document. */
+/** Allowance in bytes for the envelope of a signed document. */
 const ENVELOPE = 256
-/** Longest consent token. Characters. */
+/** Maximum length of a consent token in characters. */
 const MAX_TOKEN_LENGTH = 8192
 
 const batch = <S extends z.ZodType>(item: S) => z.array(item).max(MAX_BATCH)
 const leases = batch(leaseField)
 const refusals = batch(z.strictObject({ lease: leaseField, code: codeField }))
 
-/** Names that this version does not know are no fault: their sender is newer. */
+/** Unknown feature names are allowed, because the sender may be newer. */
 const features = z.array(z.string().min(1).max(MAX_FEATURE_LENGTH)).max(MAX_FEATURES)
 
 const offerFields = {
@@ -32,9 +32,9 @@ const offerFields = {
   capabilities: z.strictObject({
     engine: z.enum(['v8', 'wasmtime']),
     tier: z.enum(['contained', 'process']),
-    /** Tasks run at once. */
+    /** Number of concurrent tasks. */
     slots: z.number().int().min(1).max(1024),
-    /** Leases taken before they run. */
+    /** Maximum number of queued leases. */
     queue: z.number().int().min(1).max(4096),
     memoryBytes: z.number().int().positive(),
   }),
@@ -60,7 +60,7 @@ const assignedLease = z.strictObject({
   input: digestField,
   /** The input itself when it is small, else null: fetch it as a block. */
   bytes: blobField(INLINE_INPUT_BYTES).nullable(),
-  /** Time left, in milliseconds: clocks of two machines differ, spans hardly. */
+  /** Time until the lease expires, in milliseconds. It is relative because clocks differ between machines. */
   expiresIn: z.number().int().positive(),
 })
 export const assignSchema = z.strictObject({
@@ -71,7 +71,7 @@ export const assignSchema = z.strictObject({
 export const savedAssignSchema = z.strictObject({
   v: z.literal(2),
   ...assignFields,
-  /** `saved`: where another node left the task, or null. */
+  /** `saved`: another node's checkpoint of the task, or null. */
   leases: batch(assignedLease.extend({ saved: savedProgress.nullable() })),
 })
 /** `index`: digest of the block that lists its chunks. `cpuTime`: milliseconds from the start of the task. */
@@ -115,9 +115,9 @@ export const revealAnswerSchema = z.strictObject({
       }),
     )
     .max(MAX_RECEIPTS),
-  /** Not held here. */
+  /** Leases that the worker does not hold. */
   unknown: leases,
-  /** Not to be shown any more: the consent has ended. */
+  /** Leases that may no longer be revealed because their consent has ended. */
   refused: refusals,
 })
 
@@ -153,18 +153,18 @@ export const traceQuestionSchema = z.strictObject({
   lease: leaseField,
   /** The input itself when it is small, else null: fetch it as a block. */
   input: blobField(INLINE_INPUT_BYTES).nullable(),
-  /** Where to look: units of fuel, from few to many. */
+  /** The fuel values to report on, in ascending order. */
   at: z.array(fuelField).min(1).max(MAX_PLACES),
-  /** Whether the state at the last of these places is wanted. */
+  /** Whether to include the state at the last of these points. */
   state: z.boolean(),
 })
 export const traceAnswerSchema = z.strictObject({
-  /** A signed Trace, or null while it is computed: ask again. */
+  /** A signed Trace, or null if it is still being computed and the request should be repeated. */
   document: blobField(MAX_TRACE_BYTES).nullable(),
   state: blobField(MAX_STATE_BYTES).nullable(),
 })
 
-/** `challenge`: 32 bytes that the asker chose at random. */
+/** `challenge`: 32 random bytes chosen by the requester. */
 export const claimsQuestionSchema = z.strictObject({ v: z.literal(1), challenge: blobField(32) })
 
 /** A signed Settlement. */

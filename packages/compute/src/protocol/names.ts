@@ -1,45 +1,45 @@
 import type { ProtocolLimits, ProtocolName } from '@askee/core'
 
 /**
- * Requests between a requester and a worker. The arrow shows who asks. A released name keeps its message for ever; a changed
- * message gets a new name, which only nodes with its feature are asked for (`features.ts`).
+ * Request protocols between a requester and a worker; each arrow points from sender to receiver. A released protocol
+ * never changes. A changed message gets a new name, used only with nodes that list its feature (`features.ts`).
  */
 export const PROTOCOLS = {
-  /** worker → requester: I may work for this campaign, here is the consent. */
+  /** worker → requester: an offer to work for a campaign, with the consent token. */
   offer: '/askee/compute/offer/1',
-  /** The same with the features that the worker knows; the answer has the requester's. */
+  /** Like `offer`, with the worker's features. The response lists the requester's. */
   featuredOffer: '/askee/compute/offer/2',
-  /** requester → worker: leases. */
+  /** requester → worker: new leases. */
   assign: '/askee/compute/assign/1',
-  /** The same where another node left one of the tasks half done, and from where it goes on. Of the feature `checkpoints`. */
+  /** Like `assign`, with another node's checkpoint to resume from. Feature `checkpoints`. */
   savedAssign: '/askee/compute/assign/2',
-  /** The same with checkpoints that f+1 replicas agreed on. Of the feature `long-tasks`. */
+  /** Like `assign`, with checkpoints that f+1 replicas agreed on. Feature `long-tasks`. */
   resumeAssign: '/askee/compute/assign/3',
-  /** worker → requester: the CPU time and newest checkpoint of a running task. Of the feature `long-tasks`. */
+  /** worker → requester: the CPU time and newest checkpoint of a running task. Feature `long-tasks`. */
   progress: '/askee/compute/progress/1',
-  /** worker → requester: a consent covers the campaign, but the machine takes no work now. Of the feature `long-tasks`. */
+  /** worker → requester: a consent covers the campaign, but the worker is paused. Feature `long-tasks`. */
   paused: '/askee/compute/paused/1',
   /** worker → requester: leases still held. */
   heartbeat: '/askee/compute/heartbeat/1',
-  /** The same of tasks that stand still for now. Of the feature `frozen-tasks`. */
+  /** Like `heartbeat`, for frozen tasks. Feature `frozen-tasks`. */
   frozen: '/askee/compute/frozen/1',
   /** worker → requester: commitments, and leases that failed. */
   commit: '/askee/compute/commit/1',
-  /** requester → worker: show what you committed to. */
+  /** requester → worker: a request to reveal committed results. */
   reveal: '/askee/compute/reveal/1',
-  /** requester → worker: how it was decided. */
+  /** requester → worker: the decision and credit for each lease. */
   settle: '/askee/compute/settle/1',
-  /** worker → requester: where a task stands. Of the feature `checkpoints`. */
+  /** worker → requester: a task's newest checkpoint. Feature `checkpoints`. */
   checkpoint: '/askee/compute/checkpoint/1',
-  /** requester → worker: where a task stood on the way to its result. Of the feature `disputes`. */
+  /** requester → worker: a request for intermediate states of a task. Feature `disputes`. */
   trace: '/askee/compute/trace/1',
-  /** requester → worker: what software are you? Of the feature `claims`. */
+  /** requester → worker: a request for a signed statement about the worker's software. Feature `claims`. */
   claims: '/askee/compute/claims/1',
 } as const satisfies Record<string, ProtocolName>
 
 const MIB = 1024 * 1024
 
-/** Most entries in one batch, whatever it holds. */
+/** Maximum number of entries in any batch. */
 export const MAX_BATCH = 512
 /** Inputs up to this size travel inside the assignment; larger ones are fetched as blocks. Bytes. */
 export const INLINE_INPUT_BYTES = 16 * 1024
@@ -48,22 +48,22 @@ export const INLINE_OUTPUT_BYTES = 64 * 1024
 /** Payload after which a batch is cut, so that it stays below `maxRequestBytes` with its framing. */
 export const BATCH_PAYLOAD_BYTES = 512 * 1024
 export const MAX_MESSAGE_BYTES = MIB
-/** What an assignment may have that comes from a requester to whom nothing was offered. Bytes: a manifest and some leases. */
+/** Maximum size of an assignment from a requester that got no offer: enough for a manifest and a few leases. */
 export const STRANGE_ASSIGN_BYTES = 16 * 1024
-/** Outputs that the receipts of one reveal may name together, fetched or not. Bytes; one output is always let through. */
+/** Maximum total output size in one reveal, inline or not. A single output is always allowed. */
 export const REVEAL_OUTPUT_BYTES = 16 * MIB
 /** Largest checkpoint that travels as one block, to or from nodes without the feature `long-tasks`. */
 export const MAX_CHECKPOINT_BYTES = 64 * MIB
-/** Tasks with a larger state between two steps are not disputed about. */
+/** Maximum state size of a task that can be disputed. */
 export const MAX_STATE_BYTES = 16 * MIB
 export const MAX_MODULE_BYTES = 16 * MIB
 export const MAX_INPUT_BYTES = 256 * MIB
-/** What every node takes; above it a campaign needs `large-inputs`. */
+/** The input size that every node accepts. Larger inputs need the feature `large-inputs`. */
 export const COMMON_INPUT_BYTES = 16 * MIB
 
 /**
- * What one peer may send (NET-5). A working pair exchanges a batch about every 10 ms in each direction at most, so 200
- * a second with a burst of the same leaves room without letting a flood through. Offers are rare by nature.
+ * Per-peer limits (NET-5). A busy pair of nodes exchanges at most one batch per 10 ms in each direction, so 200 per
+ * second leaves headroom without admitting a flood. Offers are much rarer.
  */
 const BATCHES: ProtocolLimits = {
   maxRequestBytes: MAX_MESSAGE_BYTES,

@@ -1,6 +1,6 @@
 import { type AskeeError, errorCode } from '@askee/core'
 
-/** The worker's own code when it refused, the mesh's when it could not be asked. */
+/** The peer's error code if it refused the request, or the mesh's error code if the request failed. */
 export function refusalCode(error: unknown): string {
   const code = errorCode(error) ?? 'compute/internal'
   if (code === 'mesh/rate-limited') return 'compute/busy'

@@ -1,7 +1,7 @@
 import { type Digest, digestBytes, domainHash, type Fuel, type LeaseId, type NodeId, utf8 } from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
 
-/** What a receipt claims, with the output named by its digest. */
+/** The result that a receipt claims, with the output given as a digest. */
 export interface Claim {
   readonly module: Digest
   readonly input: Digest
@@ -11,16 +11,16 @@ export interface Claim {
 }
 
 /**
- * The digest that a worker commits to. Over the output's digest, not its bytes: so a commitment and a receipt, both
- * signed, show a broken promise to anybody who has nothing else.
+ * The digest that a worker commits to. It covers the output's digest instead of its bytes, so a signed commitment and
+ * receipt are enough to prove a broken commitment.
  */
 export function claimDigest({ module, input, output, trap, fuel }: Claim): Digest {
   return domainHash('askee/claim/1', utf8([module, input, output, trap ?? '', fuel].join('/')))
 }
 
 /**
- * What a worker promises before anybody reveals. The nonce hides the result from those who could guess it; node and
- * lease bind it, so that another node's commitment is worth nothing to a copier.
+ * The commitment that a worker sends before any result is revealed. The nonce hides a guessable result. The node and
+ * lease ids make a copied commitment useless to another node.
  * @param nonce 32 bytes
  */
 export function commitmentOf(claim: Digest, nonce: Uint8Array, node: NodeId, lease: LeaseId): Digest {

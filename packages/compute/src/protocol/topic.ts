@@ -1,28 +1,31 @@
 import type { Clock, TopicName, TopicRules } from '@askee/core'
 import { isFromFuture, isPast, MAX_MANIFEST_BYTES, verifyAnnouncement } from './manifest.ts'
 
-/** Where campaigns are announced that every version can work for: signed manifests of versions 1 and 2, nothing else. */
+/** The pubsub topic for signed manifests of versions 1 and 2, which every release supports. */
 export const CAMPAIGN_TOPIC: TopicName = '/askee/topic/campaigns/1'
-/** Manifests of version 3 and above. Agents of the first release would punish whoever passes one on, and do not listen here. */
+/**
+ * The topic for manifests of version 3 and above. It is separate because the first release would penalize peers that
+ * forward them.
+ */
 export const FEATURED_CAMPAIGN_TOPIC: TopicName = '/askee/topic/campaigns/2'
 
-/** Where a campaign with this manifest is announced. */
+/** The topic on which a manifest of this version is announced. */
 export function topicOf({ v }: { readonly v: number }): TopicName {
   return v < 3 ? CAMPAIGN_TOPIC : FEATURED_CAMPAIGN_TOPIC
 }
 
 const ENVELOPE = 256
 /**
- * Announcements a second of one requester. A campaign is announced every second at first and once a minute later, so that
- * this carries a hundred campaigns, and twenty that begin together; verifying more would cost every volunteer.
+ * Maximum announcements per second from one requester, which bounds volunteers' verification cost. A campaign is
+ * announced every second at first and later once a minute, so this allows 100 campaigns, 20 of them starting together.
  */
 const AUTHOR_RATE = 2
 const AUTHOR_BURST = 20
 
 /**
- * The topics of this package with their rules, to be declared when the mesh is made. A manifest that is not signed by
- * its author is rejected; one that is over, or not made yet, is dropped without blame, because clocks differ. One that needs
- * features unknown here is passed on to those who may know them.
+ * This package's pubsub topics and validation rules, to be passed when the mesh is created. A manifest not signed by
+ * its author is rejected. An expired or future one is ignored without penalty, because clocks differ. One that needs
+ * unknown features is still forwarded.
  */
 export function computeTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([CAMPAIGN_TOPIC, FEATURED_CAMPAIGN_TOPIC].map((topic) => [topic, rulesOf(topic, clock)]))

@@ -4,16 +4,16 @@ import { z } from 'zod'
 import { campaignField, digestField, fuelField, nodeField } from './fields.ts'
 
 const DOMAIN = 'askee/trace/1'
-/** Places that one question names, at most. Each costs the start of a process; fewer cost more questions. */
+/** Maximum trace points per request. Each point starts a process, while fewer points need more round trips. */
 export const MAX_PLACES = 4
 export const MAX_TRACE_BYTES = 8 * 1024
 
 const placeSchema = z.strictObject({
-  /** The first end of a step at which the task has used so much fuel, or its end. */
+  /** The requested fuel value. The point is the first step boundary at or after it, or the end of the task. */
   at: fuelField,
-  /** Fuel that it has used there. */
+  /** The fuel actually used at that point. */
   reached: fuelField,
-  /** SHA-256 of the state there (`State of a checkpoint` of FRAMES.md); at the end the claim digest of its result. */
+  /** SHA-256 of the state (see "State of a checkpoint" in FRAMES.md), or the result's claim digest at the end. */
   digest: digestField,
   end: z.boolean(),
 })
@@ -30,12 +30,12 @@ const traceSchema = z.strictObject({
     .refine(isOneRun, 'expected places of one run, in order'),
 })
 
-/** Where a task is when it has used some fuel. */
+/** The state of a task after it has used a given amount of fuel. */
 export type Place = z.output<typeof placeSchema>
-/** What a node says of the way to its result. */
+/** A node's signed report of a task's intermediate states. */
 export type Trace = z.output<typeof traceSchema>
 
-/** Places come in order, and one that reaches the next is the next. */
+/** Whether the points are ascending and consistent: a point that overshoots the next one must equal it. */
 function isOneRun(places: readonly Place[]): boolean {
   return places.every((place, index) => {
     const before = places[index - 1]
@@ -46,7 +46,7 @@ function isOneRun(places: readonly Place[]): boolean {
   })
 }
 
-/** Whether both are the same state, or the same end. */
+/** Whether two trace points describe the same state or the same final result. */
 export function isSame(one: Place, other: Place): boolean {
   return one.digest === other.digest && one.reached === other.reached && one.end === other.end
 }

@@ -3,10 +3,10 @@ import type { AdmittedWork } from '../api.ts'
 import { isLive } from './room.ts'
 import type { WorkerLease } from './state.ts'
 
-/** Told to requesters while the owner wants no work: they wait for this node, and blame it for nothing. */
+/** The code sent to requesters while the owner admits no work. They wait for this node and do not penalize it. */
 export const NOT_NOW = 'consent/suspended'
 
-/** Leases that stay when so much is admitted. */
+/** The lease stages that may continue at each admission level. */
 const KEPT_STAGES: Readonly<Record<AdmittedWork, readonly WorkerLease['stage'][]>> = {
   all: ['queued', 'fetching', 'running'],
   begun: ['fetching', 'running'],
@@ -14,7 +14,7 @@ const KEPT_STAGES: Readonly<Record<AdmittedWork, readonly WorkerLease['stage'][]
   nothing: [],
 }
 
-/** Those that end when no more than this is admitted. */
+/** The leases that must end at this admission level. */
 export function endedBy(work: AdmittedWork, leases: Iterable<WorkerLease>): LeaseId[] {
   const ended = [...leases].filter((lease) => isLive(lease) && !KEPT_STAGES[work].includes(lease.stage))
   return ended.map(({ id }) => id)

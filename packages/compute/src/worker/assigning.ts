@@ -20,7 +20,7 @@ export interface AssigningComponents {
   readonly admitted: () => AdmittedWork
 }
 
-/** Takes leases, from requesters and from before a restart, as far as consent and room allow. */
+/** Accepts leases from requesters, and restores leases after a restart, within the limits of consent and capacity. */
 export class Assigning {
   readonly #components: AssigningComponents
 
@@ -67,7 +67,7 @@ export class Assigning {
     return { accepted: [...accepted], refused: [...(answer?.refused ?? [])] }
   }
 
-  /** Takes up the tasks that were under way when this machine stopped; their requesters hear of it by the next heartbeat. */
+  /** Resumes the tasks that were running when the worker stopped. The next heartbeat notifies their requesters. */
   goOn(): void {
     const { saved } = this.#components
     for (const { lease, task, consent, manifest, input, bytes, left } of saved.read()) {

@@ -1,6 +1,6 @@
 import { AskeeError, type Clock, type Milliseconds, type Timers } from '@askee/core'
 
-/** `message`: what somebody waits for, ahead of every `block`. */
+/** Transfer priority. A `message` has a peer waiting for it, and goes before every `block`. */
 export type Urgency = 'message' | 'block'
 
 interface Waiting {
@@ -8,18 +8,18 @@ interface Waiting {
   readonly go: () => void
 }
 
-/** The largest message, or chunk of a block, with its frames. Bytes. */
+/** Size of the largest message or block chunk, including framing. */
 const LARGEST_BYTES = 1.25 * 1024 * 1024
-/** Timers are no more exact than some milliseconds: what a fast line carries meanwhile is not lost. */
+/** The burst covers this much time, so that timer jitter does not waste bandwidth on a fast connection. */
 const SLACK_MS = 100
-/** Longest wait before it is looked again: a timer holds no more than 24 days. */
+/** Maximum timer delay before the queue is checked again. Timers overflow after 24 days. */
 const LONGEST_WAIT_MS = 60_000
-/** Sums of fractions. */
+/** Tolerance for floating-point error. */
 const ROUNDING = 1e-6
 
 /**
- * A token bucket that makes who wants more wait, in order, messages before blocks. What is sent is paid for first; what is
- * known only after it came is owed by those who come next.
+ * A token bucket whose callers wait in order, messages before blocks. Outgoing bytes are paid for in advance. Bytes
+ * that arrive unannounced become a debt that delays later callers.
  */
 export class BandwidthShare {
   readonly #clock: Clock
@@ -30,7 +30,7 @@ export class BandwidthShare {
   #at: Milliseconds
   #cancelTimer = (): void => {}
 
-  /** @param bytesPerSecond averaged; at first so much more is free at once as a burst may be */
+  /** @param bytesPerSecond the average rate; the bucket starts full */
   constructor(components: { readonly clock: Clock; readonly timers: Timers }, bytesPerSecond: number) {
     this.#clock = components.clock
     this.#timers = components.timers
@@ -39,15 +39,15 @@ export class BandwidthShare {
     this.#at = this.#clock.monotonic()
   }
 
-  /** The rate from now on. */
+  /** Changes the rate. */
   set bytesPerSecond(bytesPerSecond: number) {
     this.#refill()
     this.#bytesPerMs = bytesPerSecond / 1000
   }
 
   /**
-   * Resolves when so many bytes may travel.
-   * @param limit ends the waiting; longer than `within` nobody waits
+   * Resolves when `bytes` may be transferred.
+   * @param limit `signal` aborts the wait, and `within` is its timeout
    * @throws AskeeError `mesh/rate-limited`, or the signal's reason
    */
   async take(
@@ -86,20 +86,20 @@ export class BandwidthShare {
     }
   }
 
-  /** So many bytes of what was taken did not travel. */
+  /** Refunds bytes that were paid for but not transferred. */
   giveBack(bytes: number): void {
     this.#refill()
     this.#tokens = Math.min(this.#burst, this.#tokens + bytes)
     this.#pump()
   }
 
-  /** So many bytes travelled that nobody had taken. */
+  /** Charges bytes that were transferred without waiting. */
   owe(bytes: number): void {
     this.#refill()
     this.#tokens -= bytes
   }
 
-  /** All is paid for, and nobody waits: it is as a new one. */
+  /** Whether the bucket is full and has no waiters, so that it can be discarded. */
   get isFresh(): boolean {
     this.#refill()
     const { message, block } = this.#waiting

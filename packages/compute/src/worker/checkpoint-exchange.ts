@@ -41,26 +41,26 @@ export interface CheckpointExchangeComponents {
   readonly gated: GatedWork
   readonly bandwidth: ConsentBandwidth
   readonly holdings: Holdings
-  /** Whether the requester said that it knows the feature. */
+  /** Whether the requester advertised the feature. */
   readonly knows: (requester: NodeId, feature: Feature) => boolean
 }
 
-/** A report and its answer, roughly. */
+/** Approximate size of a report and its response. */
 const MESSAGE_BYTES = 512
-/** A result waits for its last progress report, so that one must not take long. */
+/** Kept short, because a result waits for its last progress report. */
 const REPORT_TIMEOUT: Milliseconds = 5000
 
 /** Reports progress to requesters, lets them download checkpoints, and downloads the checkpoints of other nodes. */
 export class CheckpointExchange {
   readonly #components: CheckpointExchangeComponents
-  /** The checkpoints of each lease that its requester may download, by index, oldest first, with what withdraws them. */
+  /** The checkpoints of each lease that its requester may download, oldest first: index digest to withdraw function. */
   readonly #offered = new Map<LeaseId, Map<Digest, () => void>>()
 
   constructor(components: CheckpointExchangeComponents) {
     this.#components = components
   }
 
-  /** Whether the campaign's requester takes progress reports and renews leases. */
+  /** Whether the campaign's requester accepts progress reports and renews leases. */
   takesProgress({ manifest }: Pick<Permit, 'manifest'>): boolean {
     return manifest.ceilings !== undefined || this.#components.knows(manifest.requester, 'long-tasks')
   }
@@ -118,7 +118,7 @@ export class CheckpointExchange {
   ): Promise<void> {
     const { index, chunks } = stored
     const bytes = totalBytes(chunks)
-    // A checkpoint would reveal what is only to be proven.
+    // A checkpoint would reveal the answer that the proof keeps secret.
     if (isProven(permit.manifest) || signal.aborted) return
     let keep: Digest | null = null
     if (this.takesProgress(permit)) {
@@ -159,7 +159,7 @@ export class CheckpointExchange {
     }
   }
 
-  /** The lease no longer runs. Blocks that the task's saved checkpoint needs stay pinned by it. */
+  /** Withdraws the checkpoints offered for a lease. Blocks of the task's saved checkpoint stay pinned. */
   withdraw(lease: LeaseId): void {
     for (const withdraw of this.#offered.get(lease)?.values() ?? []) withdraw()
     this.#offered.delete(lease)

@@ -1,15 +1,15 @@
 import type { Fuel, Milliseconds } from '@askee/core'
 
 export interface CheckpointPolicy {
-  /** CPU time after which a task is saved at the latest. */
+  /** Maximum CPU time between two checkpoints. */
   readonly checkpointPeriod: Milliseconds
-  /** Replicas stop at the multiples of this fuel, so that they can compare their checkpoints. */
+  /** Replicas stop at multiples of this amount of fuel, so that they can compare their checkpoints. */
   readonly checkpointFuel: bigint
 }
 
-/** Larger checkpoints are made less often, to spare the disk. */
+/** Checkpoints above this size are made less often, to reduce disk writes. */
 const CHEAP_BYTES = 64 * 1024 ** 2
-/** Even the largest is saved every few minutes. */
+/** Caps on the scaling, so that even the largest task is saved every few minutes. */
 const MAX_FUEL_SCALE = 4
 const MAX_PERIOD_SCALE = 2
 

@@ -9,7 +9,7 @@ export interface StoredCheckpoint {
   readonly chunks: readonly Chunk[]
   /** Adds a holder. */
   retain(): void
-  /** @param blocks `keep`: they stay on disk until the consent needs the room */
+  /** @param blocks `keep` leaves the blocks on disk until the consent needs the space */
   release(blocks: 'delete' | 'keep'): void
 }
 
@@ -25,7 +25,7 @@ export class CheckpointStore {
 
   /**
    * @param form `whole` for a requester that downloads checkpoints as one block
-   * @throws AskeeError `consent/*`, `blocks/full`, or the disk's error; nothing of the checkpoint stays then
+   * @throws AskeeError `consent/*`, `blocks/full`, or an I/O error; the partial checkpoint is then deleted
    */
   async write(permit: Permit, checkpoint: Checkpoint, form: 'chunks' | 'whole'): Promise<StoredCheckpoint> {
     const turn = new TurnLimit(this.#components)

@@ -5,7 +5,8 @@ import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { WorkerComponents } from './components.ts'
 
 /**
- * Says which software this is to requesters that decide about an offer, and to them only then (CON-1); the returned function ends that.
+ * Serves signed software claims, only to requesters with a pending offer from this node (CON-1).
+ * @returns a function that unregisters the handler
  */
 export function openClaimsDoor(
   { mesh, identity, executor }: Pick<WorkerComponents, 'mesh' | 'identity' | 'executor'>,

@@ -11,7 +11,7 @@ import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import type { Sealing } from '@askee/store'
 
-/** What a worker stands on. */
+/** The worker's dependencies. */
 export interface WorkerComponents {
   readonly mesh: Mesh
   readonly identity: Identity
@@ -20,22 +20,22 @@ export interface WorkerComponents {
   readonly random: Random
   readonly logger: Logger
   readonly executor: Executor
-  /** Shows that answers are known where a requester wants no more. Without it this node takes no such work. */
+  /** Generates zero-knowledge proofs. Without it, the node accepts no campaigns that require them. */
   readonly prover?: Prover
-  /** Asked at every door: offer, assignment, fetching, start, reveal, and at each heartbeat. */
+  /** Checked on every offer, assignment, fetch, task start, reveal and heartbeat. */
   readonly consents: ConsentGate
-  /** Whether a task may run in a process in which another one of its consent ran; default: always. */
+  /** Whether a task may reuse the process of an earlier task under the same consent. Default: always. */
   readonly mayFollow?: (question: ConsentQuestion) => boolean
   /** Lifts a freeze that is imposed from outside, so that tasks that are being stopped can reach a checkpoint. */
   readonly thaw?: () => void
-  /** Tells of the end of consents in the same turn. */
+  /** Notifies the worker synchronously when consents end. */
   readonly endings: ConsentEndings
-  /** Where uses of consents are written down. */
+  /** Records each use of a consent. */
   readonly uses: ConsentUses
-  /** Where it is noted what is kept under which consent, so that its end erases it. */
+  /** Records which data is stored under which consent, so that it can be erased when the consent ends. */
   readonly holdings: ConsentHoldings
   /** The store that the mesh serves blocks from: large outputs are pinned in it. */
   readonly blocks: BlockStore
-  /** Encrypts the ledger; without it the file is plain. */
+  /** Encrypts the ledger. Without it, the file is unencrypted. */
   readonly sealing?: Sealing
 }

@@ -19,7 +19,7 @@ export interface ComputingComponents extends ExecutionComponents {
 /** Computes the tasks of leases and reports each outcome to the state machine. */
 export class Computing {
   readonly #components: ComputingComponents
-  /** Leases whose tasks are under way, and why each ended if it has. */
+  /** Leases with a task in progress, and the reason why each lease ended, if it has. */
   readonly #active = new Map<Materials, { readonly lease: WorkerLease; reason: string | null }>()
 
   constructor(components: ComputingComponents) {
@@ -48,7 +48,7 @@ export class Computing {
       if (consents.includes(consent)) suspension?.abort()
   }
 
-  /** The lease has ended. Its checkpoint is dealt with once its task has stopped. */
+  /** Handles the end of a lease. Its checkpoint is kept or deleted once the task has stopped. */
   ended(lease: Pick<WorkerLease, 'campaign' | 'task'>, materials: Materials, reason: string): void {
     const active = this.#active.get(materials)
     if (active !== undefined) active.reason = reason
@@ -72,7 +72,7 @@ export class Computing {
       // The lease may have ended meanwhile.
       storage.withdraw(id)
       if (!holdings.complete(id, materials, result)) return
-      // Before the commitment: a second run under this lease could contradict it.
+      // Delete the checkpoint before committing: a second run under this lease could contradict the commitment.
       saved.forget(lease)
       const { outputBytes, fuel } = result
       leases.step({ type: 'computed', now: clock.now(), lease: id, outputBytes, fuel })

@@ -9,23 +9,23 @@ export interface ConsentBandwidthComponents {
   readonly timers: Timers
 }
 
-/** What carries a byte takes of the line too: TCP, IP, Noise and yamux come to 5 to 7 %, sessions to some hundred bytes a message. */
+/** Transport overhead. TCP, IP, Noise and yamux add 5 to 7 %, and sessions add a few hundred bytes per message. */
 const CARRIER_SHARE = 1.08
 const CARRIER_BYTES = 512
 
-/** One consent's. */
+/** The bandwidth accounting of one consent. */
 interface Line {
   readonly share: BandwidthShare
   readonly requester: NodeId
   /** Any token of the consent. */
   readonly token: string
-  /** Bytes that travelled. */
+  /** Measures the bytes transferred. */
   readonly meter: Meter
 }
 
 /**
- * The line of each consent (CON-2): all that is fetched from its requester or sent to it, both directions together, waits
- * until the consent's rate allows it. No consent waits for another.
+ * Enforces each consent's bandwidth limit (CON-2) on all traffic with its requester, both directions combined. Consents
+ * do not delay each other.
  */
 export class ConsentBandwidth {
   readonly #components: ConsentBandwidthComponents
@@ -35,12 +35,12 @@ export class ConsentBandwidth {
     this.#components = components
   }
 
-  /** Lines that are counted. */
+  /** Number of consents being tracked. */
   get size(): number {
     return this.#lines.size
   }
 
-  /** Forgets the lines of consents that have ended, as soon as nothing is owed or waits there. */
+  /** Drops the buckets of ended consents once they have no debt and no waiters. */
   prune(): void {
     for (const [consent, { share, token }] of this.#lines) {
       const hasEnded = this.#components.consents.hasEnded(token)
@@ -48,21 +48,21 @@ export class ConsentBandwidth {
     }
   }
 
-  /** Bytes that travel in a second under a consent now, named by any of its tokens. */
+  /** The current transfer rate under the consent that a token belongs to. */
   bytesPerSecond(token: string): number {
     const limits = this.#components.consents.limitsOf(token)
     return (limits && this.#lines.get(limits.consent)?.meter.perSecond) ?? 0
   }
 
-  /** Whether anything may travel at all. */
+  /** Whether the consent allows any traffic. */
   isOpen(token: string): boolean {
     const limits = this.#components.consents.limitsOf(token)
     return limits === undefined || limits.bytesPerSecond > 0
   }
 
   /**
-   * Resolves when a message of so many bytes may travel.
-   * @throws AskeeError `mesh/rate-limited` when that takes longer than `within`, or the signal's reason
+   * Resolves when a message of `bytes` may be transferred.
+   * @throws AskeeError `mesh/rate-limited` if that takes longer than `within`, or the signal's reason
    */
   async take(
     token: string,
@@ -76,8 +76,8 @@ export class ConsentBandwidth {
   }
 
   /**
-   * A message of so many bytes came from `from`, whatever is done about it: all else of that consent waits for it.
-   * @param token what it cites; one that is not for `from` does not pay, but another that is
+   * Charges a received message, even one that is rejected, which delays the consent's other traffic.
+   * @param token the consent that the message cites; if it is not for `from`, another consent for `from` is charged
    */
   came(from: NodeId, token: string | undefined, bytes: number): void {
     const line = this.#lineFor(from, token)
@@ -85,7 +85,7 @@ export class ConsentBandwidth {
     line?.meter.add(onTheLine(bytes))
   }
 
-  /** Resolves when the answer to such a message, so many bytes, may travel. */
+  /** Resolves when a response of `bytes` to a received message may be sent. */
   async takeOf(from: NodeId, token: string | undefined, bytes: number, signal: AbortSignal): Promise<void> {
     const line = this.#lineFor(from, token)
     const all = Math.ceil(bytes * CARRIER_SHARE)
@@ -93,7 +93,7 @@ export class ConsentBandwidth {
     line?.meter.add(all)
   }
 
-  /** Of a message that was waited for as one of `taken` bytes only so many came, or more. */
+  /** Corrects the charge for a transfer that was paid for as `taken` bytes, once its real size is known. */
   correct(token: string, taken: number, came: number): void {
     const line = this.#lineOf(token)
     const more = onTheLine(came) - onTheLine(taken)
@@ -102,7 +102,7 @@ export class ConsentBandwidth {
     line?.meter.add(more)
   }
 
-  /** None for what is not held here: then no gate is open for it either. */
+  /** Undefined for an unknown consent, for which the consent gate refuses all work anyway. */
   #lineOf(token: string): Line | undefined {
     const limits = this.#components.consents.limitsOf(token)
     if (limits === undefined) return undefined

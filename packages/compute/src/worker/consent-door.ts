@@ -7,19 +7,19 @@ import type { ConsentStorage } from './consent-storage.ts'
 import { questionOf } from './gated-work.ts'
 import type { WorkerLease } from './state.ts'
 
-/** Leases under one consent that has ended, and the code of why. */
+/** The leases under one ended consent, and the error code that gives the reason. */
 export interface EndedConsent {
   readonly leases: readonly LeaseId[]
   readonly code: string
 }
 
-/** What holds a consent to its disk and its line. */
+/** The enforcers of each consent's disk and bandwidth limits. */
 export interface ConsentDoorLimits {
   readonly storage: ConsentStorage
   readonly bandwidth: ConsentBandwidth
 }
 
-/** The consents of this machine's owner as the worker's doors ask them (CON-1). */
+/** Decides whether the owner's consents admit an offer or a lease (CON-1). */
 export class ConsentDoor {
   readonly #consents: ConsentGate
   readonly #reputation: (requester: NodeId) => number
@@ -31,31 +31,31 @@ export class ConsentDoor {
     this.#limits = limits
   }
 
-  /** A live consent that covers the campaign's tasks and has room for one, or undefined. */
+  /** A live consent that covers the campaign and has disk space for one task, or undefined. */
   covering(manifest: Manifest): ReturnType<ConsentGate['covering']> {
     const covering = this.#consents.covering(questionOf(manifest, this.#reputation))
     if (covering === undefined) return undefined
     const { bandwidth, storage } = this.#limits
     const { id } = covering.claims
     if (!bandwidth.isOpen(id)) return undefined
-    // Its module has to be kept as well, however small.
+    // The module must be stored too, however small it is.
     return storage.room(id) < storage.leastBytes(reservedOutputBytes(manifest)) ? undefined : covering
   }
 
-  /** Null when the door is open, else the code of the refusal. */
+  /** The error code with which the consent refuses the campaign, or null if it allows it. */
   refusal(manifest: Manifest, consent: string): string | null {
     try {
       this.#consents.check(consent, questionOf(manifest, this.#reputation))
       const { bandwidth, storage } = this.#limits
       if (!bandwidth.isOpen(consent)) return 'consent/bandwidth'
-      // It may have been narrowed since it was offered.
+      // The consent may have been narrowed since the offer.
       return storage.couldHold(consent, reservedOutputBytes(manifest)) ? null : 'consent/storage-never'
     } catch (error) {
       return errorCode(error) ?? 'consent/internal'
     }
   }
 
-  /** Those of the leases whose consent has ended. Asked once for all leases of a campaign under the same consent. */
+  /** Finds the leases whose consent has ended, with one check per campaign and consent. */
   ended(
     leases: readonly WorkerLease[],
     manifestOf: (lease: LeaseId) => SignedManifest | undefined,

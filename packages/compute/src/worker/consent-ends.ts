@@ -19,7 +19,7 @@ export interface ConsentEndsComponents {
   readonly storage: ConsentStorage
 }
 
-/** Ends the work of consents with them. */
+/** Stops the work under a consent when that consent ends. */
 export class ConsentEnds {
   readonly #components: ConsentEndsComponents
 
@@ -27,7 +27,7 @@ export class ConsentEnds {
     this.#components = components
   }
 
-  /** In the turn in which the person ended them (CON-5). */
+  /** Called synchronously when the owner ends consents (CON-5). */
   ended({ tokens, code }: EndedConsents): void {
     const { clock, gate, leases, modules, gated, storage } = this.#components
     const own = leases.all().filter(({ consent }) => tokens.includes(consent))
@@ -38,7 +38,7 @@ export class ConsentEnds {
     storage.forget(tokens.filter((token) => gate.hasEnded(token)))
   }
 
-  /** Ends those of the leases whose consent has ended (CON-1); which they were, and why. */
+  /** Ends the given leases whose consent has ended (CON-1), and returns each with its error code. */
   check(those: readonly WorkerLease[]): { lease: LeaseId; code: string }[] {
     const { clock, consents, leases, holdings } = this.#components
     const now = clock.now()

@@ -14,14 +14,14 @@ export interface ConsentStorageComponents {
 
 /** Disk space that is reserved for one write. */
 export interface Reservation {
-  /** Nothing is written any more: what is there is counted, and may make room for others from now on. Idempotent. Rejects when the disk fails. */
+  /** Ends the write: the file's real size is counted, and it becomes evictable. Idempotent. Rejects on an I/O error. */
   release(): Promise<void>
 }
 
 /**
- * The disk of each consent (CON-2): modules, inputs, results and compiled code that are noted under its tokens, and room
- * promised to results on their way. What two consents need counts for both. Nothing is written before there is room within
- * the limit; what no task needs any more makes room, longest unused first.
+ * Enforces each consent's disk limit (CON-2). It counts modules, inputs, results, compiled code and space reserved for
+ * pending results. Data that two consents share counts for both. Space is reserved before every write, by evicting the
+ * least recently used data that no task needs.
  */
 export class ConsentStorage {
   readonly #components: ConsentStorageComponents
@@ -32,21 +32,21 @@ export class ConsentStorage {
     this.#components = components
   }
 
-  /** Counts what earlier runs left, by the sizes of files alone; what is above a limit goes. */
+  /** Counts the files left by earlier runs, from their sizes alone, and evicts what exceeds a limit. */
   async start(): Promise<void> {
     const { holdings, consents } = this.#components
     this.#shares.clear()
     this.#promised.clear()
     for (const token of holdings.tokens()) {
       const limits = consents.limitsOf(token)
-      // Of a consent that is not held here the erasure takes all away.
+      // Data of an unknown consent is erased elsewhere.
       if (limits === undefined || this.#shares.has(limits.consent)) continue
       await this.#shareOf(limits).recount(limits)
     }
     await this.trim()
   }
 
-  /** Takes away what is above a limit that was narrowed, as far as no task needs it. */
+  /** Evicts data that exceeds a lowered limit, unless a task needs it. */
   async trim(): Promise<void> {
     for (const share of this.#shares.values()) {
       const limits = this.#components.consents.limitsOf(share.token)
@@ -54,29 +54,29 @@ export class ConsentStorage {
     }
   }
 
-  /** What one result of so many bytes may take, where results of that size go to disk. */
+  /** Disk space for one result of this size. Zero for results that are small enough to stay in memory. */
   resultBytes(outputBytes: number): number {
     return outputBytes > INLINE_OUTPUT_BYTES ? this.#components.blocks.diskBytes(outputBytes) : 0
   }
 
-  /** Less than this is of no use to a campaign: a result, and the shortest module. */
+  /** The minimum disk space that a campaign needs: one result and the smallest module. */
   leastBytes(outputBytes: number): number {
     return this.resultBytes(outputBytes) + this.#components.blocks.diskBytes(1)
   }
 
-  /** Whether a campaign with such results could ever be done under this consent; true when it is not held here. */
+  /** Whether the consent's limit could ever fit a campaign with results of this size. True for an unknown consent. */
   couldHold(token: string, outputBytes: number): boolean {
     const limits = this.#components.consents.limitsOf(token)
     return limits === undefined || limits.storageBytes >= this.leastBytes(outputBytes)
   }
 
-  /** Bytes that could be written for new work: what nobody needs would make room. */
+  /** Bytes available for new work, including space that eviction would free. */
   room(token: string): number {
     const limits = this.#components.consents.limitsOf(token)
     return limits === undefined ? 0 : limits.storageBytes - this.#shareOf(limits).needed
   }
 
-  /** Keeps room for a lease's result until it is there or `withdraw` is called. */
+  /** Reserves space for a lease's result until the result is stored or `withdraw` is called. */
   promise(lease: LeaseId, token: string, bytes: number): void {
     if (bytes === 0 || this.#promised.has(lease)) return
     const share = this.#shareOf(this.#limitsOf(token))
@@ -92,9 +92,9 @@ export class ConsentStorage {
   }
 
   /**
-   * Room for a block, before it is written.
-   * @param bytes of its content
-   * @param promised the lease of whose promised room it is
+   * Reserves space for a block before it is written.
+   * @param bytes the size of its content
+   * @param promised the lease whose reserved result space the block uses
    * @throws AskeeError `consent/storage`, `consent/unknown`
    */
   async block(token: string, digest: Digest, bytes: number, promised?: LeaseId): Promise<Reservation> {
@@ -107,10 +107,10 @@ export class ConsentStorage {
   }
 
   /**
-   * Room for a module or an input, before it is written.
-   * @param bytes of its content
-   * @param outputBytes the most that a result of the campaign has: there must be room for both at once
-   * @throws AskeeError `consent/storage`, `consent/storage-never` when no waiting would help, `consent/unknown`
+   * Reserves space for a module or an input before it is written.
+   * @param bytes the size of its content
+   * @param outputBytes the campaign's maximum result size; both must fit at once
+   * @throws AskeeError `consent/storage`, `consent/storage-never` if it can never fit, `consent/unknown`
    */
   async fetched(token: string, digest: Digest, bytes: number, outputBytes: number): Promise<Reservation> {
     const { consent, storageBytes } = this.#limitsOf(token)
@@ -124,8 +124,8 @@ export class ConsentStorage {
   }
 
   /**
-   * Room for what is compiled of a module; undefined when there is none, so that nothing of it may be kept.
-   * @param module the instrumented one
+   * Reserves space for a module's compiled code. Returns undefined if the code must not be cached for lack of space.
+   * @param module digest of the instrumented module
    */
   async compiled(token: string, module: Digest): Promise<Reservation | undefined> {
     const { executor } = this.#components
@@ -133,7 +133,7 @@ export class ConsentStorage {
     if (most === 0) return undefined
     const limits = this.#limitsOf(token)
     const share = this.#shareOf(limits)
-    // What is there is not written anew, or no longer than it was: an engine makes the same of the same.
+    // Cached code needs no more space, because compilation is deterministic.
     const bytes = share.keeps('code', module) ? 0 : most
     return share
       .reserve(limits, { kind: 'code', token, digest: module, bytes }, () => undefined)
@@ -146,24 +146,24 @@ export class ConsentStorage {
     if (limits !== undefined) await this.#shares.get(limits.consent)?.discard(limits, digest)
   }
 
-  /** Resolves when every write and deletion that has begun is counted. */
+  /** Resolves when all pending writes and deletions are counted. */
   async settled(): Promise<void> {
     await Promise.all([...this.#shares.values()].map((share) => share.settled()))
   }
 
-  /** What a consent takes now, and may. Undefined when it is not held here. */
+  /** A consent's disk use and limit, or undefined for an unknown consent. */
   async use(token: string): Promise<StorageUse | undefined> {
     const limits = this.#components.consents.limitsOf(token)
     if (limits === undefined) return undefined
     const counted = this.#shares.get(limits.consent)
     if (counted !== undefined) return { used: counted.used, allowed: limits.storageBytes }
-    // Of one that has ended, perhaps: what its erasure left.
+    // The consent may have ended: count whatever its erasure left.
     const share = new StorageShare(this.#components, token)
     await share.recount(limits)
     return { used: share.used, allowed: limits.storageBytes }
   }
 
-  /** The consents have ended: their erasure takes all away. */
+  /** Stops tracking ended consents. Their data is erased elsewhere. */
   forget(tokens: readonly string[]): void {
     for (const token of tokens) {
       const limits = this.#components.consents.limitsOf(token)
@@ -181,7 +181,7 @@ export class ConsentStorage {
   #shareOf({ consent, tokens }: ConsentLimits): StorageShare {
     let share = this.#shares.get(consent)
     if (share === undefined) {
-      // Its first token names the consent for ever.
+      // The first token identifies a consent across renewals.
       share = new StorageShare(this.#components, tokens.at(-1) ?? consent)
       this.#shares.set(consent, share)
     }

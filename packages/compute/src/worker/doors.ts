@@ -25,7 +25,7 @@ import {
 } from '../protocol/messages.ts'
 import { MAX_MESSAGE_BYTES, PROTOCOL_LIMITS, PROTOCOLS, STRANGE_ASSIGN_BYTES } from '../protocol/names.ts'
 
-/** What the worker does about requests that passed the doors' parsing. Throws AskeeErrors to refuse. */
+/** The worker's handling of parsed requests. A method refuses a request by throwing an AskeeError. */
 export interface WorkerDoorHandlers {
   /** Whether a lease of this requester is held here. Constant time. */
   holdsLeaseOf(requester: NodeId): boolean
@@ -35,17 +35,17 @@ export interface WorkerDoorHandlers {
   reveal(from: NodeId, campaign: CampaignId, leases: readonly LeaseId[]): Promise<RevealAnswer>
   trace(from: NodeId, question: TraceQuestion): Promise<TraceAnswer>
   settle(from: NodeId, settlement: Settlement, document: Uint8Array): void
-  /** The consents that leases of this requester are held under. */
+  /** The consents under which the requester's leases are held. */
   consentsOf(from: NodeId, leases: readonly LeaseId[]): readonly string[]
-  /** A request of `from` took so many bytes of the line of the consent that it cites, or of another one for it. */
+  /** Charges a received request to the consent that it cites, or to another consent for the same requester. */
   came(from: NodeId, consent: string | undefined, bytes: number): void
-  /** Resolves when an answer to `from`, so many bytes, may travel. */
+  /** Resolves when the bandwidth limit allows a response of `bytes` to `from`. */
   pace(from: NodeId, consent: string | undefined, bytes: number, signal: AbortSignal): Promise<void>
-  /** @throws AskeeError with the code of why one of the leases may not be shown any more */
+  /** @throws AskeeError with the reason if one of the leases may no longer be revealed */
   assertShown(from: NodeId, leases: readonly LeaseId[]): void
 }
 
-/** Opens the worker's doors to requesters; the returned function closes them. */
+/** Registers the worker's protocol handlers, and returns a function that unregisters them. */
 export function openWorkerDoors(mesh: Mesh, handlers: WorkerDoorHandlers): () => void {
   const manifests = new RecentManifest()
   const openAssign = (
@@ -77,11 +77,11 @@ export function openWorkerDoors(mesh: Mesh, handlers: WorkerDoorHandlers): () =>
         const message = decode(body, revealSchema, MAX_MESSAGE_BYTES)
         const answer = await handlers.reveal(from, message.campaign, message.leases)
         shown = answer.reveals.map(({ lease }) => lease)
-        // What is shown is under one consent.
+        // All results in one reveal belong to the same consent.
         cite(handlers.consentsOf(from, [...shown, ...message.leases])[0])
         return encode(answer)
       })
-      // CON-1: the wait may have been long.
+      // CON-1: the consent may have ended during the wait.
       handlers.assertShown(from, shown)
       return bytes
     }),
@@ -117,9 +117,9 @@ interface Arrived {
 }
 
 /**
- * What `handle` answers, once it may travel. The request came, whatever is wrong with it and however short its sender waits:
- * it is counted before any waiting (CON-2).
- * @param handle tells under which consent it was asked, as soon as it knows
+ * Returns the response of `handle` once the bandwidth limit allows it. The request is charged before any waiting, even
+ * if it is invalid or its sender gives up (CON-2).
+ * @param handle calls `cite` with the request's consent as soon as that is known
  */
 async function paced(
   handlers: WorkerDoorHandlers,
@@ -140,12 +140,12 @@ async function paced(
   return answer
 }
 
-/** A look that costs next to nothing, before a message of up to 1 MiB is decoded (NET-5). */
+/** A cheap check before decoding a message of up to 1 MiB (NET-5). */
 function assertHolds(handlers: WorkerDoorHandlers, from: NodeId): void {
   if (!handlers.holdsLeaseOf(from)) throw new AskeeError('compute/no-lease', 'no lease of yours is held here')
 }
 
-/** Manifests verified lately, by their bytes: a campaign's assignments all carry the same. */
+/** A cache of verified manifests, keyed by their bytes. All assignments of a campaign carry the same manifest. */
 class RecentManifest {
   static readonly #capacity = 32
   readonly #verified = new Map<string, SignedManifest>()

@@ -1,11 +1,11 @@
 import type { LeaseId, NodeId } from '@askee/core'
 
-/** Leases that were ended here for want of consent, remembered. */
+/** Maximum number of ended leases to remember. */
 const KEPT = 4096
 
 /**
- * Why leases were ended for want of consent. The word of it and the requester's question for the result cross on their
- * way; the answer to that question must not be that nothing is known, which counts as a failure of this node.
+ * Remembers why leases ended for lack of consent. The failure report can cross a reveal request in transit, and
+ * answering that request with "unknown lease" would count as a failure of this node.
  */
 export class EndedLeases {
   readonly #codes = new Map<LeaseId, { readonly requester: NodeId; readonly code: string }>()
@@ -25,7 +25,7 @@ export class EndedLeases {
     return this.#requesters.has(requester)
   }
 
-  /** Those of the leases that were `requester`'s, each with its code. */
+  /** Filters the leases to the requester's ended ones, each with its error code. */
   among(leases: readonly LeaseId[], requester: NodeId): { lease: LeaseId; code: string }[] {
     return leases.flatMap((lease) => {
       const ended = this.#codes.get(lease)

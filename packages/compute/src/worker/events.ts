@@ -1,9 +1,12 @@
 import type { CampaignId, Digest, Fuel, LeaseId, NodeId, Timestamp } from '@askee/core'
 import type { Settlement } from '../protocol/documents.ts'
 
-/** What happens to a worker. Names are the actions of the specification. */
+/** Inputs of the worker's state machine, named after the actions of the TLA+ specification. */
 export type WorkerEvent =
-  /** A campaign was announced. `consent` is the live consent that covers it, `capable` whether this machine could. */
+  /**
+   * A campaign was announced. `consent` is the live consent that covers it; `capable` is whether this machine can run
+   * it.
+   */
   | {
       readonly type: 'announced'
       readonly now: Timestamp
@@ -13,33 +16,33 @@ export type WorkerEvent =
       readonly consent: string | null
       readonly capable: 'capable' | 'incapable'
     }
-  /** Leases came from `from`. `refusal` is the code of the consent's door, null when it is open. */
+  /** Leases arrived from `from`. `refusal` is the error code of the consent check, or null if it passed. */
   | {
       readonly type: 'assigned'
       readonly now: Timestamp
       readonly from: NodeId
       readonly campaign: CampaignId
-      /** Who signed the campaign's manifest. */
+      /** The signer of the campaign's manifest. */
       readonly requester: NodeId
       readonly deadline: Timestamp
       readonly count: number
       readonly consent: string
       readonly refusal: string | null
-      /** Bytes on disk that the consent has room for, and that each result may take of them (CON-2). */
+      /** Free disk space under the consent, and the space that each result may need, in bytes (CON-2). */
       readonly disk: { readonly room: number; readonly each: number }
       readonly module: Digest
-      /** What the campaign allows one task. */
+      /** The campaign's limits for one task. */
       readonly wallTime: number
       readonly outputBytes: number
       readonly leases: readonly {
         readonly lease: LeaseId
         readonly task: number
         readonly expiresIn: number
-        /** Of the input that came along. */
+        /** Size of the inline input. */
         readonly inputBytes: number
       }[]
     }
-  /** Module and input are here, the task runs. */
+  /** The module and input are available, and the task is running. */
   | { readonly type: 'started'; readonly now: Timestamp; readonly lease: LeaseId }
   /** The task ended with a result. */
   | {
@@ -49,9 +52,9 @@ export type WorkerEvent =
       readonly outputBytes: number
       readonly fuel: Fuel
     }
-  /** This node could not or may not do it: no answer of the task. */
+  /** This node could not or may not run the task. The code is not a result of the task. */
   | { readonly type: 'failed'; readonly now: Timestamp; readonly lease: LeaseId; readonly code: string }
-  /** The consent of these leases has ended: nothing of them may leave, done or not. */
+  /** The consent of these leases has ended. No result may be sent, even a finished one. */
   | {
       readonly type: 'consent-ended'
       readonly now: Timestamp
@@ -65,14 +68,14 @@ export type WorkerEvent =
       readonly campaign: CampaignId
       readonly leases: readonly LeaseId[]
     }
-  /** Their receipts left this node in one signed document. */
+  /** The receipts of these leases were sent in one signed document. */
   | {
       readonly type: 'shown'
       readonly now: Timestamp
       readonly leases: readonly LeaseId[]
       readonly document: Digest
     }
-  /** The requester does not want these any more, or does not know them. */
+  /** The requester no longer wants these leases, or does not know them. */
   | {
       readonly type: 'dropped'
       readonly now: Timestamp
@@ -86,11 +89,11 @@ export type WorkerEvent =
       readonly campaign: CampaignId
       readonly settlements: Settlement['settlements']
     }
-  /** The machine slept, or its clock was set: `span` milliseconds passed in which nothing could run here. */
+  /** The machine slept or its clock changed: no task could run for `span` milliseconds. */
   | { readonly type: 'slept'; readonly now: Timestamp; readonly span: number }
   /** The requesters of these leases renew them while their tasks advance. */
   | { readonly type: 'renewable'; readonly now: Timestamp; readonly leases: readonly LeaseId[] }
-  /** Looks at what time alone changes. */
+  /** Checks for expired leases. */
   | { readonly type: 'sweep'; readonly now: Timestamp }
 
 export type WorkerEffect =
@@ -100,9 +103,9 @@ export type WorkerEffect =
       readonly accepted: readonly LeaseId[]
       readonly refused: readonly { readonly lease: LeaseId; readonly code: string }[]
     }
-  /** Fetch and run. */
+  /** Fetch the module and input, and run the task. */
   | { readonly type: 'start'; readonly lease: LeaseId }
-  /** Tell the requester the commitment. */
+  /** Send the commitment to the requester. */
   | {
       readonly type: 'commit'
       readonly lease: LeaseId
@@ -112,7 +115,7 @@ export type WorkerEffect =
       /** The end of the lease. */
       readonly until: Timestamp
     }
-  /** Tell the requester that there will be none. */
+  /** Report to the requester that the lease failed. */
   | {
       readonly type: 'report'
       readonly lease: LeaseId
@@ -127,7 +130,7 @@ export type WorkerEffect =
       readonly leases: readonly LeaseId[]
       readonly unknown: readonly LeaseId[]
     }
-  /** So much more is owed by the requester: what its settlement says and this node's receipts bear out. */
+  /** The requester's settlement added this much credit, as validated against this node's receipts. */
   | { readonly type: 'credited'; readonly requester: NodeId; readonly credit: Fuel }
-  /** Stop what runs for it, if anything, and forget its data. */
+  /** Stop the lease's task, if it is running, and drop its data. */
   | { readonly type: 'forget'; readonly lease: LeaseId; readonly reason: string }

@@ -23,16 +23,18 @@ export interface ExecutionComponents extends TaskRunComponents {
   readonly mesh: Mesh
   readonly nonces: Nonces
   readonly modules: Modules
-  /** Of tasks run at once. */
+  /** Limits the number of concurrent tasks. */
   readonly slots: Budget
   /** How long a task waits for a slot before its lease is handed back. */
   readonly queueTimeout: Milliseconds
 }
 
 /**
- * Fetches, admits and instruments the module, fetches the input, and runs the task, asking the consent before each.
- * @param onStart called when the task runs
- * @throws AskeeError `consent/*`, `mesh/*`, `wasm/*`, `compute/input`, `fault/*`, `blocks/full`: this node gives no answer
+ * Fetches, validates and instruments the module, fetches the input, and runs the task. The consent is checked before
+ * each step.
+ * @param onStart called when the task starts running
+ * @throws AskeeError `consent/*`, `mesh/*`, `wasm/*`, `compute/input`, `fault/*` or `blocks/full` if this node cannot
+ * produce a result
  */
 export async function execute(
   components: ExecutionComponents,
@@ -44,8 +46,7 @@ export async function execute(
   const { manifest, id: campaign } = signed
   const { gated } = components
   const permit: Permit = { consent: lease.consent, campaign, manifest }
-  // CON-1: what was allowed at the assignment may have ended while the task waited, or while something was fetched: the
-  // gate is asked before each step.
+  // CON-1: the consent may end while the task waits or fetches, so it is checked before each step.
   abort.signal.throwIfAborted()
   const module = await components.modules.get(permit, abort.signal)
   abort.signal.throwIfAborted()
@@ -84,8 +85,8 @@ async function inSlot<T>(
 }
 
 /**
- * The task of a lease with a result, to be run again up to some place.
- * @param bytes the input when it is small
+ * Prepares the task of a finished lease to be replayed up to a trace point.
+ * @param bytes the input, if it was sent inline
  */
 export async function replayedTask(
   components: ExecutionComponents,
@@ -105,7 +106,7 @@ export async function replayedTask(
     input,
     fuel: manifest.resources.fuel,
     async run(variant, checkpoint) {
-      // Whoever checks a trace uses the manifest's memory limit.
+      // A verifier of the trace uses the manifest's memory limit, so the replay must too.
       const { memoryBytes } = manifest.resources
       const task = { permit, lease, materials, input, memoryBytes, bytes: variant, digest: null }
       const run = async () => {
@@ -127,9 +128,9 @@ export async function replayedTask(
 }
 
 /**
- * Instead of the result, a proof that it is known. Fuel and traps would tell of it too: every proven task has used all its fuel, and ended
- * well.
- * @param wallTime that the task has left
+ * Replaces a result with a proof that the node knows it. Fuel use and traps would leak information, so every proven
+ * task reports its full fuel limit and no trap.
+ * @param wallTime the time that the task has left
  */
 async function proven(
   components: ExecutionComponents,
@@ -153,7 +154,7 @@ async function inputOf(
   { input, bytes, abort }: Materials,
 ): Promise<Uint8Array> {
   if (bytes === null) return gated.fetch(permit, input, { maxBytes: MAX_INPUT_BYTES, signal: abort.signal })
-  // CMP-9: content-addressed however it came.
+  // CMP-9: an inline input is verified against its digest too.
   if (digestOf(bytes) !== input)
     throw new AskeeError('compute/input', 'the input is not the one that was named')
   return bytes

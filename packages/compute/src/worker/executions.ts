@@ -3,30 +3,30 @@ import { type Execution, FRESH_PACE, nextPace, type Pace } from '@askee/sandbox'
 import { Meter } from './meter.ts'
 
 interface Running {
-  /** The token that it runs under. */
+  /** The consent token that the task runs under. */
   readonly consent: string
   readonly execution: Execution
-  /** Told when the task cannot be frozen: then it must not run at all. */
+  /** Called if the task cannot be frozen, in which case it must be killed. */
   readonly giveUp: (error: unknown) => void
   isFrozen: boolean
-  /** Processor time that was counted. */
+  /** CPU time counted so far. */
   counted: Milliseconds
   readonly processor: Meter
   memoryBytes: number
 }
 
-/** What the tasks of a consent take, each for itself: the most that one of them does. */
+/** The highest resource use by any single task of a consent. */
 export interface TaskUse {
-  /** Of one processor, in per cent. */
+  /** Percent of one CPU. */
   readonly processor: number
   readonly memoryBytes: number
 }
 
-/** Between two looks at what the tasks take, while they are held to a share, and while they are not. */
+/** Intervals for sampling CPU use, with and without a CPU limit. */
 const TURN: Milliseconds = 100
 const LOOK: Milliseconds = 1000
 
-/** A hand on every task that runs. All stand still together: when they shall, and for moments when they take more than their share. */
+/** Controls all running tasks. It freezes them together, on request and briefly when they exceed the CPU limit. */
 export class Executions {
   readonly #clock: Clock
   readonly #timers: Timers
@@ -34,12 +34,12 @@ export class Executions {
   #shallStand = false
   #processors = Number.POSITIVE_INFINITY
   #pace: Pace = FRESH_PACE
-  /** Processor time that was counted since the last turn, and when that was. */
+  /** CPU time counted since the last sample, and the time of that sample. */
   #spent: Milliseconds = 0
   #looked: Milliseconds
   #isLooking = false
   readonly #all: Meter
-  /** Between two turns; null while none are taken. */
+  /** The sampling interval, or null while sampling is off. */
   #period: Milliseconds | null = null
   #cancelTurns = (): void => {}
 
@@ -50,7 +50,7 @@ export class Executions {
     this.#all = new Meter(clock)
   }
 
-  /** The returned function says that it is over. */
+  /** Tracks an execution until the returned function is called. */
   add(consent: string, execution: Execution, giveUp: (error: unknown) => void): () => void {
     const fresh = { isFrozen: false, counted: 0, processor: new Meter(this.#clock), memoryBytes: 0 }
     const running = { consent, execution, giveUp, ...fresh }
@@ -73,18 +73,18 @@ export class Executions {
     return this.#shallStand
   }
 
-  /** All tasks together keep no more processors busy than this, on average. */
+  /** Limits the average number of CPUs that all tasks together keep busy. */
   limit(processors: number): void {
     this.#processors = processors
     this.#settle()
   }
 
-  /** How many processors all tasks together keep busy. */
+  /** The number of CPUs that all tasks together keep busy. */
   get processors(): number {
     return this.#all.perSecond / 1000
   }
 
-  /** How many they may; none is the limit when that is not finite. */
+  /** The CPU limit, or infinity if there is none. */
   get limited(): number {
     return this.#processors
   }
@@ -106,14 +106,14 @@ export class Executions {
       running.isFrozen = shall
       const { execution, giveUp } = running
       void (shall ? execution.freeze() : execution.thaw()).catch((error: unknown) => {
-        // Where nothing can be frozen a share cannot be kept either; a person's wish is.
+        // Without freezing, the CPU limit goes unenforced, but a requested freeze kills the task.
         running.isFrozen = false
         if (this.#shallStand) giveUp(error)
       })
     }
   }
 
-  /** Turns are taken while something runs. */
+  /** Samples CPU use while any task is running. */
   #keepTurns(): void {
     const isLimited = Number.isFinite(this.#processors)
     if (!isLimited) this.#pace = FRESH_PACE
@@ -123,7 +123,7 @@ export class Executions {
     this.#cancelTurns()
     if (period === null) return
     this.#cancelTurns = this.#timers.every(period, () => void this.#turn())
-    // What stood when the last task ended need not stand now.
+    // Throttling that was in force when the last task ended may no longer be needed.
     if (isLimited) void this.#turn()
   }
 
@@ -141,7 +141,7 @@ export class Executions {
     this.#settle()
   }
 
-  /** Adds what the task took since it was counted last. Never rejects. */
+  /** Adds the CPU time that the task used since the last sample. Never rejects. */
   async #count(running: Running): Promise<void> {
     const use = await running.execution.usage().catch(() => null)
     const more = Math.max(0, (use?.cpuTime ?? 0) - running.counted)

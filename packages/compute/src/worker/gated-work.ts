@@ -30,7 +30,7 @@ import { processorShare } from './processor-share.ts'
 
 const MIB = 1024 * 1024
 const HOUR = 3_600_000
-/** Tells developers what runs: nobody listens in life. */
+/** A diagnostics channel for task starts and ends. It has no subscribers in production. */
 const runs = channel('askee:consent')
 
 export interface GatedWorkComponents {
@@ -40,39 +40,39 @@ export interface GatedWorkComponents {
   readonly executor: Executor
   readonly prover?: Prover
   readonly consents: ConsentGate
-  /** Where it is noted what is kept under which consent. */
+  /** Records which data is stored under which consent. */
   readonly holdings: ConsentHoldings
-  /** Holds each consent to its disk. */
+  /** Enforces each consent's disk limit. */
   readonly storage: ConsentStorage
-  /** Holds each consent to its line. */
+  /** Enforces each consent's bandwidth limit. */
   readonly bandwidth: ConsentBandwidth
   readonly uses: ConsentUses
   readonly logger: Logger
   readonly requesterReputation: (requester: NodeId) => number
   readonly mayFollow?: (question: ConsentQuestion) => boolean
-  /** Tasks run at once, and processors of this machine. */
+  /** Number of concurrent tasks, and number of CPUs of this machine. */
   readonly slots: number
   readonly processors: number
-  /** Memory that this machine gives one task at most. Default: what the consent allows. */
+  /** This machine's memory limit for one task. Default: the consent's limit. */
   readonly memoryBytes?: number
 }
 
-/** On whose behalf something is done here, and under which consent. */
+/** The campaign that an operation is for, and the consent that authorizes it. */
 export interface Permit {
   readonly consent: string
   readonly campaign: CampaignId
   readonly manifest: Manifest
 }
 
-/** What a consent is asked about a campaign's tasks. */
+/** Builds the query that checks a campaign's tasks against a consent. */
 export function questionOf(manifest: Manifest, reputation: (requester: NodeId) => number): ConsentQuestion {
   const { requester, kind, purpose } = manifest
   return { requester, kind, purpose, ...requiredLimits(manifest), requesterReputation: reputation(requester) }
 }
 
 /**
- * The worker's only way to run, fetch, keep or show anything: each method asks the gate before it acts, and again when the
- * act took time (CON-1). test/meta/consent-gate.test.ts holds the rest of the worker to it.
+ * The worker's only way to run, fetch, store or publish anything. Each method checks the consent first, and again after
+ * any wait (CON-1). test/meta/consent-gate.test.ts checks that no other worker code bypasses it.
  */
 export class GatedWork {
   readonly #components: GatedWorkComponents
@@ -104,8 +104,8 @@ export class GatedWork {
   }
 
   /**
-   * A block of the campaign, from here or from its requester.
-   * @param options `signal` ends with the last task that wants it, and so with the consent; `keep: false` stores nothing
+   * Returns a block of the campaign from the local store or from its requester.
+   * @param options `signal` aborts when no task needs the block, as when the consent ends; `keep: false` stores nothing
    */
   async fetch(
     permit: Permit,
@@ -129,7 +129,7 @@ export class GatedWork {
         },
         pace: async (bytes) => {
           await bandwidth.take(consent, bytes, 'block', { signal })
-          // The wait may have been long.
+          // The consent may have ended during the wait.
           this.check(permit)
           return (came) => bandwidth.correct(consent, bytes, came)
         },
@@ -141,8 +141,8 @@ export class GatedWork {
   }
 
   /**
-   * Keeps a result until it is shown, or a checkpoint; the returned function lets go of it.
-   * @param lease whose promised room a result takes; null for a checkpoint, which has none
+   * Stores and pins a result or a checkpoint until the returned function is called.
+   * @param lease the lease whose reserved space a result uses; null for a checkpoint
    * @throws AskeeError `consent/storage`, `blocks/full`
    */
   async keep(permit: Permit, lease: LeaseId | null, bytes: Uint8Array): Promise<() => void> {
@@ -160,7 +160,7 @@ export class GatedWork {
       void this.#letGo(reservation)
     }
     try {
-      // In the store alone: announced, its digest would tell others the answer before the reveal.
+      // Stored without announcing it: the digest would leak the result before the reveal.
       unpin = await putPinned(blocks, bytes)
     } catch (error) {
       release()
@@ -178,13 +178,13 @@ export class GatedWork {
     })
   }
 
-  /** What `keep` kept here, if it is still there. */
+  /** Reads a block that `keep` stored, if it still exists. */
   async kept(permit: Permit, digest: Digest): Promise<Uint8Array | undefined> {
     this.check(permit)
     return this.#components.blocks.get(digest)
   }
 
-  /** Puts a result up for its requester to fetch. */
+  /** Publishes a result for its requester to fetch. */
   async show(permit: Permit, bytes: Uint8Array): Promise<void> {
     const { mesh, storage } = this.#components
     this.check(permit)
@@ -199,13 +199,13 @@ export class GatedWork {
 
   /**
    * Runs one task.
-   * @param module digest of the instrumented module, under which compiled code of it is kept; null: none is
+   * @param module digest of the instrumented module, the cache key of its compiled code; null disables caching
    */
   async run(permit: Permit, module: Digest | null, request: ExecutionRequest): Promise<Execution> {
     const { executor, storage, uses, slots, processors } = this.#components
     const { resources } = this.check(permit)
     const reservation = module === null ? undefined : await storage.compiled(permit.consent, module)
-    // Meanwhile files may have been removed to make room.
+    // The consent may have ended while files were being evicted.
     this.check(permit)
     uses.used(permit.consent, { campaign: permit.campaign, purpose: permit.manifest.purpose })
     const cpuPercent = processorShare(resources.cpuPercentMax, slots, processors)
@@ -236,9 +236,9 @@ export class GatedWork {
   }
 
   /**
-   * Proves that the answer of a task is known, as part of that task.
-   * @param wallTime that is left of the task's
-   * @param follow carries the process through to its end
+   * Generates the proof of a task's answer, within that task's limits.
+   * @param wallTime the time that the task has left
+   * @param follow supervises the prover's process until it exits
    */
   async prove(
     permit: Permit,
@@ -255,12 +255,12 @@ export class GatedWork {
     return prover.generateZKProof(claim, answer, limits, follow)
   }
 
-  /** A consent has ended: nothing of it waits for more. */
+  /** Stops the idle processes that are kept for reuse under an ended consent. */
   ended(consent: string): void {
     this.#components.executor.endSeries?.(consent)
   }
 
-  /** Never rejects: a disk that fails at the counting is no reason to lose what was done, or to end the agent. */
+  /** Never rejects: an I/O error during accounting must not lose finished work or crash the agent. */
   async #letGo(reservation: Reservation | undefined): Promise<void> {
     try {
       await reservation?.release()
@@ -269,7 +269,7 @@ export class GatedWork {
     }
   }
 
-  /** What was on its way to the disk when the consent ended came after the erasure: it is erased now. */
+  /** If the consent ended during a write, erases the data that reached the disk after the erasure, and throws. */
   async #settle({ consent }: Permit): Promise<void> {
     const { blocks, holdings, executor, consents } = this.#components
     if (!consents.hasEnded(consent)) return

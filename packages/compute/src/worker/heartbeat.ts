@@ -4,12 +4,12 @@ import { MAX_BATCH, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
 import type { WorkerLease } from './state.ts'
 
-/** Campaigns in one heartbeat, at most. */
+/** Maximum number of campaigns in one heartbeat. */
 const MAX_CAMPAIGNS = 64
 
 /**
- * What one requester is told of its leases. Those without a commitment come first: silence about them loses them,
- * while committed ones are named only so that forgotten results can be dropped.
+ * Builds the heartbeat for one requester. Uncommitted leases come first, because omitting one loses it. Committed
+ * leases are listed only so that the requester can drop results it no longer needs.
  */
 export function heartbeatOf(leases: readonly Pick<WorkerLease, 'id' | 'campaign' | 'stage'>[]): Heartbeat {
   const settled = (lease: { stage: WorkerLease['stage'] }): boolean =>
@@ -21,14 +21,14 @@ export function heartbeatOf(leases: readonly Pick<WorkerLease, 'id' | 'campaign'
   return { v: 1, campaigns }
 }
 
-/** What a heartbeat about so many leases takes, with its answer, at most about: a lease is 34 bytes, a campaign 80. */
+/** Approximate upper bound on the size of a heartbeat and its response. A lease takes 34 bytes, a campaign 80. */
 export function heartbeatBytes(leases: number): number {
   return 512 + 40 * Math.min(leases, MAX_CAMPAIGNS * MAX_BATCH)
 }
 
 /**
- * Tells one requester of its leases; those that it does not want any more. Never rejects.
- * @param protocol `frozen` for those that stand still
+ * Sends a heartbeat to one requester, and returns the leases that it no longer wants. Never rejects.
+ * @param protocol `frozen` for leases whose tasks are frozen
  */
 export async function sendHeartbeat(
   mesh: Mesh,
@@ -41,8 +41,8 @@ export async function sendHeartbeat(
     const answer = await mesh.request(requester, PROTOCOLS[protocol], encode(heartbeatOf(leases)), options)
     return decode(answer, dropSchema, MAX_MESSAGE_BYTES).drop
   } catch (error) {
-    // It does not know this node any more, so its leases are worth nothing. After any other failure the next heartbeat
-    // may arrive; if none does, the requester gives the leases to others.
+    // If this node is no longer registered, its leases are void. After any other failure the next heartbeat may get
+    // through; if none does, the requester reassigns the leases.
     return refusalCode(error) === 'compute/not-registered' ? leases.map(({ id }) => id) : []
   }
 }

@@ -8,19 +8,19 @@ export interface HeartbeatsComponents {
   readonly mesh: Mesh
   readonly bandwidth: ConsentBandwidth
   readonly isHeld: (lease: LeaseId) => boolean
-  /** Whether the task stands still because the person uses the machine. */
+  /** Whether the task is frozen because the owner is using the machine. */
   readonly isFrozen: (lease: WorkerLease) => boolean
-  /** Whether the requester said that it knows the feature. */
+  /** Whether the requester advertised the feature. */
   readonly knows: (requester: NodeId, feature: Feature) => boolean
-  /** Told of leases that the requester wants to hear no more of. */
+  /** Called with the leases that the requester no longer wants. */
   readonly onDrop: (requester: NodeId, leases: readonly LeaseId[]) => void
 }
 
-/** Tells every requester of its leases, under each consent apart, of what is held when the word leaves. */
+/** Sends one heartbeat per consent, listing the leases that are still held at the time of sending. */
 export class Heartbeats {
   readonly #components: HeartbeatsComponents
   readonly #timeout: Milliseconds
-  /** Consents whose last one still waits for its line. */
+  /** Consents whose previous heartbeat is still waiting for bandwidth. */
   readonly #waiting = new Set<string>()
 
   constructor(components: HeartbeatsComponents, init: { readonly requestTimeout: Milliseconds }) {
@@ -49,7 +49,7 @@ export class Heartbeats {
     const frozen = held.filter(isFrozen)
     const others = held.filter((lease) => !frozen.includes(lease))
     await this.#tell('heartbeat', others, signal)
-    // Older requesters hear nothing of them, as of a machine that sleeps.
+    // Older requesters get no heartbeat for frozen tasks, as if the machine were asleep.
     if (frozen[0] !== undefined && knows(frozen[0].requester, 'frozen-tasks'))
       await this.#tell('frozen', frozen, signal)
   }

@@ -3,10 +3,10 @@ import { baseOf, goesOnElsewhere, isProven } from '../protocol/manifest.ts'
 import type { CommittedResult, Materials } from './materials.ts'
 import { ShownOutputs } from './shown-outputs.ts'
 
-/** What is kept for each lease beside what the machine knows of it: inputs, what runs, results until they are settled. */
+/** The data of each lease that the state machine does not hold: its input, abort controller and unsettled result. */
 export class Holdings {
   readonly #materials = new Map<LeaseId, Materials>()
-  /** What requesters may fetch here. */
+  /** The outputs that requesters may fetch. */
   readonly outputs = new ShownOutputs()
 
   get(lease: LeaseId): Materials | undefined {
@@ -18,7 +18,8 @@ export class Holdings {
     about: Pick<Materials, 'signed' | 'consent' | 'task' | 'input' | 'bytes' | 'saved'>,
   ): void {
     const { manifest } = about.signed
-    // A foreign checkpoint could make this node sign two results of one task, so it is taken only where they prove nothing.
+    // Another node's checkpoint could make this node sign two results for one task, so it is used only where such
+    // signatures are not evidence.
     const isAgreed = about.saved !== null && 'index' in about.saved
     const saved = (isAgreed ? !isProven(manifest) : goesOnElsewhere(baseOf(about.signed).manifest))
       ? about.saved
@@ -33,7 +34,7 @@ export class Holdings {
     })
   }
 
-  /** The task ended. Whether the lease still stands; the result of one that does not is released. */
+  /** Stores a task's result. If the lease has ended meanwhile, releases the result and returns false. */
   complete(lease: LeaseId, materials: Materials, result: CommittedResult): boolean {
     if (this.#materials.get(lease) !== materials) {
       result.release()
@@ -45,7 +46,7 @@ export class Holdings {
     return true
   }
 
-  /** Stops what runs for the lease, if anything, and drops its data; what was kept, if anything. */
+  /** Aborts the lease's task, if it is running, then removes and returns its data. */
   forget(lease: LeaseId, reason: string): Materials | undefined {
     const materials = this.#materials.get(lease)
     if (materials === undefined) return undefined
@@ -59,7 +60,7 @@ export class Holdings {
     return materials
   }
 
-  /** Whether `requester` asked for the work whose output this is. Constant time. */
+  /** Whether this output belongs to one of the requester's tasks. Constant time. */
   isOutputFor(requester: NodeId, digest: Digest): boolean {
     return this.outputs.consentOf(requester, digest) !== undefined
   }
@@ -69,7 +70,7 @@ export class Holdings {
     return this.outputs.consentOf(requester, digest)
   }
 
-  /** Stops everything and forgets it. */
+  /** Aborts all tasks and drops their data. */
   clear(reason: unknown): void {
     for (const { abort, result } of this.#materials.values()) {
       abort.abort(reason)

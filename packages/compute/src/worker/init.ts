@@ -3,54 +3,56 @@ import type { Milliseconds, NodeId } from '@askee/core'
 
 /** Options of a worker. Times in milliseconds. */
 export interface WorkerInit {
-  /** Of Askee, told to requesters that ask. Default 0.0. */
+  /** The Askee version reported to requesters. Default 0.0. */
   readonly version?: string
-  /** File of the ledger of credits, or `:memory:`, which is the default. */
+  /** Path of the credit ledger. Default `:memory:`. */
   readonly journal?: string
-  /** Tasks run at once. Default 1. */
+  /** Number of concurrent tasks. Default 1. */
   readonly slots?: number
-  /** Processors of this machine, which a consent's share is of. Default: as many as the system says. */
+  /** Number of CPUs that a consent's percentage refers to. Default: the system's available parallelism. */
   readonly processors?: number
-  /** Leases taken and not committed, at most. Default 512: the coordinator gives so many only to quick nodes. */
+  /** Maximum number of uncommitted leases. Default 512; the coordinator assigns that many only to fast nodes. */
   readonly queue?: number
-  /** Results kept until they are settled, at most. Default 16,384. */
+  /** Maximum number of unsettled results. Default 16,384. */
   readonly held?: number
-  /** Bytes of inputs and results kept, at most, in memory and in the block store. Default 512 MiB. */
+  /** Maximum total size of inputs and results, in memory and in the block store. Default 512 MiB. */
   readonly heldBytes?: number
-  /** Part of queue, results and bytes that one requester may take, above 0 and at most 1. Default 1/2. */
+  /** Fraction of `queue`, `held` and `heldBytes` that one requester may use, above 0 and at most 1. Default 0.5. */
   readonly share?: number
-  /** How much longer a lease may last than its turn in the queue. Default 1 minute. */
+  /** Grace period added to the maximum duration of a lease. Default 1 minute. */
   readonly leaseSlack?: Milliseconds
-  /** Memory that one task may have, at most. Default: three quarters of the machine's. */
+  /** Maximum memory of one task. Default: three quarters of the machine's memory. */
   readonly memoryBytes?: number
-  /** What this node knows of a requester's conduct, 0 to 1. Default: 0, a stranger. */
+  /** A requester's reputation with this node, from 0 to 1. Default 0, as for an unknown peer. */
   readonly requesterReputation?: (requester: NodeId) => number
-  /** Between two heartbeats; also how often the consents of running tasks are checked. Default 1,000. */
+  /** Interval between heartbeats, and between consent checks of running tasks. Default 1,000. */
   readonly heartbeatPeriod?: Milliseconds
-  /** Offers of many nodes are spread over this time. Default 100. */
+  /** Maximum random delay before an offer, which spreads out the offers of many nodes. Default 100. */
   readonly offerJitter?: Milliseconds
-  /** How long commitments gather before they are signed and sent together. Default 5. */
+  /** How long commitments are collected before they are signed and sent as a batch. Default 5. */
   readonly commitPeriod?: Milliseconds
-  /** How often a commitment is sent again to a requester that cannot be reached. Default 1,000. */
+  /** Initial delay before resending a commitment to an unreachable requester. Default 1,000. */
   readonly retryDelay?: Milliseconds
-  /** How long a requester may take to answer. Default 5,000. */
+  /** Timeout of requests to a requester. Default 5,000. */
   readonly requestTimeout?: Milliseconds
   /** How long a result is kept for its reveal after the campaign's deadline. Default 10 minutes. */
   readonly retention?: Milliseconds
-  /** CPU time after which a task with a small checkpoint is saved at the latest. Default 120,000. */
+  /** Maximum CPU time between checkpoints of a task with a small checkpoint. Default 120,000. */
   readonly checkpointPeriod?: Milliseconds
-  /** Tasks are also saved at the multiples of this fuel, where replicas compare checkpoints. Default 2^40, about a minute. */
+  /**
+   * Tasks are also saved at multiples of this fuel, where replicas compare checkpoints. Default 2^40, about a minute.
+   */
   readonly checkpointFuel?: bigint
   /** Shortest time between two progress reports of a task. Default 5,000. */
   readonly progressPeriod?: Milliseconds
   /** A lease that waits this long behind running tasks is handed back, so that an idle node can take it. Default 30,000. */
   readonly queueTimeout?: Milliseconds
-  /** Instrumented modules kept, and their bytes together. Defaults 16 and 128 MiB. */
+  /** Maximum number and total size of cached instrumented modules. Defaults 16 and 128 MiB. */
   readonly modules?: number
   readonly moduleBytes?: number
 }
 
-/** The options with their defaults. */
+/** Fills in the default options. */
 export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
   return {
     version: '0.0',

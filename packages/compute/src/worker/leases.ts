@@ -3,7 +3,7 @@ import type { WorkerEffect, WorkerEvent } from './events.ts'
 import { step } from './machine.ts'
 import { initialWorker, type WorkerConfig, type WorkerLease, type WorkerState } from './state.ts'
 
-/** What is held here for requesters. It changes by events alone: the machine decides what follows, and that is carried out. */
+/** Owns the worker's state machine: feeds it events and executes the effects that it returns. */
 export class Leases {
   readonly #carryOut: (effect: WorkerEffect) => void
   #state: WorkerState
@@ -25,7 +25,7 @@ export class Leases {
     return [...this.#state.leases.values()]
   }
 
-  /** Those of the leases that are the requester's. */
+  /** Filters the leases to those of the requester. */
   of(requester: NodeId, leases: readonly LeaseId[]): WorkerLease[] {
     return leases.flatMap((id) => {
       const lease = this.get(id)
@@ -33,7 +33,7 @@ export class Leases {
     })
   }
 
-  /** Changes what is held. What it returns is still to be carried out. */
+  /** Applies an event and returns its effects without executing them. */
   decide(event: WorkerEvent): readonly WorkerEffect[] {
     return step(this.#state, event).effects
   }
@@ -42,7 +42,7 @@ export class Leases {
     for (const effect of effects) this.#carryOut(effect)
   }
 
-  /** Both at once. */
+  /** Applies an event and executes its effects. */
   step(event: WorkerEvent): readonly WorkerEffect[] {
     const effects = this.decide(event)
     this.carryOut(effects)
@@ -53,7 +53,7 @@ export class Leases {
     this.#state = { ...this.#state, config: { ...this.#state.config, slots } }
   }
 
-  /** Forgets the leases, not what came of earlier ones. */
+  /** Drops all leases, but keeps the credit and the counters. */
   clear(): void {
     const { config, credit, completed, failed, refused } = this.#state
     this.#state = { ...initialWorker(config), credit, completed, failed, refused }

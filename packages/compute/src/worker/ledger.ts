@@ -9,7 +9,7 @@ import {
 } from '@askee/core'
 import { type Database, type Migration, openDatabase, type Sealing } from '@askee/store'
 
-/** Signed settlements kept; older ones are in the sums alone. */
+/** Number of signed settlements to keep. Older ones remain only in the totals. */
 const KEPT_SETTLEMENTS = 10_000
 
 const MIGRATIONS: readonly Migration[] = [
@@ -54,7 +54,7 @@ const MIGRATIONS: readonly Migration[] = [
   },
 ]
 
-/** A settlement that was taken, and what it brought. */
+/** An accepted settlement and the credit that it added. */
 export interface TakenSettlement {
   readonly requester: NodeId
   readonly campaign: CampaignId
@@ -63,19 +63,19 @@ export interface TakenSettlement {
   readonly credit: Fuel
 }
 
-/** What requesters credited this node with, by their signatures; survives restarts. */
+/** The persistent record of this node's credit, CPU time and saved tasks. */
 export interface Ledger {
-  /** Sums by requester. */
+  /** Total credit per requester. */
   credit(): Map<NodeId, Fuel>
-  /** Written when it returns. */
+  /** Records a settlement. It is on disk when the call returns. */
   take(settlement: TakenSettlement): void
   /** The newest signed settlements, newest first. */
   documents(): Uint8Array[]
-  /** Processor time by requester. */
+  /** Total CPU time per requester. */
   worked(): Map<NodeId, Milliseconds>
-  /** Adds to it. Written when it returns. */
+  /** Adds CPU time to the totals. It is on disk when the call returns. */
   addWorked(times: ReadonlyMap<NodeId, Milliseconds>): void
-  /** Keeps what a task under way needs to go on, in place of what was kept of it before. */
+  /** Stores the record needed to resume a task, replacing any earlier one. */
   saveTask(lease: LeaseId, task: Uint8Array): void
   forgetTask(lease: LeaseId): void
   savedTasks(): { readonly lease: LeaseId; readonly task: Uint8Array }[]
@@ -83,8 +83,8 @@ export interface Ledger {
 }
 
 /**
- * @param path file, or `:memory:`
- * @param sealing with it the file is encrypted
+ * @param path a file path, or `:memory:`
+ * @param sealing encrypts the file if given
  * @throws AskeeError `store/*`
  */
 export function openLedger(path: string, sealing?: Sealing): Ledger {

@@ -1,17 +1,16 @@
 interface Entry<T> {
   readonly value: Promise<T>
-  /** Ends the making. */
+  /** Aborts the load. */
   readonly making: AbortController
   isMade: boolean
-  /** How many wait for it to be made. */
+  /** Number of callers waiting for the load. */
   wishes: number
   weight: number
 }
 
 /**
- * Values that are costly to make, by name; the least recently used make room when there are too many or they weigh too
- * much. Made once for all who want one at the same time, and to the end only as long as somebody wants it. A failure is not
- * kept.
+ * An LRU cache for values that load asynchronously, bounded by count and total weight. Concurrent callers share one
+ * load, which is aborted when all of them have aborted. Failures are not cached.
  */
 export class LruCache<K, T> {
   readonly #capacity: number
@@ -29,15 +28,16 @@ export class LruCache<K, T> {
     this.#weigh = weigh
   }
 
-  /** What all kept values weigh. */
+  /** The total weight of the cached values. */
   get weight(): number {
     return this.#weight
   }
 
   /**
-   * @param signal ends the wish: at once when others still want the value, else when its making has ended
-   * @param make its signal is aborted when nobody wants the value any more
-   * @throws the signal's reason, or what `make` throws
+   * Returns the cached value, loading it if needed.
+   * @param signal aborts this call: at once if other callers are waiting, otherwise once the load has stopped
+   * @param make loads the value; its signal aborts when no caller is waiting
+   * @throws the signal's reason, or whatever `make` throws
    */
   async get(key: K, signal: AbortSignal, make: (signal: AbortSignal) => Promise<T>): Promise<T> {
     signal.throwIfAborted()
@@ -53,7 +53,7 @@ export class LruCache<K, T> {
         reject(signal.reason)
         return
       }
-      // Who wants it from now on is not given what is being ended.
+      // Later callers must not join a load that is being aborted.
       if (this.#entries.get(key) === held) this.#entries.delete(key)
       held.making.abort(signal.reason)
     }
@@ -66,7 +66,7 @@ export class LruCache<K, T> {
     }
   }
 
-  /** Forgets everything; what is being made is made to the end for who asked. */
+  /** Empties the cache. Pending loads still complete for their callers. */
   clear(): void {
     this.#entries.clear()
     this.#weight = 0

@@ -8,13 +8,14 @@ export interface WorkerStep {
   readonly effects: readonly WorkerEffect[]
 }
 
-/** Documents with the same receipt that a requester may cite: it may have asked more than once. */
+/** Number of receipt documents remembered per lease. A requester may ask for a reveal twice and cite either. */
 const KEPT_RECEIPTS = 8
 
 type Of<Type extends WorkerEvent['type']> = WorkerEvent & { type: Type }
 
 /**
- * The worker. Deterministic; `state` is changed in place and returned. It obeys nobody but the requester of each lease.
+ * The worker's deterministic state machine. It mutates and returns `state`. Only the requester of a lease can affect
+ * that lease.
  */
 export function step(state: WorkerState, event: WorkerEvent): WorkerStep {
   const effects: WorkerEffect[] = []
@@ -71,7 +72,7 @@ export function step(state: WorkerState, event: WorkerEvent): WorkerStep {
   return { state, effects }
 }
 
-/** Offers itself when a consent covers the campaign and there is room (CON-1: the first door). */
+/** Makes an offer if a consent covers the campaign and the queue has space (the first check of CON-1). */
 function announced(state: WorkerState, event: Of<'announced'>, effects: WorkerEffect[]): void {
   if (event.consent === null || event.capable === 'incapable' || event.now >= event.deadline) return
   if (state.total.live >= state.config.queue) return
@@ -114,13 +115,13 @@ function assigned(state: WorkerState, event: Of<'assigned'>, effects: WorkerEffe
   effects.push({ type: 'answer', accepted, refused })
 }
 
-/** Whatever the requester says, a lease does not outlast what can be done in the queue, nor the campaign. */
+/** Caps the requested lease duration at the campaign's deadline and at the time that a full queue could take. */
 function longest(state: WorkerState, event: Of<'assigned'>, asked: number): number {
   const { queue, leaseSlack } = state.config
   return Math.min(asked, event.deadline - event.now, event.wallTime * queue + leaseSlack)
 }
 
-/** The most that it may take. */
+/** The maximum number of bytes that the lease may occupy. */
 function sizeOf(event: Of<'assigned'>, { inputBytes }: Of<'assigned'>['leases'][number]): number {
   return LEASE_BYTES + inputBytes + event.outputBytes
 }
@@ -137,7 +138,7 @@ function refusalOf(
   if (offered.task >= event.count) return 'compute/task'
   const held = state.leases.get(offered.lease)
   if (held !== undefined) {
-    // The same lease twice is a repeated message; under another campaign or requester it is a false one.
+    // The same lease twice is a retransmission. With a different campaign, task or requester it is invalid.
     const same =
       held.requester === event.from && held.campaign === event.campaign && held.task === offered.task
     return same ? null : 'compute/lease'
@@ -159,7 +160,7 @@ function computed(state: WorkerState, event: Of<'computed'>, effects: WorkerEffe
   endLive(state, lease)
   resize(state, lease, LEASE_BYTES + event.outputBytes)
   lease.fuel = event.fuel
-  // Its requester may be away: the result is worth something until the campaign ends.
+  // The requester may be offline, so the result is kept until the campaign ends.
   lease.expires = lease.deadline
   move(state, event.lease, 'committed', event.now)
   state.completed++
@@ -174,7 +175,7 @@ function failed(state: WorkerState, event: Of<'failed'>, effects: WorkerEffect[]
 }
 
 function fail(state: WorkerState, lease: WorkerLease, code: string, effects: WorkerEffect[]): void {
-  // Neither its owner's no nor a wait that was too long is a failure of the task.
+  // A refusal by the owner or a long wait in the queue does not count as a task failure.
   const isNobodys =
     code.startsWith('consent/') ||
     code === 'compute/queued' ||
@@ -182,13 +183,13 @@ function fail(state: WorkerState, lease: WorkerLease, code: string, effects: Wor
   if (!isNobodys) state.failed++
   vacate(state, lease)
   const { id, campaign, requester, consent, expires } = lease
-  // The word that a lease has ended may come a little after its end.
+  // The failure report may be delivered shortly after the lease has expired.
   const until = expires + state.config.leaseSlack
   effects.push({ type: 'report', lease: id, campaign, requester, consent, code, until })
   effects.push({ type: 'forget', lease: id, reason: code })
 }
 
-/** Shows a result to the requester of its lease, and to nobody else. */
+/** Reveals a result only to the requester of its lease. */
 function revealAsked(state: WorkerState, event: Of<'reveal-asked'>, effects: WorkerEffect[]): void {
   const leases: LeaseId[] = []
   const unknown: LeaseId[] = []
@@ -236,7 +237,7 @@ function settled(state: WorkerState, event: Of<'settled'>, effects: WorkerEffect
   effects.push({ type: 'credited', requester: event.from, credit: sum as Fuel })
 }
 
-/** A credit counts that is for a receipt that this node gave, and no more than its own result says (CMP-6). */
+/** Credit counts only if it cites a receipt from this node and does not exceed the result's fuel (CMP-6). */
 function creditFor(
   lease: WorkerLease,
   { outcome, credit, receipt }: Of<'settled'>['settlements'][number],
@@ -268,7 +269,7 @@ function expiryOf({ config }: WorkerState, lease: WorkerLease, now: number): str
   return now >= lease.expires ? 'compute/expired' : null
 }
 
-/** No requester has more begun than there are slots, but each as many: one whose data come slowly holds up nobody else. */
+/** Starts up to `slots` leases per requester, so that one requester's slow downloads do not delay the others. */
 function startNext(state: WorkerState, now: number, effects: WorkerEffect[]): void {
   const { usage, total } = state
   const next = state.queued.filter((id) => {

@@ -3,10 +3,10 @@ import type { TrapCode } from '@askee/wasm'
 import type { SignedManifest } from '../protocol/manifest.ts'
 import type { ChunkedCheckpoint, SavedProgress } from '../protocol/messages.ts'
 
-/** What a lease is about, beside what its machine must know. */
+/** The data of a lease that the state machine does not need. */
 export interface Materials {
   readonly signed: SignedManifest
-  /** Under which it came. */
+  /** The consent token that the lease was assigned under. */
   readonly consent: string
   readonly input: Digest
   /** The input when it came with the assignment; dropped once there is a result. */
@@ -14,11 +14,13 @@ export interface Materials {
   readonly task: number
   /** The checkpoint of other nodes that the assignment names. */
   readonly saved: SavedProgress | ChunkedCheckpoint | null
-  /** Ends fetching and execution. */
+  /** Aborts fetching and execution. */
   readonly abort: AbortController
-  /** Set before `abort` if the task may save a checkpoint first. Aborting this one kills it after all. */
+  /**
+   * Set before `abort` if the task may save a checkpoint first. Aborting this controller kills the task immediately.
+   */
   suspension: AbortController | null
-  /** While it runs: when it has used all the time that it may take. */
+  /** When the running task will reach its time limit. */
   ends: Timestamp | null
   result: CommittedResult | null
 }
@@ -36,6 +38,6 @@ export interface CommittedResult {
   readonly commitment: Digest
   /** Whether the task resumed from an agreed checkpoint of other nodes. */
   readonly isResumed?: boolean
-  /** Lets the block store drop what it keeps of it. */
+  /** Unpins the output in the block store. */
   readonly release: () => void
 }

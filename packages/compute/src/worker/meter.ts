@@ -1,10 +1,10 @@
 import type { Clock, Milliseconds } from '@askee/core'
 
 const HALF: Milliseconds = 5000
-/** Right after the beginning a little would look like much. */
+/** Minimum averaging window, which avoids inflated rates just after the start. */
 const LEAST: Milliseconds = 1000
 
-/** How much of something there is in a second, averaged over the last 5 to 10 seconds. */
+/** Measures a rate per second, averaged over the last 5 to 10 seconds. */
 export class Meter {
   readonly #clock: Clock
   #begun: Milliseconds
@@ -27,7 +27,7 @@ export class Meter {
     return (1000 * (sum + this.#sum)) / Math.max(LEAST, span + elapsed)
   }
 
-  /** @returns how long the present half lasts */
+  /** Starts a new half window if one is due, and returns the age of the current one. */
   #turn(): Milliseconds {
     const now = this.#clock.monotonic()
     const elapsed = now - this.#begun

@@ -14,12 +14,12 @@ export interface InstrumentedModule {
   readonly memoryBytes: number
 }
 
-/** Modules that are instrumented at once: each may take a thread and much memory. */
+/** Number of modules instrumented concurrently. Each may need a thread and a lot of memory. */
 const PASSES = 1
 
 /**
- * The modules of tasks, fetched and instrumented, under each consent apart: what one fetches and keeps is not another's, nor
- * is its end, and none waits for what another fetches.
+ * Fetches, instruments and caches task modules. Entries are per consent, so that consents do not share storage
+ * accounting, cancellation or download delays.
  */
 export class Modules {
   readonly #gated: GatedWork
@@ -27,7 +27,7 @@ export class Modules {
   readonly #kept: LruCache<string, InstrumentedModule>
   readonly #passes = new Budget(PASSES)
 
-  /** @param most modules kept, and their bytes together */
+  /** @param most the maximum number and total size of cached modules */
   constructor(
     gated: GatedWork,
     most: { readonly modules: number; readonly moduleBytes: number },
@@ -42,18 +42,18 @@ export class Modules {
   }
 
   /**
-   * Fetched once for all tasks that want it, as long as one of them does.
-   * @param signal of the task
+   * Returns the instrumented module. Concurrent tasks share one download, which continues while any of them waits.
+   * @param signal the task's abort signal
    * @throws AskeeError `consent/*`, `mesh/*`, `wasm/*`, `fault/*`, or the signal's reason
    */
   get(permit: Permit, signal: AbortSignal): Promise<InstrumentedModule> {
     const { module, resources } = permit.manifest
-    // The pass lowers the declared memory to the campaign's limit, so the same module differs between limits.
+    // Instrumentation lowers the declared memory to the campaign's limit, so the limit is part of the key.
     const key = `${permit.consent}/${module}/${resources.memoryBytes}`
     return this.#kept.get(key, signal, (wanted) => this.#make(permit, wanted))
   }
 
-  /** Forgets those that no task waits for. */
+  /** Empties the cache. Tasks that are waiting for a module still get it. */
   clear(): void {
     this.#kept.clear()
   }
@@ -64,7 +64,7 @@ export class Modules {
     // A guarded module's manifest may state less, for older nodes. The consent bounds the process either way.
     const memoryBytes = Math.max(resources.memoryBytes, guardedMemoryBytes(fetched) ?? 0)
     const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints: true } as const
-    // A fetch takes as long as a requester wants: only what this machine does is done in turn.
+    // Only instrumentation is serialized, because a requester can make a download arbitrarily slow.
     const pass = () => instrumentInThread(fetched, options, signal)
     const { bytes, withoutCheckpoints: reason } = await this.#passes.use(1, pass, signal)
     if (reason !== undefined)

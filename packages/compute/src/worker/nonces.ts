@@ -1,15 +1,15 @@
 import { type CampaignId, type Digest, digestBytes, domainHash, type LeaseId, utf8 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 
-/** Gives the nonce of a commitment, 32 bytes. */
+/** Returns the 32-byte nonce of a commitment. */
 export type Nonces = (campaign: CampaignId, lease: LeaseId, input: Digest) => Uint8Array
 
 /**
- * Nonces that nobody else can guess, and the same for the same task: a requester that gives a lease twice, perhaps after this machine lost its
- * memory, gets the same commitment twice. With random ones it could show anybody a promise and a receipt that do not fit together.
+ * Derives nonces that are secret but deterministic. A requester that assigns a lease twice, even across a restart, gets
+ * the same commitment. With random nonces it could pair one commitment with the other receipt to frame this node.
  */
 export function noncesOf(identity: Identity): Nonces {
-  // The signature is never shown, and the same each time (RFC 8032).
+  // The signature is deterministic (RFC 8032) and is never disclosed.
   const secret = identity.sign(utf8('askee/commitment-nonces/1\0'))
   return (campaign, lease, input) =>
     digestBytes(domainHash('askee/commitment-nonce/1', secret, utf8([campaign, lease, input].join('/'))))

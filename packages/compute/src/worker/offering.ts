@@ -37,12 +37,12 @@ export interface OfferingComponents {
   readonly prover?: Pick<Prover, 'hindrance'>
   readonly consents: ConsentDoor
   readonly bandwidth: ConsentBandwidth
-  /** Feeds the worker's machine. */
+  /** Applies an event to the worker's state machine. */
   readonly step: (event: WorkerEvent) => readonly WorkerEffect[]
-  /** An offer is about to be made to this requester. */
+  /** Called just before an offer is sent to a requester. */
   readonly onOffer: (requester: SignedManifest['manifest']['requester']) => void
   readonly stopping: () => AbortSignal
-  /** Tasks run at once now. */
+  /** The current number of task slots. */
   readonly slots: () => number
   /** Whether the governor admits no new work. */
   readonly isPaused: () => boolean
@@ -53,33 +53,33 @@ type OfferingInit = Pick<
   'queue' | 'share' | 'memoryBytes' | 'offerJitter' | 'requestTimeout'
 >
 
-/** An offer without its token, and its answer. */
+/** Approximate size of an offer and its response, without the token. */
 const OFFER_BYTES = 1024
 
-/** Codes with which a session is refused for its time. */
+/** Error codes of a session that was refused because of clock skew. */
 const CLOCKS_DIFFER = /^(?:envelope|session)\/(?:future|stale)$/
 
-/** A campaign that wants volunteers is announced each minute at least. */
+/** How long an announcement counts as recent. A campaign that needs volunteers is announced at least once a minute. */
 const ANNOUNCED_MS = 150_000
-/** Anybody can announce. */
+/** These caches are bounded because any peer can announce campaigns. */
 const MAX_UNCOVERED = 256
 const MAX_EXTENSIONS = 256
 
-/** Hears of campaigns and offers this node to those that a consent covers. */
+/** Receives campaign announcements and makes offers for the campaigns that a consent covers. */
 export class Offering {
   readonly #components: OfferingComponents
   readonly #init: OfferingInit
   readonly #offers: Offers
-  /** What each requester last announced that no consent covered, the latest last. */
+  /** Each requester's latest announcement that no consent covered, oldest first. */
   readonly #uncovered = new Map<NodeId, { readonly manifest: Manifest; readonly heard: Timestamp }>()
 
   /** Extensions of covered campaigns. Their manifests are also announced alone, for older nodes. */
   readonly #extensions = new Map<CampaignId, SignedManifest>()
 
-  /** Campaigns to which an offer is under way. Each is announced again and again. */
+  /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */
   readonly #underWay = new Set<CampaignId>()
 
-  /** The last campaign that this node could not work for, because it proves nothing. Announcements come again. */
+  /** The last campaign skipped for lack of a prover, so that repeated announcements log only one warning. */
   #unproven: CampaignId | null = null
 
   constructor(components: OfferingComponents, init: OfferingInit) {
@@ -91,31 +91,31 @@ export class Offering {
     )
   }
 
-  /** Whether the requester is deciding about an offer, which a consent covers. */
+  /** Whether an offer to this requester is awaiting its response. */
   isOffering(requester: NodeId): boolean {
     return this.#offers.isOffering(requester)
   }
 
-  /** Whether the requester said that it knows the feature. */
+  /** Whether the requester advertised the feature. */
   knows(requester: NodeId, feature: Feature): boolean {
     return this.#offers.knows(requester, feature)
   }
 
-  /** Whether this node announced work lately that no consent covers. */
+  /** Whether the requester recently announced a campaign that no consent covers. */
   hasUncovered(requester: NodeId): boolean {
     const { clock, consents } = this.#components
     const last = this.#uncovered.get(requester)
     if (last === undefined || clock.monotonic() - last.heard >= ANNOUNCED_MS) return false
-    // The person may have agreed to it meanwhile.
+    // The owner may have consented since.
     return consents.covering(last.manifest) === undefined
   }
 
-  /** The peer disconnected. */
+  /** Forgets the features of a peer that disconnected. */
   forget(peer: NodeId): void {
     this.#offers.forget(peer)
   }
 
-  /** @param body an announcement as it came */
+  /** Handles a raw campaign announcement. */
   hear(body: Uint8Array): void {
     const { mesh, clock, consents, logger, step } = this.#components
     let signed: SignedManifest
@@ -186,10 +186,10 @@ export class Offering {
     onOffer(requester)
     try {
       await timers.sleep(random.below(Math.max(1, this.#init.offerJitter)), stopping())
-      // An older requester is asked again in its own form.
+      // An older requester gets the offer again in the older format.
       while ((await this.#send(signed, stopping())) === 'unknown');
     } catch (error) {
-      // The next announcement is the next chance.
+      // The next announcement triggers a retry.
       logger.debug({ campaign: signed.id, error: errorText(error) }, 'the offer was not taken')
       if (!CLOCKS_DIFFER.test(String((error as { details?: { code?: unknown } }).details?.code))) return
       logger.warn(
@@ -211,7 +211,7 @@ export class Offering {
     if (waiting === undefined) return 'over'
     const bytes = OFFER_BYTES + waiting.token.length
     await bandwidth.take(waiting.claims.id, bytes, 'message', { signal, within: timeout })
-    // CON-1: the consent may have ended meanwhile, and then nothing is sent, itself least of all.
+    // CON-1: the consent may have ended during the wait. Then nothing is sent, least of all its token.
     const covering = consents.covering(manifest)
     if (covering === undefined) return 'over'
     if (this.#components.isPaused()) {

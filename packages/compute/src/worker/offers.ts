@@ -4,25 +4,26 @@ import { CONDUCT_TOLD, type Feature, knownFeatures } from '../protocol/features.
 import { featuredOfferAnswerSchema, type Offer } from '../protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 
-/** Sends offers in the newest form that each requester takes, and knows which features both sides have. */
+/** Sends offers in the newest format that each requester supports, and tracks the features that both sides share. */
 export class Offers {
   readonly #mesh: Mesh
   readonly #features: () => readonly Feature[]
-  /** Of requesters that answered since they connected; an empty list for those of the first release. */
+  /** The features of each requester that has responded since it connected. */
   readonly #known = new Map<NodeId, readonly Feature[]>()
   readonly #released = new Set<NodeId>()
-  /** Requesters whose answer to an offer is awaited, once for each. */
+  /** Requesters with an offer in flight, one entry per offer. */
   #asked: readonly NodeId[] = []
 
-  /** @param features that this node has now */
+  /** @param features returns this node's current features */
   constructor(mesh: Mesh, features: () => readonly Feature[]) {
     this.#mesh = mesh
     this.#features = features
   }
 
   /**
-   * @returns `over` when it was taken, `unknown` when the requester does not know this form: to be sent once more, in the form of the first release
-   * @throws AskeeError `mesh/*`, with the requester's own code as `details.code` when it refused
+   * @returns `over` if the offer was accepted, or `unknown` if the requester does not support this format and the offer
+   * must be resent in that of the first release
+   * @throws AskeeError `mesh/*`, with the requester's error code in `details.code` if it refused
    */
   async send(
     requester: NodeId,
@@ -45,7 +46,7 @@ export class Offers {
       return 'over'
     } catch (error) {
       if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
-      // Asked once for each connection: a requester counts such questions against the one who asks.
+      // Tried once per connection, because a requester penalizes requests for unsupported protocols.
       this.#released.add(requester)
       return 'unknown'
     } finally {
@@ -67,12 +68,12 @@ export class Offers {
     return this.#asked.includes(requester)
   }
 
-  /** Whether the requester said that it knows the feature. */
+  /** Whether the requester advertised the feature. */
   knows(requester: NodeId, feature: Feature): boolean {
     return this.#known.get(requester)?.includes(feature) ?? false
   }
 
-  /** The requester disconnected: it may come back as another version. */
+  /** Forgets a disconnected requester, which may reconnect with another version. */
   forget(requester: NodeId): void {
     this.#known.delete(requester)
     this.#released.delete(requester)

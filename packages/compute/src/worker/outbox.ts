@@ -30,28 +30,28 @@ export interface OutboxInit {
   readonly requestTimeout: Milliseconds
 }
 
-/** Longest wait between two tries, in retry delays. */
+/** Maximum backoff, as a multiple of the retry delay. */
 const LONGEST_WAIT = 32
 
 /**
- * Between two batches while more tasks are under way: each costs both sides some messages, signatures and transactions, and the
- * requester has given enough leases ahead.
+ * Interval between batches while more tasks are in progress. Each batch costs both sides messages, signatures and
+ * transactions, and the worker has enough leases to stay busy.
  */
 const BUSY_PERIOD: Milliseconds = 50
 
-/** Whom what is told, and what it has to wait for. */
+/** The recipient of an outbox, and the conditions for sending to it. */
 export interface OutboxTarget {
   readonly requester: NodeId
   readonly campaign: CampaignId
-  /** Whether the requester takes commitments that anybody can hold against this node. */
+  /** Whether the requester supports the feature `provable-commitments`. */
   readonly takesProvable: () => boolean
   /** Whether more of the requester's tasks are waiting or under way here. */
   readonly hasMore: () => boolean
-  /** Resolves when so many bytes may be sent. */
+  /** Resolves when the bandwidth limit allows sending `bytes`. */
   readonly pace: (bytes: number) => Promise<void>
 }
 
-/** A batch, and each notice in it and in its answer, at most about. */
+/** Approximate upper bounds on the size of a batch and of each notice, including the response. */
 const BATCH_BYTES = 512
 const NOTICE_BYTES = 160
 
@@ -61,18 +61,20 @@ export type Notice = (
       readonly lease: LeaseId
       readonly input: Digest
       readonly hash: Digest
-      /** Of its campaign; null where another node's checkpoint may have a say in the result, so that it proves nothing. */
+      /**
+       * The campaign's deadline. Null if the result may depend on another node's checkpoint, and so is not provable.
+       */
       readonly deadline: Timestamp | null
     }
   | { readonly type: 'failure'; readonly lease: LeaseId; readonly code: string }
 ) & {
-  /** The end of its lease: after it nobody waits for the word. */
+  /** When the lease ends and the notice becomes obsolete. */
   readonly until: Timestamp
 }
 
 /**
- * What a worker has to tell one campaign's requester. Sent in batches, ever more rarely while nobody answers, until it
- * is acknowledged, taken back or its lease has ended.
+ * Commitments and failure reports for one campaign's requester. They are sent in batches, with exponential backoff,
+ * until they are acknowledged or cancelled or their lease ends.
  */
 export class Outbox {
   readonly #components: OutboxComponents
@@ -85,10 +87,10 @@ export class Outbox {
   readonly #onDrop: (leases: readonly LeaseId[]) => void
   readonly #signal: AbortSignal
   #queue: Notice[] = []
-  /** Taken back, of those waiting or under way. */
+  /** Leases whose queued or in-flight commitments were cancelled. */
   readonly #cancelled = new Set<LeaseId>()
   #running = false
-  /** Tries without an answer since the last one. */
+  /** Number of consecutive failed attempts. */
   #tries = 0
 
   constructor(
@@ -109,7 +111,7 @@ export class Outbox {
     this.#signal = signal
   }
 
-  /** Nothing is waiting or under way. */
+  /** Whether no notice is queued or in flight. */
   get idle(): boolean {
     return !this.#running
   }
@@ -121,9 +123,9 @@ export class Outbox {
     void this.#drain()
   }
 
-  /** Takes back the commitment of a lease that is held no more. */
+  /** Cancels the commitment of a lease that is no longer held. */
   cancel(lease: LeaseId): void {
-    // Looked at when the next batch is made: most leases end long after their commitment was sent.
+    // Applied when the next batch is built, because most leases end long after their commitment was sent.
     if (this.#running) this.#cancelled.add(lease)
   }
 
@@ -143,7 +145,7 @@ export class Outbox {
           this.#tries = 0
           continue
         }
-        // What ended or was taken back meanwhile is not sent again.
+        // Notices that expired or were cancelled meanwhile are not resent.
         this.#queue.unshift(...this.#current(batch))
         const wait = Math.min(LONGEST_WAIT, 2 ** this.#tries++)
         await this.#components.timers.sleep(this.#init.retryDelay * wait, this.#signal)
@@ -156,7 +158,7 @@ export class Outbox {
     }
   }
 
-  /** Without what ended or was taken back; the ended ones are dropped here. */
+  /** Filters out expired and cancelled notices, and drops the leases of the expired ones. */
   #current(batch: readonly Notice[]): Notice[] {
     const now = this.#components.clock.now()
     const over = batch.filter(({ until }) => now >= until)
@@ -171,7 +173,7 @@ export class Outbox {
     const deadline = notices.some((notice) => notice.deadline === null)
       ? null
       : (notices[0]?.deadline ?? null)
-    // A batch that was made before the requester said what it takes may be too long.
+    // A batch built before the requester's features were known may be too large for version 2.
     if (deadline === null || !this.#takesProvable() || notices.length > MAX_PROVABLE) {
       return { v: 1, campaign, commitments: notices.map(({ lease, hash }) => ({ lease, hash })) }
     }
@@ -179,7 +181,7 @@ export class Outbox {
     return { v: 2, campaign, deadline, commitments }
   }
 
-  /** False when it must be tried again. */
+  /** Returns false if the batch must be retried. */
   async #deliver(batch: readonly Notice[]): Promise<boolean> {
     const { mesh, identity } = this.#components
     const commitments = batch.filter((notice) => notice.type === 'commitment')
@@ -202,7 +204,7 @@ export class Outbox {
       if (errorCode(error) !== 'mesh/refused') return false
       const { code } = (error as { details: { code?: unknown } }).details
       if (code === 'compute/journal' || code === 'compute/stopped') return false
-      // It will never be taken: the requester does not know the campaign or us.
+      // A retry cannot succeed: the requester does not know the campaign or this node.
       this.#onDrop(batch.map(({ lease }) => lease))
       return true
     }

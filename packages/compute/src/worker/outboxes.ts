@@ -7,11 +7,11 @@ import type { Materials } from './materials.ts'
 import { Outbox, type OutboxComponents, type OutboxInit } from './outbox.ts'
 
 export interface OutboxesComponents extends OutboxComponents {
-  /** Whether a requester said that it knows the feature. */
+  /** Whether the requester advertised the feature. */
   readonly knows: (requester: NodeId, feature: Feature) => boolean
 }
 
-/** An outbox for each campaign and consent that there is something to tell about. */
+/** One outbox for each campaign and consent with notices to send. */
 export class Outboxes {
   readonly #outboxes = new Map<string, { readonly campaign: CampaignId; readonly outbox: Outbox }>()
   readonly #components: OutboxesComponents
@@ -22,8 +22,8 @@ export class Outboxes {
   readonly #hasMore: (requester: NodeId) => boolean
 
   /**
-   * @param onDrop called with leases that the requester wants to hear no more of
-   * @param hasMore whether more tasks of a requester are waiting or under way
+   * @param onDrop called with the leases that the requester no longer wants
+   * @param hasMore whether more of a requester's tasks are queued or running
    */
   constructor(
     components: OutboxesComponents,
@@ -61,7 +61,7 @@ export class Outboxes {
     return outbox
   }
 
-  /** Promises the result of a task that is done. */
+  /** Queues the commitment of a finished task. */
   commit(
     { lease, campaign, requester, consent, until }: WorkerEffect & { type: 'commit' },
     held: Materials | undefined,
@@ -74,12 +74,12 @@ export class Outboxes {
     this.of(campaign, requester, consent).push({ type: 'commitment', lease, input, hash, deadline, until })
   }
 
-  /** Takes back the commitment of a lease that is held no more. */
+  /** Cancels the commitment of a lease that is no longer held. */
   cancel(campaign: CampaignId, consent: string, lease: LeaseId): void {
     this.#outboxes.get(keyOf(campaign, consent))?.outbox.cancel(lease)
   }
 
-  /** Forgets those with nothing to tell, of campaigns that no lease is left of. */
+  /** Removes the idle outboxes of campaigns that have no leases left. */
   prune(active: ReadonlySet<CampaignId>): void {
     for (const [key, { campaign, outbox }] of this.#outboxes) {
       if (outbox.idle && !active.has(campaign)) this.#outboxes.delete(key)

@@ -1,11 +1,10 @@
 /**
- * What one task may take of one processor under a consent (GOV-7). A consent speaks of all processors: while no more tasks
- * run at once than there are processors, that share of one processor each keeps all of them together within it; when more
- * run, each gets less.
- * @param cpuPercentMax of the consent, 1 to 100
- * @param slots tasks run at once
- * @param processors of this machine
- * @returns whole per cent, 1 to 100: the least that can be given is 1
+ * The percentage of one CPU that each task may use under a consent (GOV-7). The consent's limit refers to all CPUs, so
+ * each task gets that percentage of one CPU, or less if there are more slots than CPUs.
+ * @param cpuPercentMax the consent's limit, from 1 to 100
+ * @param slots the number of concurrent tasks
+ * @param processors the number of CPUs
+ * @returns an integer from 1 to 100
  */
 export function processorShare(cpuPercentMax: number, slots: number, processors: number): number {
   return Math.max(1, Math.floor(cpuPercentMax * Math.min(1, processors / slots)))

@@ -2,10 +2,10 @@ import { errorText, type Logger, type Milliseconds, type NodeId, type Timers } f
 import type { Execution, UsageReport } from '@askee/sandbox'
 import type { Ledger } from './ledger.ts'
 
-/** How often the time of a running task is counted and written down: an agent that is killed loses no more. */
+/** Interval for sampling and persisting CPU time. It bounds what is lost when the agent is killed. */
 const COUNT_PERIOD: Milliseconds = 60_000
 
-/** Processor time that tasks took on this machine, by requester, whatever became of them. */
+/** Tracks the CPU time of tasks per requester, whatever their outcome. */
 export class ProcessorTime {
   readonly #timers: Timers
   readonly #logger: Logger
@@ -18,7 +18,7 @@ export class ProcessorTime {
     this.#logger = logger
   }
 
-  /** Goes on from what the ledger has, and writes into it from time to time until `stop`. */
+  /** Loads the totals from the ledger, and saves to it periodically until `stop`. */
   keepIn(ledger: Ledger): void {
     this.#saved = ledger.worked()
     const save = (): void => {
@@ -28,7 +28,7 @@ export class ProcessorTime {
         this.#saved = this.sums()
         this.#unsaved.clear()
       } catch (error) {
-        // It stays counted, and is written with the next.
+        // The time stays in memory and is saved with the next write.
         this.#logger.warn({ error: errorText(error) }, 'processor time could not be recorded')
       }
     }
@@ -40,7 +40,7 @@ export class ProcessorTime {
     }
   }
 
-  /** Writes the rest. */
+  /** Saves the remaining time and stops the periodic saves. */
   stop(): void {
     this.#stopSaving()
   }
@@ -51,7 +51,7 @@ export class ProcessorTime {
     return sums
   }
 
-  /** Counts an execution while it runs. The returned function counts the rest, once it is over. */
+  /** Samples an execution while it runs. Call the returned function when it ends, to take the final sample. */
   count(requester: NodeId, execution: Execution): () => Promise<UsageReport> {
     let counted = 0
     const look = async (): Promise<UsageReport> => {

@@ -13,14 +13,14 @@ import type { Materials } from './materials.ts'
 import type { Running } from './running.ts'
 import type { WorkerLease } from './state.ts'
 
-/** A question that takes longer is asked again. */
+/** After this many milliseconds the response is "not ready", and the requester asks again. */
 const ANSWER_WITHIN = 2000
-/** States that are kept between two questions, all together. Bytes. */
+/** Maximum total size of the states cached between two requests. */
 const KEPT_BYTES = 2 * MAX_STATE_BYTES
 
 const NOT_YET: TraceAnswer = { document: null, state: null }
 
-/** The one task that is computed again now. */
+/** The replay in progress, or the last finished one. */
 interface Retraced {
   readonly lease: LeaseId
   readonly question: string
@@ -35,7 +35,7 @@ export interface RetracingComponents extends ExecutionComponents {
   readonly holdings: Holdings
 }
 
-/** Says where a task stood on the way to its result, when the requester has another answer too. One task at a time. */
+/** Answers trace requests in a dispute by replaying the task, one task at a time. */
 export class Retracing {
   readonly #components: RetracingComponents
   #now: Retraced | null = null
@@ -47,14 +47,14 @@ export class Retracing {
   }
 
   /**
-   * @param lease that the question is about, if the asker has it
-   * @throws AskeeError `compute/busy` while another question is under way, or why it cannot be answered
+   * @param lease the lease that the request refers to, if it belongs to the sender
+   * @throws AskeeError `compute/busy` while another request is in progress, or the reason why it cannot be answered
    */
   answer(lease: WorkerLease | undefined, question: TraceQuestion): Promise<TraceAnswer> {
     const materials = this.#components.holdings.get(question.lease)
     if (!lease || !materials?.result) throw new AskeeError('compute/no-lease', 'no such result is held here')
     if (this.#admitted !== 'all') throw new AskeeError(NOT_NOW, 'the owner wants no work now')
-    // A state on the way says as much as the result.
+    // An intermediate state would reveal as much as the result.
     if (isProven(materials.signed.manifest)) throw new AskeeError('compute/secret', 'only a proof is shown')
     const key = `${question.at.join()}/${question.state}`
     if (this.#now?.lease !== lease.id || this.#now.question !== key) {
@@ -78,13 +78,13 @@ export class Retracing {
     this.#now = now
   }
 
-  /** What the owner wants to be done from now on. */
+  /** Sets which work the owner admits. `nothing` aborts the current replay. */
   admit(work: AdmittedWork): void {
     this.#admitted = work
     if (work === 'nothing') this.#now?.abort.abort(new AskeeError(NOT_NOW, 'the owner wants no work now'))
   }
 
-  /** The lease is over, and with it what was kept of its task. */
+  /** Drops the cached states of an ended lease. */
   forget(lease: LeaseId): void {
     if (this.#now?.lease !== lease) return
     this.#now = null
@@ -93,7 +93,7 @@ export class Retracing {
 
   async #retrace(lease: WorkerLease, materials: Materials, question: TraceQuestion): Promise<TraceAnswer> {
     const { identity } = this.#components
-    // The next task has a list of its own, and may begin before this one is over.
+    // The next task may start before this one ends, and gets a new list.
     const kept = this.#reached
     const task = await replayedTask(this.#components, lease, materials, question.input)
     const places: Place[] = []
@@ -108,7 +108,7 @@ export class Retracing {
     return { document: signTrace(identity, trace), state: question.state ? state : null }
   }
 
-  /** From the nearest state of the task that is kept. */
+  /** Replays the task up to `at`, starting from the nearest cached state. */
   async #reach(task: Replayed, at: Fuel, kept: Reached[]): Promise<Reached> {
     const known = kept.find(({ place }) => place.at <= at && (place.end || place.reached >= at))
     if (known !== undefined) return known

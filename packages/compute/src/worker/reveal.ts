@@ -14,8 +14,8 @@ export interface HeldResult {
 }
 
 /**
- * Signed receipts and outputs of committed leases of one campaign, as many as fit in one document and message: the
- * requester asks again for the rest. Large outputs are put up as blocks.
+ * Builds a reveal response with the signed receipts and outputs of as many leases as fit into one message. The
+ * requester asks again for the rest. Large outputs are published as blocks.
  */
 export async function revealOf(
   { gated, identity }: { readonly gated: GatedWork; readonly identity: Identity },

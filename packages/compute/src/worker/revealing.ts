@@ -18,7 +18,7 @@ export interface RevealingComponents {
   readonly consentEnds: ConsentEnds
 }
 
-/** Shows requesters the results that this node committed to, while their consents last. */
+/** Reveals committed results to their requesters, as long as the consent is live. */
 export class Revealing {
   readonly #components: RevealingComponents
 
@@ -48,13 +48,13 @@ export class Revealing {
     return answer
   }
 
-  /** @throws AskeeError with the code of why one of the leases may not be shown any more */
+  /** @throws AskeeError with the reason if one of the leases may no longer be revealed */
   assertShown(from: NodeId, asked: readonly LeaseId[]): void {
     const [ended] = this.#endedOf(from, asked)
     if (ended !== undefined) throw new AskeeError(ended.code, 'the consent ended before the answer')
   }
 
-  /** Those whose consent has ended: with an end that was told of at once the lease is not held any more. */
+  /** The leases whose consent has ended, including those that were already dropped for that reason. */
   #endedOf(from: NodeId, asked: readonly LeaseId[]): { lease: LeaseId; code: string }[] {
     const { leases, endedLeases, consentEnds } = this.#components
     const before = endedLeases.among(asked, from)

@@ -1,15 +1,15 @@
 import type { CampaignId, NodeId } from '@askee/core'
 import type { WorkerLease, WorkerState } from './state.ts'
 
-/** What one requester, or all together, have here. */
+/** The worker capacity used by one requester, or by all together. */
 export interface Usage {
-  /** Leases not committed. */
+  /** Number of uncommitted leases. */
   live: number
-  /** Of these, fetching, waiting for a slot, or running. */
+  /** Number of uncommitted leases that are fetching, waiting for a slot or running. */
   busy: number
-  /** All leases. */
+  /** Total number of leases. */
   held: number
-  /** Bytes of inputs and results: until a result is there, the most that it may be. */
+  /** Bytes of inputs and results. A pending result counts at its maximum size. */
   bytes: number
 }
 
@@ -17,14 +17,14 @@ export function noUsage(): Usage {
   return { live: 0, busy: 0, held: 0, bytes: 0 }
 }
 
-/** What a lease and its result take beside their data. Bytes. */
+/** Fixed overhead in bytes of a lease and its result. */
 export const LEASE_BYTES = 1024
 
 export function isLive(lease: WorkerLease): boolean {
   return lease.stage !== 'committed' && lease.stage !== 'revealed'
 }
 
-/** The code of the refusal when there is no room for one more lease, else null (NET-5). */
+/** The error code if there is no capacity for another lease, otherwise null (NET-5). */
 export function roomFor(
   state: WorkerState,
   requester: NodeId,
@@ -42,7 +42,7 @@ export function roomFor(
   return fits(state.total, 1) && fits(own, share) ? null : 'compute/busy'
 }
 
-/** A lease was accepted. */
+/** Adds an accepted lease to the usage counters. */
 export function occupy(state: WorkerState, lease: WorkerLease): void {
   const own = state.usage.get(lease.requester) ?? noUsage()
   state.usage.set(lease.requester, own)
@@ -54,7 +54,7 @@ export function occupy(state: WorkerState, lease: WorkerLease): void {
   state.liveTasks.add(taskKey(lease.campaign, lease.task))
 }
 
-/** It is not live any more: it gives back its slot or its place in the queue. */
+/** Frees the slot or queue position of a lease that is no longer live. */
 export function endLive(state: WorkerState, lease: WorkerLease): void {
   if (!isLive(lease)) return
   if (lease.stage === 'queued') state.queued = state.queued.filter((id) => id !== lease.id)
@@ -65,13 +65,13 @@ export function endLive(state: WorkerState, lease: WorkerLease): void {
   }
 }
 
-/** Its result is there and takes so much. */
+/** Updates the size of a lease once its result is known. */
 export function resize(state: WorkerState, lease: WorkerLease, bytes: number): void {
   for (const usage of usagesOf(state, lease)) usage.bytes += bytes - lease.bytes
   lease.bytes = bytes
 }
 
-/** It is forgotten. */
+/** Removes a lease and frees its capacity. */
 export function vacate(state: WorkerState, lease: WorkerLease): void {
   endLive(state, lease)
   state.leases.delete(lease.id)

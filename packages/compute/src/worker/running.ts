@@ -1,8 +1,8 @@
-/** What was begun under each consent and has not come to its end. */
+/** Tracks the unfinished runs under each consent. */
 export class Running {
   readonly #byConsent = new Map<string, Set<Promise<void>>>()
 
-  /** @param run never rejects */
+  /** @param run must never reject */
   add(consent: string, run: Promise<void>): void {
     const runs = this.#byConsent.get(consent) ?? new Set()
     this.#byConsent.set(consent, runs.add(run))
@@ -13,8 +13,8 @@ export class Running {
   }
 
   /**
-   * Resolves when all that runs now is over.
-   * @param consents under which it runs; default: any
+   * Resolves when all current runs have finished.
+   * @param consents wait only for runs under these consents; by default for all
    */
   async settled(consents: readonly string[] = [...this.#byConsent.keys()]): Promise<void> {
     await Promise.all(consents.flatMap((consent) => [...(this.#byConsent.get(consent) ?? [])]))

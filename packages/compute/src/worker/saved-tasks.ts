@@ -38,7 +38,7 @@ const savedSchema = z.strictObject({
   bytes: blobField(INLINE_INPUT_BYTES).nullable(),
   /** Milliseconds that were left of the lease. */
   left: z.number().int().positive(),
-  /** Digest of the index; in records of older versions, which have no `index`, of the whole checkpoint. */
+  /** Digest of the index. In older records, which have no `index`, the digest of the whole checkpoint. */
   checkpoint: digestField,
   index: blobField(MAX_INDEX_BYTES).optional(),
   spent: z.number().nonnegative(),
@@ -50,7 +50,7 @@ const savedSchema = z.strictObject({
 
 export type SavedTask = z.output<typeof savedSchema>
 
-/** A task between two steps. */
+/** A task's checkpoint, with the fuel and time used to reach it. */
 export interface Progress {
   readonly checkpoint: Checkpoint
   readonly fuel: Fuel
@@ -165,7 +165,7 @@ export class SavedTasks {
     const { fuel, spent, inherited } = record
     const isIntact = record.index === undefined || digestOf(record.index) === record.checkpoint
     if (checkpoint !== undefined && isIntact) return { checkpoint, fuel, spent, inherited }
-    // A suspended consent says nothing about the checkpoint.
+    // A read that failed because the consent is suspended must not delete the checkpoint.
     gated.check(permit)
     logger.warn({ lease: record.lease }, 'a checkpoint is damaged or incomplete and is not used')
     this.forget(task)
@@ -185,7 +185,7 @@ export class SavedTasks {
     })
   }
 
-  /** The lease has ended, but the task may come back under another one. */
+  /** Unpins the checkpoint of an ended lease, but keeps it for a while in case the task is assigned again. */
   detach(task: Task): void {
     const entry = this.#entries.get(keyOf(task))
     if (entry === undefined || entry.record.expires !== undefined) return
@@ -209,7 +209,7 @@ export class SavedTasks {
     }
   }
 
-  /** The worker stops. Checkpoints stay on disk. */
+  /** Unpins all checkpoints when the worker stops. They stay on disk. */
   clear(): void {
     for (const { stored } of this.#entries.values()) stored?.release('keep')
     this.#entries.clear()

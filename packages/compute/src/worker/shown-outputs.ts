@@ -1,6 +1,6 @@
 import type { Digest, NodeId } from '@askee/core'
 
-/** Outputs of results held here, by the requesters that they are for, with the consents that they are held under. */
+/** An index of the outputs that each requester may fetch, with the consents they are stored under. */
 export class ShownOutputs {
   readonly #held = new Map<string, string[]>()
 
@@ -11,7 +11,7 @@ export class ShownOutputs {
     else held.push(consent)
   }
 
-  /** One of the results is not held any more. */
+  /** Removes one reference to the output. */
   remove(requester: NodeId, output: Digest, consent: string): void {
     const key = keyOf(requester, output)
     const held = this.#held.get(key) ?? []
@@ -20,7 +20,7 @@ export class ShownOutputs {
     if (held.length === 0) this.#held.delete(key)
   }
 
-  /** A consent under which it is held for the requester. */
+  /** One of the consents under which the output is stored for the requester. */
   consentOf(requester: NodeId, output: Digest): string | undefined {
     return this.#held.get(keyOf(requester, output))?.[0]
   }

@@ -1,15 +1,15 @@
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { noUsage, type Usage } from './room.ts'
 
-/** The worker's memory. In memory only: after a restart only leases with a checkpoint continue. */
+/** The worker's state. It is not persisted: after a restart, only leases with a checkpoint continue. */
 export interface WorkerState {
   readonly config: WorkerConfig
   readonly leases: Map<LeaseId, WorkerLease>
-  /** Accepted and not started, oldest first. */
+  /** Leases that are accepted but not started, oldest first. */
   queued: LeaseId[]
-  /** Campaign and task of each live lease: one at a time. */
+  /** The campaign and task of each live lease. A task has at most one live lease here. */
   readonly liveTasks: Set<string>
-  /** What each requester has here, and all together. */
+  /** Capacity used per requester, and in total. */
   readonly usage: Map<NodeId, Usage>
   readonly total: Usage
   completed: number
@@ -19,17 +19,17 @@ export interface WorkerState {
 }
 
 export interface WorkerConfig {
-  /** Tasks run at once. */
+  /** Number of concurrent tasks. */
   readonly slots: number
-  /** Leases accepted and not committed, at most: what is beyond is refused as busy (NET-5). */
+  /** Maximum number of uncommitted leases. Further leases are refused as busy (NET-5). */
   readonly queue: number
-  /** Results kept until they are settled, at most. */
+  /** Maximum number of unsettled results. */
   readonly held: number
-  /** Bytes of inputs and results, at most, in memory and in the block store. */
+  /** Maximum total size of inputs and results, in memory and in the block store. */
   readonly heldBytes: number
-  /** Part of queue, results and bytes that one requester may take, above 0 and at most 1. */
+  /** Fraction of `queue`, `held` and `heldBytes` that one requester may use, above 0 and at most 1. */
   readonly share: number
-  /** Added to the longest time that a lease may last. */
+  /** Grace period added to the maximum duration of a lease. */
   readonly leaseSlack: Milliseconds
   /** How long a renewable lease may wait for a slot before it is handed back. Default: until it expires. */
   readonly queueTimeout?: Milliseconds
@@ -46,14 +46,16 @@ export interface WorkerLease {
   readonly requester: NodeId
   readonly consent: string
   readonly module: Digest
-  /** While it is live the end of its time here, then that of its campaign: until then a result may be asked for. */
+  /**
+   * When a live lease expires. After the commit it is the campaign's deadline, until which a reveal may be requested.
+   */
   expires: Timestamp
   readonly deadline: Timestamp
-  /** What it takes, or may take, of the bytes that can be held. */
+  /** The bytes that the lease counts against `heldBytes`. */
   bytes: number
-  /** Of its result, once there is one: more is never credited. */
+  /** The fuel of its result, once there is one. Credit never exceeds it. */
   fuel: Fuel | null
-  /** Signed documents with its receipt that were shown, the newest last. */
+  /** Digests of the revealed documents that contain its receipt, oldest first. */
   receipts: readonly Digest[]
   /** Its requester renews it while the task advances, so only the task's own limits and the deadline end it. */
   isRenewable?: true

@@ -4,7 +4,7 @@ import { taskIdOf } from '../protocol/task-id.ts'
 import type { Materials } from './materials.ts'
 import type { WorkerState } from './state.ts'
 
-/** The worker's state as others may see it. */
+/** Builds the public status from the worker's state. */
 export function statusOf(
   { config, leases, completed, failed, refused, credit }: WorkerState,
   materialsOf: (lease: LeaseId) => Pick<Materials, 'signed' | 'ends'> | undefined,

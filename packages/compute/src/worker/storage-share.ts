@@ -2,12 +2,12 @@ import type { ConsentErrorCode, ConsentLimits } from '@askee/consent'
 import { AskeeError, type Digest } from '@askee/core'
 import type { ConsentStorageComponents, Reservation } from './consent-storage.ts'
 
-/** A file of a consent: a block, or code compiled of a module. */
+/** A file to store under a consent: a block, or a module's compiled code. */
 interface Wanted {
   readonly kind: 'block' | 'code'
   readonly token: string
   readonly digest: Digest
-  /** On disk. */
+  /** Size on disk. */
   readonly bytes: number
 }
 
@@ -15,22 +15,22 @@ interface Piece {
   readonly kind: Wanted['kind']
   readonly digest: Digest
   bytes: number
-  /** Who writes, reads or waits to show it; without any it may go. */
+  /** Number of reservations on the file. It may be evicted when there are none. */
   holders: number
-  /** It was seen on disk as long as `bytes` says. */
+  /** Whether the file was found on disk with the size in `bytes`. */
   isKept: boolean
 }
 
-/** What one consent has on disk, the longest unused first. */
+/** Tracks one consent's files on disk, and evicts the least recently used first. */
 export class StorageShare {
   readonly #components: ConsentStorageComponents
   /** Any token of the consent. */
   readonly token: string
   readonly #pieces = new Map<string, Piece>()
-  /** Bytes of all pieces, and of those that somebody needs now. */
+  /** Total size of all files, and of the reserved ones. */
   #used = 0
   #held = 0
-  /** Bytes kept free for results on their way. */
+  /** Bytes reserved for pending results. */
   promised = 0
   #lastTurn: Promise<unknown> = Promise.resolve()
 
@@ -43,21 +43,21 @@ export class StorageShare {
     return this.#used
   }
 
-  /** What could not make room. */
+  /** Bytes that eviction cannot free. */
   get needed(): number {
     return this.#held + this.promised
   }
 
-  /** Whether it was seen on disk, and is counted. */
+  /** Whether the file is known to be on disk. */
   keeps(kind: Wanted['kind'], digest: Digest): boolean {
     return this.#pieces.get(keyOf(kind, digest))?.isKept ?? false
   }
 
-  /** Counts what is there under the notes; notes of what is not are taken back. */
+  /** Measures the files recorded for the consent, and removes the records of missing files. */
   recount(limits: ConsentLimits): Promise<void> {
     return this.#inTurn(async () => {
       const { holdings, executor } = this.#components
-      // Another executor may see compiled code that this one does not: its notes stay.
+      // An executor without a code cache cannot see another executor's compiled code, so it keeps the records.
       const isAllSeen = (executor.mostKeptBytes?.() ?? 0) > 0
       for (const digest of holdings.of(limits.tokens)) {
         for (const kind of ['block', 'code'] as const) {
@@ -69,15 +69,15 @@ export class StorageShare {
     })
   }
 
-  /** Comes within a limit that was narrowed, as far as nothing that is needed stands in the way. */
+  /** Evicts unreserved files until the consent is within its limit. */
   async trim(limits: ConsentLimits): Promise<void> {
     if (this.#used + this.promised <= limits.storageBytes) return
     await this.#inTurn(() => this.#makeRoom(limits, 0))
   }
 
   /**
-   * Room for a file, and a note of it, before it is written.
-   * @param begin called in the same turn before anything is counted
+   * Reserves space for a file and records it, before it is written.
+   * @param begin called under the lock, before anything is counted
    * @throws AskeeError `consent/storage`
    */
   reserve(limits: ConsentLimits, wanted: Wanted, begin: () => void): Promise<Reservation> {
@@ -86,7 +86,7 @@ export class StorageShare {
       const { kind, digest, token } = wanted
       const key = keyOf(kind, digest)
       const known = this.#pieces.get(key)
-      // Blocks are written once; processes that compile the same at once write a file each.
+      // Blocks are written once, but processes that compile the same module concurrently each write a file.
       const more = kind === 'code' ? wanted.bytes : Math.max(0, wanted.bytes - (known?.bytes ?? 0))
       const held = known === undefined || known.holders > 0 ? 0 : known.bytes
       if (this.needed + held + more > limits.storageBytes) throw this.#full(limits, more)
@@ -128,7 +128,7 @@ export class StorageShare {
 
   #hold(piece: Piece): void {
     if (piece.holders++ === 0) this.#held += piece.bytes
-    // The last used goes last.
+    // Move it to the most recently used position.
     const key = keyOf(piece.kind, piece.digest)
     this.#pieces.delete(key)
     this.#pieces.set(key, piece)
@@ -139,14 +139,14 @@ export class StorageShare {
       piece.holders--
       return
     }
-    // First of all: whatever fails now, nobody holds it any more, and as long as it is counted it may make room.
+    // Release first, so that the file is evictable even if measuring it fails.
     this.#held -= piece.bytes
     piece.holders = 0
     this.#seen(piece, await this.#measure(piece.kind, piece.digest))
     if (piece.bytes === 0) this.#delete(limits, piece)
   }
 
-  /** False when what nobody needs is too little. */
+  /** Evicts unreserved files until `more` bytes fit. Returns false if they still do not. */
   async #makeRoom(limits: ConsentLimits, more: number): Promise<boolean> {
     const isEnough = (): boolean => this.#used + this.promised + more <= limits.storageBytes
     for (const piece of [...this.#pieces.values()]) {
@@ -156,7 +156,7 @@ export class StorageShare {
     return isEnough()
   }
 
-  /** Whether its bytes are not this consent's any more: gone, or here for others alone. */
+  /** Deletes a file unless another consent needs it. Returns whether it no longer counts for this consent. */
   async #erase(limits: ConsentLimits, { kind, digest }: Piece): Promise<boolean> {
     const { blocks, executor, holdings } = this.#components
     if (holdings.isHeldElsewhere(limits.tokens, digest)) return true
@@ -165,7 +165,7 @@ export class StorageShare {
       else await executor.forget?.(digest)
       return true
     } catch {
-      // It is still there and counts; another one may make room.
+      // The file still counts. The caller tries to evict another one.
       return false
     }
   }
@@ -176,16 +176,16 @@ export class StorageShare {
     if (!this.#isCounted(piece.digest)) this.#takeBack(limits, piece.digest)
   }
 
-  /** The note of what is not there. */
+  /** Removes the record of a file that is not on disk. */
   #takeBack(limits: ConsentLimits, digest: Digest): void {
     try {
       this.#components.holdings.drop(limits.tokens, digest)
     } catch {
-      // A full disk takes not even that. The note does no harm, and the count at the next start tries again.
+      // This can fail on a full disk. A stale record is harmless, and the recount at the next start retries.
     }
   }
 
-  /** The same bytes may be a block and the module that something was compiled of. */
+  /** One digest may name both a block and the compiled code of that block. */
   #isCounted(digest: Digest): boolean {
     return this.#pieces.has(keyOf('block', digest)) || this.#pieces.has(keyOf('code', digest))
   }
@@ -224,7 +224,7 @@ export class StorageShare {
     )
   }
 
-  /** One at a time: room is counted, freed and taken without anybody in between. */
+  /** Serializes operations, so that counting, evicting and reserving space is atomic. */
   #inTurn<T>(act: () => Promise<T>): Promise<T> {
     const result = this.#lastTurn.then(act)
     this.#lastTurn = result.catch(() => undefined)

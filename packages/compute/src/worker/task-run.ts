@@ -38,11 +38,11 @@ export interface Ended {
   readonly spent: Milliseconds
 }
 
-/** Between two checks of a running task's CPU time. */
+/** Interval between checks of a running task's CPU time. */
 const POLL_PERIOD: Milliseconds = 1000
-/** Reports get rarer as a task gets older, up to this interval. */
+/** Reports become less frequent as a task ages, up to this interval. */
 const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
-/** The CPU time of shorter tasks is not worth a message. */
+/** Tasks with less CPU time than this send no final progress report. */
 const MIN_REPORTED: Milliseconds = 1000
 /** How long an interrupted task may take to deliver its checkpoint before it is killed. */
 const SUSPEND_TIMEOUT: Milliseconds = 20_000
@@ -80,7 +80,7 @@ export class TaskRun {
         const { outcome, spent } = await this.#runSegment(onStart)
         if (outcome.kind === 'checkpointed') await this.#save(outcome, spent)
         else if (outcome.kind === 'fault' && outcome.code === 'fault/bad-checkpoint' && this.#progress) {
-          // It is damaged, or another version of the determinism pass made it.
+          // The checkpoint is damaged, or was made by another version of the determinism pass.
           saved.forget(lease)
           this.#progress = undefined
         } else {
@@ -103,7 +103,7 @@ export class TaskRun {
     const remote = materials.saved
     const download = async (): Promise<Progress | undefined> => {
       if (remote === null) return undefined
-      // Beside the memory a checkpoint has the output so far and the call stack.
+      // Besides the memory, a checkpoint contains the output so far and the call stack.
       const maxBytes = gated.limitsOf(permit).processBytes + permit.manifest.resources.outputBytes
       const limit = Math.min(maxBytes, 2 * memoryBytes + 64 * 1024 ** 2)
       return exchange.download(permit, remote, { maxBytes: limit, signal: materials.abort.signal })
@@ -195,7 +195,10 @@ export class TaskRun {
   }
 }
 
-/** Starts one process of a task. @param cpuTime that the task has left */
+/**
+ * Starts one process of a task.
+ * @param cpuTime the CPU time that the task has left
+ */
 export function startTask(
   gated: GatedWork,
   { permit, digest, bytes, input, memoryBytes }: RunnableTask,

@@ -41,7 +41,7 @@ import { statusOf } from './status.ts'
 const SERVING_WAIT_MS = 15_000
 const THAW_PERIOD_MS = 250
 
-/** The volunteer's side of replicated computation. See Worker. */
+/** Creates the volunteer's side of replicated computation. See {@link Worker}. */
 export function createWorker(components: WorkerComponents, init: WorkerInit = {}): Worker {
   return new VolunteerWorker(components, resolveWorkerInit(init))
 }
@@ -68,7 +68,7 @@ class VolunteerWorker implements Worker {
   readonly #outboxes: Outboxes
   readonly #heartbeats: Heartbeats
   readonly #offering: Offering
-  /** Requesters that a consent covered. */
+  /** Requesters that this worker has made an offer to. */
   readonly #offeredTo = new Set<NodeId>()
   readonly #cleanup: (() => void)[] = []
   #admitted: AdmittedWork = 'all'
@@ -206,7 +206,7 @@ class VolunteerWorker implements Worker {
     this.#outboxes.clear()
     this.#lastBeat = null
     this.#leases.clear()
-    // Until its process is gone a task takes time, and may write.
+    // A task may use CPU time and write files until its process has exited.
     await this.#running.settled()
     this.#saved.clear()
     await this.#storage.settled()
@@ -309,7 +309,7 @@ class VolunteerWorker implements Worker {
         return
       }
       default:
-        // Offers and answers are carried out by whoever fed the event.
+        // The caller that applied the event handles offers and answers.
         return
     }
   }
@@ -328,7 +328,10 @@ class VolunteerWorker implements Worker {
       this.#leases.step({ type: 'dropped', now: this.#components.clock.now(), from, leases })
   }
 
-  /** Input would freeze the tasks again before they reach their checkpoints, and keep their memory in use for longer. */
+  /**
+   * Keeps thawing the tasks, because user input would freeze them again before they reach a checkpoint and free their
+   * memory.
+   */
   #thawUntilStopped(isStopping: () => boolean): void {
     const { thaw, timers } = this.#components
     if (thaw === undefined) return
@@ -340,14 +343,14 @@ class VolunteerWorker implements Worker {
     this.#saved.prune((consent) => this.#components.consents.hasEnded(consent))
   }
 
-  /** Says what is held, checks what runs, forgets what is over. */
+  /** Periodic maintenance: rechecks consents, expires leases, prunes state and sends heartbeats. */
   #beat(): void {
     const now = this.#components.clock.now()
     const late = this.#lastBeat === null ? 0 : now - this.#lastBeat - this.#init.heartbeatPeriod
     this.#lastBeat = now
-    // A timer comes late by whole periods only when the machine slept, and early when its clock was set back.
+    // The timer is whole periods late only if the machine slept, and early only if the clock was set back.
     const slept = Math.abs(late) > 2 * this.#init.heartbeatPeriod ? late : 0
-    // What stands still loses no time either.
+    // Time spent frozen does not count against a lease either.
     const span = slept + (this.#admitted === 'frozen' ? this.#init.heartbeatPeriod : 0)
     if (span !== 0) this.#leases.step({ type: 'slept', now, span })
     this.#consentEnds.check(this.#leases.all())
