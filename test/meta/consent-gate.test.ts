@@ -137,7 +137,7 @@ describe('the gate of consent', () => {
     expect(senders.map(({ path }) => path.slice(worker.length)).sort()).toEqual([
       'checkpoint-exchange.ts',
       'heartbeat.ts',
-      'offers.ts',
+      'offer-sender.ts',
       'outbox.ts',
     ])
     const waits = (file: string, wait: string, send: string): void => {
@@ -147,7 +147,7 @@ describe('the gate of consent', () => {
     }
     waits('checkpoint-exchange.ts', 'bandwidth.take', 'mesh.request')
     waits('heartbeats.ts', 'bandwidth.take', 'sendHeartbeat')
-    waits('offering.ts', 'bandwidth.take', 'this.#offers.send')
+    waits('offer-service.ts', 'bandwidth.take', 'this.#sender.send')
     waits('outbox.ts', 'this.#pace', 'this.#deliver')
   })
 

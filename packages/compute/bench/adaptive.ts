@@ -2,11 +2,11 @@ import { seededRandom } from '@askee/core/testing'
 import { type Conduct, simulateCrowd } from '../test/support/crowd.ts'
 
 const NODES = 20
-/** So many tasks for each node. */
+/** 100 tasks per node. */
 const TASKS = 100 * NODES
 const SEEDS = 10
 
-/** Means over the seeds. */
+/** Averages over all seeds. */
 export interface ReplicationFigures {
   readonly replicas: number
   /** Wrong results that became final. */
@@ -15,7 +15,7 @@ export interface ReplicationFigures {
 
 type Rule = (seed: number, nodes: readonly Conduct[]) => ReplicationFigures
 
-/** Rules of replication, f = 1. */
+/** The replication policies to compare, with f = 1. */
 export const RULES = {
   strict: crowdRule(undefined),
   adaptive: crowdRule(1000),
@@ -23,7 +23,7 @@ export const RULES = {
   "BOINC's": boincRule,
 } satisfies Record<string, Rule>
 
-/** Manners of lying, and how many nodes do so together. */
+/** Cheating strategies, each with the number of colluding nodes. */
 export const LIARS: readonly (readonly [Conduct, number])[] = [
   ['turncoat', 1],
   ['sneak', 1],
@@ -39,7 +39,10 @@ function crowdRule(provisional: number | undefined): Rule {
   }
 }
 
-/** M-2. @param bad nodes that lie so, and together; the others are honest */
+/**
+ * Measures replicas per task and wrong final results (M-2).
+ * @param bad the number of nodes that collude with this strategy; the others are honest
+ */
 export function measureReplication(rule: Rule, conduct: Conduct, bad: number): ReplicationFigures {
   const nodes = Array.from({ length: NODES }, (_, i): Conduct => (i < bad ? conduct : 'honest'))
   const runs = Array.from({ length: SEEDS }, (_, seed) => rule(seed, nodes))
@@ -48,12 +51,15 @@ export function measureReplication(rule: Rule, conduct: Conduct, bad: number): R
   return { replicas: mean((run) => run.replicas), wrong: mean((run) => run.wrong) }
 }
 
-/** Right answers in a row after which BOINC sends a host jobs that nobody else gets. */
+/** Number of consecutive valid results after which BOINC sends a host unreplicated jobs. */
 const CONSECUTIVE_VALID = 10
-/** As in `simulateCrowd`: right answers that a trusted turncoat still gives, at most; share of a sneak's lies. */
+/**
+ * As in `simulateCrowd`: the maximum correct results of a trusted turncoat, and the fraction of a sneak's results that
+ * are wrong.
+ */
 const PATIENCE = 30
 const LIES = 0.1
-/** As there: answers that an oscillator gives wrong, and then right. */
+/** As in `simulateCrowd`: an oscillator alternates between this many wrong and this many correct results. */
 const TURN = 10
 
 /**

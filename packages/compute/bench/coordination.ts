@@ -24,7 +24,7 @@ import { createMemoryBlockStore, createMemoryMeshNetwork } from '@askee/core/tes
 import { createIdentity, type Identity } from '@askee/keys'
 import type { Execution, Executor } from '@askee/sandbox'
 
-/** The smallest module that is admitted: a memory of one page and an empty `run`. */
+/** The smallest valid module: one page of memory and an empty `run`. */
 export const EMPTY_MODULE = new Uint8Array(
   Buffer.from(
     '0061736d0100000001040160000003020100050401010101071002066d656d6f7279020003' + '72756e00000a040102000b',
@@ -32,7 +32,7 @@ export const EMPTY_MODULE = new Uint8Array(
   ),
 )
 
-/** An executor for empty tasks: no process, no work. What is left is what coordination costs. */
+/** An executor that completes every task at once, so that only the cost of coordination is measured. */
 export function createNullExecutor(): Executor {
   const completed: Execution['outcome'] = Promise.resolve({
     kind: 'completed',
@@ -55,7 +55,7 @@ export function createNullExecutor(): Executor {
 }
 
 const FAR = Number.MAX_SAFE_INTEGER
-/** A consent that allows all: its cryptography is paid once an offer, not once a task, so it is left out here. */
+/** A consent that allows everything. Token verification is skipped, because it runs once per offer, not per task. */
 const CONSENT_ID = '0'.repeat(32)
 const PERMISSIONS: ConsentPermissions = {
   resources: { cpuPercentMax: 100, ramMbMax: 1024, storageGbMax: 1, bandwidthMbpsMax: 1000 },
@@ -103,20 +103,20 @@ function claimsOf(subject: string, audience: string): Awaited<ReturnType<TokenVe
 }
 
 export interface MeshFactory {
-  /** A started mesh, connected to those made before. */
+  /** Returns a started mesh that is connected to all earlier ones. */
   create(identity: Identity, topics: ReadonlyMap<TopicName, TopicRules>, blocks: BlockStore): Promise<Mesh>
 }
 
 export interface CoordinationResult {
   readonly tasks: number
   readonly seconds: number
-  /** Verified results a second, three replicas each. */
+  /** Verified results per second, with three replicas each. */
   readonly tasksPerSecond: number
 }
 
 /**
- * M-1: submits `tasks` empty tasks with f = 1 to three workers and takes the time from submission to the last
- * decision. Journal on disk with full synchronisation, every commitment and receipt signed and verified.
+ * Measures the time from submission to the last decision for `tasks` empty tasks on three workers with f = 1 (M-1). The
+ * journal is on disk with full synchronization, and every commitment and receipt is signed and verified.
  */
 export async function measureCoordination(factory: MeshFactory, tasks: number): Promise<CoordinationResult> {
   const directory = await mkdtemp(join(tmpdir(), 'askee-bench-'))
@@ -186,7 +186,7 @@ async function startWorker(
   return [() => mesh.stop(), () => worker.stop()]
 }
 
-/** Everything in this process, over the memory mesh. */
+/** Creates in-memory meshes in this process. */
 export function memoryMeshFactory(): MeshFactory {
   const network = createMemoryMeshNetwork()
   return {

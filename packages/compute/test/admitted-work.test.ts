@@ -17,8 +17,8 @@ function gated(): { task: TaskFunction; open: () => void } {
   return { task: async (request) => gate.promise.then(() => honest(request)), open: gate.resolve }
 }
 
-describe('a worker whose owner wants no work now', () => {
-  it('GOV-4 ends what runs in the same turn, takes nothing, blames nobody, and goes on afterwards', async () => {
+describe('work admission on a worker', () => {
+  it('GOV-4 stops running tasks at once when paused, accepts no leases, is not penalized, and resumes later', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)
@@ -34,7 +34,7 @@ describe('a worker whose owner wants no work now', () => {
     expect(await requester.wait(id)).toMatchObject({ state: 'finished', accused: [] })
   })
 
-  it('GOV-3 runs more tasks at once when it may, and takes none from those that run when it may not any more', async () => {
+  it('GOV-3 runs more tasks when slots are added, and keeps running tasks when slots are removed', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)
@@ -50,7 +50,7 @@ describe('a worker whose owner wants no work now', () => {
     expect(worker.status()).toMatchObject({ completed: 6, failed: 0 })
   })
 
-  it('GOV-4 lets what has begun come to its end and be counted, and takes nothing else', async () => {
+  it('GOV-4 finishes and counts started tasks but accepts no new ones when only those are admitted', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)

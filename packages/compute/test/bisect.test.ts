@@ -2,9 +2,9 @@ import { type Digest, digestOf, type Fuel, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Gap, narrowed, type Pair, questionOf } from '../src/disputes/bisect.ts'
-import { isSame, type Place } from '../src/protocol/trace.ts'
+import { isSameTracePoint, type Place } from '../src/protocol/trace.ts'
 
-/** A run by the fuel that each of its steps takes; from step `lie` on its states are others. */
+/** A run, given as the fuel of each step. Its states are wrong from step `lie` on. */
 interface Run {
   readonly steps: readonly number[]
   readonly lie: number
@@ -22,8 +22,8 @@ function placeAt({ steps, lie }: Run, at: bigint): Place {
   throw new Error('expected a step')
 }
 
-describe('the search for the step that two runs disagree about', () => {
-  it('CMP-8 finds it in any two runs, in a number of questions that grows with the logarithm of the fuel', () => {
+describe('dispute bisection', () => {
+  it('CMP-8 finds the step where any two runs diverge, in a number of queries logarithmic in the fuel', () => {
     const steps = fc.array(fc.integer({ min: 64, max: 1_000_000_000 }), { minLength: 1, maxLength: 200 })
     fc.assert(
       fc.property(steps, fc.nat(), (taken, where) => {
@@ -45,7 +45,7 @@ describe('the search for the step that two runs disagree about', () => {
         expect(questions).toBeLessThanOrEqual(24)
         const before = taken.slice(0, lie).reduce((sum, fuel) => sum + BigInt(fuel), 0n)
         expect(gap.from?.reached ?? 0n).toBe(before)
-        expect(isSame(...gap.until)).toBe(false)
+        expect(isSameTracePoint(...gap.until)).toBe(false)
       }),
     )
   })

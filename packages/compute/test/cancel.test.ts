@@ -14,14 +14,17 @@ import { honest, silent } from './support/function-executor.ts'
 const WHY = 'a wrong input'
 const CANCELLED = { kind: 'undecidable', reason: 'cancelled by its requester: a wrong input' }
 
-/** Every stage in which a cancellation finds a task whose three replicas are with a, b and c. */
+/** Every stage at which a task with replicas on nodes a, b and c can be cancelled. */
 const STAGES: readonly (readonly [string, (driver: CoordinatorDriver, leases: readonly Lease[]) => void])[] =
   [
-    ['handed out', () => {}],
-    ['committed by one', (driver, [first]) => void driver.commit(first!, 'right')],
-    ['committed by all', (driver, leases) => leases.forEach((lease) => void driver.commit(lease, 'right'))],
+    ['assigned', () => {}],
+    ['committed by one node', (driver, [first]) => void driver.commit(first!, 'right')],
     [
-      'revealed by one',
+      'committed by all nodes',
+      (driver, leases) => leases.forEach((lease) => void driver.commit(lease, 'right')),
+    ],
+    [
+      'revealed by one node',
       (driver, leases) => {
         for (const lease of leases) driver.commit(lease, 'right')
         driver.reveal(leases[0]!, 'right')
@@ -30,40 +33,35 @@ const STAGES: readonly (readonly [string, (driver: CoordinatorDriver, leases: re
     ['in dispute', (driver, leases) => driver.vote(leases, (node) => `only ${node} says so`)],
   ]
 
-describe('a campaign that its requester cancels', () => {
-  it.each(STAGES)(
-    'CMP-4 ends at once a task that is %s, with a word to each worker and blame for nobody',
-    (_, reach) => {
-      const driver = new CoordinatorDriver({ count: 2 })
-      for (const name of ['a', 'b', 'c']) driver.join(name)
-      const leases = driver.assign()
-      reach(
-        driver,
-        leases.filter(({ task }) => task === 0),
-      )
-      const held = [...driver.state.leases.values()]
-      const effects = driver.feed({ type: 'cancelled', reason: WHY })
-      expect(driver.state).toMatchObject({
-        phase: 'cancelled',
-        cancelled: WHY,
-        open: 0,
-        accusations: [],
-        credit: {},
-      })
-      expect(driver.state.tasks.map(({ outcome }) => outcome)).toEqual([CANCELLED, CANCELLED])
-      const told = effects.filter((effect) => effect.type === 'settle')
-      expect(
-        new Map(told.map(({ lease, node, outcome, credit }) => [lease, [node, outcome, credit]])),
-      ).toEqual(new Map(held.map(({ id, node }) => [id, [node, 'cancelled', '0']])))
-      expect(driver.state.unsettled).toEqual(
-        Object.fromEntries(held.map(({ id }) => [id, expect.anything()])),
-      )
-      expect(effects.filter(({ type }) => type === 'finished')).toHaveLength(1)
-      expect(Object.values(driver.state.nodes).every(({ inFlight }) => inFlight === 0)).toBe(true)
-    },
-  )
+describe('campaign cancellation', () => {
+  it.each(STAGES)('CMP-4 cancels a task that is %s, notifies each worker and penalizes none', (_, reach) => {
+    const driver = new CoordinatorDriver({ count: 2 })
+    for (const name of ['a', 'b', 'c']) driver.join(name)
+    const leases = driver.assign()
+    reach(
+      driver,
+      leases.filter(({ task }) => task === 0),
+    )
+    const held = [...driver.state.leases.values()]
+    const effects = driver.feed({ type: 'cancelled', reason: WHY })
+    expect(driver.state).toMatchObject({
+      phase: 'cancelled',
+      cancelled: WHY,
+      open: 0,
+      accusations: [],
+      credit: {},
+    })
+    expect(driver.state.tasks.map(({ outcome }) => outcome)).toEqual([CANCELLED, CANCELLED])
+    const told = effects.filter((effect) => effect.type === 'settle')
+    expect(new Map(told.map(({ lease, node, outcome, credit }) => [lease, [node, outcome, credit]]))).toEqual(
+      new Map(held.map(({ id, node }) => [id, [node, 'cancelled', '0']])),
+    )
+    expect(driver.state.unsettled).toEqual(Object.fromEntries(held.map(({ id }) => [id, expect.anything()])))
+    expect(effects.filter(({ type }) => type === 'finished')).toHaveLength(1)
+    expect(Object.values(driver.state.nodes).every(({ inFlight }) => inFlight === 0)).toBe(true)
+  })
 
-  it('CMP-4 keeps what was accepted, and changes nothing the second time or afterwards', () => {
+  it('CMP-4 keeps accepted results, and ignores a second cancellation and later events', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 2 })
     driver.join('a')
     driver.sweep(3000)
@@ -85,7 +83,7 @@ describe('a campaign that its requester cancels', () => {
     })
   })
 
-  it('CMP-4 waits no longer for a reveal that an accepted task could do without, and blames nobody for it', () => {
+  it('CMP-4 stops waiting for a redundant reveal of an accepted task, without a penalty', () => {
     const driver = new CoordinatorDriver({ count: 2 })
     for (const name of ['a', 'b', 'c']) driver.join(name)
     const voters = driver.assign().filter(({ task }) => task === 0)
@@ -103,7 +101,7 @@ describe('a campaign that its requester cancels', () => {
     expect(driver.state.accusations).toEqual([])
   })
 
-  it('CMP-2 is cancelled still after a crash, and tells those again who may not have heard it', () => {
+  it('CMP-2 stays cancelled after a crash, and notifies the workers again', () => {
     const driver = new CoordinatorDriver()
     for (const name of ['a', 'b', 'c']) driver.join(name)
     const leases = driver.assign()
@@ -115,7 +113,7 @@ describe('a campaign that its requester cancels', () => {
     expect(told).toMatchObject(leases.slice(1).map(({ node }) => ({ node, outcome: 'cancelled' })))
   })
 
-  it('CMP-4 says of a campaign that is decided that there is nothing to cancel', () => {
+  it('CMP-4 reports that a fully decided campaign has nothing to cancel', () => {
     const driver = new CoordinatorDriver({ f: 0 })
     driver.join('a')
     driver.sweep(3000)
@@ -125,7 +123,7 @@ describe('a campaign that its requester cancels', () => {
     expect(driver.state.cancelled).toBeUndefined()
   })
 
-  it('CMP-4 is over at once whatever its nodes do and wherever it was, and a replay says the same', () => {
+  it('CMP-4 ends the campaign at once in any state, and a replay gives the same outcome', () => {
     const pool = fc.record({
       f: fc.integer({ min: 0, max: 2 }),
       tasks: fc.integer({ min: 1, max: 5 }),
@@ -157,7 +155,7 @@ describe('a campaign that its requester cancels', () => {
   })
 })
 
-describe('cancelling over the mesh', () => {
+describe('campaign cancellation over the mesh', () => {
   let cluster: Cluster
   let directory: string
   beforeEach(async () => {
@@ -169,7 +167,7 @@ describe('cancelling over the mesh', () => {
     await rm(directory, { recursive: true })
   })
 
-  it('CMP-4 stops what runs for it on every worker, gives them nothing more of it, and ends who waits', async () => {
+  it('CMP-4 stops the tasks on every worker, assigns no more, and resolves pending waits', async () => {
     const requester = await cluster.requester()
     const workers = await cluster.volunteers(3, silent)
     const id = await requester.submit(campaignOf(6))
@@ -185,11 +183,11 @@ describe('cancelling over the mesh', () => {
     expect(requester.list()).toMatchObject([{ id, state: 'cancelled', cancelled: WHY, undecided: 6 }])
     await requester.cancel(id, 'again')
     expect(requester.report(id).cancelled).toBe(WHY)
-    // Nobody is worse off for it: the same nodes compute the next one.
+    // No node is penalized: the same nodes compute the next campaign.
     expect(requester.report(id).volunteers).toMatchObject({ ready: 3, engines: { v8: 3 } })
   })
 
-  it('CMP-2 remembers it over a restart, and tells a worker then that did not hear of it', async () => {
+  it('CMP-2 persists the cancellation, and after a restart notifies a worker that missed it', async () => {
     const journal = join(directory, 'journal.db')
     const first = await cluster.requester(journal, { silence: 30_000 })
     const volunteer = await cluster.volunteer(silent)
@@ -208,13 +206,13 @@ describe('cancelling over the mesh', () => {
     await expect.poll(states).toEqual([])
   })
 
-  it('CMP-4 keeps no checkpoint that was on its way at the end', async () => {
-    const [asked, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  it('CMP-4 discards a checkpoint that was in transit when the campaign was cancelled', async () => {
+    const [asked, resumeSavedTasks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const requester = await cluster.requester(':memory:', {}, (mesh) =>
       decorate(mesh, {
         getBlock: async (digest, options) => {
           asked.resolve()
-          await goOn.promise
+          await resumeSavedTasks.promise
           return mesh.getBlock(digest, options)
         },
       }),
@@ -229,12 +227,12 @@ describe('cancelling over the mesh', () => {
     await mesh.request(requester.mesh.self, PROTOCOLS.checkpoint, body)
     await asked.promise
     await requester.cancel(id, WHY)
-    goOn.resolve()
+    resumeSavedTasks.resolve()
     await systemTimers.sleep(20)
     expect(await cluster.blocks.remove(saved.checkpoint)).toBe('removed')
   })
 
-  it('CMP-4 refuses to cancel what is over', async () => {
+  it('CMP-4 refuses to cancel a campaign that has ended', async () => {
     const requester = await cluster.requester()
     await cluster.volunteer(honest)
     const id = await requester.submit(campaignOf(1, { f: 0 }))

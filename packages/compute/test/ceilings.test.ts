@@ -40,7 +40,7 @@ function guardedModule(): Uint8Array {
   return builder.exportFunction('run', run).exportFunction('memory_guard_32768', run).bytes()
 }
 
-/** The mesh of a node without the feature `long-tasks`, as far as the requester can tell. */
+/** Wraps a mesh so that the requester sees a node without the feature `long-tasks`. */
 function older(mesh: Mesh): Mesh {
   return decorate(mesh, {
     subscribe: (topic, listener) =>
@@ -59,8 +59,8 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-describe('limits that are ceilings', () => {
-  it("CON-2 give a small volunteer the tasks that fit, under its consent's limits", async () => {
+describe('resource limits as ceilings', () => {
+  it("CON-2 gives a small volunteer the tasks that fit within its consent's limits", async () => {
     const requester = await cluster.requester()
     const limits: unknown[] = []
     const task: TaskFunction = (request) => {
@@ -75,7 +75,7 @@ describe('limits that are ceilings', () => {
     expect(limits).toMatchObject([{ wallTime: HOUR, processBytes: 256 * MIB }])
   })
 
-  it('CMP-4 move a task that outgrows a volunteer to a larger one, and never back', async () => {
+  it('CMP-4 moves a task that outgrows a volunteer to a larger one, and never back', async () => {
     const requester = await cluster.requester()
     const small = new SteppingExecutor(40)
     const permissions = { ...PERMISSIONS, tasks: { ...PERMISSIONS.tasks, maxDurationHours: 0.005 } }
@@ -93,7 +93,7 @@ describe('limits that are ceilings', () => {
     expect(small.starts).toEqual([0])
   })
 
-  it('CMP-4 ask an older volunteer for the baseline, and do not take the trap of the memory guard for a result', async () => {
+  it('CMP-4 requires the baseline limits of an older volunteer, and does not accept a memory guard trap as a result', async () => {
     const requester = await cluster.requester()
     const cramped: TaskFunction = (request) =>
       request.input[0] === 0
@@ -118,7 +118,7 @@ describe('limits that are ceilings', () => {
     ])
   })
 
-  it('CMP-4 move a queued task from a busy volunteer to an idle one', async () => {
+  it('CMP-4 moves a queued task from a busy volunteer to an idle one', async () => {
     const requester = await cluster.requester()
     const { worker } = await cluster.volunteer(silent, { init: { queueTimeout: 100 } })
     await requester.submit(campaign(2))
@@ -127,7 +127,7 @@ describe('limits that are ceilings', () => {
     await expect.poll(() => requester.list()[0]?.accepted).toBe(1)
   })
 
-  it('GOV-5 let the requester see a volunteer that was paused from the start', async () => {
+  it('GOV-5 shows the requester a volunteer that was paused from the start', async () => {
     const requester = await cluster.requester()
     const { worker } = await cluster.volunteer()
     worker.admit('nothing')
@@ -138,7 +138,7 @@ describe('limits that are ceilings', () => {
   })
 })
 
-describe('the extension of a manifest', () => {
+describe('manifest extensions', () => {
   const sign = (spec: CampaignSpec) => {
     const components = { identity: cluster.requesterIdentity, random: cluster.random }
     return prepare(
@@ -150,7 +150,7 @@ describe('the extension of a manifest', () => {
     )
   }
 
-  it('CMP-1 lasts 90 days around a manifest that older nodes accept', () => {
+  it('CMP-1 extends a manifest that older nodes accept to 90 days', () => {
     const { id, manifest, base } = verifyManifest(sign(campaign(1, { kind: 'data-processing' })).bytes)
     expect(manifest).toMatchObject({ deadline: 90 * DAY, ceilings: true })
     expect(verifyManifest(base?.bytes as Uint8Array)).toMatchObject({
@@ -159,11 +159,11 @@ describe('the extension of a manifest', () => {
     })
   })
 
-  it('CMP-1 is left out where the manifest says it all', () => {
+  it('CMP-1 is omitted when the manifest alone expresses the terms', () => {
     expect(sign(campaignOf(1)).base).toBeUndefined()
   })
 
-  it('CMP-1 is refused from anybody but the requester', () => {
+  it('CMP-1 is rejected unless the requester signed it', () => {
     const terms = { deadline: DAY, wallTime: HOUR, ceilings: true }
     expect(() => extendManifest(createIdentity(cluster.random), sign(campaignOf(1)), terms)).toThrow(
       /signed it/,

@@ -22,10 +22,10 @@ function chunksOf(checkpoint: Uint8Array) {
   }))
 }
 
-describe('the chunks of a checkpoint', () => {
+describe('checkpoint chunks', () => {
   const chunks = chunksOf(memory)
 
-  it('WSM-5 join to the same bytes, and not with a chunk missing', async () => {
+  it('WSM-5 reassembles the original bytes, and fails if a chunk is missing', async () => {
     const index = decodeIndex(encodeIndex(chunks))
     const find = (digest: string) => chunks.find((chunk) => chunk.digest === digest)?.view
     expect(digestOf(await joinCheckpoint(index, async ({ digest }) => find(digest)))).toBe(digestOf(memory))
@@ -34,18 +34,18 @@ describe('the chunks of a checkpoint', () => {
     })
   })
 
-  it('WSM-5 stay the same when bytes are inserted before them', () => {
+  it('WSM-5 keeps chunks unchanged when bytes are inserted before them', () => {
     const moved = chunksOf(Buffer.concat([random.bytes(4096), memory])).map(({ digest }) => digest)
     expect(chunks.length).toBeGreaterThan(6)
     expect(chunks.filter(({ digest }) => !moved.includes(digest))).toHaveLength(1)
   })
 
-  it('WSM-5 have a maximum size even in uniform memory', () => {
+  it('WSM-5 limits the chunk size even in uniform memory', () => {
     const sizes = [...splitCheckpoint(new Uint8Array(9 * MIB).fill(1))].map(({ byteLength }) => byteLength)
     expect(sizes).toEqual([MAX_CHUNK_BYTES, MAX_CHUNK_BYTES, MIB])
   })
 
-  it('NET-5 have an index that is read back exactly or refused with a code', () => {
+  it('NET-5 decodes an index exactly or rejects it with an error code', () => {
     for (let length = 0; length < 200; length++) {
       const bytes = random.bytes(length)
       let outcome: unknown

@@ -15,13 +15,13 @@ const contained = (task: TaskFunction = honest) => {
   return { ...executor, describe: () => ({ ...executor.describe(), tier: 'contained' as const }) }
 }
 
-describe('a campaign for nodes that say what software they are', () => {
-  it('UPD-2 gives work to those who sign that they are new enough and contain tasks, and others get other work', async () => {
+describe('a campaign that requires signed software claims', () => {
+  it('UPD-2 assigns tasks only to nodes that claim a recent version and containment; the others still get other campaigns', async () => {
     const requester = await cluster.requester(':memory:', { version: '1.10.0' })
     const fit = await cluster.volunteer(honest, { executor: contained(), init: { version: '1.10.1' } })
     await cluster.volunteer(honest, { init: { version: '1.10.1' } })
     await cluster.volunteer(honest, { executor: contained(), init: { version: '1.9.9' } })
-    // As agents are that do not know the question.
+    // Like an older agent, which does not support the claims protocol.
     await cluster.volunteer(honest, {
       executor: contained(),
       wrapMesh: (mesh) =>
@@ -37,7 +37,7 @@ describe('a campaign for nodes that say what software they are', () => {
     expect([...credit.keys()]).toEqual([fit.id])
     const all = await requester.wait(await requester.submit(campaignOf(40, { f: 1 })))
     expect(all.credit.size).toBeGreaterThan(1)
-    // CON-1: whoever is offered nothing is told nothing.
+    // CON-1: a requester without a pending offer gets no claims.
     const question = encode({ v: 1, challenge: new Uint8Array(32) })
     await expect(
       requester.mesh.request(fit.id, PROTOCOLS.claims, question, { maxResponseBytes: 2048 }),
@@ -45,7 +45,7 @@ describe('a campaign for nodes that say what software they are', () => {
     await requester.stop()
   })
 
-  it('UPD-2 CMP-10 says of how many a campaign thinks too little, until one of them is new enough', async () => {
+  it('UPD-2 CMP-10 reports how many volunteers were rejected, until one has a recent enough version', async () => {
     const small = new Cluster()
     const requester = await small.requester(':memory:', { version: '1.10.0' })
     for (const version of ['1.9.8', '1.9.9']) {
@@ -64,7 +64,7 @@ describe('a campaign for nodes that say what software they are', () => {
     await small.stop()
   })
 
-  it('CMP-10 has no more nodes than places, although another took the last one while a node answered', async () => {
+  it('CMP-10 respects the volunteer limit when the last opening is taken during a claims request', async () => {
     const small = new Cluster()
     const requester = await small.requester(':memory:', { maxNodes: 1 })
     const [secondAsked, firstWorks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
@@ -95,7 +95,7 @@ describe('a campaign for nodes that say what software they are', () => {
     await small.stop()
   })
 
-  it('UPD-2 takes no old answer, no answer of another, and none that differs from the offer', () => {
+  it('UPD-2 rejects claims that are replayed, signed by another node, or different from the offer', () => {
     const [node, other] = [createIdentity(cluster.random), createIdentity(cluster.random)]
     const challenge = new Uint8Array(32).fill(1)
     const said = { version: '1.2.0', engine: 'v8', tier: 'contained', challenge } as const

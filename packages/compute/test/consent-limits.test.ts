@@ -16,7 +16,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** A volunteer whose consent has these limits, and the most that its store ever held. */
+/** A volunteer whose consent has these limits, and the peak size of its block store. */
 async function volunteerWith(limits: { storageGbMax?: number; bandwidthMbpsMax?: number }) {
   const store = createMemoryBlockStore()
   let most = 0
@@ -55,7 +55,7 @@ function manifestOf(outputBytes: number): ReturnType<typeof signManifest> {
   })
 }
 
-/** What the volunteer answers to an assignment that nobody asked it for. */
+/** The volunteer's response to an unsolicited assignment. */
 async function assigned({ id, consent }: Volunteer, from: { mesh: Volunteer['mesh'] }, outputBytes: number) {
   const manifest = manifestOf(outputBytes).bytes
   const input = digestOf(new Uint8Array())
@@ -64,10 +64,10 @@ async function assigned({ id, consent }: Volunteer, from: { mesh: Volunteer['mes
   return decode(answer, assignAnswerSchema, PROTOCOL_LIMITS.assign.maxResponseBytes).refused
 }
 
-describe('the limits of a consent', () => {
-  it('CON-2 keeps a small disk within its limit while a campaign of more runs on it alone, and ends it right', async () => {
+describe('consent limits', () => {
+  it('CON-2 completes a campaign larger than the disk limit without exceeding that limit', async () => {
     const requester = await cluster.requester()
-    // Of 70,000 bytes each: inputs that were used make room, results that wait do not.
+    // Each block has 70,000 bytes. Used inputs can be evicted, but unsettled results cannot.
     const { volunteer, blocks, most } = await volunteerWith({ storageGbMax: 0.00023 })
     const report = await requester.wait(await requester.submit({ ...largeTasks(8), f: 0, deadline: 50_000 }))
     expect(report.tasks.map(({ state }) => state)).toEqual(report.tasks.map(() => 'accepted'))
@@ -79,7 +79,7 @@ describe('the limits of a consent', () => {
       .toBe(blocks.size())
   }, 60_000)
 
-  it('CON-2 offers nothing and takes nothing that its disk could never hold', async () => {
+  it('CON-2 neither offers nor accepts work that could never fit within the disk limit', async () => {
     const requester = await cluster.requester()
     const { volunteer, blocks } = await volunteerWith({ storageGbMax: 0.00005 })
     const events: string[] = []
@@ -91,9 +91,9 @@ describe('the limits of a consent', () => {
     expect(blocks.size()).toBe(0)
   })
 
-  it('CON-2 says so when an input could never fit, and is not asked for it again and again', async () => {
+  it('CON-2 reports an input that can never fit, and is not assigned it repeatedly', async () => {
     const requester = await cluster.requester()
-    // Room for a result, not for an input beside it.
+    // Enough space for a result, but not for an input as well.
     await volunteerWith({ storageGbMax: 0.0001 })
     let assigned = 0
     requester.onEvent(({ type }) => {
@@ -117,11 +117,11 @@ describe('the limits of a consent', () => {
     expect(volunteer.worker.status().leases).toEqual([])
   })
 
-  it('CON-5 waits for no slow line when a consent ends', async () => {
+  it('CON-5 stops work for an ended consent without waiting for bandwidth', async () => {
     const requester = await cluster.requester()
-    // When the burst is spent the next input would come in days.
+    // After the burst, the next input would take days.
     const { volunteer } = await volunteerWith({ bandwidthMbpsMax: 0.000001 })
-    // No output is another's input, which would be here already.
+    // No output equals another task's input, which would then be cached already.
     const inputs = Array.from({ length: 20 }, (_, i) => new Uint8Array(70_000).fill(2 * i))
     void requester.submit({ ...largeTasks(0), inputs, f: 0, deadline: 20_000 }).catch(() => undefined)
     const waiting = () => volunteer.worker.status().leases.filter(({ state }) => state === 'fetching')
@@ -133,7 +133,7 @@ describe('the limits of a consent', () => {
     expect(volunteer.worker.status().leases).toEqual([])
   }, 30_000)
 
-  it('CON-5 ends a fetch that waits for its line with the last task that wants it', async () => {
+  it('CON-5 aborts a throttled fetch when the last task that needs it ends', async () => {
     const { volunteer } = await volunteerWith({ bandwidthMbpsMax: 0.000001 })
     const { registry: consents, consent, mesh } = volunteer
     const bandwidth = new ConsentBandwidth({ consents, clock: systemClock, timers: systemTimers })

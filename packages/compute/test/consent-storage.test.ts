@@ -18,7 +18,7 @@ const random = seededRandom(5)
 const requester = createIdentity(random).id
 const KB = 1e-6
 
-/** Compiled code of modules, as an executor keeps it. */
+/** A fake of an executor's cache of compiled code. */
 function compiledCode(most: number) {
   const kept = new Map<Digest, number>()
   return {
@@ -40,7 +40,7 @@ function setUp(blocks: BlockStore = createMemoryBlockStore(), most = 0) {
     return grantForTest(registry, requester, { permissions: { ...permissions, resources } })
   }
   const storage = new ConsentStorage(parts)
-  /** Room first, then the bytes, as gated work does it. */
+  /** Reserves space and then writes, as GatedWork does. */
   const keep = async (token: string, bytes: Uint8Array, lease?: LeaseId): Promise<Reservation> => {
     const hold = await storage.block(token, digestOf(bytes), bytes.byteLength, lease)
     await blocks.put(bytes)
@@ -52,8 +52,8 @@ function setUp(blocks: BlockStore = createMemoryBlockStore(), most = 0) {
 
 const block = (fill: number, bytes = 1000): Uint8Array => new Uint8Array(bytes).fill(fill)
 
-describe('the disk of a consent', () => {
-  it('CON-2 is never more than it allows: what does not fit is refused before it is written, with the numbers', async () => {
+describe('the disk limit of a consent', () => {
+  it('CON-2 refuses a block that does not fit before writing it, and reports the sizes', async () => {
     const { grant, storage, keep, blocks, used } = setUp()
     const { id, tokens } = grant(2.5 * KB)
     const [token] = tokens as [string]
@@ -68,12 +68,12 @@ describe('the disk of a consent', () => {
     })
     expect(blocks.size()).toBe(2000)
     expect(await storage.use(token)).toEqual({ used: 2000, allowed: 2500 })
-    // What is there already takes no more room.
+    // A block that is already stored needs no more space.
     await keep(token, block(2))
     expect(await used(token)).toBe(2000)
   })
 
-  it('CON-2 makes room with what no task needs any more, the longest unused first, and with nothing else', async () => {
+  it('CON-2 evicts only data that no task needs, least recently used first', async () => {
     const { grant, keep, blocks, holdings, used } = setUp()
     const [token] = grant(3 * KB).tokens as [string]
     const running = await keep(token, block(1))
@@ -84,7 +84,7 @@ describe('the disk of a consent', () => {
     expect(has).toEqual([true, true, false, true])
     expect(holdings.of([token])).toHaveLength(3)
     await expect(keep(token, block(5, 2000))).rejects.toMatchObject({ code: 'consent/storage' })
-    // A refusal is no reason to throw anything away.
+    // A refused reservation evicts nothing.
     expect(await blocks.has(digestOf(block(2)))).toBe(true)
     await running.release()
     await keep(token, block(5, 2000))
@@ -92,7 +92,7 @@ describe('the disk of a consent', () => {
     expect(blocks.size()).toBe(3000)
   })
 
-  it('CON-2 counts what two consents need for both, and takes nothing away that the other needs', async () => {
+  it('CON-2 counts a shared block for both consents, and does not delete it while either needs it', async () => {
     const { grant, keep, blocks, used } = setUp()
     const [a] = grant(2 * KB).tokens as [string]
     const [b] = grant(2 * KB).tokens as [string]
@@ -107,7 +107,7 @@ describe('the disk of a consent', () => {
     expect([await used(a), await used(b)]).toEqual([2000, 2000])
   })
 
-  it('CON-2 keeps room for results that were promised one, and gives it back when they do not come', async () => {
+  it('CON-2 reserves space for pending results, and frees it when they are withdrawn', async () => {
     const { grant, keep, storage } = setUp()
     const [token] = grant(3 * KB).tokens as [string]
     const lease = 'l' as LeaseId
@@ -124,7 +124,7 @@ describe('the disk of a consent', () => {
     expect(storage.room(token)).toBe(600)
   })
 
-  it('CON-2 counts after a restart by the sizes of files alone, and takes away what is above a narrowed limit', async () => {
+  it('CON-2 recounts from file sizes after a restart, and evicts what exceeds a lowered limit', async () => {
     const init = {
       directory: join(folder, 'blocks'),
       maxBytes: 1e9,
@@ -135,7 +135,7 @@ describe('the disk of a consent', () => {
     const [token] = tokens as [string]
     for (let fill = 0; fill < 4; fill++) await keep(token, block(fill, 300_000))
     const before = await used(token)
-    // On disk: sealed, in whole pages.
+    // On disk, blocks are encrypted and rounded up to whole pages.
     expect(before).toBe(4 * (74 * 4096 + 256))
     const unread = (): never => {
       throw new Error('a block was read')
@@ -151,7 +151,7 @@ describe('the disk of a consent', () => {
     await restarted.trim()
     expect(await restarted.use(token)).toEqual({ used: 2 * again.diskBytes(300_000), allowed: 700_000 })
     expect(again.size()).toBeLessThan(700_000)
-    // Once more, with the limit narrowed while nobody looked.
+    // Restart again, after the limit was lowered while the worker was stopped.
     const [renewed] = registry.renew(id, { storageGbMax: 0.0004 }).tokens as [string]
     const third = new ConsentStorage({ ...parts, blocks: again })
     await third.start()
@@ -159,13 +159,13 @@ describe('the disk of a consent', () => {
     expect(again.size()).toBeLessThan(400_000)
   })
 
-  it('CON-2 counts compiled code, keeps none that there is no room for, and drops it when room is needed', async () => {
+  it('CON-2 counts compiled code, caches it only if it fits, and evicts it when space is needed', async () => {
     const { grant, keep, storage, executor, used } = setUp(createMemoryBlockStore(), 2000)
     const [token] = grant(3 * KB).tokens as [string]
     const [one, two] = [digestOf(block(7)), digestOf(block(8))]
     const first = await storage.compiled(token, one)
     expect(first).toBeDefined()
-    // The same at once writes a file of its own.
+    // A concurrent compilation of the same module writes its own file.
     expect(await storage.compiled(token, one)).toBeUndefined()
     expect(await used(token)).toBe(2000)
     executor.kept.set(one, 800)
@@ -180,7 +180,7 @@ describe('the disk of a consent', () => {
     expect(executor.kept.size).toBe(0)
   })
 
-  it('CON-2 holds whatever is kept, let go of, promised and compiled at once, in any order', async () => {
+  it('CON-2 stays within the limit for any concurrent mix of writes, releases, reservations and compilations', async () => {
     const act = fc.record({
       consent: fc.constantFrom(0, 1),
       kind: fc.constantFrom('block', 'code', 'promise', 'settle'),

@@ -8,7 +8,7 @@ import { verifyFraud } from '../src/disputes/proof.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
 
-/** Small, and of several steps. */
+/** A small workload with several steps. */
 const WORKLOAD = WORKLOADS.get('softmax-regression') as Workload
 const [INPUT, OTHER] = WORKLOAD.plan('small').next().value as [Uint8Array, Uint8Array]
 const RESOURCES = { ...WORKLOAD.resources, wallTime: 20_000 }
@@ -33,7 +33,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** Says another result than it has, and says so again when it is asked how it came to it. */
+/** An executor that returns a forged result, and repeats it when asked for a trace. */
 function forger(): Executor {
   return decorate(executor, {
     async execute(request) {
@@ -48,7 +48,7 @@ function forger(): Executor {
   })
 }
 
-/** Computes something else, which is less work. */
+/** An executor that computes something cheaper instead of the task. */
 function idler(): Executor {
   return decorate(executor, {
     execute: ({ resumeFrom, ...request }) =>
@@ -66,7 +66,7 @@ async function begin(): Promise<{ requester: Requester; id: CampaignId }> {
   return { requester, id: await requester.submit(spec) }
 }
 
-/** With a third volunteer as soon as a liar is found. */
+/** Runs the campaign, and adds a third volunteer once a liar is found. */
 async function compute(): Promise<{ requester: Requester; report: CampaignReport }> {
   const { requester, id } = await begin()
   await expect.poll(() => requester.report(id).accused, { timeout: 30_000 }).toHaveLength(1)
@@ -74,11 +74,11 @@ async function compute(): Promise<{ requester: Requester; report: CampaignReport
   return { requester, report: await requester.wait(id) }
 }
 
-describe('two volunteers with different answers', () => {
+describe('a dispute between two volunteers', () => {
   it.each([
-    ['says another result than it has', forger],
+    ['forges its result', forger],
     ['computes another task', idler],
-  ])('CMP-8 show who lied: that one %s is proven to anybody', async (_, liar) => {
+  ])('CMP-8 produces a publicly verifiable fraud proof against a node that %s', async (_, liar) => {
     const guilty = await cluster.volunteer(undefined, { executor: liar() })
     await cluster.volunteer(undefined, { executor })
     const { requester, report } = await compute()
@@ -88,7 +88,7 @@ describe('two volunteers with different answers', () => {
     expect(await verifyFraud(proof, executor)).toMatchObject({ node: guilty.id, campaign: { id: report.id } })
   })
 
-  it('CMP-8 prove nothing when any byte of the proof is another', async () => {
+  it('CMP-8 rejects a fraud proof with any byte changed', async () => {
     await cluster.volunteer(undefined, { executor: forger() })
     await cluster.volunteer(undefined, { executor })
     const { requester, report } = await compute()
@@ -103,7 +103,7 @@ describe('two volunteers with different answers', () => {
     expect(refused.filter((code) => !/^(codec|signature|compute)\//.test(String(code)))).toEqual([])
   })
 
-  it('CMP-8 get a third where one of them does not answer, and nobody is called a liar for that', async () => {
+  it('CMP-8 assigns a third replica if one node does not respond, and accuses neither for it', async () => {
     await cluster.volunteer(undefined, {
       executor: forger(),
       wrapMesh: (mesh) =>

@@ -8,7 +8,7 @@ import { PROTOCOLS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC, computeTopics, FEATURED_CAMPAIGN_TOPIC, topicOf } from '../src/protocol/topic.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
 
-/** Requests that agents of the first release know. */
+/** The protocols that the first release supports. */
 const RELEASED: readonly ProtocolName[] = [
   '/askee/compute/offer/1',
   '/askee/compute/assign/1',
@@ -18,7 +18,7 @@ const RELEASED: readonly ProtocolName[] = [
   '/askee/compute/settle/1',
 ]
 
-/** A mesh on which a node answers what the first release answers, and notes what it is asked beyond that. */
+/** Wraps a mesh to serve only the first release's protocols, and records requests for any other. */
 function asReleased(mesh: Mesh): Mesh {
   return decorate(mesh, {
     handle: (protocol, limits, handler) =>
@@ -29,8 +29,8 @@ function asReleased(mesh: Mesh): Mesh {
 let cluster: Cluster
 afterEach(() => cluster?.stop())
 
-describe('features of the protocol', () => {
-  it('CMP-10 a worker offers itself to a requester of the first release under the old name, and asks for the new one once', async () => {
+describe('protocol features', () => {
+  it('CMP-10 a worker falls back to the old offer protocol for a first-release requester, and tries the new one only once', async () => {
     cluster = new Cluster()
     const requester = await cluster.requester(':memory:', {}, asReleased)
     const asked: string[] = []
@@ -52,7 +52,7 @@ describe('features of the protocol', () => {
     expect(asked.filter((protocol) => protocol === PROTOCOLS.offer).length).toBeGreaterThanOrEqual(2)
   })
 
-  it('CMP-10 a requester takes the names of features that it does not know from a newer worker', async () => {
+  it('CMP-10 a requester accepts unknown feature names from a newer worker', async () => {
     cluster = new Cluster()
     const requester = await cluster.requester()
     const newer = (mesh: Mesh): Mesh =>
@@ -92,7 +92,7 @@ describe('campaigns that need a feature', () => {
     }
   }
 
-  it('CMP-1 are published in the lowest version that can say what they need', () => {
+  it('CMP-1 use the lowest manifest version that can express their needs', () => {
     expect(manifestVersion('any', [])).toEqual({ v: 1 })
     expect(manifestVersion('diverse', [])).toEqual({ v: 2, engines: 'diverse' })
     const needing = manifestVersion('any', ['large' as never])
@@ -104,7 +104,7 @@ describe('campaigns that need a feature', () => {
     ])
   })
 
-  it('NET-3 are passed on by agents that cannot do them, and never reach agents of the first release', async () => {
+  it('NET-3 are forwarded by agents that lack the feature, and never reach agents of the first release', async () => {
     const newer = signed(manifest({ v: 7, needs: ['from-the-future'] }, { shape: 'unknown here' }))
     expect(await verdict(FEATURED_CAMPAIGN_TOPIC, newer)).toBe('accept')
     expect(await verdict(CAMPAIGN_TOPIC, newer)).toBe('reject')
@@ -112,7 +112,7 @@ describe('campaigns that need a feature', () => {
     expect(() => verifyManifest(newer)).toThrow(/needs a newer version of Askee.*from-the-future/)
   })
 
-  it('CMP-1 a manifest of version 1 needs nothing', () => {
+  it('CMP-1 a version 1 manifest requires no features', () => {
     const { bytes } = signManifest(identity, manifest({ v: 1 }) as never)
     expect(needsOf(verifyManifest(bytes).manifest)).toEqual([])
   })

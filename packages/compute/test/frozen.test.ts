@@ -18,12 +18,12 @@ function reasonsOfLosses(requester: Requester): string[] {
 }
 
 describe('a volunteer who uses the computer', () => {
-  // At once: most of the time they wait.
+  // The cases run concurrently, because they mostly wait.
   it.concurrent.for([
-    { who: 'a requester of today', reasons: ['frozen'], known: true },
+    { who: 'a current requester', reasons: ['frozen'], known: true },
     { who: 'an older requester', reasons: ['silent'], known: false },
   ])(
-    'GOV-5 CMP-4 keeps a task standing still: $who waits for it and blames nobody',
+    'GOV-5 CMP-4 keeps a frozen task: $who waits for it without a penalty',
     async ({ reasons, known }, { onTestFinished }) => {
       const cluster = new Cluster()
       onTestFinished(() => cluster.stop())
@@ -51,7 +51,7 @@ describe('a volunteer who uses the computer', () => {
       })
       await expect.poll(() => worker.status().leases.map(({ state }) => state)).toEqual(['running'])
       worker.admit('frozen')
-      // Longer than the task may take and its lease lasts.
+      // Longer than the task's time limit and its lease.
       await sleep(4 * SILENCE)
       expect(lost).toEqual(reasons)
       expect(worker.status()).toMatchObject({ leases: [{ state: 'running' }], failed: 0 })

@@ -38,14 +38,14 @@ it('CMP-6 credit survives a restart of the worker, with the settlements that the
   expect(next.worker.status().credit.get(boss)).toBe(40n)
 })
 
-it('DSH-1 counts the processor time of tasks for each requester, over restarts', async () => {
+it('DSH-1 counts the CPU time of tasks per requester, across restarts', async () => {
   const journal = join(directory, 'ledger.db')
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(honest, { init: { journal } })
   await cluster.volunteers(2)
   const boss = cluster.requesterIdentity.id
   await requester.wait(await requester.submit(campaignOf(5)))
-  // Each task of the function executor says that it took 3 ms.
+  // The function executor reports 3 ms per task.
   await expect.poll(() => worker.status().worked).toEqual(new Map([[boss, 15]]))
   await worker.stop()
   const next = await cluster.volunteer(honest, { init: { journal } })

@@ -2,11 +2,11 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { LruCache } from '../src/worker/lru-cache.ts'
 
-/** Nobody gives up. */
+/** A signal that is never aborted. */
 const never = new AbortController().signal
 
-describe('the cache of modules', () => {
-  it('NET-5 never keeps more bytes than it may, and drops what was used least lately', async () => {
+describe('LruCache', () => {
+  it('NET-5 stays within its size limit by evicting the least recently used values', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.record({ key: fc.nat({ max: 9 }), late: fc.boolean() }), { maxLength: 40 }),
@@ -41,7 +41,7 @@ describe('the cache of modules', () => {
     expect(made).toBe(4)
   })
 
-  it('NET-5 keeps neither a failure nor what is larger than all it may keep', async () => {
+  it('NET-5 caches neither a failure nor a value larger than the limit', async () => {
     const cache = new LruCache<string, number>({ capacity: 5, maxWeight: 10 }, (weight) => weight)
     await expect(cache.get('a', never, () => Promise.reject(new Error('no')))).rejects.toThrow('no')
     expect(await cache.get('a', never, async () => 11)).toBe(11)
@@ -49,14 +49,14 @@ describe('the cache of modules', () => {
     expect(await cache.get('a', never, async () => 3)).toBe(3)
   })
 
-  it('NET-5 makes a value as long as anybody wants it, and gives none that is being ended', async () => {
+  it('NET-5 keeps loading while any caller waits, and does not share a load that is being aborted', async () => {
     const cache = new LruCache<string, number>({ capacity: 5, maxWeight: 10 }, (weight) => weight)
     const ended: unknown[] = []
     const make = (signal: AbortSignal): Promise<number> => {
       const { promise, reject } = Promise.withResolvers<number>()
       signal.addEventListener('abort', () => {
         ended.push(signal.reason)
-        // It takes a while.
+        // The load does not stop immediately.
         setImmediate(() => reject(signal.reason))
       })
       return promise

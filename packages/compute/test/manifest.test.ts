@@ -22,13 +22,13 @@ const plain: Manifest = {
   nonce: new Uint8Array(16),
 }
 
-/** As somebody would sign it who does not look at its form. */
+/** Signs a manifest without validating it. */
 function signed(manifest: object): Uint8Array {
   return signDocument(identity, 'askee/campaign/1', manifest)
 }
 
 describe('campaign manifests', () => {
-  it('CMP-1 says in version 2 which engines must agree; version 1 means any', () => {
+  it('CMP-1 carries the engine policy in version 2, and defaults to any engine in version 1', () => {
     const diverse = { ...plain, v: 2, engines: 'diverse' } as const
     for (const [manifest, engines] of [
       [plain, 'any'],
@@ -43,7 +43,7 @@ describe('campaign manifests', () => {
     }
   })
 
-  it('CMP-1 refuses a field that its version does not have, values it does not know, and other versions', () => {
+  it('CMP-1 rejects fields of another version, unknown values and unknown versions', () => {
     for (const wrong of [
       { ...plain, engines: 'any' },
       { ...plain, v: 2 },

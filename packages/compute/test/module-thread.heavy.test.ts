@@ -35,14 +35,14 @@ function largeModule(functions: number): Uint8Array {
   ])
 }
 
-/** Milliseconds that this thread has computed: other programs do not count. */
+/** This thread's CPU time in milliseconds, which other programs do not affect. */
 function computed(): number {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1000
 }
 
-// In a process of its own: garbage of other tests, collected meanwhile, would hold it up as long.
-it('NET-5 a large module does not hold up the worker while it is instrumented', async () => {
+// This test has its own process, because collecting other tests' garbage would block the thread just as long.
+it('NET-5 instrumenting a large module does not block the worker', async () => {
   const cluster = new Cluster()
   try {
     const module = new Uint8Array(largeModule(30))

@@ -31,7 +31,7 @@ beforeEach(() => {
     {
       requester: identity.id,
       campaign: digestOf(utf8('c')) as string as CampaignId,
-      takesProvable: () => true,
+      acceptsProvable: () => true,
       hasMore: () => hasMore,
       pace: async () => undefined,
     },
@@ -45,8 +45,8 @@ function commit(n: number, span: number): void {
   outbox.push({ type: 'commitment', lease: lease(n), input: HASH, hash: HASH, deadline: until, until })
 }
 
-describe('what a worker has to tell', () => {
-  it('NET-5 is told ever more rarely to a requester that is gone, and not after the end of the lease', async () => {
+describe('the outbox of a worker', () => {
+  it('NET-5 backs off while the requester is unreachable, and stops when the lease ends', async () => {
     commit(1, 600_000)
     await time.advance(500_000)
     expect(tries.length).toBeLessThan(25)
@@ -60,7 +60,7 @@ describe('what a worker has to tell', () => {
     expect(tries).toHaveLength(before)
   })
 
-  it('CMP-10 goes in few batches while more tasks are under way, and at once when there are none', async () => {
+  it('CMP-10 batches notices while more tasks are running, and sends at once otherwise', async () => {
     up = true
     hasMore = true
     for (let n = 1; n <= 20; n++) {
@@ -75,7 +75,7 @@ describe('what a worker has to tell', () => {
     expect(tries).toHaveLength(3)
   })
 
-  it('CMP-4 is not sent again once it was taken back', async () => {
+  it('CMP-4 does not resend a cancelled commitment', async () => {
     commit(1, 600_000)
     await time.advance(1500)
     outbox.cancel(lease(1))
@@ -85,7 +85,7 @@ describe('what a worker has to tell', () => {
     expect(outbox.idle).toBe(true)
   })
 
-  it('CMP-4 arrives when the requester is back, a failure also when its lease is held no more', async () => {
+  it('CMP-4 delivers notices when the requester returns, including failures of dropped leases', async () => {
     commit(1, 600_000)
     outbox.push({
       type: 'failure',

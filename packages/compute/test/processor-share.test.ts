@@ -3,18 +3,18 @@ import { decorate } from '@askee/core/testing'
 import { createNativeExecutor, type Execution, type Executor, locateNative } from '@askee/sandbox'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { processorShare } from '../src/worker/processor-share.ts'
+import { taskCpuPercent } from '../src/worker/task-cpu-percent.ts'
 import { Cluster, campaignOf, PERMISSIONS } from './support/cluster.ts'
 import { honest } from './support/function-executor.ts'
 
-/** `run` loops for ever over a memory of one page. */
+/** A module with one page of memory whose `run` loops forever. */
 const SPINNING_MODULE = Uint8Array.from([
   0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00, 0x01, 0x04, 0x01, 0x60, 0x00, 0x00, 0x03, 0x02, 0x01, 0x00,
   0x05, 0x04, 0x01, 0x01, 0x01, 0x01, 0x07, 0x10, 0x02, 0x06, 0x6d, 0x65, 0x6d, 0x6f, 0x72, 0x79, 0x02, 0x00,
   0x03, 0x72, 0x75, 0x6e, 0x00, 0x00, 0x0a, 0x09, 0x01, 0x07, 0x00, 0x03, 0x40, 0x0c, 0x00, 0x0b, 0x0b,
 ])
 const MEASURED_MS = 1500
-/** More than is burnt before the test ends it. */
+/** More fuel than the task can use before the test stops it. */
 const FUEL = (1n << 62n) as Fuel
 
 let cluster: Cluster
@@ -27,17 +27,17 @@ function allowing(cpuPercentMax: number): typeof PERMISSIONS {
   return { ...PERMISSIONS, resources: { ...PERMISSIONS.resources, cpuPercentMax } }
 }
 
-describe('the share of a processor', () => {
-  it('GOV-7 keeps all tasks together within the consent, unless that is less than can be given', () => {
-    expect(processorShare(25, 1, 2)).toBe(25)
-    expect(processorShare(25.9, 2, 2)).toBe(25)
-    expect(processorShare(50, 4, 2)).toBe(25)
-    expect(processorShare(1, 64, 1)).toBe(1)
+describe('the CPU limit of one task', () => {
+  it('GOV-7 keeps all tasks together within the consent, down to the minimum of 1 % each', () => {
+    expect(taskCpuPercent(25, 1, 2)).toBe(25)
+    expect(taskCpuPercent(25.9, 2, 2)).toBe(25)
+    expect(taskCpuPercent(50, 4, 2)).toBe(25)
+    expect(taskCpuPercent(1, 64, 1)).toBe(1)
     const percent = fc.double({ min: 1, max: 100, noNaN: true })
     const count = fc.integer({ min: 1, max: 256 })
     fc.assert(
       fc.property(percent, count, count, (cpuPercentMax, slots, processors) => {
-        const share = processorShare(cpuPercentMax, slots, processors)
+        const share = taskCpuPercent(cpuPercentMax, slots, processors)
         expect(Number.isInteger(share) && share >= 1 && share <= 100).toBe(true)
         if (share > 1) expect(share * slots).toBeLessThanOrEqual(cpuPercentMax * processors)
         expect(share).toBeLessThanOrEqual(cpuPercentMax)
@@ -45,7 +45,7 @@ describe('the share of a processor', () => {
     )
   })
 
-  it('GOV-7 hands every task the share and the memory that its own consent allows', async () => {
+  it('GOV-7 gives each task the CPU and memory limits of its own consent', async () => {
     const requester = await cluster.requester()
     const given: Record<string, Set<unknown>> = { narrow: new Set(), wide: new Set(), crowded: new Set() }
     const memory = new Set<unknown>()
@@ -67,7 +67,7 @@ describe('the share of a processor', () => {
 const binaries = locateNative()
 
 describe.skipIf('missing' in binaries)('the share of a processor under the warden', () => {
-  /** Processor time of a task that never ends, under a consent, divided by the time that passed. */
+  /** The CPU time of an endless task under a consent, divided by the elapsed time. */
   async function measure(cpuPercentMax: number): Promise<number> {
     if ('missing' in binaries) throw new Error(binaries.missing)
     const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
@@ -105,12 +105,12 @@ describe.skipIf('missing' in binaries)('the share of a processor under the warde
     return (after.cpuTime - before.cpuTime) / (after.wallTime - before.wallTime)
   }
 
-  it('GOV-7 a task under a consent of a quarter takes a quarter of one processor', async () => {
+  it('GOV-7 a task under a 25 % consent uses a quarter of one CPU', async () => {
     const quarter = await measure(25)
     expect(quarter).toBeLessThan(0.35)
     await cluster.stop()
     cluster = new Cluster()
-    // Where other programs leave the machine little, a task at the lowest priority gets less than it may have.
+    // On a busy machine a task at the lowest priority gets less than its limit, so measure a baseline.
     const whole = await measure(100)
     expect(whole).toBeGreaterThan(0)
     if (whole > 0.8) expect(quarter).toBeGreaterThan(0.1)

@@ -15,7 +15,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** What the module finds. Its fuel would tell the factor, as that of a division by all smaller numbers does. */
+/** A task that finds this factor. Its fuel would leak the factor, as that of trial division does. */
 const finds =
   (answer: string): TaskFunction =>
   () => ({ output: utf8(answer), trap: null, fuel: 10_007n as Fuel })
@@ -24,7 +24,7 @@ function proving(text = String(NUMBER), more: Partial<CampaignSpec> = {}): Campa
   return campaignOf(1, { inputs: [utf8(text)], prove: 'factors', f: 0, ...more })
 }
 
-/** Its consent has room for proofs. */
+/** Starts a volunteer whose consent allows enough resources for proofs. */
 function volunteer(prover: Prover | undefined, task = finds(String(SMALLER))): Promise<Volunteer> {
   const resources = { ...PERMISSIONS.resources, ramMbMax: 1024 }
   return cluster.volunteer(task, { permissions: { ...PERMISSIONS, resources }, ...(prover && { prover }) })
@@ -34,8 +34,8 @@ function requester(prover = createOpenProver()): Promise<Requester> {
   return cluster.requester(':memory:', { prover, checkExecutor: createFunctionExecutor(finds('')) })
 }
 
-describe('a requester who wants to know only that others know', () => {
-  it('CMP-7 accepts the proof of one node that can prove, and learns neither factor nor fuel', async () => {
+describe('campaigns with zero-knowledge proofs', () => {
+  it('CMP-7 accepts the proof of a single node, and learns neither the factor nor the fuel', async () => {
     await volunteer(undefined)
     await volunteer(createOpenProver('o1js is not installed'))
     const able = await volunteer(createOpenProver())
@@ -50,7 +50,7 @@ describe('a requester who wants to know only that others know', () => {
     expect(result?.fuel).toBe(1_000_000n)
   })
 
-  it('CMP-7 refuses the proof of another node, and accuses who hands it in once somebody proves it', async () => {
+  it('CMP-7 rejects a proof copied from another node, and accuses the sender once a valid proof arrives', async () => {
     const open = createOpenProver()
     const victim = await volunteer(undefined)
     const thief = await volunteer({
@@ -67,7 +67,7 @@ describe('a requester who wants to know only that others know', () => {
     expect([...credit.keys()]).toEqual([honest.id])
   })
 
-  it('CMP-7 blames nobody when its own machine fails to verify a proof', async () => {
+  it('CMP-7 penalizes no node when the verifier fails locally', async () => {
     const open = createOpenProver()
     const { id } = await volunteer(open)
     let failures = 0
@@ -82,7 +82,7 @@ describe('a requester who wants to know only that others know', () => {
     expect([tasks[0]?.state, tasks[0]?.replicas, [...credit.keys()]]).toEqual(['accepted', 1, [id]])
   })
 
-  it('CMP-7 says why nothing was proven where the module finds 1, or the number itself', async () => {
+  it('CMP-7 reports why there is no proof when the module returns 1 or the number itself', async () => {
     await volunteer(createOpenProver(), finds('1'))
     await volunteer(createOpenProver(), finds(String(NUMBER)))
     await volunteer(createOpenProver(), () => ({
@@ -98,7 +98,7 @@ describe('a requester who wants to know only that others know', () => {
     expect(accused).toEqual([])
   })
 
-  it('CMP-7 asks for nothing that cannot be proven, or verified here', async () => {
+  it('CMP-7 refuses a campaign that cannot be proven, or cannot be verified locally', async () => {
     const asking = await requester()
     const other = createOpenProver('o1js is not installed for this agent. To install it: npm install')
     const refusals: readonly (readonly [CampaignSpec, string])[] = [

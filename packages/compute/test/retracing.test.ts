@@ -16,13 +16,13 @@ import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { Budget } from '../src/budget.ts'
 import { type Place, verifyTrace } from '../src/protocol/trace.ts'
-import { Executions } from '../src/worker/executions.ts'
-import { Holdings } from '../src/worker/holdings.ts'
-import { ProcessorTime } from '../src/worker/processor-time.ts'
-import { Retracing } from '../src/worker/retracing.ts'
-import { Running } from '../src/worker/running.ts'
+import { ActiveRuns } from '../src/worker/active-runs.ts'
+import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
+import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
+import { LeaseDataStore } from '../src/worker/lease-data-store.ts'
+import { TraceService } from '../src/worker/trace-service.ts'
 
-/** Small, and of several steps. */
+/** A small workload with several steps. */
 const WORKLOAD = WORKLOADS.get('softmax-regression') as Workload
 const INPUTS = WORKLOAD.plan('small').next().value as [Uint8Array, Uint8Array]
 const RESOURCES = { ...WORKLOAD.resources, wallTime: 20_000 }
@@ -43,53 +43,53 @@ beforeAll(async () => {
 })
 afterAll(() => executor.stop())
 
-/** A node that has a result of both inputs. `counted` is waited for after each run of a task. */
+/** A node that has results for both inputs. `counted` is awaited after each run of a task. */
 function volunteer(counted: () => Promise<void>) {
-  const holdings = new Holdings()
+  const leaseData = new LeaseDataStore()
   const manifest = { module: digestOf(module), resources: RESOURCES, requester: IDENTITY.id }
   for (const [index, bytes] of INPUTS.entries()) {
     const lease = leaseOf(index)
     const about = { signed: { id: CAMPAIGN, manifest }, consent: 'c0', input: digestOf(bytes), bytes }
-    holdings.add(lease, { ...about, saved: null } as never)
+    leaseData.add(lease, { ...about, saved: null } as never)
     const result = { outputDigest: digestOf(bytes), release: () => {} }
-    holdings.complete(lease, holdings.get(lease)!, result as never)
+    leaseData.complete(lease, leaseData.get(lease)!, result as never)
   }
-  const processorTime = decorate(new ProcessorTime({ timers: systemTimers, logger: silentLogger }), {
+  const cpuTimeTracker = decorate(new CpuTimeTracker({ timers: systemTimers, logger: silentLogger }), {
     count: (_, execution) => () => counted().then(() => execution.usage()),
   })
-  const retracing = new Retracing({
+  const traceService = new TraceService({
     identity: IDENTITY,
-    running: new Running(),
-    holdings,
+    running: new ActiveRuns(),
+    leaseData,
     modules: { get: async () => ({ bytes: module, digest: digestOf(module) }) },
     gated: {
       limitsOf: () => ({ cpuTime: 60_000 }),
       run: (_permit: unknown, _digest: Digest, request: never) => executor.execute(request),
     },
     slots: new Budget(1),
-    executions: new Executions({ clock: systemClock, timers: systemTimers }),
+    throttle: new CpuThrottle({ clock: systemClock, timers: systemTimers }),
     clock: systemClock,
-    // An answer is waited for however long it takes.
+    // Disable the response timeout.
     timers: decorate(systemTimers, { sleep: () => new Promise(() => {}) }),
-    processorTime,
+    cpuTimeTracker,
   } as never)
   return {
-    /** Where it says that the task was. */
+    /** Requests the task's trace points. */
     async ask(index: 0 | 1, at: readonly bigint[]): Promise<readonly Place[]> {
       const id = leaseOf(index)
       const lease = { id, consent: 'c0', requester: IDENTITY.id } as never
       const question = { v: 1, campaign: CAMPAIGN, lease: id, input: INPUTS[index], at, state: false }
-      const { document } = await retracing.answer(lease, question as never)
+      const { document } = await traceService.answer(lease, question as never)
       return verifyTrace(document as Uint8Array, IDENTITY.id).value.places
     },
     forget(index: 0 | 1): void {
-      holdings.forget(leaseOf(index), 'settled')
-      retracing.forget(leaseOf(index))
+      leaseData.forget(leaseOf(index), 'settled')
+      traceService.forget(leaseOf(index))
     },
   }
 }
 
-it('CMP-8 a node never signs the state of one task as that of another, also when the first ends while it is computed again', async () => {
+it('CMP-8 never signs the state of one task as that of another, even if a lease ends during its replay', async () => {
   const places = [1n, 300_000n] as const
   const honest = await volunteer(async () => {}).ask(1, places)
   const first = Promise.withResolvers<void>()

@@ -13,7 +13,7 @@ beforeEach(() => {
 afterEach(() => cluster.stop())
 
 describe('revocation', () => {
-  it('CON-5 kills what runs in the same turn, and the worker is quiet when it is gone', async () => {
+  it('CON-5 kills running tasks at once, and reports the work as stopped when they have exited', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer(() => new Promise(() => {}), { init: { slots: 2 } })
     await requester.submit(campaignOf(4))
@@ -29,7 +29,7 @@ describe('revocation', () => {
     expect(acts.indexOf('revoked')).toBeGreaterThan(acts.indexOf('used'))
   })
 
-  it('CON-5 is told to the requester, who gives the work to others and blames nobody', async () => {
+  it('CON-5 notifies the requester, which reassigns the work without a penalty', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const lost: { node: string; reason: string }[] = []
     const offers: string[] = []
@@ -53,7 +53,7 @@ describe('revocation', () => {
       .toContain('told')
   })
 
-  it('CON-5 frees the work of a node that cannot say so itself', async () => {
+  it('CON-5 reassigns the work of a node that cannot report the revocation itself', async () => {
     const requester = await cluster.requester(':memory:', { silence: 30_000 })
     const lost: string[] = []
     requester.onEvent((event) => {
@@ -67,7 +67,7 @@ describe('revocation', () => {
     await expect.poll(() => lost).toEqual(['consent/revoked'])
   })
 
-  it('CON-5 shuts the doors of the requester to the token, whoever shows it and however often', async () => {
+  it('CON-5 makes the requester refuse the token from any sender, every time', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer()
     volunteer.registry.revoke(volunteer.consent, 'a test')
@@ -84,7 +84,7 @@ describe('revocation', () => {
     await expect(answer).rejects.toMatchObject({ code: 'mesh/refused', details: { code: 'consent/revoked' } })
   })
 
-  it('CON-5 leaves nothing of the consent in the block store, and what others need stays', async () => {
+  it('CON-5 erases the blocks of the consent, and keeps those that other consents need', async () => {
     const requester = await cluster.requester()
     const blocks = createMemoryBlockStore()
     const volunteer = await cluster.volunteer(honest, { blocks })
@@ -102,11 +102,11 @@ describe('revocation', () => {
     expect(volunteer.holdings.tokens()).toEqual([])
   })
 
-  it('CON-5 erases what was on its way here when the consent ended', async () => {
+  it('CON-5 erases a block that was still downloading when the consent ended', async () => {
     const requester = await cluster.requester()
     const blocks = createMemoryBlockStore()
     const arrived = Promise.withResolvers<void>()
-    const goOn = Promise.withResolvers<void>()
+    const resumeSavedTasks = Promise.withResolvers<void>()
     const volunteer = await cluster.volunteer(honest, {
       blocks,
       wrapMesh: (mesh) =>
@@ -114,7 +114,7 @@ describe('revocation', () => {
           getBlock: async (digest, options) => {
             const bytes = await mesh.getBlock(digest, options)
             arrived.resolve()
-            await goOn.promise
+            await resumeSavedTasks.promise
             return bytes
           },
         }),
@@ -123,16 +123,16 @@ describe('revocation', () => {
     await arrived.promise
     expect(blocks.size()).toBeGreaterThan(0)
     const { tokens } = volunteer.registry.revoke(volunteer.consent, 'a test')
-    // The erasure of the command came first, and found nothing it could know of but this.
+    // The revoke command's erasure runs first, before the pending block is on disk.
     await volunteer.holdings.erase(tokens, blocks)
     const late = await blocks.put(new Uint8Array(10).fill(9))
     volunteer.holdings.note(tokens[0] as string, late)
-    goOn.resolve()
+    resumeSavedTasks.resolve()
     await volunteer.worker.untilStopped(tokens)
     await expect.poll(() => blocks.size()).toBe(0)
   })
 
-  it('CON-1 makes no offer under a consent that ended while the offer waited for its turn', async () => {
+  it('CON-1 makes no offer if the consent ends while the offer is delayed', async () => {
     const requester = await cluster.requester()
     const offers: string[] = []
     requester.onEvent(({ type }) => offers.push(type))
@@ -141,7 +141,7 @@ describe('revocation', () => {
     const { covering } = volunteer.registry
     volunteer.registry.covering = (question) => {
       const found = covering.call(volunteer.registry, question)
-      // The offer is about to wait for its turn.
+      // The offer is about to be delayed.
       if (found !== undefined && !isCovered) {
         isCovered = true
         setImmediate(() => volunteer.registry.suspend(volunteer.consent, 'a test'))

@@ -20,10 +20,10 @@ const RESOURCES = {
   fuel: 100_000_000_000n as Fuel,
   memoryBytes: 64 * MIB,
   outputBytes: 1024,
-  // Long enough for checkpoints to travel, and for a machine that is slow.
+  // Long enough to enable checkpoint migration, and for a slow machine.
   wallTime: 400_000,
 }
-/** Twin primes below 480 million: half a second of work on a quick machine, in steps of milliseconds. */
+/** Twin primes below 480 million: half a second of work on a fast machine, in steps of milliseconds. */
 const INPUT = new Uint8Array(new BigUint64Array([0n, 480_000_000n]).buffer)
 const SPEC = { inputs: [INPUT], resources: RESOURCES, deadline: 500_000 }
 
@@ -43,7 +43,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true })
 })
 
-/** The executor, and what it was asked for. */
+/** The executor, and the requests that it received. */
 function watched(): { executor: Executor; requests: ExecutionRequest[] } {
   const requests: ExecutionRequest[] = []
   const execute: Executor['execute'] = (request) => {
@@ -53,14 +53,14 @@ function watched(): { executor: Executor; requests: ExecutionRequest[] } {
   return { executor: decorate(executor, { execute }), requests }
 }
 
-/** What an undisturbed machine makes of it. */
+/** The outcome of an uninterrupted run. */
 async function undisturbed(module: Uint8Array): Promise<ExecutionOutcome> {
   const { bytes } = instrument(module, { abi: 'askee', maxMemoryBytes: RESOURCES.memoryBytes })
   return (await executor.execute({ module: bytes, input: INPUT, limits: RESOURCES })).outcome
 }
 
 describe('tasks with step()', () => {
-  it('WSM-5 CMP-4 are saved, and go on from there after a restart of the machine with the same result', async () => {
+  it('WSM-5 CMP-4 resume from their checkpoint after a restart, with the same result', async () => {
     const module = await loadModule('twin-primes')
     const expected = await undisturbed(module)
     const { executor: own, requests } = watched()
@@ -71,7 +71,7 @@ describe('tasks with step()', () => {
       init: { journal, checkpointPeriod: 150 },
     })
     const id = await requester.submit(campaignOf(0, { module, f: 0, ...SPEC }))
-    // The second run goes on from the first one's checkpoint, which is on disk by then.
+    // The second run resumes from the first one's checkpoint, which is on disk by then.
     await expect.poll(() => requests.length).toBeGreaterThanOrEqual(2)
     await worker.stop()
     const before = requests.length
@@ -86,7 +86,7 @@ describe('tasks with step()', () => {
     ledger.close()
   })
 
-  it('WSM-5 CMP-4 go on elsewhere when their machine does not come back, where one node decides', async () => {
+  it('WSM-5 CMP-4 resume on another node when theirs does not return and f is 0', async () => {
     const module = await loadModule('twin-primes')
     const expected = await undisturbed(module)
     const fetched: string[] = []
@@ -111,7 +111,7 @@ describe('tasks with step()', () => {
     await cluster.volunteer(undefined, { executor: other })
     const { tasks, accused } = await requester.wait(id)
     expect(requests[0]?.resumeFrom).toBeDefined()
-    // A slow machine that nearly used up its time leaves others theirs.
+    // The time that the first machine used does not count against the second.
     expect(requests[0]?.limits.wallTime).toBe(RESOURCES.wallTime)
     expect({ kind: 'completed', result: tasks[0]?.result }).toEqual(expected)
     expect(accused).toEqual([])

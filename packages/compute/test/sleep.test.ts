@@ -3,9 +3,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { Cluster, campaignOf } from './support/cluster.ts'
 import { honest, type TaskFunction } from './support/function-executor.ts'
 
-/** A node that is back has so long to name what it has; a machine may be busy. */
+/** How long a reconnected node has to report its leases. Generous, because the machine may be busy. */
 const SILENCE = 2000
-/** Longer than that, and than a lost connection has to come back. */
+/** Longer than both that timeout and the disconnect grace period. */
 const SLEEP = 1.5 * SILENCE
 const MINUTE = 60_000
 
@@ -15,8 +15,8 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-describe('volunteers who come and go', () => {
-  it('CMP-4 the only one is cut off for long, and its tasks wait for it', async () => {
+describe('volunteers that sleep or disconnect', () => {
+  it('CMP-4 tasks wait for the only volunteer during a long disconnection', async () => {
     const requester = await cluster.requester(':memory:', { silence: SILENCE })
     const wake = Promise.withResolvers<void>()
     const task: TaskFunction = async (request) => {
@@ -41,12 +41,12 @@ describe('volunteers who come and go', () => {
     const { tasks, accused } = await requester.wait(id)
     expect(tasks.map(({ state }) => state)).toEqual(['accepted', 'accepted', 'accepted'])
     expect(accused).toEqual([])
-    // What it had begun it finished: nothing was given out twice.
+    // It finished what it had started, and no task was assigned twice.
     expect(tasks[0]?.replicas).toBe(1)
   })
 
-  it('CMP-4 a requester that slept takes nobody for silent', async () => {
-    // Like a machine whose clocks go on while it sleeps: nothing runs meanwhile.
+  it('CMP-4 a requester that slept does not time out its volunteers', async () => {
+    // Simulates sleep: the clocks advance while nothing runs.
     let slept = 0
     const clock = {
       now: () => systemClock.now() + slept,
@@ -77,7 +77,7 @@ describe('volunteers who come and go', () => {
   it.each([
     { which: 'ahead', minutes: 4 },
     { which: 'behind', minutes: -4 },
-  ])('CMP-10 work together while a clock is four minutes $which', async ({ minutes }) => {
+  ])('CMP-10 nodes cooperate when a clock is four minutes $which', async ({ minutes }) => {
     const now = (): number => Date.now() + minutes * MINUTE
     const clock = { now, monotonic: () => systemClock.monotonic() }
     const requester = await cluster.requester(':memory:', { clock })

@@ -19,7 +19,7 @@ import { PROTOCOLS } from '../src/protocol/names.ts'
 import { Cluster, PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honest } from './support/function-executor.ts'
 
-/** What its requester never sends. */
+/** A block that the requester never sends. */
 const SLOW = digestOf(Uint8Array.of(9))
 const QUICK = digestOf(EMPTY_MODULE)
 const INPUT = Uint8Array.of(1, 2, 3)
@@ -30,7 +30,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** A volunteer who waits for `SLOW` until the signal ends it, and how many such fetches there are. */
+/** A volunteer whose fetches of `SLOW` hang until aborted, and the number of such fetches. */
 async function volunteerOf(slots: number, task = honest) {
   let fetching = 0
   const slow = async (signal: AbortSignal | undefined): Promise<never> => {
@@ -50,7 +50,7 @@ async function volunteerOf(slots: number, task = honest) {
   return { volunteer, fetching: () => fetching }
 }
 
-/** A requester with a consent of the volunteer. */
+/** A requester that the volunteer has consented to. */
 async function requesterOf(volunteer: Volunteer) {
   const identity = createIdentity(cluster.random)
   const mesh = await cluster.node(identity)
@@ -66,7 +66,7 @@ interface Wish {
 }
 
 let leases = 0
-/** Leases of a new campaign of the requester, which the volunteer accepts. */
+/** Assigns leases of a new campaign, which the volunteer accepts. */
 async function assign(
   { id }: Volunteer,
   { identity, mesh, consent }: { identity: Identity; mesh: Mesh; consent: string },
@@ -98,7 +98,7 @@ async function assign(
   return { campaign, leases: wanted.map(({ lease }) => lease as LeaseId) }
 }
 
-/** The requester needs these no more. */
+/** Cancels the leases. */
 async function cancel(
   { id }: Volunteer,
   { identity, mesh }: { identity: Identity; mesh: Mesh },
@@ -120,8 +120,8 @@ const states = ({ worker }: Volunteer, of: string): string[] =>
     .leases.filter(({ consent }) => consent === of)
     .map(({ state }) => state)
 
-describe('a requester whose blocks come slowly', () => {
-  it('CON-5 holds up no end of another consent', async () => {
+describe('a requester that serves blocks slowly', () => {
+  it('CON-5 does not delay the end of another consent', async () => {
     const { volunteer, fetching } = await volunteerOf(4)
     const slow = await requesterOf(volunteer)
     const other = await requesterOf(volunteer)
@@ -138,18 +138,21 @@ describe('a requester whose blocks come slowly', () => {
   it.each([
     ['module', { module: SLOW, tasks: 3 }],
     ['input', { module: QUICK, tasks: 3, input: SLOW }],
-  ])('NET-5 holds up no work of others, even with one slot, when it is the %s', async (_, wish) => {
-    const { volunteer, fetching } = await volunteerOf(1)
-    const slow = await requesterOf(volunteer)
-    const other = await requesterOf(volunteer)
-    await assign(volunteer, slow, wish)
-    await expect.poll(fetching).toBe(1)
-    await assign(volunteer, other, { module: QUICK, tasks: 2 })
-    await expect.poll(() => volunteer.worker.status().completed).toBe(2)
-    expect(states(volunteer, slow.consent).sort()).toEqual(['fetching', 'queued', 'queued'])
-  })
+  ])(
+    'NET-5 does not delay other requesters, even with one slot, when the slow block is the %s',
+    async (_, wish) => {
+      const { volunteer, fetching } = await volunteerOf(1)
+      const slow = await requesterOf(volunteer)
+      const other = await requesterOf(volunteer)
+      await assign(volunteer, slow, wish)
+      await expect.poll(fetching).toBe(1)
+      await assign(volunteer, other, { module: QUICK, tasks: 2 })
+      await expect.poll(() => volunteer.worker.status().completed).toBe(2)
+      expect(states(volunteer, slow.consent).sort()).toEqual(['fetching', 'queued', 'queued'])
+    },
+  )
 
-  it('CMP-4 runs no more tasks than there are slots, whoever wants them', async () => {
+  it('CMP-4 runs no more tasks than there are slots, across all requesters', async () => {
     let [running, most] = [0, 0]
     const { volunteer } = await volunteerOf(2, async (request) => {
       most = Math.max(most, ++running)
@@ -164,7 +167,7 @@ describe('a requester whose blocks come slowly', () => {
     expect(most).toBe(2)
   })
 
-  it('CMP-4 is waited for as long as a lease wants the block, and no longer', async () => {
+  it('CMP-4 keeps fetching a block only while a lease needs it', async () => {
     const { volunteer, fetching } = await volunteerOf(2)
     const slow = await requesterOf(volunteer)
     const first = await assign(volunteer, slow, { module: SLOW, tasks: 1 })
@@ -176,14 +179,14 @@ describe('a requester whose blocks come slowly', () => {
     await cancel(volunteer, slow, second)
     expect(states(volunteer, slow.consent)).toEqual([])
     await expect.poll(fetching).toBe(0)
-    // What was ended is not what the next one is given.
+    // The next lease must not join the aborted fetch.
     await assign(volunteer, slow, { module: SLOW, tasks: 1 })
     await expect.poll(fetching).toBe(1)
   })
 })
 
-describe('a budget', () => {
-  it('NET-5 keeps no place in the line for who has gone, and gives nothing to who comes too late', async () => {
+describe('the Budget semaphore', () => {
+  it('NET-5 removes aborted waiters from the queue, and grants nothing to an aborted caller', async () => {
     const budget = new Budget(2)
     const { promise, resolve } = Promise.withResolvers<void>()
     const first = budget.use(1, () => promise)

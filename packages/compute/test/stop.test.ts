@@ -19,7 +19,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true })
 })
 
-it('SBX-5 DSH-1 a worker that stops ends its tasks, and has stopped when they are gone and their time is written down', async () => {
+it('SBX-5 DSH-1 stop() resolves only after all tasks have exited and their CPU time is recorded', async () => {
   const journal = join(directory, 'ledger.db')
   const tasks = createFunctionExecutor(silent)
   let running = 0
@@ -28,7 +28,7 @@ it('SBX-5 DSH-1 a worker that stops ends its tasks, and has stopped when they ar
       const execution = await tasks.execute(request)
       running++
       const kill = async (reason: string): Promise<void> => {
-        // A process is not gone as soon as it is told to go.
+        // A killed process takes a moment to exit.
         await sleep(200)
         await execution.kill(reason)
         running--
@@ -43,7 +43,7 @@ it('SBX-5 DSH-1 a worker that stops ends its tasks, and has stopped when they ar
   await worker.stop()
   expect(running).toBe(0)
   const ledger = openLedger(journal)
-  // Each task of the function executor says that it took 3 ms.
+  // The function executor reports 3 ms per task.
   expect([...ledger.worked().values()]).toEqual([3])
   ledger.close()
 })

@@ -1,7 +1,7 @@
 import { type CampaignId, digestOf, type Fuel, type LeaseId, type NodeId, utf8 } from '@askee/core'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { WorkerEffect, WorkerEvent } from '../src/worker/events.ts'
-import { heartbeatOf } from '../src/worker/heartbeat.ts'
+import { buildHeartbeat } from '../src/worker/heartbeat.ts'
 import { step } from '../src/worker/machine.ts'
 import { initialWorker, type WorkerConfig, type WorkerState } from '../src/worker/state.ts'
 
@@ -58,13 +58,13 @@ function compute(id: string, outputBytes = 10): readonly WorkerEffect[] {
   return feed({ type: 'computed', now, lease: id as LeaseId, outputBytes, fuel: 9n as Fuel })
 }
 
-describe('the worker', () => {
-  it('CON-2 takes no more leases than the results that the consent has disk for, and says why', () => {
+describe('the worker state machine', () => {
+  it('CON-2 refuses leases whose results would exceed the disk limit, and reports why', () => {
     expect(assign(['1', '2', '3'], { disk: { room: 250, each: 100 } })).toMatchObject({
       accepted: ['1', '2'],
       refused: [{ lease: '3', code: 'consent/storage' }],
     })
-    // The same message again is no new lease.
+    // A repeated message does not create a new lease.
     expect(assign(['1'], { disk: { room: 50, each: 100 } }).accepted).toEqual(['1'])
     expect(assign(['4'], { disk: { room: 50, each: 100 } }).refused).toEqual([
       { lease: '4', code: 'consent/storage' },
@@ -72,7 +72,7 @@ describe('the worker', () => {
     expect(assign(['5'], { disk: { room: -1, each: 0 } }).refused).toHaveLength(1)
   })
 
-  it('CON-1 offers itself only under a live consent', () => {
+  it('CON-1 makes an offer only under a live consent', () => {
     const announced = { type: 'announced', now, campaign: CAMPAIGN, requester: BOSS, deadline: 5000 } as const
     expect(feed({ ...announced, consent: null, capable: 'capable' })).toEqual([])
     expect(feed({ ...announced, consent: 'c', capable: 'incapable' })).toEqual([])
@@ -87,18 +87,18 @@ describe('the worker', () => {
     expect(state.refused).toBe(2)
   })
 
-  it('CMP-1 takes work from nobody but the signer of the manifest', () => {
+  it('CMP-1 accepts leases only from the signer of the manifest', () => {
     expect(assign(['1'], { from: STRANGER }).refused).toEqual([{ lease: '1', code: 'compute/not-requester' }])
     expect(state.leases.size).toBe(0)
   })
 
-  it('NET-5 refuses what is beyond its queue, and results beyond what it keeps', () => {
+  it('NET-5 refuses leases beyond its limits on queued leases and stored results', () => {
     expect(assign(['1', '2', '3', '4']).refused).toEqual([{ lease: '4', code: 'compute/busy' }])
     for (const id of ['1', '2', '3']) compute(id)
     expect(assign(['5', '6']).refused).toEqual([{ lease: '6', code: 'compute/busy' }])
   })
 
-  it('NET-5 ends a lease when its turn must have come or the campaign is over, whatever the requester says', () => {
+  it('NET-5 caps a lease at the time for a full queue and at the deadline, whatever the requester asks for', () => {
     const far = (id: string): { lease: LeaseId; task: number; expiresIn: number; inputBytes: number } => ({
       lease: id as LeaseId,
       task: Number(id),
@@ -111,7 +111,7 @@ describe('the worker', () => {
     expect(state.leases.get('2' as LeaseId)?.expires).toBe(now + 50)
   })
 
-  it('NET-5 takes one live lease of a task at a time', () => {
+  it('NET-5 accepts only one live lease per task', () => {
     const lease = (id: string): { lease: LeaseId; task: number; expiresIn: number; inputBytes: number } => ({
       lease: id as LeaseId,
       task: 7,
@@ -125,7 +125,7 @@ describe('the worker', () => {
     expect(assign([], { leases: [lease('3')] }).accepted).toEqual(['3'])
   })
 
-  it('NET-5 counts the bytes that it holds, at most what a task may give until it has given it', () => {
+  it('NET-5 counts a result at its maximum size until the real size is known', () => {
     state = initialWorker({ ...CONFIG, queue: 100, held: 100, heldBytes: 10 * 1024 * 1024 })
     const mib = 1024 * 1024
     const ids = Array.from({ length: 12 }, (_, i) => `${i}`)
@@ -139,7 +139,7 @@ describe('the worker', () => {
     expect(state.usage.size).toBe(0)
   })
 
-  it('NET-5 leaves room for other requesters', () => {
+  it('NET-5 reserves capacity for other requesters', () => {
     state = initialWorker({ ...CONFIG, queue: 6, held: 8, share: 0.5 })
     expect(assign(['1', '2', '3', '4']).accepted).toHaveLength(3)
     for (const id of ['1', '2', '3']) compute(id)
@@ -148,7 +148,7 @@ describe('the worker', () => {
     expect(assign(['7', '8', '9'], other).accepted).toHaveLength(3)
   })
 
-  it('CMP-4 takes a repeated assignment once', () => {
+  it('CMP-4 treats a repeated assignment as idempotent', () => {
     assign(['1'])
     expect(assign(['1']).accepted).toEqual(['1'])
     expect(state.leases.size).toBe(1)
@@ -158,7 +158,7 @@ describe('the worker', () => {
     ])
   })
 
-  it('CMP-3 reveals a result to the requester of its lease and to nobody else', () => {
+  it('CMP-3 reveals a result only to the requester of its lease', () => {
     assign(['1'])
     const asked = { type: 'reveal-asked', now, campaign: CAMPAIGN, leases: ['1' as LeaseId] } as const
     expect(feed({ ...asked, from: BOSS })).toEqual([{ type: 'reveal', leases: [], unknown: ['1'] }])
@@ -167,7 +167,7 @@ describe('the worker', () => {
     expect(feed({ ...asked, from: BOSS })).toEqual([{ type: 'reveal', leases: ['1'], unknown: [] }])
   })
 
-  it('CMP-4 drops and settles only for the requester of the lease', () => {
+  it('CMP-4 lets only the requester of a lease drop or settle it', () => {
     assign(['1', '2'])
     feed({ type: 'dropped', now, from: STRANGER, leases: ['1' as LeaseId] })
     expect(state.leases.size).toBe(2)
@@ -187,7 +187,7 @@ describe('the worker', () => {
     expect(state.leases.size).toBe(0)
   })
 
-  it('CMP-6 believes a credit for a receipt that it gave, of its own fuel at most, in its own campaign', () => {
+  it('CMP-6 accepts credit only for its own receipt, in the same campaign, up to the fuel used', () => {
     const receipt = digestOf(utf8('receipt'))
     const credited = (
       more: Partial<(WorkerEvent & { type: 'settled' })['settlements'][number]>,
@@ -210,14 +210,14 @@ describe('the worker', () => {
     expect(credited({}, 'other' as CampaignId)).toBe(0n)
   })
 
-  it('CMP-4 reports a fault as a failure of this node and goes on with the next lease', () => {
+  it('CMP-4 reports a fault as a failure of this node and continues with the next lease', () => {
     assign(['1', '2'])
     const effects = feed({ type: 'failed', now, lease: '1' as LeaseId, code: 'fault/wall-time' })
     expect(effects.map(({ type }) => type)).toEqual(['report', 'forget', 'start'])
     expect(state.failed).toBe(1)
   })
 
-  it('CMP-4 counts as failed what was done here and failed, and nothing that a consent ended or that only waited', () => {
+  it('CMP-4 counts failed runs as failures, but not leases that lost their consent or never started', () => {
     assign(['1', '2', '3'])
     feed({ type: 'consent-ended', now, leases: ['1' as LeaseId], code: 'consent/suspended' })
     feed({ type: 'failed', now, lease: '2' as LeaseId, code: 'consent/suspended' })
@@ -231,7 +231,7 @@ describe('the worker', () => {
     expect(state.failed).toBe(1)
   })
 
-  it('CMP-4 ends a lease at its expiry, and forgets a result that nobody asked for after its campaign', () => {
+  it('CMP-4 ends an expired lease, and drops an unclaimed result after its campaign ends', () => {
     assign(['1', '2'])
     compute('1')
     now += 1000
@@ -243,7 +243,7 @@ describe('the worker', () => {
     expect(state.leases.size).toBe(0)
   })
 
-  it('CMP-4 takes the time that the machine slept from no lease', () => {
+  it('CMP-4 extends live leases by the time that the machine slept', () => {
     assign(['1'])
     feed({ type: 'started', now, lease: '1' as LeaseId })
     now += 50_000
@@ -252,7 +252,7 @@ describe('the worker', () => {
     expect(feed({ type: 'sweep', now: now + 900 }).map(({ type }) => type)).toEqual(['report', 'forget'])
   })
 
-  it('CMP-4 never runs more than its slots', () => {
+  it('CMP-4 never runs more tasks than it has slots', () => {
     state = initialWorker({ ...CONFIG, slots: 2, queue: 10, held: 100 })
     assign(['1', '2', '3', '4'])
     expect(state.total.busy).toBe(2)
@@ -262,14 +262,14 @@ describe('the worker', () => {
     expect(state.total.busy).toBe(0)
   })
 
-  it('CMP-4 names the leases it still works on before the many results it only keeps', () => {
+  it('CMP-4 lists live leases before committed ones in a heartbeat', () => {
     const lease = (id: number, stage: 'committed' | 'running') => ({
       id: `${id}` as LeaseId,
       campaign: CAMPAIGN,
       stage,
     })
     const kept = Array.from({ length: 2000 }, (_, i) => lease(i, 'committed'))
-    const [entry] = heartbeatOf([...kept, lease(9999, 'running')]).campaigns
+    const [entry] = buildHeartbeat([...kept, lease(9999, 'running')]).campaigns
     expect(entry?.leases[0]).toBe('9999')
     expect(entry?.leases).toHaveLength(512)
   })

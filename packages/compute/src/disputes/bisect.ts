@@ -1,5 +1,5 @@
 import type { Fuel } from '@askee/core'
-import { isSame, MAX_PLACES, type Place } from '../protocol/trace.ts'
+import { isSameTracePoint, MAX_TRACE_POINTS, type Place } from '../protocol/trace.ts'
 
 /** One value for each of the two nodes in a dispute, the challenger's first. */
 export type Pair<T> = readonly [T, T]
@@ -23,8 +23,8 @@ export function questionOf({ from, until, isClosed }: Gap): Fuel[] {
   const span = end - first
   if (isClosed || span <= 0n) return []
   const places = Array.from(
-    { length: MAX_PLACES },
-    (_, index) => first + (span * BigInt(index)) / BigInt(MAX_PLACES),
+    { length: MAX_TRACE_POINTS },
+    (_, index) => first + (span * BigInt(index)) / BigInt(MAX_TRACE_POINTS),
   )
   return [...new Set(places)] as Fuel[]
 }
@@ -34,7 +34,7 @@ export function narrowed({ from, until }: Gap, [one, other]: Pair<readonly Place
   let last = from
   for (const [index, place] of one.entries()) {
     const said = other[index] as Place
-    if (!isSame(place, said)) return { from: last, until: [place, said] }
+    if (!isSameTracePoint(place, said)) return { from: last, until: [place, said] }
     if (place.end || place.reached >= until[0].at) return { from: last, until, isClosed: true }
     last = place
   }

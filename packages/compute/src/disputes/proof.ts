@@ -16,12 +16,12 @@ import { MAX_RECEIPTS_BYTES, verifyReceipts } from '../protocol/documents.ts'
 import { blobField } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
 import { COMMON_INPUT_BYTES, MAX_MODULE_BYTES, MAX_STATE_BYTES } from '../protocol/names.ts'
-import { isSame, MAX_TRACE_BYTES, type Place, verifyTrace } from '../protocol/trace.ts'
-import { endOf, type Replayed, replay } from './replay.ts'
+import { isSameTracePoint, MAX_TRACE_BYTES, type Place, verifyTrace } from '../protocol/trace.ts'
+import { endOf, type ReplayableTask, replay } from './replay.ts'
 
 const ENVELOPE = 1024
 /** Time limit for verifying a proof. A real step is short, but a forged proof could run for long. */
-const LONGEST_RUN: Milliseconds = 600_000
+const MAX_RUN_TIME: Milliseconds = 600_000
 export const MAX_PROOF_BYTES =
   MAX_MODULE_BYTES + COMMON_INPUT_BYTES + MAX_STATE_BYTES + MAX_RECEIPTS_BYTES + 64 * 1024
 
@@ -62,27 +62,27 @@ export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promis
   const campaign = verifyManifest(proof.manifest)
   const node = signerOf(proof.said.document)
   const [module, input] = [digestOf(proof.module), digestOf(proof.input)]
-  if (module !== campaign.manifest.module) throw nothing('the module is not that of the campaign')
-  const about = { node, campaign: campaign.id, input, module }
-  const from = proof.from === null ? 0n : reachedIn(proof.from, about)
+  if (module !== campaign.manifest.module) throw noFraud('the module is not that of the campaign')
+  const subject = { node, campaign: campaign.id, input, module }
+  const from = proof.from === null ? 0n : startingFuel(proof.from, subject)
   const { resources } = campaign.manifest
-  const said = placesAfter(from, proof.said, about, resources.fuel)
+  const said = claimedPointsAfter(from, proof.said, subject, resources.fuel)
   const options = { abi: 'askee', maxMemoryBytes: resources.memoryBytes } as const
   const { bytes: instrumented } = await instrumentInThread(proof.module, options)
-  const limits = { ...resources, wallTime: Math.min(resources.wallTime, LONGEST_RUN) }
-  const run = runHere(executor, limits, proof.input)
+  const limits = { ...resources, wallTime: Math.min(resources.wallTime, MAX_RUN_TIME) }
+  const run = localRunner(executor, limits, proof.input)
   const task = { module, bytes: instrumented, input: proof.input, fuel: resources.fuel, run }
   for (const place of said) {
     const found = await replay(task, place.at, proof.from?.state).catch((cause: unknown) => {
       throw new AskeeError('compute/replay', `the task could not be run here: ${cause}`, {}, { cause })
     })
-    if (!isSame(found.place, place)) return { node, campaign, input }
+    if (!isSameTracePoint(found.place, place)) return { node, campaign, input }
   }
-  throw nothing('the task does what the node signed')
+  throw noFraud('the task does what the node signed')
 }
 
 /** Runs replays in a local executor, without caching compiled code. */
-function runHere(executor: Executor, limits: ExecutionLimits, input: Uint8Array): Replayed['run'] {
+function localRunner(executor: Executor, limits: ExecutionLimits, input: Uint8Array): ReplayableTask['run'] {
   return async (module, resumeFrom) => {
     const resumed = resumeFrom === undefined ? {} : { resumeFrom }
     const execution = await executor.execute({ module, input, limits, compiled: 'not-kept', ...resumed })
@@ -91,7 +91,7 @@ function runHere(executor: Executor, limits: ExecutionLimits, input: Uint8Array)
   }
 }
 
-interface About {
+interface ProofSubject {
   readonly node: NodeId
   readonly campaign: SignedManifest['id']
   readonly module: Digest
@@ -99,40 +99,40 @@ interface About {
 }
 
 /** The fuel used at the proof's starting state. Throws unless the node signed that state. */
-function reachedIn({ state, trace }: NonNullable<FraudProof['from']>, about: About): bigint {
+function startingFuel({ state, trace }: NonNullable<FraudProof['from']>, subject: ProofSubject): bigint {
   const digest = digestOf(state)
-  const place = placesOf(trace, about).find((one) => !one.end && one.digest === digest)
-  if (place === undefined) throw nothing('the node did not sign the state')
+  const place = tracePointsOf(trace, subject).find((one) => !one.end && one.digest === digest)
+  if (place === undefined) throw noFraud('the node did not sign the state')
   return place.reached
 }
 
 /** The trace points that the node claims follow the starting state. */
-function placesAfter(
+function claimedPointsAfter(
   from: bigint,
   { kind, document }: FraudProof['said'],
-  about: About,
+  subject: ProofSubject,
   fuel: Fuel,
 ): Place[] {
   if (kind === 'trace') {
-    const next = placesOf(document, about).find(({ at }) => at > from)
-    if (next === undefined) throw nothing('the trace has no step after that state')
+    const next = tracePointsOf(document, subject).find(({ at }) => at > from)
+    if (next === undefined) throw noFraud('the trace has no step after that state')
     return [next]
   }
-  const { value } = verifyReceipts(document, about.node)
-  if (value.v !== 1) throw nothing('the result came from a checkpoint of another node')
+  const { value } = verifyReceipts(document, subject.node)
+  if (value.v !== 1) throw noFraud('the result came from a checkpoint of another node')
   const isOurs =
-    value.campaign === about.campaign && value.module === about.module && value.node === about.node
-  const receipts = value.receipts.filter(({ input }) => isOurs && input === about.input)
-  if (receipts.length === 0) throw nothing('the receipts are of another task')
-  return receipts.map((receipt) => endOf(receipt, about.module, fuel))
+    value.campaign === subject.campaign && value.module === subject.module && value.node === subject.node
+  const receipts = value.receipts.filter(({ input }) => isOurs && input === subject.input)
+  if (receipts.length === 0) throw noFraud('the receipts are of another task')
+  return receipts.map((receipt) => endOf(receipt, subject.module, fuel))
 }
 
-function placesOf(trace: Uint8Array, { node, campaign, input }: About): readonly Place[] {
+function tracePointsOf(trace: Uint8Array, { node, campaign, input }: ProofSubject): readonly Place[] {
   const { value } = verifyTrace(trace, node)
   if (value.node === node && value.campaign === campaign && value.input === input) return value.places
-  throw nothing('the trace is of another task')
+  throw noFraud('the trace is of another task')
 }
 
-function nothing(why: string): AskeeError {
+function noFraud(why: string): AskeeError {
   return new AskeeError('compute/no-fraud', `this proves nothing: ${why}`)
 }

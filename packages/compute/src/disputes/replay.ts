@@ -5,7 +5,7 @@ import { type Claim, claimDigest } from '../protocol/result.ts'
 import type { Place } from '../protocol/trace.ts'
 
 /** A stepwise task and a function that runs it. */
-export interface Replayed {
+export interface ReplayableTask {
   /** Digest of the module as named in the manifest. */
   readonly module: Digest
   /** The instrumented module. */
@@ -18,7 +18,7 @@ export interface Replayed {
 }
 
 /** A trace point and the task's state there. The state is null at the end of the task. */
-export interface Reached {
+export interface ReplayedState {
   readonly place: Place
   readonly state: Uint8Array | null
 }
@@ -39,7 +39,7 @@ export function endOf(claim: Omit<Claim, 'module'>, module: Digest, limit: Fuel)
  * @throws AskeeError `fault/*` or `compute/killed` if this machine could not run it, which is no evidence about the
  * task
  */
-export async function replay(task: Replayed, at: Fuel, from?: Uint8Array): Promise<Reached> {
+export async function replay(task: ReplayableTask, at: Fuel, from?: Uint8Array): Promise<ReplayedState> {
   const module = pausingAt(task.bytes, task.fuel - at)
   const outcome = await task.run(module, from && sealCheckpoint(module, task.input, from))
   if (outcome.kind === 'checkpointed') {

@@ -12,7 +12,7 @@ import {
 } from './fields.ts'
 import { MAX_MANIFEST_BYTES } from './manifest.ts'
 import { INLINE_INPUT_BYTES, INLINE_OUTPUT_BYTES, MAX_BATCH, MAX_STATE_BYTES } from './names.ts'
-import { MAX_PLACES, MAX_TRACE_BYTES } from './trace.ts'
+import { MAX_TRACE_BYTES, MAX_TRACE_POINTS } from './trace.ts'
 
 /** Allowance in bytes for the envelope of a signed document. */
 const ENVELOPE = 256
@@ -154,7 +154,7 @@ export const traceQuestionSchema = z.strictObject({
   /** The input itself when it is small, else null: fetch it as a block. */
   input: blobField(INLINE_INPUT_BYTES).nullable(),
   /** The fuel values to report on, in ascending order. */
-  at: z.array(fuelField).min(1).max(MAX_PLACES),
+  at: z.array(fuelField).min(1).max(MAX_TRACE_POINTS),
   /** Whether to include the state at the last of these points. */
   state: z.boolean(),
 })

@@ -49,7 +49,7 @@ export const INLINE_OUTPUT_BYTES = 64 * 1024
 export const BATCH_PAYLOAD_BYTES = 512 * 1024
 export const MAX_MESSAGE_BYTES = MIB
 /** Maximum size of an assignment from a requester that got no offer: enough for a manifest and a few leases. */
-export const STRANGE_ASSIGN_BYTES = 16 * 1024
+export const MAX_UNSOLICITED_ASSIGN_BYTES = 16 * 1024
 /** Maximum total output size in one reveal, inline or not. A single output is always allowed. */
 export const REVEAL_OUTPUT_BYTES = 16 * MIB
 /** Largest checkpoint that travels as one block, to or from nodes without the feature `long-tasks`. */

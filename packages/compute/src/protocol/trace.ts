@@ -5,10 +5,10 @@ import { campaignField, digestField, fuelField, nodeField } from './fields.ts'
 
 const DOMAIN = 'askee/trace/1'
 /** Maximum trace points per request. Each point starts a process, while fewer points need more round trips. */
-export const MAX_PLACES = 4
+export const MAX_TRACE_POINTS = 4
 export const MAX_TRACE_BYTES = 8 * 1024
 
-const placeSchema = z.strictObject({
+const tracePointSchema = z.strictObject({
   /** The requested fuel value. The point is the first step boundary at or after it, or the end of the task. */
   at: fuelField,
   /** The fuel actually used at that point. */
@@ -24,14 +24,14 @@ const traceSchema = z.strictObject({
   node: nodeField,
   input: digestField,
   places: z
-    .array(placeSchema)
+    .array(tracePointSchema)
     .min(1)
-    .max(MAX_PLACES)
+    .max(MAX_TRACE_POINTS)
     .refine(isOneRun, 'expected places of one run, in order'),
 })
 
 /** The state of a task after it has used a given amount of fuel. */
-export type Place = z.output<typeof placeSchema>
+export type Place = z.output<typeof tracePointSchema>
 /** A node's signed report of a task's intermediate states. */
 export type Trace = z.output<typeof traceSchema>
 
@@ -42,12 +42,14 @@ function isOneRun(places: readonly Place[]): boolean {
     if (!place.end && place.reached < place.at) return false
     if (before === undefined) return true
     if (place.at <= before.at) return false
-    return before.end || before.reached >= place.at ? isSame(before, place) : place.reached > before.reached
+    return before.end || before.reached >= place.at
+      ? isSameTracePoint(before, place)
+      : place.reached > before.reached
   })
 }
 
 /** Whether two trace points describe the same state or the same final result. */
-export function isSame(one: Place, other: Place): boolean {
+export function isSameTracePoint(one: Place, other: Place): boolean {
   return one.digest === other.digest && one.reached === other.reached && one.end === other.end
 }
 

@@ -1,6 +1,6 @@
 import type { LeaseId } from '@askee/core'
 import type { AdmittedWork } from '../api.ts'
-import { isLive } from './room.ts'
+import { isLive } from './capacity.ts'
 import type { WorkerLease } from './state.ts'
 
 /** The code sent to requesters while the owner admits no work. They wait for this node and do not penalize it. */

@@ -32,17 +32,17 @@ import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/na
 import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
-import type { Holdings } from './holdings.ts'
-import type { Progress } from './saved-tasks.ts'
+import type { LeaseDataStore } from './lease-data-store.ts'
+import type { TaskSnapshot } from './saved-tasks.ts'
 
 export interface CheckpointExchangeComponents {
   readonly mesh: Mesh
   readonly logger: Logger
   readonly gated: GatedWork
   readonly bandwidth: ConsentBandwidth
-  readonly holdings: Holdings
+  readonly leaseData: LeaseDataStore
   /** Whether the requester advertised the feature. */
-  readonly knows: (requester: NodeId, feature: Feature) => boolean
+  readonly supports: (requester: NodeId, feature: Feature) => boolean
 }
 
 /** Approximate size of a report and its response. */
@@ -61,15 +61,15 @@ export class CheckpointExchange {
   }
 
   /** Whether the campaign's requester accepts progress reports and renews leases. */
-  takesProgress({ manifest }: Pick<Permit, 'manifest'>): boolean {
-    return manifest.ceilings !== undefined || this.#components.knows(manifest.requester, 'long-tasks')
+  acceptsProgress({ manifest }: Pick<Permit, 'manifest'>): boolean {
+    return manifest.ceilings !== undefined || this.#components.supports(manifest.requester, 'long-tasks')
   }
 
   /** `whole` if an older requester would download a checkpoint of this size, which it does as one block. */
   formOf(permit: Permit, bytes: number): 'chunks' | 'whole' {
     const { manifest } = permit
-    const isWanted = goesOnElsewhere(manifest) && this.#components.knows(manifest.requester, 'checkpoints')
-    return isWanted && !this.takesProgress(permit) && bytes <= MAX_CHECKPOINT_BYTES ? 'whole' : 'chunks'
+    const isWanted = goesOnElsewhere(manifest) && this.#components.supports(manifest.requester, 'checkpoints')
+    return isWanted && !this.acceptsProgress(permit) && bytes <= MAX_CHECKPOINT_BYTES ? 'whole' : 'chunks'
   }
 
   /**
@@ -81,7 +81,7 @@ export class CheckpointExchange {
     permit: Permit,
     saved: SavedProgress | ChunkedCheckpoint,
     { maxBytes, signal }: { readonly maxBytes: number; readonly signal: AbortSignal },
-  ): Promise<Progress | undefined> {
+  ): Promise<TaskSnapshot | undefined> {
     const { gated, logger } = this.#components
     const fetch = (digest: Digest, maxBytes: number) =>
       gated.fetch(permit, digest, { maxBytes, signal, keep: false })
@@ -121,7 +121,7 @@ export class CheckpointExchange {
     // A checkpoint would reveal the answer that the proof keeps secret.
     if (isProven(permit.manifest) || signal.aborted) return
     let keep: Digest | null = null
-    if (this.takesProgress(permit)) {
+    if (this.acceptsProgress(permit)) {
       this.#share(permit, lease, stored)
       keep = await this.report(permit, { lease, fuel, cpuTime, checkpoint: { index, fuel, cpuTime } }, signal)
     } else if (chunks.length === 1 && this.formOf(permit, bytes) === 'whole') {
@@ -144,7 +144,7 @@ export class CheckpointExchange {
     report: Omit<ProgressReport, 'v' | 'campaign'>,
     signal: AbortSignal,
   ): Promise<Digest | null> {
-    if (!this.takesProgress(permit) || signal.aborted) return null
+    if (!this.acceptsProgress(permit) || signal.aborted) return null
     // The fuel of a proven task would reveal something about its answer.
     const fuel = isProven(permit.manifest) ? 0n : report.fuel
     try {
@@ -166,7 +166,7 @@ export class CheckpointExchange {
   }
 
   #share({ consent, manifest: { requester } }: Permit, lease: LeaseId, stored: StoredCheckpoint): void {
-    const { outputs } = this.#components.holdings
+    const { outputs } = this.#components.leaseData
     const offered = this.#offered.get(lease) ?? new Map()
     if (offered.has(stored.index)) return
     const digests = [stored.index, ...stored.chunks.map(({ digest }) => digest)]

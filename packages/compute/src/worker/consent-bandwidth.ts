@@ -1,7 +1,7 @@
 import type { ConsentGate } from '@askee/consent'
 import type { Clock, Milliseconds, NodeId, Timers } from '@askee/core'
-import { BandwidthShare, type Urgency } from './bandwidth-share.ts'
-import { Meter } from './meter.ts'
+import { RateMeter } from './rate-meter.ts'
+import { TokenBucket, type TransferPriority } from './token-bucket.ts'
 
 export interface ConsentBandwidthComponents {
   readonly consents: Pick<ConsentGate, 'limitsOf' | 'hasEnded'>
@@ -10,17 +10,17 @@ export interface ConsentBandwidthComponents {
 }
 
 /** Transport overhead. TCP, IP, Noise and yamux add 5 to 7 %, and sessions add a few hundred bytes per message. */
-const CARRIER_SHARE = 1.08
-const CARRIER_BYTES = 512
+const OVERHEAD_FACTOR = 1.08
+const OVERHEAD_BYTES = 512
 
 /** The bandwidth accounting of one consent. */
-interface Line {
-  readonly share: BandwidthShare
+interface Account {
+  readonly bucket: TokenBucket
   readonly requester: NodeId
   /** Any token of the consent. */
   readonly token: string
   /** Measures the bytes transferred. */
-  readonly meter: Meter
+  readonly meter: RateMeter
 }
 
 /**
@@ -29,7 +29,7 @@ interface Line {
  */
 export class ConsentBandwidth {
   readonly #components: ConsentBandwidthComponents
-  readonly #lines = new Map<string, Line>()
+  readonly #accounts = new Map<string, Account>()
 
   constructor(components: ConsentBandwidthComponents) {
     this.#components = components
@@ -37,21 +37,21 @@ export class ConsentBandwidth {
 
   /** Number of consents being tracked. */
   get size(): number {
-    return this.#lines.size
+    return this.#accounts.size
   }
 
   /** Drops the buckets of ended consents once they have no debt and no waiters. */
   prune(): void {
-    for (const [consent, { share, token }] of this.#lines) {
+    for (const [consent, { bucket, token }] of this.#accounts) {
       const hasEnded = this.#components.consents.hasEnded(token)
-      if (hasEnded && share.isFresh) this.#lines.delete(consent)
+      if (hasEnded && bucket.isIdle) this.#accounts.delete(consent)
     }
   }
 
   /** The current transfer rate under the consent that a token belongs to. */
   bytesPerSecond(token: string): number {
     const limits = this.#components.consents.limitsOf(token)
-    return (limits && this.#lines.get(limits.consent)?.meter.perSecond) ?? 0
+    return (limits && this.#accounts.get(limits.consent)?.meter.perSecond) ?? 0
   }
 
   /** Whether the consent allows any traffic. */
@@ -67,64 +67,70 @@ export class ConsentBandwidth {
   async take(
     token: string,
     bytes: number,
-    urgency: Urgency,
+    priority: TransferPriority,
     limit: { readonly signal?: AbortSignal; readonly within?: Milliseconds } = {},
   ): Promise<void> {
-    const line = this.#lineOf(token)
-    await line?.share.take(onTheLine(bytes), urgency, limit)
-    line?.meter.add(onTheLine(bytes))
+    const account = this.#accountOf(token)
+    await account?.bucket.take(wireBytes(bytes), priority, limit)
+    account?.meter.add(wireBytes(bytes))
   }
 
   /**
    * Charges a received message, even one that is rejected, which delays the consent's other traffic.
    * @param token the consent that the message cites; if it is not for `from`, another consent for `from` is charged
    */
-  came(from: NodeId, token: string | undefined, bytes: number): void {
-    const line = this.#lineFor(from, token)
-    line?.share.owe(onTheLine(bytes))
-    line?.meter.add(onTheLine(bytes))
+  received(from: NodeId, token: string | undefined, bytes: number): void {
+    const account = this.#accountFor(from, token)
+    account?.bucket.charge(wireBytes(bytes))
+    account?.meter.add(wireBytes(bytes))
   }
 
   /** Resolves when a response of `bytes` to a received message may be sent. */
-  async takeOf(from: NodeId, token: string | undefined, bytes: number, signal: AbortSignal): Promise<void> {
-    const line = this.#lineFor(from, token)
-    const all = Math.ceil(bytes * CARRIER_SHARE)
-    await line?.share.take(all, 'message', { signal })
-    line?.meter.add(all)
+  async takeForResponse(
+    from: NodeId,
+    token: string | undefined,
+    bytes: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const account = this.#accountFor(from, token)
+    const all = Math.ceil(bytes * OVERHEAD_FACTOR)
+    await account?.bucket.take(all, 'message', { signal })
+    account?.meter.add(all)
   }
 
   /** Corrects the charge for a transfer that was paid for as `taken` bytes, once its real size is known. */
-  correct(token: string, taken: number, came: number): void {
-    const line = this.#lineOf(token)
-    const more = onTheLine(came) - onTheLine(taken)
-    if (more > 0) line?.share.owe(more)
-    else line?.share.giveBack(-more)
-    line?.meter.add(more)
+  correct(token: string, taken: number, received: number): void {
+    const account = this.#accountOf(token)
+    const more = wireBytes(received) - wireBytes(taken)
+    if (more > 0) account?.bucket.charge(more)
+    else account?.bucket.refund(-more)
+    account?.meter.add(more)
   }
 
   /** Undefined for an unknown consent, for which the consent gate refuses all work anyway. */
-  #lineOf(token: string): Line | undefined {
+  #accountOf(token: string): Account | undefined {
     const limits = this.#components.consents.limitsOf(token)
     if (limits === undefined) return undefined
-    let line = this.#lines.get(limits.consent)
-    if (line === undefined) {
-      const share = new BandwidthShare(this.#components, limits.bytesPerSecond)
-      line = { share, requester: limits.requester, token, meter: new Meter(this.#components.clock) }
-      this.#lines.set(limits.consent, line)
-    } else line.share.bytesPerSecond = limits.bytesPerSecond
-    return line
+    let account = this.#accounts.get(limits.consent)
+    if (account === undefined) {
+      const bucket = new TokenBucket(this.#components, limits.bytesPerSecond)
+      account = { bucket, requester: limits.requester, token, meter: new RateMeter(this.#components.clock) }
+      this.#accounts.set(limits.consent, account)
+    } else account.bucket.bytesPerSecond = limits.bytesPerSecond
+    return account
   }
 
-  #lineFor(from: NodeId, token: string | undefined): Line | undefined {
+  #accountFor(from: NodeId, token: string | undefined): Account | undefined {
     const { consents } = this.#components
-    if (token !== undefined && consents.limitsOf(token)?.requester === from) return this.#lineOf(token)
-    for (const line of this.#lines.values()) {
-      if (line.requester === from && !consents.hasEnded(line.token)) return this.#lineOf(line.token)
+    if (token !== undefined && consents.limitsOf(token)?.requester === from) return this.#accountOf(token)
+    for (const account of this.#accounts.values()) {
+      if (account.requester === from && !consents.hasEnded(account.token))
+        return this.#accountOf(account.token)
     }
     return undefined
   }
 }
 
-function onTheLine(bytes: number): number {
-  return Math.ceil(bytes * CARRIER_SHARE) + CARRIER_BYTES
+function wireBytes(bytes: number): number {
+  return Math.ceil(bytes * OVERHEAD_FACTOR) + OVERHEAD_BYTES
 }

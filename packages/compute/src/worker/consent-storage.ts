@@ -3,7 +3,7 @@ import { AskeeError, type BlockStore, type Digest, type LeaseId } from '@askee/c
 import type { Executor } from '@askee/sandbox'
 import type { StorageUse } from '../api.ts'
 import { INLINE_OUTPUT_BYTES } from '../protocol/names.ts'
-import { StorageShare } from './storage-share.ts'
+import { StorageQuota } from './storage-quota.ts'
 
 export interface ConsentStorageComponents {
   readonly consents: Pick<ConsentGate, 'limitsOf'>
@@ -25,8 +25,8 @@ export interface Reservation {
  */
 export class ConsentStorage {
   readonly #components: ConsentStorageComponents
-  readonly #shares = new Map<string, StorageShare>()
-  readonly #promised = new Map<LeaseId, { readonly share: StorageShare; readonly bytes: number }>()
+  readonly #quotas = new Map<string, StorageQuota>()
+  readonly #promised = new Map<LeaseId, { readonly quota: StorageQuota; readonly bytes: number }>()
 
   constructor(components: ConsentStorageComponents) {
     this.#components = components
@@ -35,22 +35,22 @@ export class ConsentStorage {
   /** Counts the files left by earlier runs, from their sizes alone, and evicts what exceeds a limit. */
   async start(): Promise<void> {
     const { holdings, consents } = this.#components
-    this.#shares.clear()
+    this.#quotas.clear()
     this.#promised.clear()
     for (const token of holdings.tokens()) {
       const limits = consents.limitsOf(token)
       // Data of an unknown consent is erased elsewhere.
-      if (limits === undefined || this.#shares.has(limits.consent)) continue
-      await this.#shareOf(limits).recount(limits)
+      if (limits === undefined || this.#quotas.has(limits.consent)) continue
+      await this.#quotaOf(limits).recount(limits)
     }
     await this.trim()
   }
 
   /** Evicts data that exceeds a lowered limit, unless a task needs it. */
   async trim(): Promise<void> {
-    for (const share of this.#shares.values()) {
-      const limits = this.#components.consents.limitsOf(share.token)
-      if (limits !== undefined) await share.trim(limits)
+    for (const quota of this.#quotas.values()) {
+      const limits = this.#components.consents.limitsOf(quota.token)
+      if (limits !== undefined) await quota.trim(limits)
     }
   }
 
@@ -60,34 +60,34 @@ export class ConsentStorage {
   }
 
   /** The minimum disk space that a campaign needs: one result and the smallest module. */
-  leastBytes(outputBytes: number): number {
+  minimumBytes(outputBytes: number): number {
     return this.resultBytes(outputBytes) + this.#components.blocks.diskBytes(1)
   }
 
   /** Whether the consent's limit could ever fit a campaign with results of this size. True for an unknown consent. */
   couldHold(token: string, outputBytes: number): boolean {
     const limits = this.#components.consents.limitsOf(token)
-    return limits === undefined || limits.storageBytes >= this.leastBytes(outputBytes)
+    return limits === undefined || limits.storageBytes >= this.minimumBytes(outputBytes)
   }
 
   /** Bytes available for new work, including space that eviction would free. */
   room(token: string): number {
     const limits = this.#components.consents.limitsOf(token)
-    return limits === undefined ? 0 : limits.storageBytes - this.#shareOf(limits).needed
+    return limits === undefined ? 0 : limits.storageBytes - this.#quotaOf(limits).needed
   }
 
   /** Reserves space for a lease's result until the result is stored or `withdraw` is called. */
   promise(lease: LeaseId, token: string, bytes: number): void {
     if (bytes === 0 || this.#promised.has(lease)) return
-    const share = this.#shareOf(this.#limitsOf(token))
-    share.promised += bytes
-    this.#promised.set(lease, { share, bytes })
+    const quota = this.#quotaOf(this.#limitsOf(token))
+    quota.promised += bytes
+    this.#promised.set(lease, { quota, bytes })
   }
 
   withdraw(lease: LeaseId): void {
     const promise = this.#promised.get(lease)
     if (promise === undefined) return
-    promise.share.promised -= promise.bytes
+    promise.quota.promised -= promise.bytes
     this.#promised.delete(lease)
   }
 
@@ -99,9 +99,9 @@ export class ConsentStorage {
    */
   async block(token: string, digest: Digest, bytes: number, promised?: LeaseId): Promise<Reservation> {
     const limits = this.#limitsOf(token)
-    const share = this.#shareOf(limits)
+    const quota = this.#quotaOf(limits)
     const needed = this.#components.blocks.diskBytes(bytes)
-    return share.reserve(limits, { kind: 'block', token, digest, bytes: needed }, () => {
+    return quota.reserve(limits, { kind: 'block', token, digest, bytes: needed }, () => {
       if (promised !== undefined) this.withdraw(promised)
     })
   }
@@ -129,13 +129,13 @@ export class ConsentStorage {
    */
   async compiled(token: string, module: Digest): Promise<Reservation | undefined> {
     const { executor } = this.#components
-    const most = executor.mostKeptBytes?.() ?? 0
-    if (most === 0) return undefined
+    const maxBytes = executor.mostKeptBytes?.() ?? 0
+    if (maxBytes === 0) return undefined
     const limits = this.#limitsOf(token)
-    const share = this.#shareOf(limits)
+    const quota = this.#quotaOf(limits)
     // Cached code needs no more space, because compilation is deterministic.
-    const bytes = share.keeps('code', module) ? 0 : most
-    return share
+    const bytes = quota.keeps('code', module) ? 0 : maxBytes
+    return quota
       .reserve(limits, { kind: 'code', token, digest: module, bytes }, () => undefined)
       .catch(() => undefined)
   }
@@ -143,31 +143,31 @@ export class ConsentStorage {
   /** Deletes a block of the consent unless it is reserved. */
   async discard(token: string, digest: Digest): Promise<void> {
     const limits = this.#components.consents.limitsOf(token)
-    if (limits !== undefined) await this.#shares.get(limits.consent)?.discard(limits, digest)
+    if (limits !== undefined) await this.#quotas.get(limits.consent)?.discard(limits, digest)
   }
 
   /** Resolves when all pending writes and deletions are counted. */
   async settled(): Promise<void> {
-    await Promise.all([...this.#shares.values()].map((share) => share.settled()))
+    await Promise.all([...this.#quotas.values()].map((quota) => quota.settled()))
   }
 
   /** A consent's disk use and limit, or undefined for an unknown consent. */
   async use(token: string): Promise<StorageUse | undefined> {
     const limits = this.#components.consents.limitsOf(token)
     if (limits === undefined) return undefined
-    const counted = this.#shares.get(limits.consent)
+    const counted = this.#quotas.get(limits.consent)
     if (counted !== undefined) return { used: counted.used, allowed: limits.storageBytes }
     // The consent may have ended: count whatever its erasure left.
-    const share = new StorageShare(this.#components, token)
-    await share.recount(limits)
-    return { used: share.used, allowed: limits.storageBytes }
+    const quota = new StorageQuota(this.#components, token)
+    await quota.recount(limits)
+    return { used: quota.used, allowed: limits.storageBytes }
   }
 
   /** Stops tracking ended consents. Their data is erased elsewhere. */
   forget(tokens: readonly string[]): void {
     for (const token of tokens) {
       const limits = this.#components.consents.limitsOf(token)
-      if (limits !== undefined) this.#shares.delete(limits.consent)
+      if (limits !== undefined) this.#quotas.delete(limits.consent)
     }
   }
 
@@ -178,13 +178,13 @@ export class ConsentStorage {
     return limits
   }
 
-  #shareOf({ consent, tokens }: ConsentLimits): StorageShare {
-    let share = this.#shares.get(consent)
-    if (share === undefined) {
+  #quotaOf({ consent, tokens }: ConsentLimits): StorageQuota {
+    let quota = this.#quotas.get(consent)
+    if (quota === undefined) {
       // The first token identifies a consent across renewals.
-      share = new StorageShare(this.#components, tokens.at(-1) ?? consent)
-      this.#shares.set(consent, share)
+      quota = new StorageQuota(this.#components, tokens.at(-1) ?? consent)
+      this.#quotas.set(consent, quota)
     }
-    return share
+    return quota
   }
 }

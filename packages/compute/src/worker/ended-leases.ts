@@ -1,7 +1,7 @@
 import type { LeaseId, NodeId } from '@askee/core'
 
 /** Maximum number of ended leases to remember. */
-const KEPT = 4096
+const MAX_ENTRIES = 4096
 
 /**
  * Remembers why leases ended for lack of consent. The failure report can cross a reveal request in transit, and
@@ -15,7 +15,7 @@ export class EndedLeases {
     if (!code.startsWith('consent/')) return
     this.#codes.set(lease, { requester, code })
     this.#requesters.add(requester)
-    if (this.#codes.size <= KEPT) return
+    if (this.#codes.size <= MAX_ENTRIES) return
     this.#codes.clear()
     this.#requesters.clear()
   }

@@ -1,14 +1,14 @@
 import { AskeeError, digestOf, type LeaseId, type Mesh, type Milliseconds } from '@askee/core'
 import type { Execution, ExecutionOutcome, TaskResult } from '@askee/sandbox'
 import type { Budget } from '../budget.ts'
-import type { Replayed } from '../disputes/replay.ts'
+import type { ReplayableTask } from '../disputes/replay.ts'
 import { isProven } from '../protocol/manifest.ts'
 import { INLINE_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 import { claimDigest, commitmentOf } from '../protocol/result.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
-import type { CommittedResult, Materials } from './materials.ts'
-import type { Modules } from './modules.ts'
-import type { Nonces } from './nonces.ts'
+import type { CommittedResult, LeaseData } from './lease-data.ts'
+import type { ModuleCache } from './module-cache.ts'
+import type { NonceSource } from './nonces.ts'
 import type { WorkerLease } from './state.ts'
 import {
   type RunnableTask,
@@ -21,8 +21,8 @@ import {
 
 export interface ExecutionComponents extends TaskRunComponents {
   readonly mesh: Mesh
-  readonly nonces: Nonces
-  readonly modules: Modules
+  readonly nonces: NonceSource
+  readonly modules: ModuleCache
   /** Limits the number of concurrent tasks. */
   readonly slots: Budget
   /** How long a task waits for a slot before its lease is handed back. */
@@ -39,10 +39,10 @@ export interface ExecutionComponents extends TaskRunComponents {
 export async function execute(
   components: ExecutionComponents,
   lease: WorkerLease,
-  materials: Materials,
+  data: LeaseData,
   onStart: () => void,
 ): Promise<CommittedResult> {
-  const { signed, abort } = materials
+  const { signed, abort } = data
   const { manifest, id: campaign } = signed
   const { gated } = components
   const permit: Permit = { consent: lease.consent, campaign, manifest }
@@ -50,9 +50,9 @@ export async function execute(
   abort.signal.throwIfAborted()
   const module = await components.modules.get(permit, abort.signal)
   abort.signal.throwIfAborted()
-  const input = await inputOf(gated, permit, materials)
+  const input = await inputOf(gated, permit, data)
   abort.signal.throwIfAborted()
-  const task = { permit, lease, materials, ...module, input }
+  const task = { permit, lease, data, ...module, input }
   const run = async (): Promise<TaskResult & { isResumed: boolean }> => {
     const { outcome, spent, isResumed } = await new TaskRun(components, task).run(onStart)
     const result = resultOf(outcome)
@@ -61,7 +61,7 @@ export async function execute(
   }
   const result = await components.saved.exclusively(lease, () => inSlot(components, task, run))
   return {
-    ...(await committed(components, lease.id, permit, materials, result)),
+    ...(await committed(components, lease.id, permit, data, result)),
     isResumed: result.isResumed,
   }
 }
@@ -69,10 +69,10 @@ export async function execute(
 /** Waits for a slot. A long task of another requester may hold it for hours, so the lease is handed back if the requester allows that. */
 async function inSlot<T>(
   { slots, timers, exchange, queueTimeout }: ExecutionComponents,
-  { permit, materials }: RunnableTask,
+  { permit, data }: RunnableTask,
   run: () => Promise<T>,
 ): Promise<T> {
-  if (!exchange.takesProgress(permit)) return slots.use(1, run, materials.abort.signal)
+  if (!exchange.acceptsProgress(permit)) return slots.use(1, run, data.abort.signal)
   const timeout = new AbortController()
   const cancel = timers.after(queueTimeout, () =>
     timeout.abort(new AskeeError('compute/queued', 'all slots are busy')),
@@ -81,25 +81,25 @@ async function inSlot<T>(
     cancel()
     return run()
   }
-  return slots.use(1, start, AbortSignal.any([materials.abort.signal, timeout.signal])).finally(cancel)
+  return slots.use(1, start, AbortSignal.any([data.abort.signal, timeout.signal])).finally(cancel)
 }
 
 /**
  * Prepares the task of a finished lease to be replayed up to a trace point.
  * @param bytes the input, if it was sent inline
  */
-export async function replayedTask(
+export async function prepareReplay(
   components: ExecutionComponents,
   lease: WorkerLease,
-  held: Materials,
+  held: LeaseData,
   bytes: Uint8Array | null,
-): Promise<Replayed> {
-  const materials = { ...held, bytes }
+): Promise<ReplayableTask> {
+  const data = { ...held, bytes }
   const { manifest, id: campaign } = held.signed
   const { signal } = held.abort
   const permit: Permit = { consent: lease.consent, campaign, manifest }
   const module = await components.modules.get(permit, signal)
-  const input = await inputOf(components.gated, permit, materials)
+  const input = await inputOf(components.gated, permit, data)
   return {
     module: manifest.module,
     bytes: module.bytes,
@@ -108,7 +108,7 @@ export async function replayedTask(
     async run(variant, checkpoint) {
       // A verifier of the trace uses the manifest's memory limit, so the replay must too.
       const { memoryBytes } = manifest.resources
-      const task = { permit, lease, materials, input, memoryBytes, bytes: variant, digest: null }
+      const task = { permit, lease, data, input, memoryBytes, bytes: variant, digest: null }
       const run = async () => {
         const { cpuTime } = components.gated.limitsOf(permit)
         const execution = await startTask(
@@ -134,7 +134,7 @@ export async function replayedTask(
  */
 async function proven(
   components: ExecutionComponents,
-  { permit, lease, materials, input }: RunnableTask,
+  { permit, lease, data, input }: RunnableTask,
   { output, trap }: TaskResult,
   wallTime: Milliseconds,
 ): Promise<TaskResult> {
@@ -143,7 +143,7 @@ async function proven(
   const claim = { campaign, task: lease.task, input, node: components.mesh.self, deadline }
   const answer = trap === null ? output : new Uint8Array()
   const follow = async (execution: Execution): Promise<Uint8Array> =>
-    resultOf((await supervise(components, { lease, materials }, execution)).outcome).output
+    resultOf((await supervise(components, { lease, data }, execution)).outcome).output
   const proof = await components.gated.prove(permit, claim, answer, Math.max(1, wallTime), follow)
   return { output: proof, trap: null, fuel: resources.fuel }
 }
@@ -151,7 +151,7 @@ async function proven(
 async function inputOf(
   gated: GatedWork,
   permit: Permit,
-  { input, bytes, abort }: Materials,
+  { input, bytes, abort }: LeaseData,
 ): Promise<Uint8Array> {
   if (bytes === null) return gated.fetch(permit, input, { maxBytes: MAX_INPUT_BYTES, signal: abort.signal })
   // CMP-9: an inline input is verified against its digest too.
@@ -179,7 +179,7 @@ async function committed(
   { mesh, gated, nonces }: ExecutionComponents,
   lease: LeaseId,
   permit: Permit,
-  { input }: Materials,
+  { input }: LeaseData,
   { output, trap, fuel }: TaskResult,
 ): Promise<Omit<CommittedResult, 'isResumed'>> {
   const { campaign, manifest } = permit

@@ -26,7 +26,7 @@ import { enginesOf, type Manifest } from '../protocol/manifest.ts'
 import { requiredLimits, reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentStorage, Reservation } from './consent-storage.ts'
-import { processorShare } from './processor-share.ts'
+import { taskCpuPercent } from './task-cpu-percent.ts'
 
 const MIB = 1024 * 1024
 const HOUR = 3_600_000
@@ -65,7 +65,10 @@ export interface Permit {
 }
 
 /** Builds the query that checks a campaign's tasks against a consent. */
-export function questionOf(manifest: Manifest, reputation: (requester: NodeId) => number): ConsentQuestion {
+export function consentQuestionOf(
+  manifest: Manifest,
+  reputation: (requester: NodeId) => number,
+): ConsentQuestion {
   const { requester, kind, purpose } = manifest
   return { requester, kind, purpose, ...requiredLimits(manifest), requesterReputation: reputation(requester) }
 }
@@ -85,7 +88,7 @@ export class GatedWork {
   check({ consent, manifest }: Permit): ConsentPermissions {
     return this.#components.consents.check(
       consent,
-      questionOf(manifest, this.#components.requesterReputation),
+      consentQuestionOf(manifest, this.#components.requesterReputation),
     )
   }
 
@@ -131,12 +134,12 @@ export class GatedWork {
           await bandwidth.take(consent, bytes, 'block', { signal })
           // The consent may have ended during the wait.
           this.check(permit)
-          return (came) => bandwidth.correct(consent, bytes, came)
+          return (received) => bandwidth.correct(consent, bytes, received)
         },
       })
     } finally {
-      await this.#letGo(reservation)
-      await this.#settle(permit)
+      await this.#release(reservation)
+      await this.#eraseIfEnded(permit)
     }
   }
 
@@ -157,7 +160,7 @@ export class GatedWork {
     let unpin = (): void => {}
     const release = (): void => {
       unpin()
-      void this.#letGo(reservation)
+      void this.#release(reservation)
     }
     try {
       // Stored without announcing it: the digest would leak the result before the reveal.
@@ -167,7 +170,7 @@ export class GatedWork {
       throw error
     }
     if (consents.hasEnded(permit.consent)) release()
-    await this.#settle(permit)
+    await this.#eraseIfEnded(permit)
     return release
   }
 
@@ -192,8 +195,8 @@ export class GatedWork {
     try {
       await mesh.putBlock(bytes)
     } finally {
-      await this.#letGo(reservation)
-      await this.#settle(permit)
+      await this.#release(reservation)
+      await this.#eraseIfEnded(permit)
     }
   }
 
@@ -208,7 +211,7 @@ export class GatedWork {
     // The consent may have ended while files were being evicted.
     this.check(permit)
     uses.used(permit.consent, { campaign: permit.campaign, purpose: permit.manifest.purpose })
-    const cpuPercent = processorShare(resources.cpuPercentMax, slots, processors)
+    const cpuPercent = taskCpuPercent(resources.cpuPercentMax, slots, processors)
     const { processBytes } = this.limitsOf(permit)
     const limits = { ...request.limits, cpuPercent, processBytes }
     const compiled = reservation === undefined ? 'not-kept' : 'kept'
@@ -217,20 +220,20 @@ export class GatedWork {
     try {
       const { mayFollow, requesterReputation } = this.#components
       const { memoryBytes } = permit.manifest.resources
-      const isApart =
-        mayFollow?.({ ...questionOf(permit.manifest, requesterReputation), memoryBytes }) === false
-      const series = isApart ? {} : { series: permit.consent }
+      const isIsolated =
+        mayFollow?.({ ...consentQuestionOf(permit.manifest, requesterReputation), memoryBytes }) === false
+      const series = isIsolated ? {} : { series: permit.consent }
       const consent = this.#components.consents.limitsOf(permit.consent)?.consent
       // Only the identity is published, so that the checkpoint in the request can be freed while the task runs.
       const run = {}
       runs.publish({ consent, act: 'begun', request: run })
       const execution = await executor.execute({ ...request, ...engine, limits, compiled, ...series })
       void execution.outcome.then(({ kind }) => runs.publish({ consent, act: kind, request: run }))
-      const over = () => this.#letGo(reservation)
+      const over = () => this.#release(reservation)
       void execution.outcome.then(over, over)
       return execution
     } catch (error) {
-      await this.#letGo(reservation)
+      await this.#release(reservation)
       throw error
     }
   }
@@ -250,7 +253,7 @@ export class GatedWork {
     const { prover, slots, processors } = this.#components
     const { resources } = this.check(permit)
     if (prover === undefined) throw new AskeeError('proofs/unavailable', 'this node has no prover')
-    const cpuPercent = processorShare(resources.cpuPercentMax, slots, processors)
+    const cpuPercent = taskCpuPercent(resources.cpuPercentMax, slots, processors)
     const limits = { wallTime, cpuPercent, processBytes: resources.ramMbMax * MIB }
     return prover.generateZKProof(claim, answer, limits, follow)
   }
@@ -261,7 +264,7 @@ export class GatedWork {
   }
 
   /** Never rejects: an I/O error during accounting must not lose finished work or crash the agent. */
-  async #letGo(reservation: Reservation | undefined): Promise<void> {
+  async #release(reservation: Reservation | undefined): Promise<void> {
     try {
       await reservation?.release()
     } catch (error) {
@@ -270,7 +273,7 @@ export class GatedWork {
   }
 
   /** If the consent ended during a write, erases the data that reached the disk after the erasure, and throws. */
-  async #settle({ consent }: Permit): Promise<void> {
+  async #eraseIfEnded({ consent }: Permit): Promise<void> {
     const { blocks, holdings, executor, consents } = this.#components
     if (!consents.hasEnded(consent)) return
     await holdings.erase([consent], blocks, async (digest) => executor.forget?.(digest))

@@ -11,7 +11,7 @@ const MAX_CAMPAIGNS = 64
  * Builds the heartbeat for one requester. Uncommitted leases come first, because omitting one loses it. Committed
  * leases are listed only so that the requester can drop results it no longer needs.
  */
-export function heartbeatOf(leases: readonly Pick<WorkerLease, 'id' | 'campaign' | 'stage'>[]): Heartbeat {
+export function buildHeartbeat(leases: readonly Pick<WorkerLease, 'id' | 'campaign' | 'stage'>[]): Heartbeat {
   const settled = (lease: { stage: WorkerLease['stage'] }): boolean =>
     lease.stage === 'committed' || lease.stage === 'revealed'
   const ordered = [...leases.filter((lease) => !settled(lease)), ...leases.filter(settled)]
@@ -38,7 +38,7 @@ export async function sendHeartbeat(
   options: RequestOptions,
 ): Promise<readonly LeaseId[]> {
   try {
-    const answer = await mesh.request(requester, PROTOCOLS[protocol], encode(heartbeatOf(leases)), options)
+    const answer = await mesh.request(requester, PROTOCOLS[protocol], encode(buildHeartbeat(leases)), options)
     return decode(answer, dropSchema, MAX_MESSAGE_BYTES).drop
   } catch (error) {
     // If this node is no longer registered, its leases are void. After any other failure the next heartbeat may get

@@ -11,7 +11,7 @@ export interface HeartbeatsComponents {
   /** Whether the task is frozen because the owner is using the machine. */
   readonly isFrozen: (lease: WorkerLease) => boolean
   /** Whether the requester advertised the feature. */
-  readonly knows: (requester: NodeId, feature: Feature) => boolean
+  readonly supports: (requester: NodeId, feature: Feature) => boolean
   /** Called with the leases that the requester no longer wants. */
   readonly onDrop: (requester: NodeId, leases: readonly LeaseId[]) => void
 }
@@ -36,7 +36,7 @@ export class Heartbeats {
 
   /** Never rejects. A consent has one requester. */
   async #send(consent: string, leases: readonly WorkerLease[], signal: AbortSignal): Promise<void> {
-    const { bandwidth, isHeld, isFrozen, knows } = this.#components
+    const { bandwidth, isHeld, isFrozen, supports } = this.#components
     this.#waiting.add(consent)
     try {
       await bandwidth.take(consent, heartbeatBytes(leases.length), 'message', { signal })
@@ -48,13 +48,13 @@ export class Heartbeats {
     const held = leases.filter(({ id }) => isHeld(id))
     const frozen = held.filter(isFrozen)
     const others = held.filter((lease) => !frozen.includes(lease))
-    await this.#tell('heartbeat', others, signal)
+    await this.#sendAs('heartbeat', others, signal)
     // Older requesters get no heartbeat for frozen tasks, as if the machine were asleep.
-    if (frozen[0] !== undefined && knows(frozen[0].requester, 'frozen-tasks'))
-      await this.#tell('frozen', frozen, signal)
+    if (frozen[0] !== undefined && supports(frozen[0].requester, 'frozen-tasks'))
+      await this.#sendAs('frozen', frozen, signal)
   }
 
-  async #tell(
+  async #sendAs(
     protocol: 'heartbeat' | 'frozen',
     leases: readonly WorkerLease[],
     signal: AbortSignal,

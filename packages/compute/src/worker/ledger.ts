@@ -55,7 +55,7 @@ const MIGRATIONS: readonly Migration[] = [
 ]
 
 /** An accepted settlement and the credit that it added. */
-export interface TakenSettlement {
+export interface AcceptedSettlement {
   readonly requester: NodeId
   readonly campaign: CampaignId
   readonly received: Timestamp
@@ -68,7 +68,7 @@ export interface Ledger {
   /** Total credit per requester. */
   credit(): Map<NodeId, Fuel>
   /** Records a settlement. It is on disk when the call returns. */
-  take(settlement: TakenSettlement): void
+  take(settlement: AcceptedSettlement): void
   /** The newest signed settlements, newest first. */
   documents(): Uint8Array[]
   /** Total CPU time per requester. */
@@ -117,7 +117,7 @@ function ledgerIn(database: Database): Ledger {
       }[]
       return new Map(rows.map(({ requester, fuel }) => [requester, BigInt(fuel) as Fuel]))
     },
-    take: database.transaction(({ requester, campaign, received, document, credit }: TakenSettlement) => {
+    take: database.transaction(({ requester, campaign, received, document, credit }: AcceptedSettlement) => {
       const before = BigInt((select.get(requester) as string | undefined) ?? '0')
       upsert.run(requester, (before + credit).toString())
       insert.run(digestOf(document), requester, campaign, received, document)

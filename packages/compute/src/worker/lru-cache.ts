@@ -1,10 +1,10 @@
 interface Entry<T> {
   readonly value: Promise<T>
   /** Aborts the load. */
-  readonly making: AbortController
-  isMade: boolean
+  readonly loading: AbortController
+  isLoaded: boolean
   /** Number of callers waiting for the load. */
-  wishes: number
+  waiters: number
   weight: number
 }
 
@@ -36,31 +36,31 @@ export class LruCache<K, T> {
   /**
    * Returns the cached value, loading it if needed.
    * @param signal aborts this call: at once if other callers are waiting, otherwise once the load has stopped
-   * @param make loads the value; its signal aborts when no caller is waiting
-   * @throws the signal's reason, or whatever `make` throws
+   * @param load loads the value; its signal aborts when no caller is waiting
+   * @throws the signal's reason, or whatever `load` throws
    */
-  async get(key: K, signal: AbortSignal, make: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  async get(key: K, signal: AbortSignal, load: (signal: AbortSignal) => Promise<T>): Promise<T> {
     signal.throwIfAborted()
-    const held = this.#entries.get(key) ?? this.#made(key, make)
+    const entry = this.#entries.get(key) ?? this.#load(key, load)
     this.#entries.delete(key)
-    this.#entries.set(key, held)
-    this.#makeRoom()
-    if (held.isMade) return held.value
+    this.#entries.set(key, entry)
+    this.#evict()
+    if (entry.isLoaded) return entry.value
     const { promise: left, reject } = Promise.withResolvers<never>()
     const leave = (): void => {
-      if (held.isMade) return
-      if (--held.wishes > 0) {
+      if (entry.isLoaded) return
+      if (--entry.waiters > 0) {
         reject(signal.reason)
         return
       }
       // Later callers must not join a load that is being aborted.
-      if (this.#entries.get(key) === held) this.#entries.delete(key)
-      held.making.abort(signal.reason)
+      if (this.#entries.get(key) === entry) this.#entries.delete(key)
+      entry.loading.abort(signal.reason)
     }
-    held.wishes++
+    entry.waiters++
     signal.addEventListener('abort', leave, { once: true })
     try {
-      return await Promise.race([held.value, left])
+      return await Promise.race([entry.value, left])
     } finally {
       signal.removeEventListener('abort', leave)
     }
@@ -72,16 +72,16 @@ export class LruCache<K, T> {
     this.#weight = 0
   }
 
-  #made(key: K, make: (signal: AbortSignal) => Promise<T>): Entry<T> {
-    const making = new AbortController()
-    const entry: Entry<T> = { value: make(making.signal), making, isMade: false, wishes: 0, weight: 0 }
+  #load(key: K, load: (signal: AbortSignal) => Promise<T>): Entry<T> {
+    const loading = new AbortController()
+    const entry: Entry<T> = { value: load(loading.signal), loading, isLoaded: false, waiters: 0, weight: 0 }
     entry.value.then(
       (value) => {
-        entry.isMade = true
+        entry.isLoaded = true
         if (this.#entries.get(key) !== entry) return
         entry.weight = this.#weigh(value)
         this.#weight += entry.weight
-        this.#makeRoom()
+        this.#evict()
       },
       () => {
         if (this.#entries.get(key) === entry) this.#entries.delete(key)
@@ -90,7 +90,7 @@ export class LruCache<K, T> {
     return entry
   }
 
-  #makeRoom(): void {
+  #evict(): void {
     for (const [key, { weight }] of this.#entries) {
       if (this.#entries.size <= this.#capacity && this.#weight <= this.#maxWeight) return
       this.#entries.delete(key)

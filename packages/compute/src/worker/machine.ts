@@ -1,6 +1,6 @@
 import type { Fuel, LeaseId } from '@askee/core'
+import { addUsage, capacityRefusal, endLive, isLive, LEASE_BYTES, removeLease, resize } from './capacity.ts'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
-import { endLive, isLive, LEASE_BYTES, occupy, resize, roomFor, vacate } from './room.ts'
 import type { WorkerLease, WorkerState } from './state.ts'
 
 export interface WorkerStep {
@@ -96,7 +96,7 @@ function assigned(state: WorkerState, event: Of<'assigned'>, effects: WorkerEffe
         requester: event.requester,
         consent: event.consent,
         module: event.module,
-        expires: event.now + longest(state, event, offered.expiresIn),
+        expires: event.now + leaseDuration(state, event, offered.expiresIn),
         deadline: event.deadline,
         bytes: sizeOf(event, offered),
         fuel: null,
@@ -105,7 +105,7 @@ function assigned(state: WorkerState, event: Of<'assigned'>, effects: WorkerEffe
         since: event.now,
       }
       state.leases.set(lease.id, lease)
-      occupy(state, lease)
+      addUsage(state, lease)
       state.queued.push(offered.lease)
     } else {
       state.refused++
@@ -116,7 +116,7 @@ function assigned(state: WorkerState, event: Of<'assigned'>, effects: WorkerEffe
 }
 
 /** Caps the requested lease duration at the campaign's deadline and at the time that a full queue could take. */
-function longest(state: WorkerState, event: Of<'assigned'>, asked: number): number {
+function leaseDuration(state: WorkerState, event: Of<'assigned'>, asked: number): number {
   const { queue, leaseSlack } = state.config
   return Math.min(asked, event.deadline - event.now, event.wallTime * queue + leaseSlack)
 }
@@ -144,7 +144,7 @@ function refusalOf(
     return same ? null : 'compute/lease'
   }
   if (event.disk.each > room) return 'consent/storage'
-  return roomFor(state, event.requester, event.campaign, offered.task, sizeOf(event, offered))
+  return capacityRefusal(state, event.requester, event.campaign, offered.task, sizeOf(event, offered))
 }
 
 function move(state: WorkerState, id: LeaseId, stage: WorkerLease['stage'], now: number): void {
@@ -176,12 +176,12 @@ function failed(state: WorkerState, event: Of<'failed'>, effects: WorkerEffect[]
 
 function fail(state: WorkerState, lease: WorkerLease, code: string, effects: WorkerEffect[]): void {
   // A refusal by the owner or a long wait in the queue does not count as a task failure.
-  const isNobodys =
+  const isExcused =
     code.startsWith('consent/') ||
     code === 'compute/queued' ||
     (code === 'compute/expired' && lease.stage !== 'running')
-  if (!isNobodys) state.failed++
-  vacate(state, lease)
+  if (!isExcused) state.failed++
+  removeLease(state, lease)
   const { id, campaign, requester, consent, expires } = lease
   // The failure report may be delivered shortly after the lease has expired.
   const until = expires + state.config.leaseSlack
@@ -213,7 +213,7 @@ function drop(
 ): void {
   const lease = state.leases.get(id)
   if (lease?.requester !== from) return
-  vacate(state, lease)
+  removeLease(state, lease)
   effects.push({ type: 'forget', lease: id, reason })
 }
 

@@ -31,7 +31,7 @@ export interface OutboxInit {
 }
 
 /** Maximum backoff, as a multiple of the retry delay. */
-const LONGEST_WAIT = 32
+const MAX_BACKOFF = 32
 
 /**
  * Interval between batches while more tasks are in progress. Each batch costs both sides messages, signatures and
@@ -44,7 +44,7 @@ export interface OutboxTarget {
   readonly requester: NodeId
   readonly campaign: CampaignId
   /** Whether the requester supports the feature `provable-commitments`. */
-  readonly takesProvable: () => boolean
+  readonly acceptsProvable: () => boolean
   /** Whether more of the requester's tasks are waiting or under way here. */
   readonly hasMore: () => boolean
   /** Resolves when the bandwidth limit allows sending `bytes`. */
@@ -55,7 +55,7 @@ export interface OutboxTarget {
 const BATCH_BYTES = 512
 const NOTICE_BYTES = 160
 
-export type Notice = (
+export type OutboxNotice = (
   | {
       readonly type: 'commitment'
       readonly lease: LeaseId
@@ -83,10 +83,10 @@ export class Outbox {
   readonly #campaign: CampaignId
   readonly #hasMore: OutboxTarget['hasMore']
   readonly #pace: OutboxTarget['pace']
-  readonly #takesProvable: OutboxTarget['takesProvable']
+  readonly #acceptsProvable: OutboxTarget['acceptsProvable']
   readonly #onDrop: (leases: readonly LeaseId[]) => void
   readonly #signal: AbortSignal
-  #queue: Notice[] = []
+  #queue: OutboxNotice[] = []
   /** Leases whose queued or in-flight commitments were cancelled. */
   readonly #cancelled = new Set<LeaseId>()
   #running = false
@@ -106,7 +106,7 @@ export class Outbox {
     this.#campaign = target.campaign
     this.#hasMore = target.hasMore
     this.#pace = target.pace
-    this.#takesProvable = target.takesProvable
+    this.#acceptsProvable = target.acceptsProvable
     this.#onDrop = onDrop
     this.#signal = signal
   }
@@ -116,7 +116,7 @@ export class Outbox {
     return !this.#running
   }
 
-  push(notice: Notice): void {
+  push(notice: OutboxNotice): void {
     this.#queue.push(notice)
     if (this.#running) return
     this.#running = true
@@ -135,8 +135,8 @@ export class Outbox {
         const { commitPeriod } = this.#init
         const period = this.#hasMore() ? Math.max(BUSY_PERIOD, commitPeriod) : commitPeriod
         await this.#components.timers.sleep(period, this.#signal)
-        const most = this.#takesProvable() ? MAX_PROVABLE : MAX_BATCH
-        const count = Math.min(this.#queue.length, most)
+        const maxCount = this.#acceptsProvable() ? MAX_PROVABLE : MAX_BATCH
+        const count = Math.min(this.#queue.length, maxCount)
         await this.#pace(BATCH_BYTES + count * NOTICE_BYTES)
         const batch = this.#current(this.#queue.splice(0, count))
         if (this.#queue.length === 0) this.#cancelled.clear()
@@ -147,7 +147,7 @@ export class Outbox {
         }
         // Notices that expired or were cancelled meanwhile are not resent.
         this.#queue.unshift(...this.#current(batch))
-        const wait = Math.min(LONGEST_WAIT, 2 ** this.#tries++)
+        const wait = Math.min(MAX_BACKOFF, 2 ** this.#tries++)
         await this.#components.timers.sleep(this.#init.retryDelay * wait, this.#signal)
       }
     } catch (error) {
@@ -159,7 +159,7 @@ export class Outbox {
   }
 
   /** Filters out expired and cancelled notices, and drops the leases of the expired ones. */
-  #current(batch: readonly Notice[]): Notice[] {
+  #current(batch: readonly OutboxNotice[]): OutboxNotice[] {
     const now = this.#components.clock.now()
     const over = batch.filter(({ until }) => now >= until)
     if (over.length > 0) this.#onDrop(over.map(({ lease }) => lease))
@@ -168,13 +168,13 @@ export class Outbox {
     )
   }
 
-  #commitmentTo(notices: readonly (Notice & { type: 'commitment' })[]): Commitment {
+  #commitmentTo(notices: readonly (OutboxNotice & { type: 'commitment' })[]): Commitment {
     const campaign = this.#campaign
     const deadline = notices.some((notice) => notice.deadline === null)
       ? null
       : (notices[0]?.deadline ?? null)
     // A batch built before the requester's features were known may be too large for version 2.
-    if (deadline === null || !this.#takesProvable() || notices.length > MAX_PROVABLE) {
+    if (deadline === null || !this.#acceptsProvable() || notices.length > MAX_PROVABLE) {
       return { v: 1, campaign, commitments: notices.map(({ lease, hash }) => ({ lease, hash })) }
     }
     const commitments = notices.map(({ lease, input, hash }) => ({ lease, input, hash }))
@@ -182,7 +182,7 @@ export class Outbox {
   }
 
   /** Returns false if the batch must be retried. */
-  async #deliver(batch: readonly Notice[]): Promise<boolean> {
+  async #deliver(batch: readonly OutboxNotice[]): Promise<boolean> {
     const { mesh, identity } = this.#components
     const commitments = batch.filter((notice) => notice.type === 'commitment')
     const failed = batch

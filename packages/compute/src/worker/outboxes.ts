@@ -3,12 +3,12 @@ import type { Feature } from '../protocol/features.ts'
 import { baseOf, goesOnElsewhere } from '../protocol/manifest.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { WorkerEffect } from './events.ts'
-import type { Materials } from './materials.ts'
+import type { LeaseData } from './lease-data.ts'
 import { Outbox, type OutboxComponents, type OutboxInit } from './outbox.ts'
 
 export interface OutboxesComponents extends OutboxComponents {
   /** Whether the requester advertised the feature. */
-  readonly knows: (requester: NodeId, feature: Feature) => boolean
+  readonly supports: (requester: NodeId, feature: Feature) => boolean
 }
 
 /** One outbox for each campaign and consent with notices to send. */
@@ -49,11 +49,11 @@ export class Outboxes {
     const signal = this.#stopping()
     const pace = (bytes: number): Promise<void> => this.#bandwidth.take(consent, bytes, 'message', { signal })
     const hasMore = () => this.#hasMore(requester)
-    const takesProvable = () => this.#components.knows(requester, 'provable-commitments')
+    const acceptsProvable = () => this.#components.supports(requester, 'provable-commitments')
     const outbox = new Outbox(
       this.#components,
       this.#init,
-      { campaign, requester, takesProvable, hasMore, pace },
+      { campaign, requester, acceptsProvable, hasMore, pace },
       onDrop,
       signal,
     )
@@ -64,7 +64,7 @@ export class Outboxes {
   /** Queues the commitment of a finished task. */
   commit(
     { lease, campaign, requester, consent, until }: WorkerEffect & { type: 'commit' },
-    held: Materials | undefined,
+    held: LeaseData | undefined,
   ): void {
     if (held === undefined || held.result === null) return
     const { input, result, signed } = held

@@ -4,12 +4,12 @@ import { MAX_RECEIPTS, type Receipt, signReceipts } from '../protocol/documents.
 import type { RevealAnswer } from '../protocol/messages.ts'
 import { BATCH_PAYLOAD_BYTES, INLINE_OUTPUT_BYTES, REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import type { GatedWork } from './gated-work.ts'
-import type { CommittedResult, Materials } from './materials.ts'
+import type { CommittedResult, LeaseData } from './lease-data.ts'
 import type { WorkerLease } from './state.ts'
 
 export interface HeldResult {
   readonly lease: WorkerLease
-  readonly materials: Materials
+  readonly materials: LeaseData
   readonly result: CommittedResult
 }
 
@@ -30,7 +30,7 @@ export async function revealOf(
   const receipts: Receipt[] = []
   let size = 0
   let total = 0
-  for (const { lease, materials, result } of held) {
+  for (const { lease, materials: data, result } of held) {
     // A document has one consent and one version.
     if (lease.consent !== first.lease.consent || result.isResumed !== first.result.isResumed) continue
     const { output, outputBytes, outputDigest, trap, fuel, nonce } = result
@@ -39,12 +39,12 @@ export async function revealOf(
     total += outputBytes
     const full = size > BATCH_PAYLOAD_BYTES || total > REVEAL_OUTPUT_BYTES
     if (receipts.length === MAX_RECEIPTS || (receipts.length > 0 && full)) break
-    const { manifest } = materials.signed
+    const { manifest } = data.signed
     if (!inline && output !== null) await gated.show({ consent: lease.consent, campaign, manifest }, output)
     receipts.push({
       task: lease.task,
       lease: lease.id,
-      input: materials.input,
+      input: data.input,
       output: outputDigest,
       trap,
       fuel,

@@ -18,8 +18,8 @@ import { MAX_MANIFEST_BYTES, verifyManifest } from '../protocol/manifest.ts'
 import { INLINE_INPUT_BYTES } from '../protocol/names.ts'
 import type { CheckpointStore, StoredCheckpoint } from './checkpoint-store.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
+import type { LeaseData } from './lease-data.ts'
 import type { Ledger } from './ledger.ts'
-import type { Materials } from './materials.ts'
 import type { WorkerLease } from './state.ts'
 
 const ENVELOPE = 256
@@ -51,7 +51,7 @@ const savedSchema = z.strictObject({
 export type SavedTask = z.output<typeof savedSchema>
 
 /** A task's checkpoint, with the fuel and time used to reach it. */
-export interface Progress {
+export interface TaskSnapshot {
   readonly checkpoint: Checkpoint
   readonly fuel: Fuel
   /** CPU time on this machine, which counts against the time limit. */
@@ -122,8 +122,8 @@ export class SavedTasks {
   async save(
     permit: Permit,
     lease: WorkerLease,
-    { signed, input, bytes }: Materials,
-    { checkpoint, ...progress }: Progress,
+    { signed, input, bytes }: LeaseData,
+    { checkpoint, ...progress }: TaskSnapshot,
     form: 'chunks' | 'whole',
   ): Promise<StoredCheckpoint | undefined> {
     const { store, clock, logger, ledger } = this.#components
@@ -153,7 +153,7 @@ export class SavedTasks {
   }
 
   /** The task's local checkpoint. One that is damaged or partly evicted is deleted instead. */
-  async load(permit: Permit, task: Task): Promise<Progress | undefined> {
+  async load(permit: Permit, task: Task): Promise<TaskSnapshot | undefined> {
     const { gated, logger } = this.#components
     const record = this.#entries.get(keyOf(task))?.record
     if (record === undefined) return undefined

@@ -1,5 +1,5 @@
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import { noUsage, type Usage } from './room.ts'
+import { type CapacityUsage, emptyUsage } from './capacity.ts'
 
 /** The worker's state. It is not persisted: after a restart, only leases with a checkpoint continue. */
 export interface WorkerState {
@@ -10,8 +10,8 @@ export interface WorkerState {
   /** The campaign and task of each live lease. A task has at most one live lease here. */
   readonly liveTasks: Set<string>
   /** Capacity used per requester, and in total. */
-  readonly usage: Map<NodeId, Usage>
-  readonly total: Usage
+  readonly usage: Map<NodeId, CapacityUsage>
+  readonly total: CapacityUsage
   completed: number
   failed: number
   refused: number
@@ -70,7 +70,7 @@ export function initialWorker(config: WorkerConfig): WorkerState {
     queued: [],
     liveTasks: new Set(),
     usage: new Map(),
-    total: noUsage(),
+    total: emptyUsage(),
     completed: 0,
     failed: 0,
     refused: 0,

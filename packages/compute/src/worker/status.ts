@@ -1,20 +1,20 @@
 import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
 import type { WorkerStatus } from '../api.ts'
 import { taskIdOf } from '../protocol/task-id.ts'
-import type { Materials } from './materials.ts'
+import type { LeaseData } from './lease-data.ts'
 import type { WorkerState } from './state.ts'
 
 /** Builds the public status from the worker's state. */
-export function statusOf(
+export function workerStatus(
   { config, leases, completed, failed, refused, credit }: WorkerState,
-  materialsOf: (lease: LeaseId) => Pick<Materials, 'signed' | 'ends'> | undefined,
+  dataOf: (lease: LeaseId) => Pick<LeaseData, 'signed' | 'ends'> | undefined,
   worked: ReadonlyMap<NodeId, Milliseconds>,
 ): WorkerStatus {
   return {
     slots: config.slots,
     leases: [...leases.values()].map((lease) => {
-      const materials = materialsOf(lease.id)
-      const manifest = materials?.signed.manifest
+      const data = dataOf(lease.id)
+      const manifest = data?.signed.manifest
       return {
         lease: lease.id,
         campaign: lease.campaign,
@@ -27,7 +27,7 @@ export function statusOf(
         state: lease.stage,
         since: lease.since,
         wallTime: manifest?.resources.wallTime ?? 0,
-        ends: lease.stage === 'running' ? (materials?.ends ?? null) : null,
+        ends: lease.stage === 'running' ? (data?.ends ?? null) : null,
       }
     }),
     completed,

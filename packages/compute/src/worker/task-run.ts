@@ -3,22 +3,22 @@ import type { Execution, ExecutionOutcome, ExecutionRequest } from '@askee/sandb
 import { OVER_VOLUNTEER_MEMORY, OVER_VOLUNTEER_TIME } from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
 import { type CheckpointPolicy, MIN_UNSAVED, nextCheckpoint } from './checkpoint-policy.ts'
-import type { Executions } from './executions.ts'
+import type { CpuThrottle } from './cpu-throttle.ts'
+import type { CpuTimeTracker } from './cpu-time-tracker.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
-import type { Materials } from './materials.ts'
-import type { InstrumentedModule } from './modules.ts'
-import type { ProcessorTime } from './processor-time.ts'
-import type { Progress, SavedTasks } from './saved-tasks.ts'
+import type { LeaseData } from './lease-data.ts'
+import type { InstrumentedModule } from './module-cache.ts'
+import type { SavedTasks, TaskSnapshot } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
 
 export interface TaskRunComponents extends CheckpointPolicy {
   readonly gated: GatedWork
-  readonly executions: Executions
+  readonly throttle: CpuThrottle
   readonly saved: SavedTasks
   readonly exchange: CheckpointExchange
   readonly clock: Clock
   readonly timers: Timers
-  readonly processorTime: ProcessorTime
+  readonly cpuTimeTracker: CpuTimeTracker
   /** Shortest time between two progress reports. */
   readonly progressPeriod: Milliseconds
 }
@@ -28,11 +28,11 @@ export interface RunnableTask extends Omit<InstrumentedModule, 'digest'> {
   readonly digest: InstrumentedModule['digest'] | null
   readonly permit: Permit
   readonly lease: WorkerLease
-  readonly materials: Materials
+  readonly data: LeaseData
   readonly input: Uint8Array
 }
 
-export interface Ended {
+export interface ProcessOutcome {
   readonly outcome: ExecutionOutcome
   /** CPU time on this machine. */
   readonly spent: Milliseconds
@@ -53,7 +53,7 @@ export class TaskRun {
   readonly #task: RunnableTask
   readonly #started: Milliseconds
   #reported: Milliseconds
-  #progress: Progress | undefined
+  #progress: TaskSnapshot | undefined
   #fuel = 0n as Fuel
 
   constructor(components: TaskRunComponents, task: RunnableTask) {
@@ -68,10 +68,10 @@ export class TaskRun {
    * @returns `isResumed`: whether the outcome depends on an agreed checkpoint of other nodes
    * @throws AskeeError `consent/*`, `mesh/*`, or the reason for which the lease was aborted
    */
-  async run(onStart: () => void): Promise<Ended & { readonly isResumed: boolean }> {
+  async run(onStart: () => void): Promise<ProcessOutcome & { readonly isResumed: boolean }> {
     const { saved, exchange } = this.#components
-    const { permit, lease, materials } = this.#task
-    const { signal } = materials.abort
+    const { permit, lease, data } = this.#task
+    const { signal } = data.abort
     try {
       this.#progress = await this.#load()
       saved.attach(lease)
@@ -97,16 +97,16 @@ export class TaskRun {
   }
 
   /** The local checkpoint or the requester's, whichever is further. */
-  async #load(): Promise<Progress | undefined> {
+  async #load(): Promise<TaskSnapshot | undefined> {
     const { saved, exchange, gated } = this.#components
-    const { permit, lease, materials, memoryBytes } = this.#task
-    const remote = materials.saved
-    const download = async (): Promise<Progress | undefined> => {
+    const { permit, lease, data, memoryBytes } = this.#task
+    const remote = data.saved
+    const download = async (): Promise<TaskSnapshot | undefined> => {
       if (remote === null) return undefined
       // Besides the memory, a checkpoint contains the output so far and the call stack.
       const maxBytes = gated.limitsOf(permit).processBytes + permit.manifest.resources.outputBytes
       const limit = Math.min(maxBytes, 2 * memoryBytes + 64 * 1024 ** 2)
-      return exchange.download(permit, remote, { maxBytes: limit, signal: materials.abort.signal })
+      return exchange.download(permit, remote, { maxBytes: limit, signal: data.abort.signal })
     }
     const isRemoteAhead = remote !== null && 'fuel' in remote && remote.fuel > (saved.fuelOf(lease) ?? 0n)
     if (isRemoteAhead) return (await download()) ?? saved.load(permit, lease)
@@ -114,9 +114,9 @@ export class TaskRun {
   }
 
   /** Runs one process of the task, until the task ends or the next checkpoint is due. */
-  async #runSegment(onStart: () => void): Promise<Ended> {
+  async #runSegment(onStart: () => void): Promise<ProcessOutcome> {
     const { gated, clock, timers, exchange, progressPeriod, checkpointPeriod } = this.#components
-    const { permit, lease, materials } = this.#task
+    const { permit, lease, data } = this.#task
     const from = this.#progress
     const before = from?.spent ?? 0
     const limits = gated.limitsOf(permit)
@@ -133,7 +133,7 @@ export class TaskRun {
     })
     // The executor has the bytes now; a second reference would keep up to gigabytes alive.
     if (from !== undefined) this.#progress = { ...from, checkpoint: new Uint8Array() }
-    materials.ends = clock.now() + left
+    data.ends = clock.now() + left
     onStart()
     const poll = async (): Promise<void> => {
       const { cpuTime } = await execution.usage()
@@ -146,10 +146,10 @@ export class TaskRun {
       }
       const now = clock.monotonic()
       const interval = Math.min(MAX_PROGRESS_PERIOD, Math.max(progressPeriod, (now - this.#started) / 120))
-      if (now - this.#reported < interval || cpuTime === 0 || this.#components.executions.isFrozen) return
+      if (now - this.#reported < interval || cpuTime === 0 || this.#components.throttle.isFrozen) return
       this.#reported = now
       const report = { lease: lease.id, ...this.#position(before + cpuTime), checkpoint: null }
-      await exchange.report(permit, report, materials.abort.signal)
+      await exchange.report(permit, report, data.abort.signal)
     }
     const every = Math.min(POLL_PERIOD, checkpointPeriod, progressPeriod)
     // A poll fails only when the process or the consent has ended, which ends the segment too.
@@ -167,13 +167,13 @@ export class TaskRun {
     spent: Milliseconds,
   ): Promise<void> {
     const { saved, exchange } = this.#components
-    const { permit, lease, materials } = this.#task
+    const { permit, lease, data } = this.#task
     this.#progress = { checkpoint, fuel, spent, inherited: this.#progress?.inherited ?? null }
     this.#fuel = fuel
     const form = exchange.formOf(permit, checkpoint.byteLength)
-    const stored = await saved.save(permit, lease, materials, this.#progress, form)
+    const stored = await saved.save(permit, lease, data, this.#progress, form)
     if (stored === undefined) return
-    void exchange.offer(permit, lease.id, stored, this.#position(spent), materials.abort.signal)
+    void exchange.offer(permit, lease.id, stored, this.#position(spent), data.abort.signal)
   }
 
   #position(spent: Milliseconds): { readonly cpuTime: Milliseconds; readonly fuel: Fuel } {
@@ -212,12 +212,12 @@ export function startTask(
 
 /** Applies the governor and the end of the lease to a process, until the process is gone. */
 export async function supervise(
-  { executions, processorTime, timers }: TaskRunComponents,
-  { lease, materials }: Pick<RunnableTask, 'lease' | 'materials'>,
+  { throttle, cpuTimeTracker, timers }: TaskRunComponents,
+  { lease, data }: Pick<RunnableTask, 'lease' | 'data'>,
   execution: Execution,
-): Promise<Ended> {
-  const { signal } = materials.abort
-  const countRest = processorTime.count(lease.requester, execution)
+): Promise<ProcessOutcome> {
+  const { signal } = data.abort
+  const countRest = cpuTimeTracker.count(lease.requester, execution)
   let killed: Promise<void> | null = null
   const kill = (): void => {
     killed = execution.kill(String(signal.reason)).catch(() => undefined)
@@ -230,14 +230,14 @@ export async function supervise(
     if (!isWorthSaving || !(await requestCheckpoint(execution))) kill()
   }
   const onAbort = (): void => {
-    if (materials.suspension === null) kill()
+    if (data.suspension === null) kill()
     else {
-      materials.suspension.signal.addEventListener('abort', kill, { once: true })
+      data.suspension.signal.addEventListener('abort', kill, { once: true })
       suspend().catch(kill)
     }
   }
   let isUnstoppable = false
-  const over = executions.add(lease.consent, execution, () => {
+  const over = throttle.add(lease.consent, execution, () => {
     isUnstoppable = true
     kill()
   })

@@ -4,38 +4,38 @@ import { Budget } from '../budget.ts'
 import type { Settlement } from '../protocol/documents.ts'
 import type { Feature } from '../protocol/features.ts'
 import { CAMPAIGN_TOPIC, FEATURED_CAMPAIGN_TOPIC } from '../protocol/topic.ts'
+import { ActiveRuns } from './active-runs.ts'
 import { endedBy, NOT_NOW } from './admitted.ts'
-import { Assigning } from './assigning.ts'
 import { CheckpointExchange } from './checkpoint-exchange.ts'
 import { CheckpointStore } from './checkpoint-store.ts'
-import { openClaimsDoor } from './claims-door.ts'
+import { registerClaimsHandler } from './claims-handler.ts'
 import type { WorkerComponents } from './components.ts'
-import { Computing } from './computing.ts'
+import { ConsentAdmission } from './consent-admission.ts'
 import { ConsentBandwidth } from './consent-bandwidth.ts'
-import { ConsentDoor } from './consent-door.ts'
-import { ConsentEnds } from './consent-ends.ts'
+import { ConsentEndHandler } from './consent-end-handler.ts'
 import { ConsentStorage } from './consent-storage.ts'
-import { openWorkerDoors } from './doors.ts'
+import { CpuThrottle } from './cpu-throttle.ts'
+import { CpuTimeTracker } from './cpu-time-tracker.ts'
 import { EndedLeases } from './ended-leases.ts'
 import type { WorkerEffect } from './events.ts'
-import { Executions } from './executions.ts'
 import { GatedWork } from './gated-work.ts'
+import { registerWorkerHandlers } from './handlers.ts'
 import { Heartbeats } from './heartbeats.ts'
-import { Holdings } from './holdings.ts'
 import { resolveWorkerInit, type WorkerInit } from './init.ts'
-import { Leases } from './leases.ts'
+import { LeaseAcceptor } from './lease-acceptor.ts'
+import { LeaseDataStore } from './lease-data-store.ts'
+import { LeaseManager } from './lease-manager.ts'
+import { LeaseRunner } from './lease-runner.ts'
 import { type Ledger, openLedger } from './ledger.ts'
-import { Modules } from './modules.ts'
-import { noncesOf } from './nonces.ts'
-import { Offering } from './offering.ts'
+import { ModuleCache } from './module-cache.ts'
+import { createNonceSource } from './nonces.ts'
+import { OfferService } from './offer-service.ts'
 import { Outboxes } from './outboxes.ts'
-import { ProcessorTime } from './processor-time.ts'
-import { Retracing } from './retracing.ts'
-import { Revealing } from './revealing.ts'
-import { Running } from './running.ts'
+import { RevealService } from './reveal-service.ts'
 import { SavedTasks } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
-import { statusOf } from './status.ts'
+import { workerStatus } from './status.ts'
+import { TraceService } from './trace-service.ts'
 
 /** Longest delay of one block response; the peer retries. */
 const SERVING_WAIT_MS = 15_000
@@ -49,25 +49,25 @@ export function createWorker(components: WorkerComponents, init: WorkerInit = {}
 class VolunteerWorker implements Worker {
   readonly #components: WorkerComponents
   readonly #init: Required<WorkerInit>
-  readonly #leases: Leases
+  readonly #leases: LeaseManager
   readonly #bandwidth: ConsentBandwidth
   readonly #storage: ConsentStorage
   readonly #slots: Budget
-  readonly #executions: Executions
-  readonly #assigning: Assigning
-  readonly #computing: Computing
-  readonly #retracing: Retracing
-  readonly #revealing: Revealing
-  readonly #consentEnds: ConsentEnds
+  readonly #throttle: CpuThrottle
+  readonly #acceptor: LeaseAcceptor
+  readonly #runner: LeaseRunner
+  readonly #traceService: TraceService
+  readonly #revealService: RevealService
+  readonly #consentEndHandler: ConsentEndHandler
   readonly #saved: SavedTasks
   readonly #exchange: CheckpointExchange
-  readonly #holdings = new Holdings()
-  readonly #running = new Running()
-  readonly #processorTime: ProcessorTime
+  readonly #leaseData = new LeaseDataStore()
+  readonly #running = new ActiveRuns()
+  readonly #cpuTimeTracker: CpuTimeTracker
   readonly #endedLeases = new EndedLeases()
   readonly #outboxes: Outboxes
   readonly #heartbeats: Heartbeats
-  readonly #offering: Offering
+  readonly #offerService: OfferService
   /** Requesters that this worker has made an offer to. */
   readonly #offeredTo = new Set<NodeId>()
   readonly #cleanup: (() => void)[] = []
@@ -81,7 +81,7 @@ class VolunteerWorker implements Worker {
     this.#init = init
     const { slots, processors, memoryBytes, requesterReputation } = init
     const { checkpointPeriod, checkpointFuel, progressPeriod, queueTimeout } = init
-    const leases = new Leases(init, (effect) => this.#carryOut(effect))
+    const leases = new LeaseManager(init, (effect) => this.#runEffect(effect))
     const bandwidth = new ConsentBandwidth(components)
     const storage = new ConsentStorage(components)
     const limits = { bandwidth, storage }
@@ -93,43 +93,48 @@ class VolunteerWorker implements Worker {
       processors,
       memoryBytes,
     })
-    const knows = (requester: NodeId, feature: Feature) => this.#offering.knows(requester, feature)
-    const parts = { ...components, ...limits, leases, holdings: this.#holdings, gated, knows }
+    const supports = (requester: NodeId, feature: Feature) => this.#offerService.supports(requester, feature)
+    const parts = { ...components, ...limits, leases, leaseData: this.#leaseData, gated, supports }
     const exchange = new CheckpointExchange(parts)
     const saved = new SavedTasks({ ...parts, store: new CheckpointStore(parts), ledger: () => this.#ledger })
-    const consents = new ConsentDoor(components.consents, requesterReputation, limits)
-    const modules = new Modules(gated, init, components.logger)
+    const consents = new ConsentAdmission(components.consents, requesterReputation, limits)
+    const modules = new ModuleCache(gated, init, components.logger)
     this.#leases = leases
     this.#bandwidth = bandwidth
     this.#storage = storage
     this.#saved = saved
     this.#exchange = exchange
     this.#slots = new Budget(slots)
-    this.#executions = new Executions(components)
-    this.#processorTime = new ProcessorTime(components)
-    this.#assigning = new Assigning({ ...parts, consents, saved, admitted: () => this.#admitted })
+    this.#throttle = new CpuThrottle(components)
+    this.#cpuTimeTracker = new CpuTimeTracker(components)
+    this.#acceptor = new LeaseAcceptor({ ...parts, consents, saved, admitted: () => this.#admitted })
     const execution = {
       ...parts,
       modules,
       saved,
       slots: this.#slots,
-      executions: this.#executions,
+      throttle: this.#throttle,
       running: this.#running,
-      processorTime: this.#processorTime,
+      cpuTimeTracker: this.#cpuTimeTracker,
       exchange,
       checkpointPeriod,
       checkpointFuel,
       progressPeriod,
       queueTimeout,
-      nonces: noncesOf(components.identity),
+      nonces: createNonceSource(components.identity),
     }
-    this.#computing = new Computing(execution)
-    this.#retracing = new Retracing(execution)
-    this.#consentEnds = new ConsentEnds({ ...parts, gate: components.consents, consents, modules })
-    this.#revealing = new Revealing({
+    this.#runner = new LeaseRunner(execution)
+    this.#traceService = new TraceService(execution)
+    this.#consentEndHandler = new ConsentEndHandler({
+      ...parts,
+      gate: components.consents,
+      consents,
+      modules,
+    })
+    this.#revealService = new RevealService({
       ...parts,
       endedLeases: this.#endedLeases,
-      consentEnds: this.#consentEnds,
+      consentEndHandler: this.#consentEndHandler,
     })
     const stopping = (): AbortSignal => this.#abort.signal
     const onDrop = (requester: NodeId, leases: readonly LeaseId[]): void => this.#dropped(requester, leases)
@@ -138,7 +143,7 @@ class VolunteerWorker implements Worker {
     const isFrozen = ({ stage }: WorkerLease): boolean => this.#admitted === 'frozen' && stage === 'running'
     const isHeld = (lease: LeaseId): boolean => leases.get(lease) !== undefined
     this.#heartbeats = new Heartbeats({ ...parts, onDrop, isHeld, isFrozen }, init)
-    this.#offering = new Offering(
+    this.#offerService = new OfferService(
       {
         ...parts,
         consents,
@@ -161,48 +166,50 @@ class VolunteerWorker implements Worker {
     this.#abort = new AbortController()
     this.#ledger = openLedger(this.#init.journal, this.#components.sealing)
     for (const [requester, fuel] of this.#ledger.credit()) this.#leases.state.credit.set(requester, fuel)
-    this.#processorTime.keepIn(this.#ledger)
+    this.#cpuTimeTracker.persistTo(this.#ledger)
     this.#cleanup.push(
-      openClaimsDoor(this.#components, this.#init.version, (one) => this.#offering.isOffering(one)),
-      openWorkerDoors(mesh, {
+      registerClaimsHandler(this.#components, this.#init.version, (one) =>
+        this.#offerService.isOffering(one),
+      ),
+      registerWorkerHandlers(mesh, {
         holdsLeaseOf: (requester) =>
           this.#leases.state.usage.has(requester) || this.#endedLeases.has(requester),
         offeredTo: (requester) => this.#offeredTo.has(requester),
-        assign: (from, signed, message) => this.#assigning.take(from, signed, message),
-        reveal: (from, campaign, leases) => this.#revealing.reveal(from, campaign, leases),
+        assign: (from, signed, message) => this.#acceptor.take(from, signed, message),
+        reveal: (from, campaign, leases) => this.#revealService.reveal(from, campaign, leases),
         trace: async (from, question) =>
-          this.#retracing.answer(this.#leases.of(from, [question.lease])[0], question),
+          this.#traceService.answer(this.#leases.of(from, [question.lease])[0], question),
         settle: (from, settlement, document) => this.#settled(from, settlement, document),
         consentsOf: (from, leases) => [
           ...new Set(this.#leases.of(from, leases).map(({ consent }) => consent)),
         ],
-        came: (from, consent, bytes) => this.#bandwidth.came(from, consent, bytes),
-        pace: (from, consent, bytes, signal) => this.#bandwidth.takeOf(from, consent, bytes, signal),
-        assertShown: (from, leases) => this.#revealing.assertShown(from, leases),
+        received: (from, consent, bytes) => this.#bandwidth.received(from, consent, bytes),
+        pace: (from, consent, bytes, signal) => this.#bandwidth.takeForResponse(from, consent, bytes, signal),
+        assertRevealable: (from, leases) => this.#revealService.assertRevealable(from, leases),
       }),
       ...[CAMPAIGN_TOPIC, FEATURED_CAMPAIGN_TOPIC].map((topic) =>
-        mesh.subscribe(topic, ({ body }) => this.#offering.hear(body)),
+        mesh.subscribe(topic, ({ body }) => this.#offerService.onAnnouncement(body)),
       ),
       mesh.onPeer((peer, state) => {
-        if (state === 'disconnected') this.#offering.forget(peer)
+        if (state === 'disconnected') this.#offerService.forget(peer)
       }),
       timers.every(this.#init.heartbeatPeriod, () => this.#beat()),
       endings.onEnded((ended) => {
-        this.#computing.kill(ended.tokens)
-        this.#consentEnds.ended(ended)
+        this.#runner.kill(ended.tokens)
+        this.#consentEndHandler.ended(ended)
         this.#pruneCheckpoints()
       }),
     )
-    this.#assigning.goOn()
+    this.#acceptor.resumeSavedTasks()
   }
 
   async stop(): Promise<void> {
     for (const clean of this.#cleanup.splice(0)) clean()
     this.#abort.abort(new AskeeError('compute/stopped', 'the worker has stopped'))
-    this.#computing.suspend()
-    this.#executions.stand(false)
+    this.#runner.suspend()
+    this.#throttle.setFrozen(false)
     this.#thawUntilStopped(() => true)
-    this.#holdings.clear(this.#abort.signal.reason)
+    this.#leaseData.clear(this.#abort.signal.reason)
     this.#outboxes.clear()
     this.#lastBeat = null
     this.#leases.clear()
@@ -210,31 +217,35 @@ class VolunteerWorker implements Worker {
     await this.#running.settled()
     this.#saved.clear()
     await this.#storage.settled()
-    this.#processorTime.stop()
+    this.#cpuTimeTracker.stop()
     this.#ledger?.close()
     this.#ledger = null
   }
 
   status(): WorkerStatus {
-    return statusOf(this.#leases.state, (lease) => this.#holdings.get(lease), this.#processorTime.sums())
+    return workerStatus(
+      this.#leases.state,
+      (lease) => this.#leaseData.get(lease),
+      this.#cpuTimeTracker.sums(),
+    )
   }
 
   hasUncovered(requester: NodeId): boolean {
-    return this.#offering.hasUncovered(requester)
+    return this.#offerService.hasUncovered(requester)
   }
 
   processorUse(): { used: number; allowed: number } {
     const onePercent = this.#init.processors / 100
-    const { processors, limited } = this.#executions
+    const { processors, limited } = this.#throttle
     return { used: processors / onePercent, allowed: Math.min(100, limited / onePercent) }
   }
 
   mayFetch(peer: NodeId, digest: Digest): boolean {
-    return this.#holdings.isOutputFor(peer, digest)
+    return this.#leaseData.isOutputFor(peer, digest)
   }
 
   async paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void> {
-    const consent = this.#holdings.consentOf(peer, digest)
+    const consent = this.#leaseData.consentOf(peer, digest)
     if (consent === undefined) return
     const limit = { within: SERVING_WAIT_MS, ...(signal === undefined ? {} : { signal }) }
     await this.#bandwidth.take(consent, bytes, 'block', limit)
@@ -243,7 +254,7 @@ class VolunteerWorker implements Worker {
   async use(consents: readonly string[]): Promise<ConsentUse> {
     const [token = ''] = consents
     return {
-      ...this.#executions.useOf(consents),
+      ...this.#throttle.useOf(consents),
       bytesPerSecond: this.#bandwidth.bytesPerSecond(token),
       storageBytes: (await this.storageUse(token))?.used ?? 0,
     }
@@ -255,19 +266,17 @@ class VolunteerWorker implements Worker {
 
   admit(work: AdmittedWork): void {
     this.#admitted = work
-    this.#executions.stand(work === 'frozen')
-    this.#retracing.admit(work)
+    this.#throttle.setFrozen(work === 'frozen')
+    this.#traceService.admit(work)
     const leases = endedBy(work, this.#leases.all())
     if (leases.length === 0) return
-    this.#computing.suspend(new Set(leases))
+    this.#runner.suspend(new Set(leases))
     if (work === 'nothing') this.#thawUntilStopped(() => this.#admitted === 'nothing')
     this.#leases.step({ type: 'consent-ended', now: this.#components.clock.now(), leases, code: NOT_NOW })
   }
 
   limit(percent: number): void {
-    this.#executions.limit(
-      percent >= 100 ? Number.POSITIVE_INFINITY : (percent / 100) * this.#init.processors,
-    )
+    this.#throttle.limit(percent >= 100 ? Number.POSITIVE_INFINITY : (percent / 100) * this.#init.processors)
   }
 
   setSlots(slots: number): void {
@@ -285,13 +294,13 @@ class VolunteerWorker implements Worker {
     return this.#running.settled(consents)
   }
 
-  #carryOut(effect: WorkerEffect): void {
+  #runEffect(effect: WorkerEffect): void {
     switch (effect.type) {
       case 'start':
-        this.#computing.begin(effect.lease)
+        this.#runner.begin(effect.lease)
         return
       case 'commit':
-        this.#outboxes.commit(effect, this.#holdings.get(effect.lease))
+        this.#outboxes.commit(effect, this.#leaseData.get(effect.lease))
         return
       case 'report': {
         const { lease, campaign, requester, consent, code, until } = effect
@@ -300,11 +309,11 @@ class VolunteerWorker implements Worker {
         return
       }
       case 'forget': {
-        const held = this.#holdings.forget(effect.lease, effect.reason)
+        const held = this.#leaseData.forget(effect.lease, effect.reason)
         this.#storage.withdraw(effect.lease)
-        this.#retracing.forget(effect.lease)
+        this.#traceService.forget(effect.lease)
         if (held === undefined) return
-        this.#computing.ended({ campaign: held.signed.id, task: held.task }, held, effect.reason)
+        this.#runner.ended({ campaign: held.signed.id, task: held.task }, held, effect.reason)
         this.#outboxes.cancel(held.signed.id, held.consent, effect.lease)
         return
       }
@@ -353,10 +362,10 @@ class VolunteerWorker implements Worker {
     // Time spent frozen does not count against a lease either.
     const span = slept + (this.#admitted === 'frozen' ? this.#init.heartbeatPeriod : 0)
     if (span !== 0) this.#leases.step({ type: 'slept', now, span })
-    this.#consentEnds.check(this.#leases.all())
+    this.#consentEndHandler.check(this.#leases.all())
     const leases = this.#leases.all().flatMap(({ id, isRenewable }) => {
-      const signed = isRenewable ? undefined : this.#holdings.get(id)?.signed
-      return signed !== undefined && this.#exchange.takesProgress(signed) ? [id] : []
+      const signed = isRenewable ? undefined : this.#leaseData.get(id)?.signed
+      return signed !== undefined && this.#exchange.acceptsProgress(signed) ? [id] : []
     })
     if (leases.length > 0) this.#leases.step({ type: 'renewable', now, leases })
     this.#leases.step({ type: 'sweep', now })

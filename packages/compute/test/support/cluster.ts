@@ -42,11 +42,11 @@ export const PERMISSIONS: ConsentPermissions = {
   monitoring: { userActivityYield: true, resourceMonitoring: true, auditLogging: true },
 }
 
-/** Times short enough for tests over memory. */
+/** Short timeouts for tests on the in-memory mesh. */
 export const FAST: Omit<RequesterInit, 'journal'> = {
   commitPeriod: 1,
   sweepPeriod: 20,
-  // All nodes share one thread. What holds it up for a second, the requester forgives; what is shorter must be no silence.
+  // All nodes share one thread. The requester tolerates stalls of a second or more; shorter ones must not time out.
   silence: 1500,
   disconnectGrace: 50,
   requestTimeout: 500,
@@ -75,38 +75,38 @@ export interface Volunteer {
   readonly identity: Identity
   readonly mesh: Mesh
   readonly worker: Worker
-  /** Its consent: the id and the token. */
+  /** The id and token of the volunteer's consent. */
   readonly consent: string
   readonly token: string
   readonly registry: ConsentRegistry
-  /** What is kept here under which consent. */
+  /** Records which data is stored under which consent. */
   readonly holdings: ConsentHoldings
 }
 
-/** A requester and volunteers in one process, over the memory mesh, with real keys, consents and journal. */
+/** A requester and volunteers in one process on the in-memory mesh, with real keys, consents and journal. */
 export class Cluster {
   readonly network = createMemoryMeshNetwork()
   readonly random = seededRandom(1)
   readonly blocks: BlockStore
   readonly requesterIdentity = createIdentity(this.random)
-  /** As they are, but for announcements as frequent as tests over memory make them. */
+  /** The production topics, with a rate limit high enough for the tests' frequent announcements. */
   readonly topics = new Map(
     [...computeTopics(systemClock), ...consentTopics(systemClock)].map(([name, rules]) => [
       name,
       { ...rules, authorRatePerSecond: 1000 },
     ]),
   )
-  /** Right results in a row of each node, over restarts of the requester. */
+  /** Each node's number of consecutive correct results. Survives restarts of the requester. */
   readonly #streaks = new Map<NodeId, number>()
   readonly #trusted = new Set<NodeId>()
   readonly #stops: (() => Promise<void>)[] = []
 
-  /** @param blocks the requester's */
+  /** @param blocks the requester's block store */
   constructor(blocks: BlockStore = createMemoryBlockStore()) {
     this.blocks = blocks
   }
 
-  /** Any node of the network. */
+  /** Starts a bare mesh node. */
   async node(identity: Identity, blocks?: BlockStore): Promise<Mesh> {
     const mesh = this.network.node(identity.id, { topics: this.topics, ...(blocks && { blocks }) })
     await mesh.start()
@@ -161,7 +161,7 @@ export class Cluster {
     return Object.assign(requester, { mesh })
   }
 
-  /** A volunteer with a consent for the cluster's requester. */
+  /** Starts a volunteer with a consent for the cluster's requester. */
   async volunteer(
     task: TaskFunction = honest,
     options: {
@@ -171,7 +171,7 @@ export class Cluster {
       wrapMesh?: (mesh: Mesh) => Mesh
       blocks?: BlockStore
       engine?: EngineName
-      /** Instead of one that computes `task`. */
+      /** Replaces the default executor, which computes `task`. */
       executor?: Executor
       prover?: Prover
     } = {},
@@ -215,7 +215,7 @@ export class Cluster {
     else this.#trusted.delete(node)
   }
 
-  /** Tells and hears of revocations, as every node does. */
+  /** Starts the revocation exchange that every node runs. */
   async #exchange(mesh: Mesh, registry: ConsentRegistry, book: RevocationBook): Promise<void> {
     const statusKey = createIdentity(this.random)
     const exchange = createRevocationExchange({
@@ -242,10 +242,10 @@ export class Cluster {
   }
 }
 
-/** A campaign of `count` tasks, each with an input of its own. */
+/** A campaign of `count` tasks with distinct inputs. */
 export function campaignOf(count: number, spec: Partial<CampaignSpec> = {}): CampaignSpec {
   return {
-    // What the consents of tests name.
+    // The purpose that test consents allow.
     purpose: 'tests',
     kind: 'scientific-compute',
     module: EMPTY_MODULE,

@@ -13,8 +13,8 @@ type EngineName = EngineDescription['engine']
 export type TaskFunction = (request: ExecutionRequest) => TaskResult | Promise<TaskResult>
 
 /**
- * An Executor that computes a function in this process: for tests of what stands around execution.
- * @param engine what it says that it is
+ * An executor that calls a function in this process, for tests that do not need a sandbox.
+ * @param engine the engine that it reports
  */
 export function createFunctionExecutor(task: TaskFunction, engine: EngineName = 'v8'): Executor {
   return {
@@ -42,26 +42,26 @@ export function createFunctionExecutor(task: TaskFunction, engine: EngineName = 
   }
 }
 
-/** The honest answer of the tests' tasks: every byte of the input plus one; fuel is the length plus one. */
+/** The correct result of a test task: each input byte plus one. The fuel is the input length plus one. */
 export const honest: TaskFunction = ({ input }) => ({
   output: input.map((byte) => (byte + 1) & 0xff),
   trap: null,
   fuel: BigInt(input.byteLength + 1) as Fuel,
 })
 
-/** A wrong answer that all with the same `taste` agree on. */
-export function wrong(taste: number): TaskFunction {
+/** A wrong result. Nodes with the same `variant` agree with each other. */
+export function wrong(variant: number): TaskFunction {
   return ({ input }) => ({
-    output: input.map((byte) => (byte + 100 + taste) & 0xff),
+    output: input.map((byte) => (byte + 100 + variant) & 0xff),
     trap: null,
     fuel: BigInt(input.byteLength + 1) as Fuel,
   })
 }
 
-/** Never ends. */
+/** A task that never finishes. */
 export const silent: TaskFunction = () => new Promise<TaskResult>(() => {})
 
-/** The smallest module that is admitted: a memory of one page and an empty `run`. */
+/** The smallest valid module: one page of memory and an empty `run`. */
 export const EMPTY_MODULE = Uint8Array.from([
   0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00, 0x01, 0x04, 0x01, 0x60, 0x00, 0x00, 0x03, 0x02, 0x01, 0x00,
   0x05, 0x04, 0x01, 0x01, 0x01, 0x01, 0x07, 0x10, 0x02, 0x06, 0x6d, 0x65, 0x6d, 0x6f, 0x72, 0x79, 0x02, 0x00,

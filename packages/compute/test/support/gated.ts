@@ -7,7 +7,7 @@ import { ConsentStorage } from '../../src/worker/consent-storage.ts'
 import { GatedWork, type GatedWorkComponents } from '../../src/worker/gated-work.ts'
 import { createFunctionExecutor, honest } from './function-executor.ts'
 
-/** What a worker does under consents, over memory where a test gives nothing else. */
+/** Creates a GatedWork with in-memory defaults for the components that a test does not supply. */
 export function gatedWork(
   given: Pick<GatedWorkComponents, 'mesh' | 'consents'> & Partial<GatedWorkComponents>,
 ): GatedWork {

@@ -1,10 +1,10 @@
 import type { CampaignSpec } from '../../src/api.ts'
 import { campaignOf } from './cluster.ts'
 
-/** More than travels inside a reveal. */
+/** An output size above the inline limit of a reveal. */
 export const MAX_OUTPUT_BYTES_OF_TESTS = 70_000
 
-/** Tasks whose outputs must be fetched, each another one. */
+/** A campaign whose outputs are distinct and too large to be sent inline. */
 export function largeTasks(count: number): CampaignSpec {
   return campaignOf(0, {
     inputs: Array.from({ length: count }, (_, i) => new Uint8Array(MAX_OUTPUT_BYTES_OF_TESTS).fill(i)),

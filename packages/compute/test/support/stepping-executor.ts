@@ -10,7 +10,7 @@ const HEAP = seededRandom(7).bytes(3 * 1024 * 1024)
 
 /** An executor whose task counts steps. A test decides how far it gets, so nothing depends on the machine's speed. */
 export class SteppingExecutor implements Executor {
-  /** The step at which each process began. */
+  /** The step at which each process started. */
   readonly starts: number[] = []
   readonly requests: ExecutionRequest[] = []
   /** The step that the task has reached. */
@@ -20,7 +20,7 @@ export class SteppingExecutor implements Executor {
   #allowed: number
   #wake = (): void => {}
 
-  /** @param options `allowed`: the step at which it waits for `advanceTo`. `forges`: its checkpoints skip a step's work */
+  /** @param options `allowed` is the step at which the task waits for `advanceTo`; `forges` corrupts its checkpoints */
   constructor(
     steps: number,
     { allowed = steps, forges = false }: { allowed?: number; forges?: boolean } = {},
@@ -30,7 +30,7 @@ export class SteppingExecutor implements Executor {
     this.#forges = forges
   }
 
-  /** The output of an undisturbed task. */
+  /** The output of an uninterrupted task. */
   static outputOf(steps: number): Uint8Array {
     return Uint8Array.of(((steps * (steps + 1)) / 2) & 0xff)
   }

@@ -15,28 +15,28 @@ export interface InstrumentedModule {
 }
 
 /** Number of modules instrumented concurrently. Each may need a thread and a lot of memory. */
-const PASSES = 1
+const CONCURRENT_PASSES = 1
 
 /**
  * Fetches, instruments and caches task modules. Entries are per consent, so that consents do not share storage
  * accounting, cancellation or download delays.
  */
-export class Modules {
+export class ModuleCache {
   readonly #gated: GatedWork
   readonly #logger: Logger | undefined
-  readonly #kept: LruCache<string, InstrumentedModule>
-  readonly #passes = new Budget(PASSES)
+  readonly #cache: LruCache<string, InstrumentedModule>
+  readonly #passes = new Budget(CONCURRENT_PASSES)
 
-  /** @param most the maximum number and total size of cached modules */
+  /** @param limits the maximum number and total size of cached modules */
   constructor(
     gated: GatedWork,
-    most: { readonly modules: number; readonly moduleBytes: number },
+    limits: { readonly modules: number; readonly moduleBytes: number },
     logger?: Logger,
   ) {
     this.#logger = logger
     this.#gated = gated
-    this.#kept = new LruCache(
-      { capacity: most.modules, maxWeight: most.moduleBytes },
+    this.#cache = new LruCache(
+      { capacity: limits.modules, maxWeight: limits.moduleBytes },
       ({ bytes }) => bytes.byteLength,
     )
   }
@@ -50,12 +50,12 @@ export class Modules {
     const { module, resources } = permit.manifest
     // Instrumentation lowers the declared memory to the campaign's limit, so the limit is part of the key.
     const key = `${permit.consent}/${module}/${resources.memoryBytes}`
-    return this.#kept.get(key, signal, (wanted) => this.#make(permit, wanted))
+    return this.#cache.get(key, signal, (wanted) => this.#make(permit, wanted))
   }
 
   /** Empties the cache. Tasks that are waiting for a module still get it. */
   clear(): void {
-    this.#kept.clear()
+    this.#cache.clear()
   }
 
   async #make(permit: Permit, signal: AbortSignal): Promise<InstrumentedModule> {

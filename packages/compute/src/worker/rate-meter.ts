@@ -1,11 +1,11 @@
 import type { Clock, Milliseconds } from '@askee/core'
 
-const HALF: Milliseconds = 5000
+const HALF_WINDOW: Milliseconds = 5000
 /** Minimum averaging window, which avoids inflated rates just after the start. */
-const LEAST: Milliseconds = 1000
+const MIN_WINDOW: Milliseconds = 1000
 
 /** Measures a rate per second, averaged over the last 5 to 10 seconds. */
-export class Meter {
+export class RateMeter {
   readonly #clock: Clock
   #begun: Milliseconds
   #sum = 0
@@ -17,21 +17,21 @@ export class Meter {
   }
 
   add(amount: number): void {
-    this.#turn()
+    this.#rotate()
     this.#sum += amount
   }
 
   get perSecond(): number {
-    const elapsed = this.#turn()
+    const elapsed = this.#rotate()
     const { span, sum } = this.#before
-    return (1000 * (sum + this.#sum)) / Math.max(LEAST, span + elapsed)
+    return (1000 * (sum + this.#sum)) / Math.max(MIN_WINDOW, span + elapsed)
   }
 
   /** Starts a new half window if one is due, and returns the age of the current one. */
-  #turn(): Milliseconds {
+  #rotate(): Milliseconds {
     const now = this.#clock.monotonic()
     const elapsed = now - this.#begun
-    if (elapsed < HALF) return elapsed
+    if (elapsed < HALF_WINDOW) return elapsed
     this.#before = { span: elapsed, sum: this.#sum }
     this.#begun = now
     this.#sum = 0

@@ -5,14 +5,14 @@ import { featuredOfferAnswerSchema, type Offer } from '../protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 
 /** Sends offers in the newest format that each requester supports, and tracks the features that both sides share. */
-export class Offers {
+export class OfferSender {
   readonly #mesh: Mesh
   readonly #features: () => readonly Feature[]
   /** The features of each requester that has responded since it connected. */
   readonly #known = new Map<NodeId, readonly Feature[]>()
-  readonly #released = new Set<NodeId>()
+  readonly #legacyRequesters = new Set<NodeId>()
   /** Requesters with an offer in flight, one entry per offer. */
-  #asked: readonly NodeId[] = []
+  #pending: readonly NodeId[] = []
 
   /** @param features returns this node's current features */
   constructor(mesh: Mesh, features: () => readonly Feature[]) {
@@ -31,11 +31,11 @@ export class Offers {
     conduct: CoveringConsent['conduct'],
     options: RequestOptions,
   ): Promise<'over' | 'unknown'> {
-    if (this.#released.has(requester)) {
+    if (this.#legacyRequesters.has(requester)) {
       await this.#mesh.request(requester, PROTOCOLS.offer, encode({ v: 1, ...offer }), options)
       return 'over'
     }
-    this.#asked = [...this.#asked, requester]
+    this.#pending = [...this.#pending, requester]
     try {
       const features = [...this.#features(), ...(conduct === 'told' ? [CONDUCT_TOLD] : [])]
       const body = encode({ v: 2, ...offer, features })
@@ -47,10 +47,10 @@ export class Offers {
     } catch (error) {
       if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
       // Tried once per connection, because a requester penalizes requests for unsupported protocols.
-      this.#released.add(requester)
+      this.#legacyRequesters.add(requester)
       return 'unknown'
     } finally {
-      this.#asked = this.#asked.toSpliced(this.#asked.indexOf(requester), 1)
+      this.#pending = this.#pending.toSpliced(this.#pending.indexOf(requester), 1)
     }
   }
 
@@ -65,17 +65,17 @@ export class Offers {
 
   /** Whether an offer to this requester is under way. */
   isOffering(requester: NodeId): boolean {
-    return this.#asked.includes(requester)
+    return this.#pending.includes(requester)
   }
 
   /** Whether the requester advertised the feature. */
-  knows(requester: NodeId, feature: Feature): boolean {
+  supports(requester: NodeId, feature: Feature): boolean {
     return this.#known.get(requester)?.includes(feature) ?? false
   }
 
   /** Forgets a disconnected requester, which may reconnect with another version. */
   forget(requester: NodeId): void {
     this.#known.delete(requester)
-    this.#released.delete(requester)
+    this.#legacyRequesters.delete(requester)
   }
 }

@@ -6,6 +6,6 @@
  * @param processors the number of CPUs
  * @returns an integer from 1 to 100
  */
-export function processorShare(cpuPercentMax: number, slots: number, processors: number): number {
+export function taskCpuPercent(cpuPercentMax: number, slots: number, processors: number): number {
   return Math.max(1, Math.floor(cpuPercentMax * Math.min(1, processors / slots)))
 }

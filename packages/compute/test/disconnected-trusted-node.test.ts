@@ -4,12 +4,12 @@ import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const AWAY = { type: 'departed', node: 'a' as NodeId, reason: 'disconnected' } as const
 
-describe('a task that a trusted node has alone', () => {
+describe('an unreplicated task whose trusted node disconnects', () => {
   it.each([
-    { what: 'waits for it while there are fresh tasks', count: 100, after: 5000, wanted: 1 },
-    { what: 'goes to others when there are none', count: 2, after: 5000, wanted: 2 },
+    { what: 'waits for the node while unassigned tasks remain', count: 100, after: 5000, wanted: 1 },
+    { what: 'is reassigned when no unassigned tasks remain', count: 2, after: 5000, wanted: 2 },
     {
-      what: 'goes to others when it is away for longer than a task may take',
+      what: 'is reassigned once the node is away for longer than the time limit',
       count: 100,
       after: 10_000,
       wanted: 2,

@@ -1,19 +1,19 @@
 import { AskeeError, type Clock, type Milliseconds, type Timers } from '@askee/core'
 
 /** Transfer priority. A `message` has a peer waiting for it, and goes before every `block`. */
-export type Urgency = 'message' | 'block'
+export type TransferPriority = 'message' | 'block'
 
-interface Waiting {
+interface Waiter {
   readonly bytes: number
-  readonly go: () => void
+  readonly grant: () => void
 }
 
 /** Size of the largest message or block chunk, including framing. */
-const LARGEST_BYTES = 1.25 * 1024 * 1024
+const MIN_BURST_BYTES = 1.25 * 1024 * 1024
 /** The burst covers this much time, so that timer jitter does not waste bandwidth on a fast connection. */
 const SLACK_MS = 100
 /** Maximum timer delay before the queue is checked again. Timers overflow after 24 days. */
-const LONGEST_WAIT_MS = 60_000
+const MAX_TIMER_MS = 60_000
 /** Tolerance for floating-point error. */
 const ROUNDING = 1e-6
 
@@ -21,10 +21,10 @@ const ROUNDING = 1e-6
  * A token bucket whose callers wait in order, messages before blocks. Outgoing bytes are paid for in advance. Bytes
  * that arrive unannounced become a debt that delays later callers.
  */
-export class BandwidthShare {
+export class TokenBucket {
   readonly #clock: Clock
   readonly #timers: Timers
-  readonly #waiting: Record<Urgency, Waiting[]> = { message: [], block: [] }
+  readonly #waiting: Record<TransferPriority, Waiter[]> = { message: [], block: [] }
   #bytesPerMs: number
   #tokens: number
   #at: Milliseconds
@@ -52,14 +52,14 @@ export class BandwidthShare {
    */
   async take(
     bytes: number,
-    urgency: Urgency,
+    priority: TransferPriority,
     limit: { readonly signal?: AbortSignal; readonly within?: Milliseconds } = {},
   ): Promise<void> {
     const { signal, within } = limit
     signal?.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<void>()
-    const waiting: Waiting = { bytes, go: resolve }
-    const queue = this.#waiting[urgency]
+    const waiting: Waiter = { bytes, grant: resolve }
+    const queue = this.#waiting[priority]
     queue.push(waiting)
     this.#pump()
     if (!queue.includes(waiting)) return
@@ -87,27 +87,27 @@ export class BandwidthShare {
   }
 
   /** Refunds bytes that were paid for but not transferred. */
-  giveBack(bytes: number): void {
+  refund(bytes: number): void {
     this.#refill()
     this.#tokens = Math.min(this.#burst, this.#tokens + bytes)
     this.#pump()
   }
 
   /** Charges bytes that were transferred without waiting. */
-  owe(bytes: number): void {
+  charge(bytes: number): void {
     this.#refill()
     this.#tokens -= bytes
   }
 
   /** Whether the bucket is full and has no waiters, so that it can be discarded. */
-  get isFresh(): boolean {
+  get isIdle(): boolean {
     this.#refill()
     const { message, block } = this.#waiting
     return this.#tokens >= this.#burst && message.length === 0 && block.length === 0
   }
 
   get #burst(): number {
-    return Math.max(LARGEST_BYTES, this.#bytesPerMs * SLACK_MS)
+    return Math.max(MIN_BURST_BYTES, this.#bytesPerMs * SLACK_MS)
   }
 
   #refill(): void {
@@ -126,13 +126,13 @@ export class BandwidthShare {
       if (first === undefined) return
       const missing = Math.min(first.bytes, this.#burst) - this.#tokens
       if (missing > ROUNDING) {
-        const wait = Math.min(LONGEST_WAIT_MS, Math.ceil(missing / this.#bytesPerMs))
+        const wait = Math.min(MAX_TIMER_MS, Math.ceil(missing / this.#bytesPerMs))
         this.#cancelTimer = this.#timers.after(wait, () => this.#pump())
         return
       }
       this.#tokens -= first.bytes
       queue.shift()
-      first.go()
+      first.grant()
     }
   }
 }

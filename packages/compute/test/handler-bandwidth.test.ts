@@ -3,7 +3,7 @@ import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { signManifest } from '../src/protocol/manifest.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { openWorkerDoors, type WorkerDoorHandlers } from '../src/worker/doors.ts'
+import { registerWorkerHandlers, type WorkerHandlers } from '../src/worker/handlers.ts'
 import { Cluster } from './support/cluster.ts'
 
 let cluster: Cluster
@@ -12,13 +12,13 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** Doors whose line is spent, and what was counted on it. */
-async function spentDoors(holds: boolean) {
+/** Protocol handlers whose bandwidth is exhausted, and the bytes that were charged. */
+async function exhaustedHandlers(holds: boolean) {
   const mesh = await cluster.node(createIdentity(cluster.random))
   const requester = createIdentity(cluster.random)
   const asking = await cluster.node(requester)
-  const came: [from: NodeId, consent: string | undefined, bytes: number][] = []
-  const handlers: WorkerDoorHandlers = {
+  const received: [from: NodeId, consent: string | undefined, bytes: number][] = []
+  const handlers: WorkerHandlers = {
     holdsLeaseOf: () => holds,
     offeredTo: () => holds,
     assign: (_from, _signed, { leases }) => ({ accepted: leases.map(({ lease }) => lease), refused: [] }),
@@ -27,26 +27,26 @@ async function spentDoors(holds: boolean) {
     trace: async () => ({ document: null, state: null }),
     settle: () => undefined,
     consentsOf: () => ['held'],
-    came: (...counted) => void came.push(counted),
+    received: (...counted) => void received.push(counted),
     pace: () => new Promise(() => {}),
-    assertShown: () => undefined,
+    assertRevealable: () => undefined,
   }
-  openWorkerDoors(mesh, handlers)
+  registerWorkerHandlers(mesh, handlers)
   const ask = (name: 'assign' | 'reveal' | 'settle', body: Uint8Array) =>
     asking.request(mesh.self, PROTOCOLS[name], body, { timeout: 1000 }).then(
       () => 'answered',
       () => 'not answered',
     )
-  return { came, ask, requester }
+  return { received, ask, requester }
 }
 
 const campaign = digestOf(new Uint8Array())
 const cited = 'cd'.repeat(16)
 const lease = 'ab'.repeat(16)
 
-describe('what comes through the doors of a worker', () => {
-  it('CON-2 counts a request before it waits to answer, so that a short deadline makes nothing free', async () => {
-    const { came, ask, requester } = await spentDoors(true)
+describe('bandwidth accounting in the protocol handlers of a worker', () => {
+  it('CON-2 charges a request before waiting to respond, so a short timeout does not avoid the charge', async () => {
+    const { received, ask, requester } = await exhaustedHandlers(true)
     const manifest = signManifest(requester, {
       v: 1,
       requester: requester.id,
@@ -66,20 +66,20 @@ describe('what comes through the doors of a worker', () => {
     const leases = [{ lease, task: 0, input: campaign, bytes, expiresIn: 1000 }]
     const assign = encode({ v: 1, manifest, consent: cited, leases })
     expect(await ask('assign', assign)).toBe('not answered')
-    await expect.poll(() => came.length).toBe(1)
+    await expect.poll(() => received.length).toBe(1)
     const reveal = encode({ v: 1, campaign, leases: [lease] })
     expect(await ask('reveal', reveal)).toBe('not answered')
-    await expect.poll(() => came.length).toBe(2)
-    expect(came).toEqual([
+    await expect.poll(() => received.length).toBe(2)
+    expect(received).toEqual([
       [requester.id, cited, assign.byteLength],
       [requester.id, 'held', reveal.byteLength],
     ])
   })
 
-  it('CON-2 counts a request that is refused', async () => {
-    const { came, ask, requester } = await spentDoors(false)
+  it('CON-2 charges a refused request', async () => {
+    const { received, ask, requester } = await exhaustedHandlers(false)
     for (const name of ['assign', 'reveal', 'settle'] as const)
       expect(await ask(name, new Uint8Array(20_000))).toBe('not answered')
-    expect(came).toEqual(Array(3).fill([requester.id, undefined, 20_000]))
+    expect(received).toEqual(Array(3).fill([requester.id, undefined, 20_000]))
   })
 })

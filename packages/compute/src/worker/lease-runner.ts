@@ -1,44 +1,44 @@
 import { errorCode, errorText, type LeaseId, type Logger } from '@askee/core'
 import { causeOf } from '../coordinator/failures.ts'
+import type { ActiveRuns } from './active-runs.ts'
 import type { ConsentStorage } from './consent-storage.ts'
 import { type ExecutionComponents, execute } from './execution.ts'
-import type { Holdings } from './holdings.ts'
-import type { Leases } from './leases.ts'
-import type { Materials } from './materials.ts'
-import type { Running } from './running.ts'
+import type { LeaseData } from './lease-data.ts'
+import type { LeaseDataStore } from './lease-data-store.ts'
+import type { LeaseManager } from './lease-manager.ts'
 import type { WorkerLease } from './state.ts'
 
-export interface ComputingComponents extends ExecutionComponents {
+export interface LeaseRunnerComponents extends ExecutionComponents {
   readonly logger: Logger
-  readonly leases: Leases
-  readonly holdings: Holdings
+  readonly leases: LeaseManager
+  readonly leaseData: LeaseDataStore
   readonly storage: ConsentStorage
-  readonly running: Running
+  readonly running: ActiveRuns
 }
 
 /** Computes the tasks of leases and reports each outcome to the state machine. */
-export class Computing {
-  readonly #components: ComputingComponents
+export class LeaseRunner {
+  readonly #components: LeaseRunnerComponents
   /** Leases with a task in progress, and the reason why each lease ended, if it has. */
-  readonly #active = new Map<Materials, { readonly lease: WorkerLease; reason: string | null }>()
+  readonly #active = new Map<LeaseData, { readonly lease: WorkerLease; reason: string | null }>()
 
-  constructor(components: ComputingComponents) {
+  constructor(components: LeaseRunnerComponents) {
     this.#components = components
   }
 
   begin(id: LeaseId): void {
-    const { leases, holdings, running } = this.#components
-    const materials = holdings.get(id)
+    const { leases, leaseData, running } = this.#components
+    const data = leaseData.get(id)
     const lease = leases.get(id)
-    if (materials === undefined || lease === undefined) return
-    this.#active.set(materials, { lease, reason: null })
-    running.add(lease.consent, this.#run(lease, materials))
+    if (data === undefined || lease === undefined) return
+    this.#active.set(data, { lease, reason: null })
+    running.add(lease.consent, this.#run(lease, data))
   }
 
   /** Lets these tasks save a checkpoint when their leases are aborted next, instead of being killed. Default: all. */
   suspend(leases?: ReadonlySet<LeaseId>): void {
-    for (const [materials, { lease }] of this.#active) {
-      if (leases?.has(lease.id) ?? true) materials.suspension ??= new AbortController()
+    for (const [data, { lease }] of this.#active) {
+      if (leases?.has(lease.id) ?? true) data.suspension ??= new AbortController()
     }
   }
 
@@ -49,10 +49,10 @@ export class Computing {
   }
 
   /** Handles the end of a lease. Its checkpoint is kept or deleted once the task has stopped. */
-  ended(lease: Pick<WorkerLease, 'campaign' | 'task'>, materials: Materials, reason: string): void {
-    const active = this.#active.get(materials)
+  ended(lease: Pick<WorkerLease, 'campaign' | 'task'>, data: LeaseData, reason: string): void {
+    const active = this.#active.get(data)
     if (active !== undefined) active.reason = reason
-    else if (materials.result === null) this.#releaseCheckpoint(lease, reason)
+    else if (data.result === null) this.#releaseCheckpoint(lease, reason)
   }
 
   /** Keeps the checkpoint unless this node will not get the task again. */
@@ -62,29 +62,29 @@ export class Computing {
     else saved.detach(lease)
   }
 
-  async #run(lease: WorkerLease, materials: Materials): Promise<void> {
+  async #run(lease: WorkerLease, data: LeaseData): Promise<void> {
     const { id } = lease
-    const { clock, logger, leases, holdings, saved, storage } = this.#components
+    const { clock, logger, leases, leaseData, saved, storage } = this.#components
     try {
-      const result = await execute(this.#components, lease, materials, () => {
+      const result = await execute(this.#components, lease, data, () => {
         if (lease.stage === 'fetching') leases.step({ type: 'started', now: clock.now(), lease: id })
       })
       // The lease may have ended meanwhile.
       storage.withdraw(id)
-      if (!holdings.complete(id, materials, result)) return
+      if (!leaseData.complete(id, data, result)) return
       // Delete the checkpoint before committing: a second run under this lease could contradict the commitment.
       saved.forget(lease)
       const { outputBytes, fuel } = result
       leases.step({ type: 'computed', now: clock.now(), lease: id, outputBytes, fuel })
     } catch (error) {
-      if (materials.abort.signal.aborted) return
+      if (data.abort.signal.aborted) return
       const code = errorCode(error) ?? 'compute/internal'
       if (code !== 'compute/queued')
         logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')
       leases.step({ type: 'failed', now: clock.now(), lease: id, code })
     } finally {
-      const reason = this.#active.get(materials)?.reason
-      this.#active.delete(materials)
+      const reason = this.#active.get(data)?.reason
+      this.#active.delete(data)
       if (reason != null) this.#releaseCheckpoint(lease, reason)
     }
   }

@@ -4,12 +4,12 @@ import { step } from './machine.ts'
 import { initialWorker, type WorkerConfig, type WorkerLease, type WorkerState } from './state.ts'
 
 /** Owns the worker's state machine: feeds it events and executes the effects that it returns. */
-export class Leases {
-  readonly #carryOut: (effect: WorkerEffect) => void
+export class LeaseManager {
+  readonly #runEffect: (effect: WorkerEffect) => void
   #state: WorkerState
 
-  constructor(config: WorkerConfig, carryOut: (effect: WorkerEffect) => void) {
-    this.#carryOut = carryOut
+  constructor(config: WorkerConfig, runEffect: (effect: WorkerEffect) => void) {
+    this.#runEffect = runEffect
     this.#state = initialWorker(config)
   }
 
@@ -38,14 +38,14 @@ export class Leases {
     return step(this.#state, event).effects
   }
 
-  carryOut(effects: readonly WorkerEffect[]): void {
-    for (const effect of effects) this.#carryOut(effect)
+  runEffects(effects: readonly WorkerEffect[]): void {
+    for (const effect of effects) this.#runEffect(effect)
   }
 
   /** Applies an event and executes its effects. */
   step(event: WorkerEvent): readonly WorkerEffect[] {
     const effects = this.decide(event)
-    this.carryOut(effects)
+    this.runEffects(effects)
     return effects
   }
 

@@ -3,7 +3,7 @@ import { AskeeError, type Digest } from '@askee/core'
 import type { ConsentStorageComponents, Reservation } from './consent-storage.ts'
 
 /** A file to store under a consent: a block, or a module's compiled code. */
-interface Wanted {
+interface FileRequest {
   readonly kind: 'block' | 'code'
   readonly token: string
   readonly digest: Digest
@@ -11,28 +11,28 @@ interface Wanted {
   readonly bytes: number
 }
 
-interface Piece {
-  readonly kind: Wanted['kind']
+interface StoredFile {
+  readonly kind: FileRequest['kind']
   readonly digest: Digest
   bytes: number
   /** Number of reservations on the file. It may be evicted when there are none. */
   holders: number
   /** Whether the file was found on disk with the size in `bytes`. */
-  isKept: boolean
+  isOnDisk: boolean
 }
 
 /** Tracks one consent's files on disk, and evicts the least recently used first. */
-export class StorageShare {
+export class StorageQuota {
   readonly #components: ConsentStorageComponents
   /** Any token of the consent. */
   readonly token: string
-  readonly #pieces = new Map<string, Piece>()
+  readonly #files = new Map<string, StoredFile>()
   /** Total size of all files, and of the reserved ones. */
   #used = 0
   #held = 0
   /** Bytes reserved for pending results. */
   promised = 0
-  #lastTurn: Promise<unknown> = Promise.resolve()
+  #lastOperation: Promise<unknown> = Promise.resolve()
 
   constructor(components: ConsentStorageComponents, token: string) {
     this.#components = components
@@ -49,22 +49,22 @@ export class StorageShare {
   }
 
   /** Whether the file is known to be on disk. */
-  keeps(kind: Wanted['kind'], digest: Digest): boolean {
-    return this.#pieces.get(keyOf(kind, digest))?.isKept ?? false
+  keeps(kind: FileRequest['kind'], digest: Digest): boolean {
+    return this.#files.get(keyOf(kind, digest))?.isOnDisk ?? false
   }
 
   /** Measures the files recorded for the consent, and removes the records of missing files. */
   recount(limits: ConsentLimits): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       const { holdings, executor } = this.#components
       // An executor without a code cache cannot see another executor's compiled code, so it keeps the records.
       const isAllSeen = (executor.mostKeptBytes?.() ?? 0) > 0
       for (const digest of holdings.of(limits.tokens)) {
         for (const kind of ['block', 'code'] as const) {
           const bytes = await this.#measure(kind, digest)
-          if (bytes > 0) this.#seen(this.#pieceOf(kind, digest), bytes)
+          if (bytes > 0) this.#setMeasuredSize(this.#fileOf(kind, digest), bytes)
         }
-        if (isAllSeen && !this.#isCounted(digest)) this.#takeBack(limits, digest)
+        if (isAllSeen && !this.#isCounted(digest)) this.#dropRecord(limits, digest)
       }
     })
   }
@@ -72,7 +72,7 @@ export class StorageShare {
   /** Evicts unreserved files until the consent is within its limit. */
   async trim(limits: ConsentLimits): Promise<void> {
     if (this.#used + this.promised <= limits.storageBytes) return
-    await this.#inTurn(() => this.#makeRoom(limits, 0))
+    await this.#serialized(() => this.#evict(limits, 0))
   }
 
   /**
@@ -80,84 +80,84 @@ export class StorageShare {
    * @param begin called under the lock, before anything is counted
    * @throws AskeeError `consent/storage`
    */
-  reserve(limits: ConsentLimits, wanted: Wanted, begin: () => void): Promise<Reservation> {
-    return this.#inTurn(async () => {
+  reserve(limits: ConsentLimits, wanted: FileRequest, begin: () => void): Promise<Reservation> {
+    return this.#serialized(async () => {
       begin()
       const { kind, digest, token } = wanted
       const key = keyOf(kind, digest)
-      const known = this.#pieces.get(key)
+      const known = this.#files.get(key)
       // Blocks are written once, but processes that compile the same module concurrently each write a file.
       const more = kind === 'code' ? wanted.bytes : Math.max(0, wanted.bytes - (known?.bytes ?? 0))
       const held = known === undefined || known.holders > 0 ? 0 : known.bytes
-      if (this.needed + held + more > limits.storageBytes) throw this.#full(limits, more)
-      const piece = this.#pieceOf(kind, digest)
-      this.#hold(piece)
+      if (this.needed + held + more > limits.storageBytes) throw this.#limitError(limits, more)
+      const file = this.#fileOf(kind, digest)
+      this.#hold(file)
       try {
-        if (!(await this.#makeRoom(limits, more))) throw this.#full(limits, more)
+        if (!(await this.#evict(limits, more))) throw this.#limitError(limits, more)
         this.#components.holdings.note(token, digest)
       } catch (error) {
-        await this.#release(limits, piece)
+        await this.#release(limits, file)
         throw error
       }
-      this.#change(piece, piece.bytes + more)
-      return this.#holdOn(limits, piece)
+      this.#setSize(file, file.bytes + more)
+      return this.#reservationFor(limits, file)
     })
   }
 
   /** Deletes a block unless it is reserved. */
   discard(limits: ConsentLimits, digest: Digest): Promise<void> {
-    return this.#inTurn(async () => {
-      const piece = this.#pieces.get(keyOf('block', digest))
-      if (piece?.holders === 0 && (await this.#erase(limits, piece))) this.#delete(limits, piece)
+    return this.#serialized(async () => {
+      const file = this.#files.get(keyOf('block', digest))
+      if (file?.holders === 0 && (await this.#erase(limits, file))) this.#delete(limits, file)
     })
   }
 
   async settled(): Promise<void> {
-    await this.#lastTurn
+    await this.#lastOperation
   }
 
-  #holdOn(limits: ConsentLimits, piece: Piece): Reservation {
+  #reservationFor(limits: ConsentLimits, file: StoredFile): Reservation {
     let settled: Promise<void> | undefined
     return {
       release: () => {
-        settled ??= this.#inTurn(() => this.#release(limits, piece))
+        settled ??= this.#serialized(() => this.#release(limits, file))
         return settled
       },
     }
   }
 
-  #hold(piece: Piece): void {
-    if (piece.holders++ === 0) this.#held += piece.bytes
+  #hold(file: StoredFile): void {
+    if (file.holders++ === 0) this.#held += file.bytes
     // Move it to the most recently used position.
-    const key = keyOf(piece.kind, piece.digest)
-    this.#pieces.delete(key)
-    this.#pieces.set(key, piece)
+    const key = keyOf(file.kind, file.digest)
+    this.#files.delete(key)
+    this.#files.set(key, file)
   }
 
-  async #release(limits: ConsentLimits, piece: Piece): Promise<void> {
-    if (piece.holders > 1) {
-      piece.holders--
+  async #release(limits: ConsentLimits, file: StoredFile): Promise<void> {
+    if (file.holders > 1) {
+      file.holders--
       return
     }
     // Release first, so that the file is evictable even if measuring it fails.
-    this.#held -= piece.bytes
-    piece.holders = 0
-    this.#seen(piece, await this.#measure(piece.kind, piece.digest))
-    if (piece.bytes === 0) this.#delete(limits, piece)
+    this.#held -= file.bytes
+    file.holders = 0
+    this.#setMeasuredSize(file, await this.#measure(file.kind, file.digest))
+    if (file.bytes === 0) this.#delete(limits, file)
   }
 
   /** Evicts unreserved files until `more` bytes fit. Returns false if they still do not. */
-  async #makeRoom(limits: ConsentLimits, more: number): Promise<boolean> {
+  async #evict(limits: ConsentLimits, more: number): Promise<boolean> {
     const isEnough = (): boolean => this.#used + this.promised + more <= limits.storageBytes
-    for (const piece of [...this.#pieces.values()]) {
+    for (const file of [...this.#files.values()]) {
       if (isEnough()) return true
-      if (piece.holders === 0 && (await this.#erase(limits, piece))) this.#delete(limits, piece)
+      if (file.holders === 0 && (await this.#erase(limits, file))) this.#delete(limits, file)
     }
     return isEnough()
   }
 
   /** Deletes a file unless another consent needs it. Returns whether it no longer counts for this consent. */
-  async #erase(limits: ConsentLimits, { kind, digest }: Piece): Promise<boolean> {
+  async #erase(limits: ConsentLimits, { kind, digest }: StoredFile): Promise<boolean> {
     const { blocks, executor, holdings } = this.#components
     if (holdings.isHeldElsewhere(limits.tokens, digest)) return true
     try {
@@ -170,14 +170,14 @@ export class StorageShare {
     }
   }
 
-  #delete(limits: ConsentLimits, piece: Piece): void {
-    this.#change(piece, 0)
-    this.#pieces.delete(keyOf(piece.kind, piece.digest))
-    if (!this.#isCounted(piece.digest)) this.#takeBack(limits, piece.digest)
+  #delete(limits: ConsentLimits, file: StoredFile): void {
+    this.#setSize(file, 0)
+    this.#files.delete(keyOf(file.kind, file.digest))
+    if (!this.#isCounted(file.digest)) this.#dropRecord(limits, file.digest)
   }
 
   /** Removes the record of a file that is not on disk. */
-  #takeBack(limits: ConsentLimits, digest: Digest): void {
+  #dropRecord(limits: ConsentLimits, digest: Digest): void {
     try {
       this.#components.holdings.drop(limits.tokens, digest)
     } catch {
@@ -187,35 +187,35 @@ export class StorageShare {
 
   /** One digest may name both a block and the compiled code of that block. */
   #isCounted(digest: Digest): boolean {
-    return this.#pieces.has(keyOf('block', digest)) || this.#pieces.has(keyOf('code', digest))
+    return this.#files.has(keyOf('block', digest)) || this.#files.has(keyOf('code', digest))
   }
 
-  #pieceOf(kind: Wanted['kind'], digest: Digest): Piece {
+  #fileOf(kind: FileRequest['kind'], digest: Digest): StoredFile {
     const key = keyOf(kind, digest)
-    const piece = this.#pieces.get(key) ?? { kind, digest, bytes: 0, holders: 0, isKept: false }
-    this.#pieces.set(key, piece)
-    return piece
+    const file = this.#files.get(key) ?? { kind, digest, bytes: 0, holders: 0, isOnDisk: false }
+    this.#files.set(key, file)
+    return file
   }
 
-  #seen(piece: Piece, bytes: number): void {
-    this.#change(piece, bytes)
-    piece.isKept = bytes > 0
+  #setMeasuredSize(file: StoredFile, bytes: number): void {
+    this.#setSize(file, bytes)
+    file.isOnDisk = bytes > 0
   }
 
-  #change(piece: Piece, bytes: number): void {
-    this.#used += bytes - piece.bytes
-    if (piece.holders > 0) this.#held += bytes - piece.bytes
-    piece.bytes = bytes
+  #setSize(file: StoredFile, bytes: number): void {
+    this.#used += bytes - file.bytes
+    if (file.holders > 0) this.#held += bytes - file.bytes
+    file.bytes = bytes
   }
 
-  async #measure(kind: Wanted['kind'], digest: Digest): Promise<number> {
+  async #measure(kind: FileRequest['kind'], digest: Digest): Promise<number> {
     const { blocks, executor } = this.#components
     if (kind === 'code') return (await executor.keptBytes?.(digest)) ?? 0
     const bytes = await blocks.sizeOf(digest)
     return bytes === undefined ? 0 : blocks.diskBytes(bytes)
   }
 
-  #full({ consent, storageBytes }: ConsentLimits, more: number): Error {
+  #limitError({ consent, storageBytes }: ConsentLimits, more: number): Error {
     const details = { used: this.#used, needed: this.needed, allowed: storageBytes, more }
     return new AskeeError<ConsentErrorCode>(
       'consent/storage',
@@ -225,13 +225,13 @@ export class StorageShare {
   }
 
   /** Serializes operations, so that counting, evicting and reserving space is atomic. */
-  #inTurn<T>(act: () => Promise<T>): Promise<T> {
-    const result = this.#lastTurn.then(act)
-    this.#lastTurn = result.catch(() => undefined)
+  #serialized<T>(act: () => Promise<T>): Promise<T> {
+    const result = this.#lastOperation.then(act)
+    this.#lastOperation = result.catch(() => undefined)
     return result
   }
 }
 
-function keyOf(kind: Wanted['kind'], digest: Digest): string {
+function keyOf(kind: FileRequest['kind'], digest: Digest): string {
   return `${kind}/${digest}`
 }

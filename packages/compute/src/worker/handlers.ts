@@ -23,10 +23,15 @@ import {
   type TraceQuestion,
   traceQuestionSchema,
 } from '../protocol/messages.ts'
-import { MAX_MESSAGE_BYTES, PROTOCOL_LIMITS, PROTOCOLS, STRANGE_ASSIGN_BYTES } from '../protocol/names.ts'
+import {
+  MAX_MESSAGE_BYTES,
+  MAX_UNSOLICITED_ASSIGN_BYTES,
+  PROTOCOL_LIMITS,
+  PROTOCOLS,
+} from '../protocol/names.ts'
 
 /** The worker's handling of parsed requests. A method refuses a request by throwing an AskeeError. */
-export interface WorkerDoorHandlers {
+export interface WorkerHandlers {
   /** Whether a lease of this requester is held here. Constant time. */
   holdsLeaseOf(requester: NodeId): boolean
   /** Whether this worker offered itself to the requester. Constant time. */
@@ -38,24 +43,24 @@ export interface WorkerDoorHandlers {
   /** The consents under which the requester's leases are held. */
   consentsOf(from: NodeId, leases: readonly LeaseId[]): readonly string[]
   /** Charges a received request to the consent that it cites, or to another consent for the same requester. */
-  came(from: NodeId, consent: string | undefined, bytes: number): void
+  received(from: NodeId, consent: string | undefined, bytes: number): void
   /** Resolves when the bandwidth limit allows a response of `bytes` to `from`. */
   pace(from: NodeId, consent: string | undefined, bytes: number, signal: AbortSignal): Promise<void>
   /** @throws AskeeError with the reason if one of the leases may no longer be revealed */
-  assertShown(from: NodeId, leases: readonly LeaseId[]): void
+  assertRevealable(from: NodeId, leases: readonly LeaseId[]): void
 }
 
 /** Registers the worker's protocol handlers, and returns a function that unregisters them. */
-export function openWorkerDoors(mesh: Mesh, handlers: WorkerDoorHandlers): () => void {
-  const manifests = new RecentManifest()
-  const openAssign = (
+export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): () => void {
+  const manifests = new ManifestCache()
+  const registerAssign = (
     name: 'assign' | 'savedAssign' | 'resumeAssign',
     schema: z.ZodType<Assign>,
   ): (() => void) =>
     mesh.handle(PROTOCOLS[name], PROTOCOL_LIMITS[name], async ({ from, body, signal }) => {
       return paced(handlers, { from, body, signal }, async (cite) => {
         if (
-          body.byteLength > STRANGE_ASSIGN_BYTES &&
+          body.byteLength > MAX_UNSOLICITED_ASSIGN_BYTES &&
           !handlers.offeredTo(from) &&
           !handlers.holdsLeaseOf(from)
         ) {
@@ -67,22 +72,22 @@ export function openWorkerDoors(mesh: Mesh, handlers: WorkerDoorHandlers): () =>
       })
     })
   const closers = [
-    openAssign('assign', assignSchema),
-    openAssign('savedAssign', savedAssignSchema),
-    openAssign('resumeAssign', resumeAssignSchema),
+    registerAssign('assign', assignSchema),
+    registerAssign('savedAssign', savedAssignSchema),
+    registerAssign('resumeAssign', resumeAssignSchema),
     mesh.handle(PROTOCOLS.reveal, PROTOCOL_LIMITS.reveal, async ({ from, body, signal }) => {
-      let shown: readonly LeaseId[] = []
+      let revealed: readonly LeaseId[] = []
       const bytes = await paced(handlers, { from, body, signal }, async (cite) => {
         assertHolds(handlers, from)
         const message = decode(body, revealSchema, MAX_MESSAGE_BYTES)
         const answer = await handlers.reveal(from, message.campaign, message.leases)
-        shown = answer.reveals.map(({ lease }) => lease)
+        revealed = answer.reveals.map(({ lease }) => lease)
         // All results in one reveal belong to the same consent.
-        cite(handlers.consentsOf(from, [...shown, ...message.leases])[0])
+        cite(handlers.consentsOf(from, [...revealed, ...message.leases])[0])
         return encode(answer)
       })
       // CON-1: the consent may have ended during the wait.
-      handlers.assertShown(from, shown)
+      handlers.assertRevealable(from, revealed)
       return bytes
     }),
     mesh.handle(PROTOCOLS.trace, PROTOCOL_LIMITS.trace, async ({ from, body, signal }) => {
@@ -110,7 +115,7 @@ export function openWorkerDoors(mesh: Mesh, handlers: WorkerDoorHandlers): () =>
   }
 }
 
-interface Arrived {
+interface IncomingRequest {
   readonly from: NodeId
   readonly body: Uint8Array
   readonly signal: AbortSignal
@@ -122,8 +127,8 @@ interface Arrived {
  * @param handle calls `cite` with the request's consent as soon as that is known
  */
 async function paced(
-  handlers: WorkerDoorHandlers,
-  { from, body, signal }: Arrived,
+  handlers: WorkerHandlers,
+  { from, body, signal }: IncomingRequest,
   handle: (cite: (consent: string | undefined) => void) => Promise<Uint8Array>,
 ): Promise<Uint8Array> {
   let consent: string | undefined
@@ -134,19 +139,19 @@ async function paced(
   try {
     answer = await handle(cite)
   } finally {
-    handlers.came(from, consent, body.byteLength)
+    handlers.received(from, consent, body.byteLength)
   }
   await handlers.pace(from, consent, answer.byteLength, signal)
   return answer
 }
 
 /** A cheap check before decoding a message of up to 1 MiB (NET-5). */
-function assertHolds(handlers: WorkerDoorHandlers, from: NodeId): void {
+function assertHolds(handlers: WorkerHandlers, from: NodeId): void {
   if (!handlers.holdsLeaseOf(from)) throw new AskeeError('compute/no-lease', 'no lease of yours is held here')
 }
 
 /** A cache of verified manifests, keyed by their bytes. All assignments of a campaign carry the same manifest. */
-class RecentManifest {
+class ManifestCache {
   static readonly #capacity = 32
   readonly #verified = new Map<string, SignedManifest>()
 
@@ -155,7 +160,7 @@ class RecentManifest {
     const held = this.#verified.get(key)
     if (held !== undefined) return held
     const signed = verifyManifest(bytes)
-    if (this.#verified.size >= RecentManifest.#capacity) {
+    if (this.#verified.size >= ManifestCache.#capacity) {
       this.#verified.delete(this.#verified.keys().next().value as string)
     }
     this.#verified.set(key, signed)

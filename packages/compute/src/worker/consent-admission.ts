@@ -4,7 +4,7 @@ import type { Manifest, SignedManifest } from '../protocol/manifest.ts'
 import { reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentStorage } from './consent-storage.ts'
-import { questionOf } from './gated-work.ts'
+import { consentQuestionOf } from './gated-work.ts'
 import type { WorkerLease } from './state.ts'
 
 /** The leases under one ended consent, and the error code that gives the reason. */
@@ -14,18 +14,18 @@ export interface EndedConsent {
 }
 
 /** The enforcers of each consent's disk and bandwidth limits. */
-export interface ConsentDoorLimits {
+export interface ConsentLimiters {
   readonly storage: ConsentStorage
   readonly bandwidth: ConsentBandwidth
 }
 
 /** Decides whether the owner's consents admit an offer or a lease (CON-1). */
-export class ConsentDoor {
+export class ConsentAdmission {
   readonly #consents: ConsentGate
   readonly #reputation: (requester: NodeId) => number
-  readonly #limits: ConsentDoorLimits
+  readonly #limits: ConsentLimiters
 
-  constructor(consents: ConsentGate, reputation: (requester: NodeId) => number, limits: ConsentDoorLimits) {
+  constructor(consents: ConsentGate, reputation: (requester: NodeId) => number, limits: ConsentLimiters) {
     this.#consents = consents
     this.#reputation = reputation
     this.#limits = limits
@@ -33,19 +33,19 @@ export class ConsentDoor {
 
   /** A live consent that covers the campaign and has disk space for one task, or undefined. */
   covering(manifest: Manifest): ReturnType<ConsentGate['covering']> {
-    const covering = this.#consents.covering(questionOf(manifest, this.#reputation))
+    const covering = this.#consents.covering(consentQuestionOf(manifest, this.#reputation))
     if (covering === undefined) return undefined
     const { bandwidth, storage } = this.#limits
     const { id } = covering.claims
     if (!bandwidth.isOpen(id)) return undefined
     // The module must be stored too, however small it is.
-    return storage.room(id) < storage.leastBytes(reservedOutputBytes(manifest)) ? undefined : covering
+    return storage.room(id) < storage.minimumBytes(reservedOutputBytes(manifest)) ? undefined : covering
   }
 
   /** The error code with which the consent refuses the campaign, or null if it allows it. */
   refusal(manifest: Manifest, consent: string): string | null {
     try {
-      this.#consents.check(consent, questionOf(manifest, this.#reputation))
+      this.#consents.check(consent, consentQuestionOf(manifest, this.#reputation))
       const { bandwidth, storage } = this.#limits
       if (!bandwidth.isOpen(consent)) return 'consent/bandwidth'
       // The consent may have been narrowed since the offer.

@@ -1,29 +1,29 @@
 import type { ConsentGate, EndedConsents } from '@askee/consent'
 import type { Clock, LeaseId } from '@askee/core'
-import type { ConsentDoor } from './consent-door.ts'
+import type { ConsentAdmission } from './consent-admission.ts'
 import type { ConsentStorage } from './consent-storage.ts'
 import type { GatedWork } from './gated-work.ts'
-import type { Holdings } from './holdings.ts'
-import type { Leases } from './leases.ts'
-import type { Modules } from './modules.ts'
+import type { LeaseDataStore } from './lease-data-store.ts'
+import type { LeaseManager } from './lease-manager.ts'
+import type { ModuleCache } from './module-cache.ts'
 import type { WorkerLease } from './state.ts'
 
-export interface ConsentEndsComponents {
+export interface ConsentEndHandlerComponents {
   readonly clock: Clock
   readonly gate: Pick<ConsentGate, 'hasEnded'>
-  readonly consents: ConsentDoor
-  readonly leases: Leases
-  readonly holdings: Holdings
-  readonly modules: Modules
+  readonly consents: ConsentAdmission
+  readonly leases: LeaseManager
+  readonly leaseData: LeaseDataStore
+  readonly modules: ModuleCache
   readonly gated: GatedWork
   readonly storage: ConsentStorage
 }
 
 /** Stops the work under a consent when that consent ends. */
-export class ConsentEnds {
-  readonly #components: ConsentEndsComponents
+export class ConsentEndHandler {
+  readonly #components: ConsentEndHandlerComponents
 
-  constructor(components: ConsentEndsComponents) {
+  constructor(components: ConsentEndHandlerComponents) {
     this.#components = components
   }
 
@@ -40,9 +40,9 @@ export class ConsentEnds {
 
   /** Ends the given leases whose consent has ended (CON-1), and returns each with its error code. */
   check(those: readonly WorkerLease[]): { lease: LeaseId; code: string }[] {
-    const { clock, consents, leases, holdings } = this.#components
+    const { clock, consents, leases, leaseData } = this.#components
     const now = clock.now()
-    const ended = consents.ended(those, (lease) => holdings.get(lease)?.signed)
+    const ended = consents.ended(those, (lease) => leaseData.get(lease)?.signed)
     for (const { leases: own, code } of ended) leases.step({ type: 'consent-ended', now, leases: own, code })
     return ended.flatMap(({ leases: own, code }) => own.map((lease) => ({ lease, code })))
   }

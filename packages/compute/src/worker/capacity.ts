@@ -2,7 +2,7 @@ import type { CampaignId, NodeId } from '@askee/core'
 import type { WorkerLease, WorkerState } from './state.ts'
 
 /** The worker capacity used by one requester, or by all together. */
-export interface Usage {
+export interface CapacityUsage {
   /** Number of uncommitted leases. */
   live: number
   /** Number of uncommitted leases that are fetching, waiting for a slot or running. */
@@ -13,7 +13,7 @@ export interface Usage {
   bytes: number
 }
 
-export function noUsage(): Usage {
+export function emptyUsage(): CapacityUsage {
   return { live: 0, busy: 0, held: 0, bytes: 0 }
 }
 
@@ -25,7 +25,7 @@ export function isLive(lease: WorkerLease): boolean {
 }
 
 /** The error code if there is no capacity for another lease, otherwise null (NET-5). */
-export function roomFor(
+export function capacityRefusal(
   state: WorkerState,
   requester: NodeId,
   campaign: CampaignId,
@@ -34,8 +34,8 @@ export function roomFor(
 ): string | null {
   if (state.liveTasks.has(taskKey(campaign, task))) return 'compute/duplicate'
   const { queue, held, heldBytes, share } = state.config
-  const own = state.usage.get(requester) ?? noUsage()
-  const fits = (usage: Usage, part: number): boolean =>
+  const own = state.usage.get(requester) ?? emptyUsage()
+  const fits = (usage: CapacityUsage, part: number): boolean =>
     usage.live < Math.floor(queue * part) &&
     usage.held < Math.floor(held * part) &&
     usage.bytes + bytes <= heldBytes * part
@@ -43,8 +43,8 @@ export function roomFor(
 }
 
 /** Adds an accepted lease to the usage counters. */
-export function occupy(state: WorkerState, lease: WorkerLease): void {
-  const own = state.usage.get(lease.requester) ?? noUsage()
+export function addUsage(state: WorkerState, lease: WorkerLease): void {
+  const own = state.usage.get(lease.requester) ?? emptyUsage()
   state.usage.set(lease.requester, own)
   for (const usage of [own, state.total]) {
     usage.live++
@@ -72,7 +72,7 @@ export function resize(state: WorkerState, lease: WorkerLease, bytes: number): v
 }
 
 /** Removes a lease and frees its capacity. */
-export function vacate(state: WorkerState, lease: WorkerLease): void {
+export function removeLease(state: WorkerState, lease: WorkerLease): void {
   endLive(state, lease)
   state.leases.delete(lease.id)
   for (const usage of usagesOf(state, lease)) {
@@ -82,7 +82,7 @@ export function vacate(state: WorkerState, lease: WorkerLease): void {
   if (state.usage.get(lease.requester)?.held === 0) state.usage.delete(lease.requester)
 }
 
-function usagesOf(state: WorkerState, lease: WorkerLease): Usage[] {
+function usagesOf(state: WorkerState, lease: WorkerLease): CapacityUsage[] {
   const own = state.usage.get(lease.requester)
   return own === undefined ? [state.total] : [own, state.total]
 }

@@ -2,8 +2,8 @@ import type { NodeId } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { BandwidthShare, type Urgency } from '../src/worker/bandwidth-share.ts'
 import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
+import { TokenBucket, type TransferPriority } from '../src/worker/token-bucket.ts'
 
 const MIB = 1024 * 1024
 /** 8 Mbit/s. */
@@ -11,27 +11,27 @@ const RATE = 1_000_000
 const BURST = 1.25 * MIB
 
 let time: VirtualTime
-let share: BandwidthShare
+let share: TokenBucket
 beforeEach(() => {
   time = new VirtualTime(0)
-  share = new BandwidthShare({ clock: time, timers: time }, RATE)
+  share = new TokenBucket({ clock: time, timers: time }, RATE)
 })
 
-describe("a consent's line", () => {
-  it('CON-2 never carries more than its rate and one burst, whoever wants what, in whatever order', async () => {
+describe('the bandwidth limit of a consent', () => {
+  it('CON-2 never exceeds the rate plus one burst, for any sequence of transfers', async () => {
     const wish = fc.record({
       at: fc.nat(20_000),
       bytes: fc.integer({ min: 1, max: MIB }),
-      urgency: fc.constantFrom<Urgency>('message', 'block'),
+      priority: fc.constantFrom<TransferPriority>('message', 'block'),
     })
     await fc.assert(
       fc.asyncProperty(fc.array(wish, { minLength: 1, maxLength: 40 }), async (wishes) => {
         const clock = new VirtualTime(0)
-        const line = new BandwidthShare({ clock, timers: clock }, RATE)
+        const line = new TokenBucket({ clock, timers: clock }, RATE)
         const went: { at: number; bytes: number }[] = []
-        const all = wishes.map(async ({ at, bytes, urgency }) => {
+        const all = wishes.map(async ({ at, bytes, priority }) => {
           await clock.sleep(at)
-          await line.take(bytes, urgency)
+          await line.take(bytes, priority)
           went.push({ at: clock.monotonic(), bytes })
         })
         await clock.advance(200_000)
@@ -48,10 +48,10 @@ describe("a consent's line", () => {
     )
   })
 
-  it('CON-2 makes wait as long as it must and no longer, messages before blocks, in order', async () => {
+  it('CON-2 delays transfers no longer than needed, in order, with messages before blocks', async () => {
     const went: [string, number][] = []
-    const take = (name: string, bytes: number, urgency: Urgency): Promise<void> =>
-      share.take(bytes, urgency).then(() => void went.push([name, time.monotonic()]))
+    const take = (name: string, bytes: number, priority: TransferPriority): Promise<void> =>
+      share.take(bytes, priority).then(() => void went.push([name, time.monotonic()]))
     const all = [
       take('burst', BURST, 'block'),
       take('first', RATE, 'block'),
@@ -68,9 +68,9 @@ describe("a consent's line", () => {
     ])
   })
 
-  it('CON-2 lets those who come next pay for what came unasked, and takes back what did not travel', async () => {
+  it('CON-2 charges unsolicited bytes to later transfers, and refunds unused bytes', async () => {
     await share.take(BURST, 'block')
-    share.owe(RATE)
+    share.charge(RATE)
     let went = 0
     const one = share.take(RATE, 'message').then(() => {
       went = time.monotonic()
@@ -80,12 +80,12 @@ describe("a consent's line", () => {
     await time.advance(1)
     await one
     expect(went).toBe(2000)
-    share.giveBack(RATE)
+    share.refund(RATE)
     await share.take(RATE, 'message')
     expect(time.monotonic()).toBe(2000)
   })
 
-  it('CON-2 costs those nothing who stop waiting, and those behind them no time', async () => {
+  it('CON-2 does not charge an aborted transfer or delay the ones behind it', async () => {
     await share.take(BURST, 'block')
     const leave = new AbortController()
     const left = share.take(RATE, 'block', { signal: leave.signal })
@@ -107,7 +107,7 @@ describe("a consent's line", () => {
     await expect(share.take(1, 'block', { signal: leave.signal })).rejects.toThrow('gone')
   })
 
-  it('CON-2 goes by the narrower rate from the moment that it is renewed', async () => {
+  it('CON-2 applies a lower rate as soon as the consent is renewed', async () => {
     await share.take(BURST, 'block')
     share.bytesPerSecond = RATE / 10
     let went = 0
@@ -118,7 +118,7 @@ describe("a consent's line", () => {
     expect(went).toBe(1000)
   })
 
-  it('CON-2 gives each consent a line of its own, and all tokens of one the same', async () => {
+  it('CON-2 uses one token bucket per consent, shared by all of its tokens', async () => {
     const consents = {
       hasEnded: () => false,
       limitsOf: (token: string) => {
@@ -141,18 +141,18 @@ describe("a consent's line", () => {
       went = time.monotonic()
     })
     await time.advance(10_000)
-    // With what carries it, less the burst that was left.
+    // Includes the transport overhead, minus the remaining burst.
     expect(went).toBeGreaterThan(900)
     expect(went).toBeLessThan(1100)
-    // Nobody spends the line of a consent that is for another.
-    bandwidth.came('stranger' as NodeId, 'a1', 100 * MIB)
-    await bandwidth.takeOf('stranger' as NodeId, 'a1', 100 * MIB, new AbortController().signal)
+    // A peer cannot use up the bandwidth of another requester's consent.
+    bandwidth.received('stranger' as NodeId, 'a1', 100 * MIB)
+    await bandwidth.takeForResponse('stranger' as NodeId, 'a1', 100 * MIB, new AbortController().signal)
     await bandwidth.take('a1', 1, 'message')
     expect(bandwidth.isOpen('a1')).toBe(true)
     expect(bandwidth.isOpen('x1')).toBe(false)
   })
 
-  it('CON-2 counts what came at once, whoever stops waiting, and under what name it came', async () => {
+  it('CON-2 charges received bytes at once, even if the sender gives up or cites another token', async () => {
     const limits = (token: string) =>
       token === 'unknown'
         ? undefined
@@ -168,9 +168,9 @@ describe("a consent's line", () => {
     const bandwidth = new ConsentBandwidth({ consents, clock: time, timers: time })
     for (const token of ['a', 'b']) await bandwidth.take(token, MIB, 'block')
     for (const token of ['a', 'unknown', undefined]) {
-      bandwidth.came('boss' as NodeId, token, MIB)
+      bandwidth.received('boss' as NodeId, token, MIB)
       const gone = AbortSignal.abort(new Error('gone'))
-      await expect(bandwidth.takeOf('boss' as NodeId, token, 10, gone)).rejects.toThrow('gone')
+      await expect(bandwidth.takeForResponse('boss' as NodeId, token, 10, gone)).rejects.toThrow('gone')
     }
     const wait = async (token: string): Promise<number> => {
       const from = time.monotonic()
@@ -181,13 +181,13 @@ describe("a consent's line", () => {
     const waits = await Promise.all([wait('a'), wait('b')])
     expect(waits[0]).toBeGreaterThan(3000)
     expect(waits[1]).toBe(0)
-    // One that has ended pays for nothing any more.
+    // An ended consent is no longer charged.
     over = 'a'
-    bandwidth.came('boss' as NodeId, 'unknown', 4 * MIB)
+    bandwidth.received('boss' as NodeId, 'unknown', 4 * MIB)
     expect(await wait('b')).toBeGreaterThan(3000)
   })
 
-  it('CON-2 keeps no line of a consent that has ended, once what it carried is paid for', async () => {
+  it('CON-2 drops the token bucket of an ended consent once its debt is paid', async () => {
     const ended = new Set<string>()
     const consents = {
       limitsOf: (consent: string) => ({
@@ -205,7 +205,7 @@ describe("a consent's line", () => {
     bandwidth.prune()
     ended.add('a')
     bandwidth.prune()
-    // A new one would let a burst go at once.
+    // Dropping it earlier would allow a new burst at once.
     expect(bandwidth.size).toBe(2)
     await time.advance(100_000)
     bandwidth.prune()

@@ -1,17 +1,17 @@
 import type { Clock, Milliseconds, Timers } from '@askee/core'
 import { type Execution, FRESH_PACE, nextPace, type Pace } from '@askee/sandbox'
-import { Meter } from './meter.ts'
+import { RateMeter } from './rate-meter.ts'
 
-interface Running {
+interface TrackedExecution {
   /** The consent token that the task runs under. */
   readonly consent: string
   readonly execution: Execution
   /** Called if the task cannot be frozen, in which case it must be killed. */
-  readonly giveUp: (error: unknown) => void
+  readonly onUnfreezable: (error: unknown) => void
   isFrozen: boolean
   /** CPU time counted so far. */
   counted: Milliseconds
-  readonly processor: Meter
+  readonly processor: RateMeter
   memoryBytes: number
 }
 
@@ -23,60 +23,60 @@ export interface TaskUse {
 }
 
 /** Intervals for sampling CPU use, with and without a CPU limit. */
-const TURN: Milliseconds = 100
-const LOOK: Milliseconds = 1000
+const THROTTLE_PERIOD: Milliseconds = 100
+const SAMPLE_PERIOD: Milliseconds = 1000
 
 /** Controls all running tasks. It freezes them together, on request and briefly when they exceed the CPU limit. */
-export class Executions {
+export class CpuThrottle {
   readonly #clock: Clock
   readonly #timers: Timers
-  readonly #running = new Set<Running>()
-  #shallStand = false
+  readonly #running = new Set<TrackedExecution>()
+  #isFreezeRequested = false
   #processors = Number.POSITIVE_INFINITY
   #pace: Pace = FRESH_PACE
   /** CPU time counted since the last sample, and the time of that sample. */
   #spent: Milliseconds = 0
-  #looked: Milliseconds
-  #isLooking = false
-  readonly #all: Meter
+  #sampledAt: Milliseconds
+  #isSampling = false
+  readonly #all: RateMeter
   /** The sampling interval, or null while sampling is off. */
   #period: Milliseconds | null = null
-  #cancelTurns = (): void => {}
+  #stopSampling = (): void => {}
 
   constructor({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }) {
     this.#clock = clock
     this.#timers = timers
-    this.#looked = clock.monotonic()
-    this.#all = new Meter(clock)
+    this.#sampledAt = clock.monotonic()
+    this.#all = new RateMeter(clock)
   }
 
   /** Tracks an execution until the returned function is called. */
-  add(consent: string, execution: Execution, giveUp: (error: unknown) => void): () => void {
-    const fresh = { isFrozen: false, counted: 0, processor: new Meter(this.#clock), memoryBytes: 0 }
-    const running = { consent, execution, giveUp, ...fresh }
+  add(consent: string, execution: Execution, onUnfreezable: (error: unknown) => void): () => void {
+    const fresh = { isFrozen: false, counted: 0, processor: new RateMeter(this.#clock), memoryBytes: 0 }
+    const running = { consent, execution, onUnfreezable, ...fresh }
     this.#running.add(running)
-    this.#settle()
+    this.#applyFreeze()
     return () => {
       this.#running.delete(running)
       void this.#count(running)
-      this.#settle()
+      this.#applyFreeze()
     }
   }
 
-  stand(stand: boolean): void {
-    this.#shallStand = stand
-    this.#settle()
+  setFrozen(isFrozen: boolean): void {
+    this.#isFreezeRequested = isFrozen
+    this.#applyFreeze()
   }
 
   /** Whether the governor has frozen all tasks. */
   get isFrozen(): boolean {
-    return this.#shallStand
+    return this.#isFreezeRequested
   }
 
   /** Limits the average number of CPUs that all tasks together keep busy. */
   limit(processors: number): void {
     this.#processors = processors
-    this.#settle()
+    this.#applyFreeze()
   }
 
   /** The number of CPUs that all tasks together keep busy. */
@@ -98,51 +98,52 @@ export class Executions {
     }
   }
 
-  #settle(): void {
-    this.#keepTurns()
+  #applyFreeze(): void {
+    this.#scheduleSampling()
     for (const running of this.#running) {
-      const shall = this.#shallStand || this.#pace.stands
-      if (running.isFrozen === shall) continue
-      running.isFrozen = shall
-      const { execution, giveUp } = running
-      void (shall ? execution.freeze() : execution.thaw()).catch((error: unknown) => {
+      const shouldFreeze = this.#isFreezeRequested || this.#pace.stands
+      if (running.isFrozen === shouldFreeze) continue
+      running.isFrozen = shouldFreeze
+      const { execution, onUnfreezable } = running
+      void (shouldFreeze ? execution.freeze() : execution.thaw()).catch((error: unknown) => {
         // Without freezing, the CPU limit goes unenforced, but a requested freeze kills the task.
         running.isFrozen = false
-        if (this.#shallStand) giveUp(error)
+        if (this.#isFreezeRequested) onUnfreezable(error)
       })
     }
   }
 
   /** Samples CPU use while any task is running. */
-  #keepTurns(): void {
+  #scheduleSampling(): void {
     const isLimited = Number.isFinite(this.#processors)
     if (!isLimited) this.#pace = FRESH_PACE
-    const period = this.#running.size === 0 || this.#shallStand ? null : isLimited ? TURN : LOOK
+    const period =
+      this.#running.size === 0 || this.#isFreezeRequested ? null : isLimited ? THROTTLE_PERIOD : SAMPLE_PERIOD
     if (period === this.#period) return
     this.#period = period
-    this.#cancelTurns()
+    this.#stopSampling()
     if (period === null) return
-    this.#cancelTurns = this.#timers.every(period, () => void this.#turn())
+    this.#stopSampling = this.#timers.every(period, () => void this.#sample())
     // Throttling that was in force when the last task ended may no longer be needed.
-    if (isLimited) void this.#turn()
+    if (isLimited) void this.#sample()
   }
 
-  async #turn(): Promise<void> {
-    if (this.#isLooking) return
-    this.#isLooking = true
+  async #sample(): Promise<void> {
+    if (this.#isSampling) return
+    this.#isSampling = true
     await Promise.all([...this.#running].map((running) => this.#count(running)))
-    this.#isLooking = false
+    this.#isSampling = false
     if (this.#period === null) return
     const now = this.#clock.monotonic()
     if (Number.isFinite(this.#processors))
-      this.#pace = nextPace(this.#pace, now - this.#looked, this.#spent, this.#processors)
-    this.#looked = now
+      this.#pace = nextPace(this.#pace, now - this.#sampledAt, this.#spent, this.#processors)
+    this.#sampledAt = now
     this.#spent = 0
-    this.#settle()
+    this.#applyFreeze()
   }
 
   /** Adds the CPU time that the task used since the last sample. Never rejects. */
-  async #count(running: Running): Promise<void> {
+  async #count(running: TrackedExecution): Promise<void> {
     const use = await running.execution.usage().catch(() => null)
     const more = Math.max(0, (use?.cpuTime ?? 0) - running.counted)
     running.counted += more

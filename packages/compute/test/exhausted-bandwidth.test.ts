@@ -36,7 +36,7 @@ function manifestOf() {
   })
 }
 
-/** A volunteer whose consent has this line, and a requester that counts what it hears. */
+/** A volunteer with this bandwidth limit, and a requester that counts the messages it receives. */
 async function pairOf(bandwidthMbpsMax: number, task = honest) {
   const heard = { offer: 0, commit: 0, heartbeat: 0 }
   const mesh = await cluster.node(cluster.requesterIdentity)
@@ -52,7 +52,7 @@ async function pairOf(bandwidthMbpsMax: number, task = honest) {
   return { heard, mesh, volunteer }
 }
 
-/** Gives the volunteer a task, of a campaign of its own. */
+/** Assigns the volunteer one task of a new campaign. */
 async function assign(mesh: Mesh, { id, consent }: Volunteer, lease: LeaseId): Promise<CampaignId> {
   const { id: campaign, bytes: manifest } = manifestOf()
   const leases = [{ lease, task: 0, input: digestOf(INPUT), bytes: INPUT, expiresIn: 60_000 }]
@@ -60,7 +60,7 @@ async function assign(mesh: Mesh, { id, consent }: Volunteer, lease: LeaseId): P
   return campaign
 }
 
-/** More than a burst comes, which is counted, sense or not. */
+/** Exhausts the bandwidth by sending more than a burst. Invalid messages are charged too. */
 async function spend(mesh: Mesh, { id }: Volunteer): Promise<void> {
   for (let i = 0; i < 2; i++) {
     const sent = mesh.request(id, PROTOCOLS.reveal, new Uint8Array(900_000), { timeout: 500 })
@@ -70,13 +70,13 @@ async function spend(mesh: Mesh, { id }: Volunteer): Promise<void> {
 
 const leaseOf = (n: number): LeaseId => `${n}`.padStart(32, '0') as LeaseId
 
-describe('a consent whose line is spent', () => {
-  it('CON-2 sends no heartbeat, no notice, no offer and no reveal before the line allows it', async () => {
-    const goOn = Promise.withResolvers<void>()
-    // The second task ends when the line is spent.
+describe('a consent whose bandwidth is exhausted', () => {
+  it('CON-2 sends no heartbeat, notice, offer or reveal until the bandwidth limit allows it', async () => {
+    const resumeSavedTasks = Promise.withResolvers<void>()
+    // The second task finishes after the bandwidth is exhausted.
     let tasks = 0
     const { heard, mesh, volunteer } = await pairOf(0.000001, async (request) => {
-      if (++tasks === 2) await goOn.promise
+      if (++tasks === 2) await resumeSavedTasks.promise
       return honest(request)
     })
     const first = await assign(mesh, volunteer, leaseOf(1))
@@ -85,9 +85,9 @@ describe('a consent whose line is spent', () => {
     await expect.poll(() => Object.values(heard).every((times) => times > 0), LONG).toBe(true)
     expect(heard.commit).toBe(1)
     await spend(mesh, volunteer)
-    goOn.resolve()
+    resumeSavedTasks.resolve()
     await expect.poll(() => volunteer.worker.status().completed, LONG).toBe(2)
-    // What was on its way arrives.
+    // Let messages in flight arrive.
     await systemTimers.sleep(200)
     const before = { ...heard }
     await mesh.publish(CAMPAIGN_TOPIC, manifestOf().bytes)
@@ -95,11 +95,11 @@ describe('a consent whose line is spent', () => {
     const answer = mesh.request(volunteer.id, PROTOCOLS.reveal, asked, { timeout: 500 })
     await expect(answer).rejects.toMatchObject({ code: 'mesh/timeout' })
     expect(heard).toEqual({ ...before, commit: 1 })
-    // It would have been answered.
+    // The reveal was processed, and only its response is delayed.
     expect(volunteer.worker.status().leases.map(({ state }) => state)).toContain('revealed')
   }, 60_000)
 
-  it('CON-1 shows no result when the consent ends while the answer waits for its line', async () => {
+  it('CON-1 reveals no result if the consent ends while the response waits for bandwidth', async () => {
     const { mesh, volunteer } = await pairOf(2)
     const campaign = await assign(mesh, volunteer, leaseOf(1))
     await expect.poll(() => volunteer.worker.status().completed, LONG).toBe(1)
@@ -115,7 +115,7 @@ describe('a consent whose line is spent', () => {
     await answer
   }, 60_000)
 
-  it('CON-1 asks for no block when the consent ends while the fetch waits for its line', async () => {
+  it('CON-1 requests no block if the consent ends while the fetch waits for bandwidth', async () => {
     const { mesh, volunteer } = await pairOf(1)
     const { registry: consents, consent } = volunteer
     const time = new VirtualTime()

@@ -21,13 +21,13 @@ import {
   verifyManifest,
 } from '../protocol/manifest.ts'
 import { requiredLimits } from '../protocol/task-limits.ts'
+import type { ConsentAdmission } from './consent-admission.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import type { ConsentDoor } from './consent-door.ts'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
 import type { WorkerInit } from './init.ts'
-import { Offers } from './offers.ts'
+import { OfferSender } from './offer-sender.ts'
 
-export interface OfferingComponents {
+export interface OfferServiceComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly timers: Timers
@@ -35,7 +35,7 @@ export interface OfferingComponents {
   readonly logger: Logger
   readonly executor: Executor
   readonly prover?: Pick<Prover, 'hindrance'>
-  readonly consents: ConsentDoor
+  readonly consents: ConsentAdmission
   readonly bandwidth: ConsentBandwidth
   /** Applies an event to the worker's state machine. */
   readonly step: (event: WorkerEvent) => readonly WorkerEffect[]
@@ -48,7 +48,7 @@ export interface OfferingComponents {
   readonly isPaused: () => boolean
 }
 
-type OfferingInit = Pick<
+type OfferServiceInit = Pick<
   Required<WorkerInit>,
   'queue' | 'share' | 'memoryBytes' | 'offerJitter' | 'requestTimeout'
 >
@@ -57,66 +57,66 @@ type OfferingInit = Pick<
 const OFFER_BYTES = 1024
 
 /** Error codes of a session that was refused because of clock skew. */
-const CLOCKS_DIFFER = /^(?:envelope|session)\/(?:future|stale)$/
+const CLOCK_SKEW_CODES = /^(?:envelope|session)\/(?:future|stale)$/
 
 /** How long an announcement counts as recent. A campaign that needs volunteers is announced at least once a minute. */
-const ANNOUNCED_MS = 150_000
+const ANNOUNCEMENT_TTL_MS = 150_000
 /** These caches are bounded because any peer can announce campaigns. */
 const MAX_UNCOVERED = 256
 const MAX_EXTENSIONS = 256
 
 /** Receives campaign announcements and makes offers for the campaigns that a consent covers. */
-export class Offering {
-  readonly #components: OfferingComponents
-  readonly #init: OfferingInit
-  readonly #offers: Offers
+export class OfferService {
+  readonly #components: OfferServiceComponents
+  readonly #init: OfferServiceInit
+  readonly #sender: OfferSender
   /** Each requester's latest announcement that no consent covered, oldest first. */
-  readonly #uncovered = new Map<NodeId, { readonly manifest: Manifest; readonly heard: Timestamp }>()
+  readonly #uncovered = new Map<NodeId, { readonly manifest: Manifest; readonly receivedAt: Timestamp }>()
 
   /** Extensions of covered campaigns. Their manifests are also announced alone, for older nodes. */
   readonly #extensions = new Map<CampaignId, SignedManifest>()
 
   /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */
-  readonly #underWay = new Set<CampaignId>()
+  readonly #inFlight = new Set<CampaignId>()
 
   /** The last campaign skipped for lack of a prover, so that repeated announcements log only one warning. */
   #unproven: CampaignId | null = null
 
-  constructor(components: OfferingComponents, init: OfferingInit) {
+  constructor(components: OfferServiceComponents, init: OfferServiceInit) {
     this.#components = components
     this.#init = init
     const { mesh, prover } = components
-    this.#offers = new Offers(mesh, () =>
+    this.#sender = new OfferSender(mesh, () =>
       prover?.hindrance() === null ? FEATURES : FEATURES.filter((feature) => feature !== FACTORS_STATEMENT),
     )
   }
 
   /** Whether an offer to this requester is awaiting its response. */
   isOffering(requester: NodeId): boolean {
-    return this.#offers.isOffering(requester)
+    return this.#sender.isOffering(requester)
   }
 
   /** Whether the requester advertised the feature. */
-  knows(requester: NodeId, feature: Feature): boolean {
-    return this.#offers.knows(requester, feature)
+  supports(requester: NodeId, feature: Feature): boolean {
+    return this.#sender.supports(requester, feature)
   }
 
   /** Whether the requester recently announced a campaign that no consent covers. */
   hasUncovered(requester: NodeId): boolean {
     const { clock, consents } = this.#components
     const last = this.#uncovered.get(requester)
-    if (last === undefined || clock.monotonic() - last.heard >= ANNOUNCED_MS) return false
+    if (last === undefined || clock.monotonic() - last.receivedAt >= ANNOUNCEMENT_TTL_MS) return false
     // The owner may have consented since.
     return consents.covering(last.manifest) === undefined
   }
 
   /** Forgets the features of a peer that disconnected. */
   forget(peer: NodeId): void {
-    this.#offers.forget(peer)
+    this.#sender.forget(peer)
   }
 
   /** Handles a raw campaign announcement. */
-  hear(body: Uint8Array): void {
+  onAnnouncement(body: Uint8Array): void {
     const { mesh, clock, consents, logger, step } = this.#components
     let signed: SignedManifest
     try {
@@ -132,11 +132,11 @@ export class Offering {
     const covering = consents.covering(manifest)
     if (covering !== undefined && signed.base !== undefined) this.#rememberExtension(signed)
     if (this.#components.isPaused()) {
-      const takesNotice = signed.base !== undefined || this.knows(manifest.requester, 'long-tasks')
+      const takesNotice = signed.base !== undefined || this.supports(manifest.requester, 'long-tasks')
       if (covering !== undefined && takesNotice) void this.#offer(signed)
       return
     }
-    if (covering === undefined) this.#missed(manifest)
+    if (covering === undefined) this.#rememberUncovered(manifest)
     const effects = step({
       type: 'announced',
       now,
@@ -171,9 +171,9 @@ export class Offering {
     if (oldest !== undefined && this.#extensions.size > MAX_EXTENSIONS) this.#extensions.delete(oldest)
   }
 
-  #missed(manifest: Manifest): void {
+  #rememberUncovered(manifest: Manifest): void {
     this.#uncovered.delete(manifest.requester)
-    this.#uncovered.set(manifest.requester, { manifest, heard: this.#components.clock.monotonic() })
+    this.#uncovered.set(manifest.requester, { manifest, receivedAt: this.#components.clock.monotonic() })
     const [oldest] = this.#uncovered.keys()
     if (oldest !== undefined && this.#uncovered.size > MAX_UNCOVERED) this.#uncovered.delete(oldest)
   }
@@ -181,8 +181,8 @@ export class Offering {
   async #offer(signed: SignedManifest): Promise<void> {
     const { timers, random, logger, onOffer, stopping } = this.#components
     const { requester } = signed.manifest
-    if (this.#underWay.has(signed.id)) return
-    this.#underWay.add(signed.id)
+    if (this.#inFlight.has(signed.id)) return
+    this.#inFlight.add(signed.id)
     onOffer(requester)
     try {
       await timers.sleep(random.below(Math.max(1, this.#init.offerJitter)), stopping())
@@ -191,13 +191,13 @@ export class Offering {
     } catch (error) {
       // The next announcement triggers a retry.
       logger.debug({ campaign: signed.id, error: errorText(error) }, 'the offer was not taken')
-      if (!CLOCKS_DIFFER.test(String((error as { details?: { code?: unknown } }).details?.code))) return
+      if (!CLOCK_SKEW_CODES.test(String((error as { details?: { code?: unknown } }).details?.code))) return
       logger.warn(
         { requester },
         'no work from this node: its clock and this machine’s differ by more than five minutes',
       )
     } finally {
-      this.#underWay.delete(signed.id)
+      this.#inFlight.delete(signed.id)
     }
   }
 
@@ -215,8 +215,8 @@ export class Offering {
     const covering = consents.covering(manifest)
     if (covering === undefined) return 'over'
     if (this.#components.isPaused()) {
-      if (base === undefined && !this.knows(manifest.requester, 'long-tasks')) return 'over'
-      await this.#offers.sendPaused(
+      if (base === undefined && !this.supports(manifest.requester, 'long-tasks')) return 'over'
+      await this.#sender.sendPaused(
         manifest.requester,
         { campaign, token: covering.token },
         { timeout, signal },
@@ -227,6 +227,6 @@ export class Offering {
     const queue = Math.max(1, Math.floor(this.#init.queue * this.#init.share))
     const capabilities = { engine, tier, slots: slots(), queue, memoryBytes }
     const offer = { campaign, token: covering.token, capabilities }
-    return await this.#offers.send(manifest.requester, offer, covering.conduct, { timeout, signal })
+    return await this.#sender.send(manifest.requester, offer, covering.conduct, { timeout, signal })
   }
 }

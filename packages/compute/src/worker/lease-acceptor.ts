@@ -4,32 +4,32 @@ import { isFromFuture, type SignedManifest, verifyManifest } from '../protocol/m
 import type { Assign, AssignAnswer } from '../protocol/messages.ts'
 import { reservedOutputBytes } from '../protocol/task-limits.ts'
 import { NOT_NOW } from './admitted.ts'
-import type { ConsentDoor } from './consent-door.ts'
+import type { ConsentAdmission } from './consent-admission.ts'
 import type { ConsentStorage } from './consent-storage.ts'
-import type { Holdings } from './holdings.ts'
-import type { Leases } from './leases.ts'
+import type { LeaseDataStore } from './lease-data-store.ts'
+import type { LeaseManager } from './lease-manager.ts'
 import type { SavedTasks } from './saved-tasks.ts'
 
-export interface AssigningComponents {
+export interface LeaseAcceptorComponents {
   readonly clock: Clock
-  readonly leases: Leases
-  readonly holdings: Holdings
-  readonly consents: ConsentDoor
+  readonly leases: LeaseManager
+  readonly leaseData: LeaseDataStore
+  readonly consents: ConsentAdmission
   readonly storage: ConsentStorage
   readonly saved: SavedTasks
   readonly admitted: () => AdmittedWork
 }
 
 /** Accepts leases from requesters, and restores leases after a restart, within the limits of consent and capacity. */
-export class Assigning {
-  readonly #components: AssigningComponents
+export class LeaseAcceptor {
+  readonly #components: LeaseAcceptorComponents
 
-  constructor(components: AssigningComponents) {
+  constructor(components: LeaseAcceptorComponents) {
     this.#components = components
   }
 
   take(from: NodeId, signed: SignedManifest, message: Assign): AssignAnswer {
-    const { clock, leases, holdings, consents, storage, admitted } = this.#components
+    const { clock, leases, leaseData, consents, storage, admitted } = this.#components
     const { manifest, id: campaign } = signed
     const now = clock.now()
     const known = new Set(leases.all().map(({ id }) => id))
@@ -61,14 +61,14 @@ export class Assigning {
       if (!accepted.has(lease) || known.has(lease)) continue
       storage.promise(lease, message.consent, each)
       const saved = 'saved' in more ? more.saved : 'checkpoint' in more ? more.checkpoint : null
-      holdings.add(lease, { signed, consent: message.consent, task, input, bytes, saved })
+      leaseData.add(lease, { signed, consent: message.consent, task, input, bytes, saved })
     }
-    leases.carryOut(effects)
+    leases.runEffects(effects)
     return { accepted: [...accepted], refused: [...(answer?.refused ?? [])] }
   }
 
   /** Resumes the tasks that were running when the worker stopped. The next heartbeat notifies their requesters. */
-  goOn(): void {
+  resumeSavedTasks(): void {
     const { saved } = this.#components
     for (const { lease, task, consent, manifest, input, bytes, left } of saved.read()) {
       const signed = verifyManifest(manifest)

@@ -6,7 +6,7 @@ import type { Ledger } from './ledger.ts'
 const COUNT_PERIOD: Milliseconds = 60_000
 
 /** Tracks the CPU time of tasks per requester, whatever their outcome. */
-export class ProcessorTime {
+export class CpuTimeTracker {
   readonly #timers: Timers
   readonly #logger: Logger
   #saved: ReadonlyMap<NodeId, Milliseconds> = new Map()
@@ -19,7 +19,7 @@ export class ProcessorTime {
   }
 
   /** Loads the totals from the ledger, and saves to it periodically until `stop`. */
-  keepIn(ledger: Ledger): void {
+  persistTo(ledger: Ledger): void {
     this.#saved = ledger.worked()
     const save = (): void => {
       if (this.#unsaved.size === 0) return
@@ -54,7 +54,7 @@ export class ProcessorTime {
   /** Samples an execution while it runs. Call the returned function when it ends, to take the final sample. */
   count(requester: NodeId, execution: Execution): () => Promise<UsageReport> {
     let counted = 0
-    const look = async (): Promise<UsageReport> => {
+    const sample = async (): Promise<UsageReport> => {
       const usage = await execution.usage()
       const more = usage.cpuTime - counted
       if (more > 0) {
@@ -63,10 +63,10 @@ export class ProcessorTime {
       }
       return usage
     }
-    const cancel = this.#timers.every(COUNT_PERIOD, () => void look().catch(() => undefined))
+    const cancel = this.#timers.every(COUNT_PERIOD, () => void sample().catch(() => undefined))
     return () => {
       cancel()
-      return look()
+      return sample()
     }
   }
 }

@@ -4,7 +4,7 @@ import type { SignedManifest } from '../protocol/manifest.ts'
 import type { ChunkedCheckpoint, SavedProgress } from '../protocol/messages.ts'
 
 /** The data of a lease that the state machine does not need. */
-export interface Materials {
+export interface LeaseData {
   readonly signed: SignedManifest
   /** The consent token that the lease was assigned under. */
   readonly consent: string

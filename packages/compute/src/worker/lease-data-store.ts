@@ -1,21 +1,21 @@
 import { AskeeError, type Digest, type LeaseId, type NodeId } from '@askee/core'
 import { baseOf, goesOnElsewhere, isProven } from '../protocol/manifest.ts'
-import type { CommittedResult, Materials } from './materials.ts'
-import { ShownOutputs } from './shown-outputs.ts'
+import type { CommittedResult, LeaseData } from './lease-data.ts'
+import { ServedOutputs } from './served-outputs.ts'
 
 /** The data of each lease that the state machine does not hold: its input, abort controller and unsettled result. */
-export class Holdings {
-  readonly #materials = new Map<LeaseId, Materials>()
+export class LeaseDataStore {
+  readonly #data = new Map<LeaseId, LeaseData>()
   /** The outputs that requesters may fetch. */
-  readonly outputs = new ShownOutputs()
+  readonly outputs = new ServedOutputs()
 
-  get(lease: LeaseId): Materials | undefined {
-    return this.#materials.get(lease)
+  get(lease: LeaseId): LeaseData | undefined {
+    return this.#data.get(lease)
   }
 
   add(
     lease: LeaseId,
-    about: Pick<Materials, 'signed' | 'consent' | 'task' | 'input' | 'bytes' | 'saved'>,
+    about: Pick<LeaseData, 'signed' | 'consent' | 'task' | 'input' | 'bytes' | 'saved'>,
   ): void {
     const { manifest } = about.signed
     // Another node's checkpoint could make this node sign two results for one task, so it is used only where such
@@ -24,7 +24,7 @@ export class Holdings {
     const saved = (isAgreed ? !isProven(manifest) : goesOnElsewhere(baseOf(about.signed).manifest))
       ? about.saved
       : null
-    this.#materials.set(lease, {
+    this.#data.set(lease, {
       ...about,
       saved,
       abort: new AbortController(),
@@ -35,29 +35,29 @@ export class Holdings {
   }
 
   /** Stores a task's result. If the lease has ended meanwhile, releases the result and returns false. */
-  complete(lease: LeaseId, materials: Materials, result: CommittedResult): boolean {
-    if (this.#materials.get(lease) !== materials) {
+  complete(lease: LeaseId, data: LeaseData, result: CommittedResult): boolean {
+    if (this.#data.get(lease) !== data) {
       result.release()
       return false
     }
-    materials.result = result
-    materials.bytes = null
-    this.outputs.add(materials.signed.manifest.requester, result.outputDigest, materials.consent)
+    data.result = result
+    data.bytes = null
+    this.outputs.add(data.signed.manifest.requester, result.outputDigest, data.consent)
     return true
   }
 
   /** Aborts the lease's task, if it is running, then removes and returns its data. */
-  forget(lease: LeaseId, reason: string): Materials | undefined {
-    const materials = this.#materials.get(lease)
-    if (materials === undefined) return undefined
-    const { signed, consent, result, abort } = materials
+  forget(lease: LeaseId, reason: string): LeaseData | undefined {
+    const data = this.#data.get(lease)
+    if (data === undefined) return undefined
+    const { signed, consent, result, abort } = data
     abort.abort(new AskeeError('compute/dropped', reason))
     if (result !== null) {
       this.outputs.remove(signed.manifest.requester, result.outputDigest, consent)
       result.release()
     }
-    this.#materials.delete(lease)
-    return materials
+    this.#data.delete(lease)
+    return data
   }
 
   /** Whether this output belongs to one of the requester's tasks. Constant time. */
@@ -72,11 +72,11 @@ export class Holdings {
 
   /** Aborts all tasks and drops their data. */
   clear(reason: unknown): void {
-    for (const { abort, result } of this.#materials.values()) {
+    for (const { abort, result } of this.#data.values()) {
       abort.abort(reason)
       result?.release()
     }
-    this.#materials.clear()
+    this.#data.clear()
     this.outputs.clear()
   }
 }

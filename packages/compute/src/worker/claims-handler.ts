@@ -8,7 +8,7 @@ import type { WorkerComponents } from './components.ts'
  * Serves signed software claims, only to requesters with a pending offer from this node (CON-1).
  * @returns a function that unregisters the handler
  */
-export function openClaimsDoor(
+export function registerClaimsHandler(
   { mesh, identity, executor }: Pick<WorkerComponents, 'mesh' | 'identity' | 'executor'>,
   version: string,
   isOffering: (requester: NodeId) => boolean,

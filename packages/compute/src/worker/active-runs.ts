@@ -1,5 +1,5 @@
 /** Tracks the unfinished runs under each consent. */
-export class Running {
+export class ActiveRuns {
   readonly #byConsent = new Map<string, Set<Promise<void>>>()
 
   /** @param run must never reject */
