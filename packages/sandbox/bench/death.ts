@@ -6,22 +6,22 @@ import { runTask } from '../src/testing/index.ts'
 import { below, untilGone } from './processes.ts'
 import { COMPONENTS, quantile, repeat, smallRequest, withExecutor } from './sample.ts'
 
-/** Milliseconds from SIGKILL until nothing of the work runs any more. */
+/** Milliseconds from SIGKILL until all of the killed process's descendants have stopped running. */
 export interface Spans {
   readonly median: number
   readonly most: number
 }
 
 export interface DeathTimes {
-  /** Of an agent with a computing and a frozen task and a spare. */
+  /** Killing an agent that has a running task, a frozen task and a spare runner. */
   readonly portable: Spans
   /** Null where the native executor is not built. */
   readonly native: Spans | null
-  /** Of one warden, whose runner computes; null where it is not built. */
+  /** Killing a warden whose runner is busy. Null if the warden is not built. */
   readonly warden: Spans | null
-  /** Of a process that started `bwrap --unshare-all --die-with-parent` around a computing one; null where it is not installed. */
+  /** Killing the parent of a busy process under `bwrap --unshare-all --die-with-parent`. Null without bubblewrap. */
   readonly bubblewrap: Spans | null
-  /** Of a process with a computing Node child that would end at the end of its standard input. `GIVE_UP` means never. */
+  /** Killing the parent of a busy Node child that only exits when its stdin closes. `GIVE_UP` means it never exited. */
   readonly bareNode: Spans
 }
 
@@ -32,7 +32,7 @@ const GIVE_UP = 2000
 const SPIN = 'process.stdin.on("end", () => process.exit()).resume(); setTimeout(() => { for (;;); }, 50)'
 const CONFINED = ['--unshare-all', '--die-with-parent', '--ro-bind', '/', '/', '--proc', '/proc']
 
-/** Kills agents, wardens and what is like them, `deaths` times each. */
+/** Kills agents, wardens and the baseline processes, `deaths` times each. */
 export async function measureDeath(deaths = 20): Promise<DeathTimes> {
   const hasNative = !('missing' in locateNative())
   return {
@@ -87,7 +87,7 @@ function endAll(pids: readonly number[]): void {
     try {
       process.kill(pid, 'SIGKILL')
     } catch {
-      // Gone, as it should be.
+      // The process has already exited.
     }
   }
 }

@@ -11,29 +11,30 @@ export interface Quantiles {
 }
 
 export interface FreezeTimes {
-  /** From the call until the last of `TASKS` computing tasks says that nothing of it runs any more. */
+  /** Time from calling `freeze` until all `TASKS` busy tasks are reported frozen. */
   readonly portable: Quantiles
   /** Null where the native executor is not built. */
   readonly native: Quantiles | null
-  /** The same number of computing Node children, from SIGSTOP until the kernel calls the last one stopped. */
+  /** Baseline: time from SIGSTOP until the same number of busy Node children are stopped. */
   readonly bareNode: Quantiles
-  /** From asking a task whose steps take a tenth of a second to end after its step, until it has. */
+  /** Time from requesting a checkpoint until the task stops, with steps of about 100 ms. */
   readonly cooperative: Quantiles
 }
 
 const TASKS = 4
 const SPIN = '(loop $again (br $again))'
 const WARM_UP = 500
-/** Nanoseconds: what a process did before it stopped is counted when the processor leaves it. */
+/** Tolerance in nanoseconds: the kernel charges CPU time only when a process is descheduled. */
 const STILL = 500_000n
-/** Turns of a loop that take about a tenth of a second. */
+/** Loop iterations that take about 100 ms. */
 const STEP_TURNS = 60_000_000
 const COOPERATIVE_SAMPLES = 12
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 
 /**
- * How fast all computing tasks of a machine are frozen. After every freeze it looks that their processor time stands still.
- * @throws Error when something frozen has gone on
+ * Measures how long it takes to freeze all running tasks, and checks that they then use no CPU time.
+ *
+ * @throws Error if a frozen task kept running
  */
 export async function measureFreeze(samples = 200): Promise<FreezeTimes> {
   const binaries = locateNative()

@@ -1,8 +1,9 @@
 /**
- * What holding V8 costs: start of a task in a new process and from a spare, and a task that computes, under the warden and in
- * a bare Node child, in turns. Processor time too, which other programs on the machine change little.
- * `node packages/sandbox/bench/held-v8.ts [--rounds 25] [--hurry]`: with `--hurry` what is held is taken out of the idle class, some
- * 30 ms after its start, for a machine that is busy with other things.
+ * Measures the overhead of running V8 under the warden, against a bare Node child: cold start, start from a spare, and
+ * a CPU-bound task. It also reports CPU time, which other load affects little.
+ *
+ * Usage: `node packages/sandbox/bench/held-v8.ts [--rounds 25] [--hurry]`. On a busy machine, `--hurry` moves sandboxed
+ * processes out of the idle scheduling class about 30 ms after they start.
  */
 import { spawn } from 'node:child_process'
 import { parseArgs } from 'node:util'
@@ -22,19 +23,19 @@ export interface HeldV8Row {
   readonly what: string
   readonly wall: number
   readonly wallP95: number
-  /** NaN for what nobody counts. */
+  /** CPU time, or NaN if it is not measured. */
   readonly processor: number
 }
 
 /** Long enough for a spare to be ready again. */
 const PAUSE = 400
-/** Some tenths of a second of work. */
+/** A loop that runs for a few hundred milliseconds. */
 const LOOP = `(local i32 i32) (loop $again
   (local.set 1 (i32.add (i32.mul (local.get 1) (i32.const 1664525)) (local.get 0)))
   (i32.store (i32.const 0) (local.get 1))
   (br_if $again (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 150000000))))`
 
-/** Measures each way `rounds` times, one after the other in every round. */
+/** Measures each configuration `rounds` times, interleaved. */
 export async function measureHeldV8(rounds = 25): Promise<readonly HeldV8Row[]> {
   const binaries = locateNative()
   if ('missing' in binaries) throw new Error(binaries.missing)
@@ -49,7 +50,7 @@ export async function measureHeldV8(rounds = 25): Promise<readonly HeldV8Row[]> 
   await Promise.all(executors.map((executor) => executor.start()))
   const ways: readonly (readonly [string, (spans: Spans) => Promise<void>])[] = [
     ['Node child that does nothing', async ({ wall }) => void wall.push(await timed(nothing))],
-    // Their processor time is that of the task alone: a bare process was there before it was counted.
+    // For bare processes the CPU time covers only the task, not the start of the process.
     ['new process, bare', runs(bare, empty)],
     ['new process, held', runs(held, empty)],
     ['spare, bare', runs(bareWarm, empty)],

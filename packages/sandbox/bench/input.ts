@@ -17,40 +17,40 @@ import { COMPONENTS, quantile, smallRequest, withExecutor } from './sample.ts'
 export interface InputTimes {
   readonly median: number
   readonly p99: number
-  /** How many samples were taken while other programs computed, because they did not stop. */
+  /** Number of samples taken while other programs were still using the CPU. */
   readonly disturbed: number
 }
 
 export interface InputMeasured {
-  /** By the executor; null where it is not built. */
+  /** Results by executor name; null for an executor that is not built. */
   readonly executors: Readonly<Record<string, InputTimes | null>>
-  /** The same if the agent's own event loop froze the tasks, and stood still for a second. */
+  /** Baseline: the latency if the agent's event loop did the freezing and was blocked for a second. */
   readonly byAgent: number
 }
 
 const TASKS = 4
 const SPIN = '(loop $again (br $again))'
-/** For a first sight of the display, and for the tasks to begin. */
+/** Time for the input watcher to connect to the display and for the tasks to start. */
 const WARM_UP = 2000
 /** On a busy machine the samples take minutes. */
 const WALL_TIME = 1_800_000
 const GIVE_UP = 2000
 const STANDSTILL = 1000
 const START_LIMIT = 300_000
-/** Nanoseconds of processor time that nothing but a task has taken by then. */
+/** CPU time in nanoseconds above which a process must be running a task. */
 const BUSY = 300_000_000n
-/** Between two samples, at least. */
+/** Minimum pause between samples. */
 const PAUSE = 50
-/** Between two looks at the tasks. */
+/** Interval for polling the tasks. */
 const LOOK = 0.1
-/** Other programs take less of the processors than this, for so long, before a sample. */
+/** Before a sample, other programs must use less than `share` of the CPU for `span` milliseconds. */
 const QUIET = { share: 0.1, span: 100, patience: 300 }
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 const nap = new Int32Array(new SharedArrayBuffer(4))
 
 /**
- * How fast four computing tasks stand still after input, on a display of its own (Xvfb). This process, which has the place of the
- * agent, does nothing from the move on but look at the tasks: its event loop stands still.
+ * Measures how quickly four running tasks are frozen after mouse input on a private display (Xvfb). This process acts
+ * as the agent, and blocks its event loop from the input onwards while it polls the tasks.
  */
 export async function measureInput(samples = 200): Promise<InputMeasured> {
   const display = await openTestDisplay()
@@ -103,7 +103,7 @@ async function stillAfterInput(
     if (!(await untilQuiet())) disturbed++
     const start = performance.now()
     await display.touch()
-    // Nothing of this process's own runs until they stand.
+    // Block the event loop until the tasks are frozen.
     while (!pids.every(standsStill) && performance.now() - start < GIVE_UP) Atomics.wait(nap, 0, 0, LOOK)
     spans.push(performance.now() - start)
     await heard.promise
@@ -115,7 +115,7 @@ async function stillAfterInput(
   return { median: quantile(spans, 0.5), p99: quantile(spans, 0.99), disturbed }
 }
 
-/** Tasks are nice, and count for nothing here. @returns whether the others became quiet */
+/** Waits for other programs to become idle, and returns whether they did. Niced tasks are not counted. */
 async function untilQuiet(): Promise<boolean> {
   for (let waited = 0; waited < QUIET.patience; waited += QUIET.span) {
     const before = processorTimes()
@@ -126,7 +126,7 @@ async function untilQuiet(): Promise<boolean> {
   return false
 }
 
-/** Of all processors since the machine started, in milliseconds. */
+/** CPU time of all cores since boot, in milliseconds. */
 function processorTimes(): { readonly others: number; readonly all: number } {
   const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
   return {
@@ -152,7 +152,7 @@ async function frozenByAgent(): Promise<number> {
   })
 }
 
-/** Processes of the tasks, once all of them compute. */
+/** Returns the pids of the tasks once all of them are running. */
 async function busyTasks(): Promise<number[]> {
   for (let waited = 0; waited < START_LIMIT; waited += WARM_UP) {
     await sleep(WARM_UP)

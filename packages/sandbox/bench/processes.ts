@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
 const WATCH = 'askee-freezer'
-/** SIGSTOP in a mask of signals. */
+/** The bit for SIGSTOP in a signal mask. */
 const STOP = 1n << 18n
 
 /** Fields of /proc/pid/stat from the state on; empty for a process that is gone. */
@@ -10,7 +10,7 @@ function fieldsOf(pid: number | string): string[] {
   return line === '' ? [] : line.slice(line.lastIndexOf(')') + 2).split(' ')
 }
 
-/** Whether it can still compute: a zombie runs nothing any more. */
+/** Whether the process exists and is not a zombie. */
 export function isRunning(pid: number): boolean {
   const [state] = fieldsOf(pid)
   return state !== undefined && state !== 'Z' && state !== 'X'
@@ -22,8 +22,8 @@ export function isStopped(pid: number): boolean {
 }
 
 /**
- * Whether no instruction of it is carried out any more: a thread has stopped, which stops the others before their next
- * instruction, or will take the stop as soon as it gets a processor. On a busy machine that may take its time.
+ * Whether the process can execute no further instruction: one thread has stopped, which stops the others, or SIGSTOP is
+ * pending and takes effect as soon as it is scheduled. On a busy machine that can take a while.
  */
 export function standsStill(pid: number): boolean {
   const status = read(`/proc/${pid}/status`)
@@ -40,7 +40,7 @@ function read(path: string): string {
   }
 }
 
-/** The children of every process here, by one look at each: to look anew for each parent takes a tenth of a second. */
+/** Maps each pid to its children in one scan of /proc. A separate scan for each parent takes about 100 ms. */
 function childrenByParent(): ReadonlyMap<number, readonly number[]> {
   const children = new Map<number, number[]>()
   for (const name of readdirSync('/proc')) {
@@ -51,12 +51,12 @@ function childrenByParent(): ReadonlyMap<number, readonly number[]> {
   return children
 }
 
-/** All descendants. */
+/** Returns the pids of all descendants. */
 export function below(parent: number, children = childrenByParent()): number[] {
   return (children.get(parent) ?? []).flatMap((pid) => [pid, ...below(pid, children)])
 }
 
-/** Descendants that have none: of a warden and its runner, the runner. Who watches for input is no task. */
+/** Returns the descendants without children, such as a warden's runner. The input watcher is excluded. */
 export function leavesBelow(parent: number): number[] {
   const children = childrenByParent()
   return below(parent, children).filter(
@@ -64,7 +64,7 @@ export function leavesBelow(parent: number): number[] {
   )
 }
 
-/** Nanoseconds of processor time that the main thread has used; null when the kernel does not tell. */
+/** CPU time of the main thread in nanoseconds, or null if the kernel does not report it. */
 export function processorTime(pid: number): bigint | null {
   try {
     return BigInt(readFileSync(`/proc/${pid}/schedstat`, 'latin1').split(' ')[0] ?? '')
@@ -73,7 +73,7 @@ export function processorTime(pid: number): bigint | null {
   }
 }
 
-/** Milliseconds from `start` until none of them runs, or `giveUp`. */
+/** Returns the milliseconds from `start` until none of the processes is running, at most `giveUp`. */
 export async function untilGone(pids: readonly number[], start: number, giveUp: number): Promise<number> {
   while (pids.some(isRunning)) {
     if (performance.now() - start > giveUp) return giveUp

@@ -11,23 +11,23 @@ import { COMPONENTS, quantile, repeat, smallRequest, timed, withExecutor } from 
 
 /** Milliseconds; `bareNode` is the reference of the same run. */
 export interface StartTimes {
-  /** A Node child that does nothing, start to exit, median. */
+  /** Median time from start to exit of an empty Node child. */
   readonly bareNode: number
   /** `bwrap --unshare-all --ro-bind / / true`, start to exit, median; null where bubblewrap is not installed. */
   readonly bubblewrap: number | null
-  /** From `execute` to the result of an all but empty task in a new process, median. */
+  /** Median time from `execute` to the result of a trivial task in a new process. */
   readonly cold: number
-  /** The same from a spare, median and 95th percentile: what M-5 asks. */
+  /** Median and 95th percentile of that time with a spare runner (measurement M-5). */
   readonly warm: number
   readonly warmP95: number
-  /** The same of the native executor, with the module already compiled; null where it is not built. */
+  /** Start times of the native executor with the module already compiled. Null if it is not built. */
   readonly native: NativeStartTimes | null
 }
 
 export interface NativeStartTimes {
-  /** With the module to be compiled each time. */
+  /** Start time when the module is compiled on every start. */
   readonly compiling: number
-  /** The same with a module of `MANY` functions. */
+  /** Start time when a module of `MANY` functions is compiled on every start. */
   readonly compilingMuch: number
   readonly cold: number
   readonly warm: number
@@ -37,10 +37,10 @@ export interface NativeStartTimes {
 /** Long enough for a spare to be ready again on a slow machine. */
 const PAUSE = 200
 const MANY = 1_000
-/** Starts of it; the rough size is enough. */
+/** Number of rounds with the large module; a rough figure is enough. */
 const FEW = 5
 
-/** Measures the start of a task, `rounds` times each way. */
+/** Measures task start-up time, `rounds` times for each configuration. */
 export async function measureStart(rounds = 25): Promise<StartTimes> {
   const module = await runTask(
     '(i32.store (i32.const 0) (i32.const 7)) (call $output_write (i32.const 0) (i32.const 4))',
@@ -105,7 +105,7 @@ async function measureNative(module: Uint8Array, rounds: number): Promise<Native
   }
 }
 
-/** An all but empty task beside many functions that nobody calls. */
+/** Builds a trivial task with many unused functions. */
 function largeTask(): Promise<Uint8Array> {
   const one = `(func (param i32 i32) (result i32) (local i32)
     (loop (local.set 2 (i32.add (local.get 2) (i32.mul (local.get 0) (i32.load (local.get 1)))))

@@ -3,7 +3,7 @@
 const pipes = require('./pipes.cjs')
 
 const MAX_LOG_LINE_BYTES = 4096
-/** What a shorter line counts for, so that empty lines are no flood. */
+/** Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines. */
 const MIN_LOG_LINE_CHARGE = 16
 /** 1 + index in TRAP_CODES of @askee/wasm. */
 const TRAPS = {
@@ -29,12 +29,12 @@ const MESSAGES = {
   'divide result unrepresentable': TRAPS.integerOverflow,
   'float unrepresentable in integer range': TRAPS.invalidConversion,
 }
-/** What V8 puts before the text when an active segment does not fit at instantiation. */
+/** Prefix of V8's error message when an active segment does not fit at instantiation. */
 const AT_INSTANTIATION = 'WebAssembly.Instance(): '
-/** Such a data segment's text goes on with numbers. */
+/** For a data segment the message continues with numbers. */
 const DATA_SEGMENT = /^data segment \d+ is out of bounds /
 
-/** Thrown by a host function: the task's own fault. */
+/** A trap that a host function raises because of the task's own behavior. */
 class HostTrap extends Error {
   constructor(trap) {
     super('host trap')
@@ -42,7 +42,7 @@ class HostTrap extends Error {
   }
 }
 
-/** Wire code of the trap that `error` is, or null when it is none of the task's doing. */
+/** Returns the wire code of the trap, or null if the task did not cause the error. */
 function trapOf(error) {
   if (error instanceof HostTrap) return error.trap
   if (!(error instanceof WebAssembly.RuntimeError)) return null
@@ -58,7 +58,7 @@ function createHost(task, run) {
   let output = Buffer.alloc(0)
   let used = 0
 
-  /** The bytes of memory that a task names; both numbers are unsigned, their sum may pass 2^32. */
+  /** Returns a range of the task's memory. Both numbers are unsigned, and their sum may exceed 2^32. */
   function range(pointer, length) {
     const start = pointer >>> 0
     const end = start + (length >>> 0)

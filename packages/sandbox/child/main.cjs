@@ -10,11 +10,11 @@ const { restoreState, writeState } = require('./state.cjs')
 const { warmUp } = require('./warm-up.cjs')
 
 const PROGRESS_PERIOD_MS = 100
-/** How often a stepwise task looks for SUSPEND. */
+/** How often a stepwise task polls for SUSPEND. */
 const POLL_PERIOD_MS = 5
 const HOST_SHORTAGE = -2147483648
 const MAX_FAULT_TEXT = 1000
-/** Where a warden puts the library that seals this process, and says so. */
+/** Path at which the warden mounts the library that seals this process. */
 const SEAL = '/runner/seal.node'
 const IS_HELD = process.argv.includes('held')
 const FAULTS = { engine: 0, hostMemory: 1, module: 2, badCheckpoint: 3 }
@@ -33,15 +33,15 @@ function sayHello() {
 }
 
 /**
- * Under a warden: from here on nothing can be opened or started. What would be started later is started now: the thread
- * that listens for SUSPEND.
+ * Under a warden, forbids opening files and starting threads or processes. The thread that listens for SUSPEND must
+ * therefore be started first.
  */
 async function seal() {
   await new Promise((resolve) => fs.stat(__filename, resolve))
   process.dlopen({ exports: {} }, SEAL)
 }
 
-/** What all tasks of this process share. */
+/** Reads the LOAD frame: the module and limits that all tasks of this process share. */
 function readLoad() {
   const load = pipes.read('load')
   return {
@@ -84,7 +84,7 @@ function instantiate(module, host) {
   }
 }
 
-/** Processor time in microseconds and peak memory in bytes, for systems where the parent cannot look for itself. */
+/** Writes CPU time (microseconds) and peak memory (bytes), for systems where the parent cannot measure them. */
 function writeUsage(buffer, offset) {
   const usage = process.resourceUsage()
   buffer.writeBigUInt64LE(BigInt(usage.userCPUTime + usage.systemCPUTime), offset)
@@ -131,7 +131,7 @@ async function drive(exports, run, task) {
       throw new Fault(FAULTS.hostMemory, `the task needs more than ${task.memoryBytes} bytes of memory`)
     }
     if (task.stopAt !== null && run.fuelUsed() >= task.stopAt) {
-      // Like SUSPEND it counts once: a state that is too large is not tried again at every step.
+      // Like SUSPEND, `stopAt` applies once, so that an oversized state is not retried at every step.
       task.stopAt = null
       return true
     }
@@ -151,7 +151,9 @@ function sendResult(run, host, trap) {
   pipes.write('result', header, host.output())
 }
 
-/** Trap code of an ended task: 1 + index in TRAP_CODES. What the counters say goes before what the engine says. */
+/**
+ * Returns the trap code (1 + index in TRAP_CODES). The fuel and stack counters take precedence over the engine's error.
+ */
 function trapCode(error, exports) {
   if (exports !== null && exports.askee_stack.value === HOST_SHORTAGE) {
     throw new Fault(FAULTS.hostMemory, 'this machine could not grow the memory')
@@ -202,7 +204,7 @@ async function runTask(load) {
 
 async function main() {
   warmUp()
-  // Before HELLO, so that a runner that cannot live with its last filter is one that does not start.
+  // Seal before HELLO, so that a runner that fails under its final seccomp filter fails at start-up.
   if (IS_HELD) await seal()
   sayHello()
   if (IS_HELD) pipes.write('ready')

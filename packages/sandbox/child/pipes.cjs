@@ -13,7 +13,7 @@ const TYPES = {
   log: 8,
   result: 9,
   fault: 10,
-  /** To a warden only. */
+  /** Sent only to a warden. */
   ready: 33,
 }
 const NAMES = Object.fromEntries(Object.entries(TYPES).map(([name, type]) => [type, name]))
@@ -22,10 +22,10 @@ const CAPS = { load: 65 * MiB, input: 256 * MiB, checkpoint: 4095 * MiB, go: 8, 
 /** Node reads and writes less than 2 GiB in one call. */
 const MAX_CALL_BYTES = 1024 * MiB
 const HEADER_BYTES = 8
-/** Set when the parent cannot tie our life to its own by other means: then a thread watches stdin. */
+/** Set when the OS cannot kill this process with its parent. A thread then watches for the end of stdin. */
 const WATCH = process.argv.includes('watch')
 
-/** Ends at once, from any thread, whatever runs: `process.exit` would wait for a pending read. */
+/** Exits immediately, from any thread. `process.exit` would wait for a pending read. */
 function die() {
   try {
     process.kill(process.pid, 'SIGKILL')
@@ -51,7 +51,7 @@ function fill(buffer) {
   return buffer
 }
 
-/** The header of the next task, when it came while this process listened for SUSPEND. */
+/** The next task's header, if it arrived while this process was listening for SUSPEND. */
 let early = null
 
 /** Name and length of the next frame, whose payload the caller then reads. */
@@ -127,7 +127,7 @@ let suspended = false
 let isListening = false
 let onEarly = () => undefined
 
-/** Until something else than SUSPEND comes, or the end of stdin. */
+/** Reads until a frame other than SUSPEND arrives or stdin ends. */
 function listen() {
   if (WATCH) {
     Atomics.store(cells, 0, 1)
@@ -151,7 +151,7 @@ function listen() {
   })
 }
 
-/** After a result or a checkpoint: waits for the next frame. Where a thread watches stdin, none can. */
+/** Waits for the next frame after a result or checkpoint. No further task is possible if a thread watches stdin. */
 async function isNextPossible() {
   if (WATCH) return false
   if (isListening) {
@@ -171,7 +171,7 @@ async function suspendRequested() {
   return was
 }
 
-/** The last frame is out: nothing is left but the parent's kill, or the end of stdin. */
+/** After the last frame, waits until the parent kills this process or closes stdin. */
 function waitForDeath() {
   if (WATCH) listen()
   if (WATCH || isListening) return

@@ -1,7 +1,7 @@
 'use strict'
 /**
- * Runs one function of Askee's own, with the frames of a task: LOAD names its module, INPUT is what it is given, and the output what it
- * returns.
+ * Runs one of Askee's built-in functions using the task frames: LOAD names its module, INPUT is its argument, and the
+ * output is its return value.
  */
 const pipes = require('./pipes.cjs')
 
@@ -10,7 +10,7 @@ const ENGINE_FAULT = 0
 const MAX_FAULT_TEXT = 1000
 
 async function main() {
-  // Standard output belongs to the frames.
+  // Standard output is reserved for frames.
   console.log = console.info = console.debug = () => undefined
   const { v8, node } = process.versions
   const configuration = `v8 ${v8} node ${node} ${process.execArgv.join(' ')}`

@@ -1,12 +1,12 @@
 'use strict'
-/** The state of a stepwise task between two steps, as FRAMES.md writes it. The parent checked what comes in. */
+/** Saves and restores a stepwise task's state in the format of FRAMES.md. The parent validates incoming state. */
 const pipes = require('./pipes.cjs')
 
 const PAGE_BYTES = 65536
 const BLOCK_BYTES = 4096
 const ZERO_BLOCK = Buffer.alloc(BLOCK_BYTES)
 
-/** Fuel used, and the globals of the task as the words that the determinism pass makes of them, bit for bit. */
+/** Encodes the fuel used and the task's globals, as the 64-bit words that the determinism pass exposes. */
 function encodeScalars(exports, fuelUsed) {
   const words = exports.askee_state_words.value
   const bytes = Buffer.alloc(12 + 8 * words)
@@ -64,8 +64,9 @@ function writeState(exports, host, fuelUsed) {
 }
 
 /**
- * Reads the payload of CHECKPOINT into a fresh instance. It is not buffered: the task's memory limit has no room for a second copy.
- * @returns null, or why this machine cannot hold it
+ * Reads the CHECKPOINT payload directly into a fresh instance, because the memory limit does not allow a second copy.
+ *
+ * @returns null on success, or the reason why the state does not fit on this machine
  */
 function restoreState(task, exports, host) {
   const readU32 = () => pipes.readBytes(4).readUInt32LE(0)

@@ -1,7 +1,7 @@
 'use strict'
 /**
- * Touches what every task needs before any task is here: V8 prepares WebAssembly on its first use, which costs
- * milliseconds that a spare runner has and a starting task has not.
+ * Warms up V8 before a task arrives. V8 initializes WebAssembly on first use, which takes milliseconds that an idle
+ * spare runner can afford.
  */
 
 /** Memory of one page, globals `fuel` and `stack`, and `run`, which calls the import `a.b(0, 1)`. */

@@ -11,9 +11,9 @@ const BLOCK_BYTES = 4096
 const BLOCKS_PER_PAGE = PAGE_BYTES / BLOCK_BYTES
 const WORD_BYTES = 8
 
-/** What a state must fit to be resumed. */
+/** Limits that a saved state must satisfy to be resumed. */
 export interface StateBounds {
-  /** Words of state: always there, and in addition for saved frames, at most. */
+  /** Number of 64-bit state words that are always present. Saved call frames may add up to `frameWords` more. */
   readonly stateWords: number
   readonly frameWords: number
   readonly fuel: bigint
@@ -22,7 +22,7 @@ export interface StateBounds {
   readonly maximumMemoryBytes: number
 }
 
-/** Puts a runner's state in its envelope. See FRAMES.md. */
+/** Wraps a runner's state in a checkpoint that binds it to the module and input. See FRAMES.md. */
 export function sealCheckpoint(module: Uint8Array, input: Uint8Array, state: Uint8Array): Checkpoint {
   const end = HEADER_BYTES + state.byteLength
   const checkpoint = new Uint8Array(end + DIGEST_BYTES)
@@ -33,8 +33,9 @@ export function sealCheckpoint(module: Uint8Array, input: Uint8Array, state: Uin
 }
 
 /**
- * Checks an envelope and its state and takes the state out.
- * @throws AskeeError `sandbox/checkpoint` when it is damaged, of another module or input, or not canonical
+ * Validates a checkpoint and returns its state.
+ *
+ * @throws AskeeError `sandbox/checkpoint` if it is corrupt, not canonical, or for another module or input
  */
 export function openCheckpoint(
   checkpoint: Checkpoint,
@@ -56,17 +57,17 @@ export function openCheckpoint(
   return state
 }
 
-/** The state in an envelope that this machine made. */
+/** Returns the state of a checkpoint that this machine created, without validating it. */
 export function stateOf(checkpoint: Checkpoint): Uint8Array {
   return checkpoint.slice(HEADER_BYTES, checkpoint.byteLength - DIGEST_BYTES)
 }
 
-/** The digest with which a checkpoint ends, as text. */
+/** Returns the checkpoint's trailing digest as a string. */
 export function checkpointId(checkpoint: Checkpoint): string {
   return Buffer.from(checkpoint.subarray(-DIGEST_BYTES)).toString('hex')
 }
 
-/** Fuel used up to the state's moment. */
+/** Returns the fuel used when the state was saved. */
 export function stateFuel(state: Uint8Array): bigint {
   return new DataView(state.buffer, state.byteOffset, state.byteLength).getBigUint64(0, true)
 }

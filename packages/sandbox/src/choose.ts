@@ -9,29 +9,33 @@ import type { TaskExecutionComponents } from './task-execution.ts'
 import { createHeldV8Executor } from './v8/executor.ts'
 
 /**
- * - `best`: native when it is there, with V8 under the warden for tasks that end sooner on it, else that alone; where neither reaches the tier `contained`, portable, with the reason
- *   in `describe()`
- * - `native`: native at whatever tier it reaches, told in `describe()`; `start` fails where it is missing
- * - `v8`: V8 under the warden when it is there and reaches the tier `contained`, else portable, with the reason: the second
- *   engine, as well contained as this machine can
- * - `portable`: V8 in a Node process, tier `process`
+ * Which executor to use. `describe()` reports the tier reached and the reason for any fallback.
+ *
+ * - `best`: wasmtime under the warden, with sandboxed V8 for tasks that run faster there, or V8 alone if wasmtime is
+ * missing. Falls back to `portable` if neither reaches the tier `contained`.
+ *
+ * - `native`: wasmtime at whatever tier it reaches. `start` fails if it is missing.
+ *
+ * - `v8`: V8 under the warden. Falls back to `portable` if that does not reach the tier `contained`.
+ *
+ * - `portable`: V8 in a plain Node process, tier `process`.
  */
 export type ExecutorPolicy = 'best' | 'native' | 'v8' | 'portable'
 
-/** Names the cgroup v2 group below which tasks are put, by an absolute path. What it must be: docs/containment.md. */
+/** Environment variable with the absolute path of the parent cgroup (v2) for tasks. See docs/containment.md. */
 const CGROUP_VARIABLE = 'ASKEE_CGROUP'
 
 export interface ChooseExecutorInit {
   readonly policy: ExecutorPolicy
-  /** Below which cgroup v2 group tasks are put; default: what `ASKEE_CGROUP` says, else where this process is. */
+  /** Parent cgroup (v2) for tasks. Default: `ASKEE_CGROUP`, or else the cgroup of this process. */
   readonly cgroup?: string
-  /** Of the native executor. */
+  /** Compiled-module cache of the native executor. */
   readonly cache?: CompiledCacheInit
-  /** What `locateNative` says, unless told. */
+  /** Paths of the native binaries. Default: the result of `locateNative`. */
   readonly native?: NativeBinaries | NativeMissing
 }
 
-/** An executor that decides at its start which one it is. */
+/** Creates an executor that selects its implementation when it starts. */
 export function chooseExecutor(components: TaskExecutionComponents, init: ChooseExecutorInit): Executor {
   return new ChosenExecutor(components, init)
 }
@@ -95,7 +99,9 @@ class ChosenExecutor implements Executor {
     return this.#chosen?.mostKeptBytes?.() ?? 0
   }
 
-  /** @returns the started executor under a warden, or why there is none; `native` goes without for no reason */
+  /**
+   * @returns the started sandboxed executor, or the reason why none is available. The `native` policy throws instead.
+   */
   async #startHeld(signal?: AbortSignal): Promise<Executor | string> {
     const { policy } = this.#init
     const binaries = this.#init.native ?? locateNative()

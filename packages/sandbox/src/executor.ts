@@ -2,15 +2,17 @@ import type { Digest, Fuel, Milliseconds, Startable } from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
 
 /**
- * How strongly the operating system holds a task. A consent can demand a tier.
- * - `contained`: kernel-enforced isolation of its own (namespaces, filter, limits): the native warden.
- * - `process`: a process of its own with nothing but pipes; the engine is the only wall to files and network.
+ * How strongly the operating system isolates a task. A consent can require a tier.
+ *
+ * - `contained`: the kernel enforces isolation (namespaces, system call filter, limits), set up by the warden.
+ *
+ * - `process`: a separate process with only pipes. The engine alone protects files and the network.
  */
 export type ContainmentTier = 'contained' | 'process'
 
-/** One layer of containment and whether it was seen in force. */
+/** One containment layer and whether it was verified to be active. */
 export interface LayerReport {
-  /** In the words of docs/containment.md. */
+  /** The layer's name in docs/containment.md. */
   readonly name: string
   readonly state: 'enforced' | 'missing'
   /** Why it is missing, or to what degree it is enforced; may be empty. */
@@ -23,11 +25,11 @@ export interface EngineDescription {
   readonly engine: 'v8' | 'wasmtime'
   readonly engineVersion: string
   readonly tier: ContainmentTier
-  /** Layers in force, in the words of docs/containment.md. */
+  /** Active containment layers, named as in docs/containment.md. */
   readonly layers: readonly string[]
-  /** Every layer this executor knows of, the missing ones too. */
+  /** All layers that this executor knows, including the missing ones. */
   readonly report?: readonly LayerReport[]
-  /** Why this executor was chosen and no stronger one; missing when there is none. */
+  /** Why this executor was chosen over a stronger one. Absent if there is no stronger one. */
   readonly reason?: string
 }
 
@@ -42,8 +44,8 @@ export interface ExecutionLimits {
    */
   readonly wallTime: Milliseconds
   /**
-   * Share of one processor that the task may take, whole per cent, 1 to 100; default 100. An executor that cannot hold a
-   * task to it says so in `describe()`.
+   * CPU limit as a whole percentage of one core, 1 to 100; default 100. An executor that cannot enforce it reports that
+   * in `describe()`.
    */
   readonly cpuPercent?: number
   /**
@@ -53,27 +55,27 @@ export interface ExecutionLimits {
   readonly processBytes?: number
 }
 
-/** The least `processBytes`: no engine starts in less. */
+/** Minimum value of `processBytes`. No engine can start with less. */
 export const MIN_PROCESS_BYTES = 64 * 1024 * 1024
 
-/** State between two steps; opaque to all but executors, the same bytes on every engine. */
+/** A task's state between two steps. It is opaque outside executors, and identical on every engine. */
 export type Checkpoint = Uint8Array
 
 export interface ExecutionRequest {
-  /** Output of `instrument` of @askee/wasm: never a module as a peer sent it. */
+  /** The output of `instrument` from @askee/wasm. Never pass a module as received from a peer. */
   readonly module: Uint8Array
   readonly input: Uint8Array
   readonly limits: ExecutionLimits
-  /** Whether what is compiled of the module may be kept on disk; default `kept`, where the executor keeps any. */
+  /** Whether the compiled module may be cached on disk, if the executor has a cache. Default `kept`. */
   readonly compiled?: 'kept' | 'not-kept'
   /**
-   * Names whose task it is: the next of the same name, with the same module and limits, may run in the same process, in an instance
-   * and a memory of its own. Left out: no other task does.
+   * Tasks with the same series, module and limits may reuse one process, each with a fresh instance and memory. Without
+   * a series the process is not reused.
    */
   readonly series?: string
-  /** `described`: on the engine that `describe()` names, since its name counts. Left out: on the one that ends it soonest. */
+  /** `described` forces the engine that `describe()` reports. By default the fastest engine for the task is used. */
   readonly engine?: 'described'
-  /** Go on from here instead of from the start. */
+  /** Checkpoint to resume from. */
   readonly resumeFrom?: Checkpoint
   /**
    * Stop with a checkpoint at the end of the first step by which this much fuel has been used. At least one step runs. Ignored for a
@@ -86,7 +88,7 @@ export interface ExecutionRequest {
   onLog?(line: string): void
 }
 
-/** What the vote is about. `output` is partial when there is a trap. */
+/** The result that replicas vote on. After a trap, `output` is partial. */
 export interface TaskResult {
   readonly output: Uint8Array
   readonly trap: TrapCode | null
@@ -94,7 +96,7 @@ export interface TaskResult {
   readonly fuel: Fuel
 }
 
-/** Faults say that this node could not do the work; they are no answer of the task and are never voted on. */
+/** A fault means that this node could not run the task. It is not a task result and is never voted on. */
 export type FaultCode =
   | 'fault/wall-time'
   | 'fault/host-memory'
@@ -121,7 +123,7 @@ export interface UsageReport {
 export interface Execution {
   /** Never rejects. */
   readonly outcome: Promise<ExecutionOutcome>
-  /** Resolves when no instruction of the task runs any more. Idempotent. */
+  /** Suspends the task. Resolves once it has stopped executing. Idempotent. */
   freeze(): Promise<void>
   thaw(): Promise<void>
   /** Ends the task; resolves when its process is gone. The outcome becomes `killed` unless it was decided. */
@@ -138,16 +140,17 @@ export interface Execution {
 export interface Executor extends Startable {
   describe(): EngineDescription
   /**
-   * Starts one task in a process of its own, unless its `series` says otherwise.
+   * Starts a task in its own process, or in a process reused from the same `series`.
+   *
    * @throws AskeeError `sandbox/limits` when a limit is out of range, `sandbox/stopped`
    */
   execute(request: ExecutionRequest): Promise<Execution>
-  /** Ends the processes that wait for another task of this series. Left out where none does. */
+  /** Ends the idle processes of this series. Absent if the executor does not reuse processes. */
   endSeries?(series: string): void
-  /** Removes what is kept of a module beyond its tasks, compiled code on disk. Left out where nothing is. */
+  /** Deletes a module's cached compiled code. Absent if the executor has no cache. */
   forget?(module: Digest): Promise<void>
-  /** Bytes that compiled code of a module takes on disk now. Left out where nothing is kept. */
+  /** Disk space used by a module's cached compiled code, in bytes. Absent if the executor has no cache. */
   keptBytes?(module: Digest): Promise<number>
-  /** The most that one task may add to that; 0 where nothing is kept. Left out: 0. */
+  /** Maximum bytes that one task can add to the cache. 0 or absent if there is no cache. */
   mostKeptBytes?(): number
 }

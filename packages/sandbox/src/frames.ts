@@ -20,9 +20,9 @@ export const FRAME_TYPES = {
 } as const
 
 export type FrameName = keyof typeof FRAME_TYPES
-/** Numbers of the frames of one conversation. */
+/** Maps a protocol's frame names to their type numbers. */
 export type FrameTypes<Name extends string> = { readonly [name in Name]: number }
-/** Which frames may come now, and how many payload bytes each may have. */
+/** The frames that are currently allowed, with the maximum payload size of each. */
 export type FrameCaps<Name extends string = FrameName> = { readonly [name in Name]?: number }
 
 export interface Frame<Name extends string = FrameName> {
@@ -30,17 +30,17 @@ export interface Frame<Name extends string = FrameName> {
   readonly payload: Uint8Array
 }
 
-/** A payload's buffer grows with what arrived, not with what the header promised. */
+/** A payload buffer grows with the bytes received, not with the length that the header claims. */
 const FIRST_BUFFER_BYTES = 64 * 1024
-/** Each larger buffer is a copy. What is not written of one takes no memory yet. */
+/** Growth factor. It is large because growing copies the buffer, while untouched pages use no memory. */
 const GROWTH = 32
 
-/** Header of a frame of FRAMES.md with `length` payload bytes. */
+/** Encodes the header of a FRAMES.md frame with `length` payload bytes. */
 export function frameHeader(name: FrameName, length: number): Uint8Array {
   return headerOf(FRAME_TYPES[name], length)
 }
 
-/** Header of a frame of any type. */
+/** Encodes a frame header from a numeric type. */
 export function headerOf(type: number, length: number): Uint8Array {
   const header = new Uint8Array(FRAME_HEADER_BYTES)
   header[0] = MAGIC_0
@@ -60,8 +60,8 @@ export function encodeFrame(name: FrameName, payload: Uint8Array = new Uint8Arra
 }
 
 /**
- * Cuts a stream of bytes into frames. Holds at most twice one allowed payload. What is allowed can change after each
- * frame, so that order is checked here too.
+ * Splits a byte stream into frames, buffering at most twice the allowed payload size. The allowed frames can change
+ * after each frame, which also enforces their order.
  */
 export class FrameReader<Name extends string = FrameName> {
   #caps: FrameCaps<Name>
@@ -73,7 +73,7 @@ export class FrameReader<Name extends string = FrameName> {
   #length = 0
   #filled = 0
 
-  /** @param types must name all that `caps` names; those of FRAMES.md unless told */
+  /** @param types must cover every frame in `caps`. Default: the types in FRAMES.md. */
   constructor(caps: FrameCaps<Name>, types: FrameTypes<string> = FRAME_TYPES) {
     const named = Object.entries(types) as [Name, number][]
     this.#names = new Map(named.map(([name, type]) => [type, name]))
@@ -86,8 +86,9 @@ export class FrameReader<Name extends string = FrameName> {
   }
 
   /**
-   * Frames that `chunk` completes, one at a time, so that the consumer can call `allow` between two.
-   * @throws AskeeError `sandbox/frame` on anything FRAMES.md does not allow; the reader is of no use afterwards
+   * Yields the frames that `chunk` completes, lazily, so that the consumer can call `allow` between them.
+   *
+   * @throws AskeeError `sandbox/frame` on any violation of FRAMES.md; the reader is unusable afterwards
    */
   *push(chunk: Uint8Array): Generator<Frame<Name>, void, void> {
     let offset = 0

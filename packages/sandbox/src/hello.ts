@@ -3,8 +3,10 @@ import { decodeHello } from './messages.ts'
 import type { TaskProcess } from './task-process.ts'
 
 /**
- * Waits for HELLO. Whatever else the runner says or does, or saying nothing in time, kills it.
- * @param accept throws AskeeError when this configuration is not what was started
+ * Waits for HELLO. Any other frame, a fault or a timeout kills the runner.
+ *
+ * @param accept throws AskeeError if the reported configuration is not the expected one
+ *
  * @throws AskeeError `sandbox/start`
  */
 export function awaitHello(
@@ -33,7 +35,7 @@ export function awaitHello(
   })
 }
 
-/** Accepts one configuration only. */
+/** Returns a check that accepts only the given configuration. */
 export function expectConfiguration(expected: string): (received: string) => void {
   return (received) => {
     if (received === expected) return

@@ -1,8 +1,8 @@
 /**
- * Floor 2: running a task in a process of its own. The port is `Executor`; its adapters are `createNativeExecutor`
- * (wasmtime under the warden of native-sandbox/), `createHeldV8Executor` (V8 in Node under the same warden) and
- * `createPortableExecutor` (V8, on every machine that has Node); `chooseExecutor` takes the stronger one that this machine has.
- * Frames and checkpoints, which all share, are specified in FRAMES.md.
+ * Runs tasks in separate processes. `Executor` is the interface, implemented by `createNativeExecutor` (wasmtime under
+ * the warden of native-sandbox/), `createSandboxedV8Executor` (V8 under the same warden) and `createPortableExecutor`
+ * (V8 in a plain Node process). `chooseExecutor` selects the strongest one available. FRAMES.md specifies the frames
+ * and checkpoints that they share.
  */
 export { sealCheckpoint, stateOf } from './checkpoint.ts'
 export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './choose.ts'

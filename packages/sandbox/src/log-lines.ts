@@ -11,7 +11,7 @@ function escapeLogLine(bytes: Uint8Array): string {
     .replace(UNSAFE, (character) => `\\u{${character.charCodeAt(0).toString(16)}}`)
 }
 
-/** Passes lines on until the cap of a task is used up, then drops them. */
+/** Forwards log lines until the task's log limit is reached, then drops them. */
 export function cappedLog(onLine: (line: string) => void): (bytes: Uint8Array) => void {
   let bytesLeft = MAX_LOG_BYTES
   return (bytes) => {

@@ -19,8 +19,9 @@ export function linearMemoryLimit({ memoryBytes, processBytes = memoryBytes }: E
 }
 
 /**
- * The limit of the process that runs a task.
- * @param overhead what the engine needs whatever the module is
+ * Returns the memory limit for a task's process.
+ *
+ * @param overhead the engine's fixed memory use, independent of the module
  */
 export function processMemoryLimit(overhead: number, { module, input, limits }: ExecutionRequest): number {
   // The output buffer grows by doubling, so for a moment there are two of it.

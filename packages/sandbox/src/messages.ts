@@ -3,15 +3,15 @@ import { TRAP_CODES } from '@askee/wasm'
 import type { FaultCode, TaskResult } from './executor.ts'
 import type { FrameCaps } from './frames.ts'
 
-/** Caps of FRAMES.md, in bytes. */
+/** Size limits from FRAMES.md, in bytes. */
 export const MAX_MODULE_BYTES = 64 * 1024 * 1024
 export const MAX_INPUT_BYTES = 256 * 1024 * 1024
 export const MAX_OUTPUT_BYTES = 256 * 1024 * 1024
 const MAX_STATE_BYTES = 4095 * 1024 * 1024
 const MAX_LOG_LINE_BYTES = 4096
-/** All log lines of one task together. Enough to find an error, too little to fill a disk. */
+/** Total log size of one task: enough for debugging, too little to fill a disk. */
 export const MAX_LOG_BYTES = 64 * 1024
-/** What a shorter line counts for, so that empty lines are no flood. */
+/** Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines. */
 export const MIN_LOG_LINE_CHARGE = 16
 const HELLO_BYTES = 4096
 const PROGRESS_BYTES = 24
@@ -23,7 +23,7 @@ const RUNNER_FAULTS = ['fault/engine', 'fault/host-memory', 'fault/module', 'fau
 
 export const HELLO_CAPS: FrameCaps = { hello: HELLO_BYTES }
 
-/** What a runner may say between GO and its last frame. */
+/** The frames that a runner may send between GO and its last frame. */
 export function runningCaps(outputBytes: number): FrameCaps {
   return {
     progress: PROGRESS_BYTES,
@@ -34,7 +34,7 @@ export function runningCaps(outputBytes: number): FrameCaps {
   }
 }
 
-/** What a runner says of itself. Believed only where the operating system tells us nothing. */
+/** Resource usage reported by the runner. It is used only if the operating system provides none. */
 export interface SelfReport {
   readonly cpuMilliseconds: number
   readonly peakMemoryBytes: number
@@ -56,7 +56,7 @@ export interface LoadMessage {
   readonly stateWords: number
 }
 
-/** Payload of LOAD up to the module, which follows it as it is. */
+/** Encodes the part of the LOAD payload that precedes the module bytes. */
 export function encodeLoadHeader(load: LoadMessage): Uint8Array {
   const out = new Uint8Array(28)
   const view = new DataView(out.buffer)

@@ -8,7 +8,7 @@ import {
   STATE_WORDS_GLOBAL,
 } from '@askee/wasm'
 
-/** What the executor must know of an instrumented module before it runs. */
+/** The properties of an instrumented module that the executor needs before running it. */
 export interface ModuleShape {
   readonly entry: 'run' | 'step'
   /** Declared size and maximum of the memory, bytes. */
@@ -22,7 +22,7 @@ export interface ModuleShape {
 
 const PAGE_BYTES = 65_536
 const HOST_FUNCTIONS: ReadonlySet<string> = new Set(['input_size', 'input_read', 'output_write', 'log'])
-/** More than any admitted module has. */
+/** Upper bound, above that of any admitted module. */
 const MAX_STATE_WORDS = 65_536
 const I32 = 0x7f
 const I64 = 0x7e
@@ -40,15 +40,16 @@ interface Sections {
   minimumPages: number
   maximumPages: number | null
   memories: number
-  /** Of the second memory, which holds the saved frames of a resumable task. */
+  /** Size in pages of the second memory, which holds the saved frames of a resumable task. */
   framePages: number
   hasStart: boolean
 }
 
 /**
- * Reads the outline of an instrumented module: enough to enforce limits and to save its state. The engine validates
- * the rest; admission was long before.
- * @throws AskeeError `sandbox/module` when the module is not what `instrument` of @askee/wasm puts out
+ * Parses enough of an instrumented module to enforce limits and save its state. The module has already passed
+ * admission, and the engine validates the rest.
+ *
+ * @throws AskeeError `sandbox/module` if the module is not the output of `instrument` from @askee/wasm
  */
 export function readModuleShape(module: Uint8Array): ModuleShape {
   const sections = readSections(module)

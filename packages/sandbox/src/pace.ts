@@ -1,23 +1,26 @@
 import type { Milliseconds } from '@askee/core'
 
-/** What tasks may still take, and whether they stand still until it is more. */
+/** State of the CPU throttle: the remaining CPU time, and whether tasks are paused until it is replenished. */
 export interface Pace {
-  /** Processor time; below zero when they took too much. */
+  /** Remaining CPU time. Negative if the tasks have used too much. */
   readonly credit: Milliseconds
   readonly stands: boolean
 }
 
-/** Credit for more than this would become a burst. */
+/** Maximum credit, which bounds bursts. */
 const MOST: Milliseconds = 100
 
 export const FRESH_PACE: Pace = { credit: 0, stands: false }
 
 /**
- * A closed loop over the processor time that the kernel measured: what one turn took too much the next ones give back, so the average
- * holds however late a turn comes.
- * @param elapsed since the last turn
- * @param spent processor time that the tasks took meanwhile
- * @param processors how many they may keep busy, on average; a fraction is fine
+ * Advances the CPU throttle, a token bucket over measured CPU time. Excess use in one period is repaid in the following
+ * ones, so the average is correct even if a timer fires late.
+ *
+ * @param elapsed time since the last call
+ *
+ * @param spent CPU time that the tasks used during that time
+ *
+ * @param processors average number of cores that they may use; may be fractional
  */
 export function nextPace(
   { credit }: Pace,

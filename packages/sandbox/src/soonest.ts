@@ -2,8 +2,9 @@ import type { Digest, Milliseconds } from '@askee/core'
 import type { EngineDescription, Execution, ExecutionRequest, Executor } from './executor.ts'
 
 /**
- * Bytes from which a module, as it is run, is large. wasmtime takes a second of a processor and more to compile a MiB, before the first task
- * begins, and code above 8 MiB is not kept for later; V8 compiles what is called. `test/bench/program-engines.ts` measures it.
+ * Size in bytes from which an instrumented module counts as large. wasmtime needs over a second of CPU time per MiB to
+ * compile it before the first task, and does not cache code above 8 MiB, while V8 compiles lazily.
+ * `test/bench/program-engines.ts` measures this.
  */
 const LARGE_MODULE = 512 * 1024
 

@@ -1,45 +1,45 @@
 import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
 
-/** What can be kept ready. */
+/** A process that can be started in advance. */
 export interface Spare {
   readonly isGone: boolean
   readonly exited: Promise<void>
   kill(): Promise<void>
 }
 
-/** A process on its way to being ready for a task. */
+/** A process that is starting up. */
 export interface Starting<P> {
   readonly process: P
-  /** Rejects with an AskeeError when it does not come to that; the process is dead then. */
+  /** Rejects with an AskeeError if start-up fails, in which case the process has exited. */
   readonly ready: Promise<void>
 }
 
 export interface SparePoolInit<P> {
   /** Starts a process of this kind. */
   launch(kind: string): Starting<P>
-  /** Started processes kept ready once a task has been executed. */
+  /** Number of processes to start in advance after the first task. */
   readonly spares: number
-  /** As many are kept while tasks end sooner than a process starts. Default: `spares`. */
+  /** Maximum number of spares, used while tasks finish faster than a process starts. Default: `spares`. */
   readonly mostSpares?: number
   readonly spareIdle: Milliseconds
 }
 
 /**
- * Starts processes, and keeps some started ones that no task has touched. A process serves one task and is never returned.
- * Spares are of one kind at a time: tasks come in campaigns. Where kinds take turns, a spare would mostly be started in vain:
- * none is, until two tasks of one kind follow each other.
+ * Starts processes and keeps a few unused ones ready. An acquired process is never returned to the pool. All spares are
+ * of one kind, because tasks arrive in campaigns. While kinds alternate, most spares would be wasted, so none is
+ * started until two consecutive tasks have the same kind.
  */
 export class SparePool<P extends Spare> {
   readonly #timers: Timers
   readonly #init: SparePoolInit<P>
   readonly #spares: Starting<P>[] = []
   readonly #alive = new Set<P>()
-  /** Of the spares that are there now. */
+  /** The spares that have finished starting. */
   readonly #ready = new WeakSet<Starting<P>>()
   #kind = ''
-  /** Of the last task. */
+  /** Kind of the most recent task. */
   #latest: string | null = null
-  /** The last task was of another kind than the one before. */
+  /** Whether the last two tasks had different kinds. */
   #isMixed = false
   #wanted: number
   #isClosed = false
@@ -52,8 +52,9 @@ export class SparePool<P extends Spare> {
   }
 
   /**
-   * A process that is ready for a task of this kind.
-   * @throws AskeeError as `launch` says, `sandbox/stopped`
+   * Returns a process that is ready for a task of this kind.
+   *
+   * @throws AskeeError from `launch`, or `sandbox/stopped`
    */
   async acquire(kind: string): Promise<P> {
     this.#isMixed = this.#latest !== null && this.#latest !== kind
@@ -66,14 +67,14 @@ export class SparePool<P extends Spare> {
       )
       if (isReady) return spare.process
     }
-    // The spare may have ended with all others.
+    // The pool may have been closed meanwhile.
     if (this.#isClosed) throw new AskeeError('sandbox/stopped', 'expected a started executor')
     const fresh = this.#launch(kind)
     await fresh.ready
     return fresh.process
   }
 
-  /** The first one that is ready, else the one that will be soonest. */
+  /** Picks the first ready spare, or else the one that will be ready first. */
   #nextSpare(): Starting<P> | undefined {
     const ready = this.#spares.findIndex((spare) => this.#ready.has(spare))
     if (ready >= 0) return this.#spares.splice(ready, 1)[0]
@@ -81,7 +82,7 @@ export class SparePool<P extends Spare> {
     return this.#spares.shift()
   }
 
-  /** Fills up the spares and puts off their end, unless kinds take turns. */
+  /** Replenishes the spares and resets their idle timeout, unless task kinds are alternating. */
   refill(kind: string): void {
     if (this.#isMixed) return
     if (kind !== this.#kind) this.#dismissSpares()

@@ -1,6 +1,6 @@
 import type { Clock, Milliseconds } from '@askee/core'
 
-/** Time a task has been running and time it has been frozen, apart. */
+/** Measures a task's running time and frozen time separately. */
 export class Stopwatch {
   readonly #clock: Clock
   #running = 0

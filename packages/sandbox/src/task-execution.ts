@@ -21,9 +21,9 @@ import type { TaskProcess } from './task-process.ts'
 import type { PreparedTask } from './task-request.ts'
 import { TimeLimit } from './time-limit.ts'
 
-/** Ten a second, as the port promises. */
+/** `onProgress` is called at most ten times a second. */
 const PROGRESS_PERIOD = 100
-/** Frames an honest runner may send: all its log lines and some twenty reports of progress a second. */
+/** Frame rate limit: a well-behaved runner sends all its log lines plus about twenty progress reports a second. */
 const FRAMES_AT_ONCE = MAX_LOG_BYTES / MIN_LOG_LINE_CHARGE + 100
 const FRAMES_PER_SECOND = 20
 
@@ -31,7 +31,7 @@ export interface TaskExecutionComponents {
   readonly timers: Timers
   readonly clock: Clock
   readonly logger: Logger
-  /** Freezes all tasks at the person's input, whatever keeps this process busy. */
+  /** Freezes all tasks on user input, even when this process's event loop is blocked. */
   readonly freezer?: Pick<Freezer, 'hold'>
 }
 
@@ -40,7 +40,7 @@ export interface TaskExecutionInit extends PreparedTask {
   readonly request: ExecutionRequest
 }
 
-/** One task in one process. The first thing that decides its outcome wins; every way out kills the process. */
+/** One task in one process. The first event that determines the outcome wins, and every exit path kills the process. */
 export class TaskExecution implements Execution {
   readonly outcome: Promise<ExecutionOutcome>
   readonly #components: TaskExecutionComponents
@@ -53,7 +53,7 @@ export class TaskExecution implements Execution {
   readonly #log: (bytes: Uint8Array) => void
   #resolve: (outcome: ExecutionOutcome) => void = () => undefined
   #decided = false
-  /** The freeze in force. */
+  /** The current freeze, or null while the task is running. */
   #freezing: Promise<void> | null = null
   #isSuspending = false
   #frames = 0
@@ -206,7 +206,7 @@ export class TaskExecution implements Execution {
     else void gone.then(() => this.#resolve(outcome))
   }
 
-  /** A listener that throws must not take the agent down, nor the task. */
+  /** A listener that throws must not crash the agent or the task. */
   #emit(call: () => void): void {
     try {
       call()
@@ -216,7 +216,7 @@ export class TaskExecution implements Execution {
   }
 }
 
-/** An execution that failed before a process had it. */
+/** Returns an execution that failed before it was given a process. */
 export function failedExecution(code: FaultCode, message: string): Execution {
   return {
     outcome: Promise.resolve({ kind: 'fault', code, message }),

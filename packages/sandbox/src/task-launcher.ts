@@ -9,15 +9,15 @@ const REFILL_DELAY = 10
 
 export interface TaskLauncherInit<P> {
   readonly pool: SparePool<P & Spare>
-  /** Which spares serve this request. */
+  /** Returns the kind of spare that can serve this request. */
   kindOf(request: ExecutionRequest): string
-  /** A process that served such a request before and may serve this one. Left out where each serves one. */
+  /** Returns a reusable process for this request, if there is one. Absent if processes are never reused. */
   next?(request: ExecutionRequest, kind: string): TaskProcess | undefined
-  /** The started process as one that can be handed this request. */
+  /** Adapts a started process for this request. */
   serve(process: P, request: ExecutionRequest, kind: string): TaskProcess
 }
 
-/** The way of a request into a process, the same for every executor. Lives from start to stop of one. */
+/** Validates requests and assigns them to processes. Every executor has one from `start` to `stop`. */
 export class TaskLauncher<P> {
   readonly #components: TaskExecutionComponents
   readonly #init: TaskLauncherInit<P>
@@ -55,7 +55,7 @@ export class TaskLauncher<P> {
     await this.#init.pool.close()
   }
 
-  /** Starting a process holds this thread for some milliseconds: the task and who waits for it go first. */
+  /** Starting a process blocks this thread for a few milliseconds, so let the task and its caller go first. */
   #refillAfter(execution: Execution, kind: string): void {
     const { timers } = this.#components
     const refill = () => {

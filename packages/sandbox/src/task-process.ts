@@ -3,33 +3,33 @@ import type { Freezer, HeldProcess, TaskHold } from '@askee/freezer'
 import type { Checkpoint, FaultCode } from './executor.ts'
 import type { Frame, FrameCaps, FrameName } from './frames.ts'
 
-/** Who listens to a runner. Nothing is called any more after `onFault`. */
+/** Receives a runner's frames and faults. No method is called after `onFault`. */
 export interface RunnerListener {
-  /** May throw AskeeError `sandbox/frame`, which is a breach of the rules like any other. */
+  /** May throw AskeeError `sandbox/frame`, which is treated as a protocol violation. */
   onFrame(frame: Frame): void
-  /** The runner broke the rules, passed a limit or is gone; the caller must kill it. */
+  /** The runner violated the protocol, exceeded a limit or exited. The caller must kill it. */
   onFault(code: FaultCode, message: string): void
 }
 
 export const DEAF: RunnerListener = { onFrame: () => undefined, onFault: () => undefined }
 
-/** What the operating system counted for a task. */
+/** A task's resource usage, as measured by the operating system. */
 export interface ProcessUsage {
   readonly cpuTime: Milliseconds
   readonly peakMemoryBytes: number
 }
 
-/** A process that serves one task by FRAMES.md, and what can be done to it. What it says is bounded before it is read. */
+/** A process that runs one task over the protocol in FRAMES.md. The size of each frame is checked before it is read. */
 export interface TaskProcess {
   /** For logs; undefined when it could not be started. */
   readonly pid: number | undefined
   readonly isGone: boolean
-  /** Resolves when the process is gone, and whoever held it. */
+  /** Resolves when the process and its warden, if any, have exited. */
   readonly exited: Promise<void>
   listen(listener: RunnerListener): void
-  /** From the next frame on only these are allowed. */
+  /** Sets the frames that are allowed from now on. */
   allow(caps: FrameCaps): void
-  /** Sends one frame; the parts of its payload are not copied together. */
+  /** Sends one frame without concatenating the parts of its payload. */
   send(name: FrameName, ...parts: readonly Uint8Array[]): void
   /**
    * Resolves when nothing of the task runs any more, or it is gone.
@@ -37,23 +37,25 @@ export interface TaskProcess {
    */
   freeze(): Promise<void>
   thaw(): Promise<void>
-  /** Ends the process, frozen or not; resolves when nothing of the task is left. Who held it may take a moment more: `exited`. */
+  /**
+   * Kills the process, even if it is frozen. Resolves when the task is gone; its warden may exit later (see `exited`).
+   */
   kill(): Promise<void>
   /** Called before `kill` when the task stopped at this checkpoint. A process that can continue from it may then be kept. */
   stoppedAt?(checkpoint: Checkpoint): void
-  /** Null when the system does not tell. */
+  /** Resolves to null if the system does not report usage. */
   usage(): Promise<ProcessUsage | null>
 }
 
 /** A process whose runner takes another task after a result. */
 export interface LastingProcess extends TaskProcess {
-  /** What was counted last. */
+  /** The most recently measured usage. */
   readonly used: ProcessUsage | null
-  /** What its tasks have taken until now; asked for once after each result. */
+  /** Cumulative usage of all its tasks. Called once after each result. */
   usageAfterResult(): Promise<ProcessUsage | null>
 }
 
-/** From now to its end the process is frozen together with those of all other tasks. */
+/** Registers the process with the freezer until it exits, so that it is frozen together with all other tasks. */
 export function freezeWithOthers(
   freezer: Pick<Freezer, 'hold'> | undefined,
   { pid, exited }: Pick<TaskProcess, 'pid' | 'exited'>,

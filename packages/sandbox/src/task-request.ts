@@ -5,11 +5,11 @@ import { MAX_INPUT_BYTES, MAX_MODULE_BYTES, MAX_OUTPUT_BYTES } from './messages.
 import { type ModuleShape, readModuleShape } from './module-shape.ts'
 
 const MAX_MEMORY_BYTES = 65_536 * 65_536
-/** Longest delay that timers of the system can take. */
+/** Longest delay that `setTimeout` supports. */
 const MAX_WALL_TIME = 2_147_483_647
 const MAX_FUEL = 2n ** 63n - 1n
 
-/** What the executor found out about a request before a process has it. */
+/** The parsed module and checkpoint of a request. */
 export interface PreparedTask {
   readonly shape: ModuleShape
   readonly bounds: StateBounds
@@ -17,17 +17,14 @@ export interface PreparedTask {
   readonly state: Uint8Array | null
 }
 
-/**
- * Refuses what no executor takes.
- * @throws AskeeError `sandbox/limits`
- */
+/** Checks that the request's limits are in range. @throws AskeeError `sandbox/limits` */
 export function checkRequest({ limits, input, stopAt = 0n as Fuel }: ExecutionRequest): void {
   checkLimits(limits)
   if (stopAt < 0n || stopAt > MAX_FUEL) throw outOfRange('stopAt', stopAt, 0, MAX_FUEL)
   if (input.byteLength > MAX_INPUT_BYTES) throw outOfRange('input', input.byteLength, 0, MAX_INPUT_BYTES)
 }
 
-/** Reads module and checkpoint; what is wrong with them is a fault that the outcome tells. */
+/** Parses the module and checkpoint. If either is invalid, returns the fault to report. */
 export function prepareTask(request: ExecutionRequest): PreparedTask | { code: FaultCode; message: string } {
   const { module, input, limits, resumeFrom } = request
   try {

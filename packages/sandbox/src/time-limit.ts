@@ -39,7 +39,7 @@ export class TimeLimit {
     }
   }
 
-  /** While the task is frozen, and at its end. */
+  /** Stops polling. Called when the task is frozen or has ended. */
   stop(): void {
     this.#cancel()
   }

@@ -9,15 +9,15 @@ import type { LastingProcess, ProcessUsage, RunnerListener, TaskProcess } from '
 const IDLE: Milliseconds = 1000
 /** How long a runner that stopped at a checkpoint waits to continue. Its caller stores the checkpoint meanwhile. */
 const PAUSED_IDLE: Milliseconds = 30_000
-/** How many may wait while another is started for a task that none of them can take. One of V8 holds some 50 MB. */
+/** Maximum idle runners kept while a new one starts for a task that none can take. A V8 runner uses about 50 MB. */
 const WAITING_BESIDE_NEW = 2
 
-/** Tasks that a runner may take one after the other. */
+/** Identifies the tasks that can share a runner, one after another. */
 export interface TaskKind {
   readonly series: string
   readonly module: Uint8Array
   readonly limits: ExecutionLimits
-  /** What the process is held to, beside `limits`. */
+  /** The process's containment policy, in addition to `limits`. */
   readonly policy: string
 }
 
@@ -32,9 +32,9 @@ interface Waiting {
 }
 
 /**
- * Runners that have said a result and wait for the next task of the same series, module and limits. To start one takes some
- * milliseconds of a processor, with V8 many, a small task far less. The runner makes an instance with a memory of its own for every task.
- * A runner that stopped at `stopAt` waits too: continuing in it keeps the compiled code, which takes seconds to rebuild for a large program.
+ * Keeps finished runners for the next task with the same series, module and limits, because starting a runner takes
+ * longer than a small task. Each task gets a fresh instance and memory. A runner that stopped at `stopAt` is kept too:
+ * resuming in it preserves the compiled code, which takes seconds to rebuild for a large program.
  */
 export class WarmRunners {
   readonly #timers: Timers
@@ -44,7 +44,7 @@ export class WarmRunners {
     this.#timers = timers
   }
 
-  /** A process that was just started, as that of one task. */
+  /** Wraps a newly started process for its first task. */
   serve(process: LastingProcess, kind: TaskKind): TaskProcess {
     // A paused runner still holds its task's memory, which the new task may need.
     for (const one of this.#waiting.filter(({ pausedAt }) => pausedAt !== undefined)) this.#end(one)
@@ -63,7 +63,7 @@ export class WarmRunners {
     return this.#turn(found.process, kind, found.pausedAt === undefined ? 'later' : 'continued')
   }
 
-  /** Ends those that wait for another task of this series, or of any. */
+  /** Ends the idle runners of this series, or all idle runners. */
   end(series?: string): void {
     for (const one of [...this.#waiting]) {
       if (series === undefined || one.kind.series === series) this.#end(one)
@@ -87,7 +87,7 @@ export class WarmRunners {
       waiting.isReady = !process.isGone
     })
     this.#waiting.push(waiting)
-    // It has nothing to say now.
+    // An idle runner must not send anything.
     process.listen({ onFrame: end, onFault: end })
   }
 
@@ -105,7 +105,7 @@ export class WarmRunners {
 function isSame(one: TaskKind, other: TaskKind): boolean {
   return (
     one.series === other.series &&
-    // The same bytes at the same place: who runs many tasks of a module has it once.
+    // Comparing by identity is enough: callers keep one copy of a module for all its tasks.
     one.module === other.module &&
     one.policy === other.policy &&
     one.limits.fuel === other.limits.fuel &&
@@ -117,18 +117,18 @@ function isSame(one: TaskKind, other: TaskKind): boolean {
 type Start = 'first' | 'later' | 'continued'
 type OnFree = (usage: Promise<unknown>, pausedAt: string | undefined) => void
 
-/** A process for the time of one task. */
+/** One task's use of a reusable process. */
 class Turn implements TaskProcess {
   readonly #process: LastingProcess
   readonly #start: Start
   readonly #onFree: OnFree
-  /** Processor time of the tasks before. */
+  /** CPU time used by earlier tasks in this process. */
   readonly #before: Milliseconds
   #isClean = true
   #hasResult = false
   #pausedAt: string | undefined
   #end: Promise<void> | null = null
-  /** After the end, when the process went on to the next task. */
+  /** This task's final usage, saved when the process is released for reuse. */
   #used: ProcessUsage | null = null
 
   constructor(process: LastingProcess, start: Start, onFree: OnFree) {
@@ -170,7 +170,7 @@ class Turn implements TaskProcess {
   }
 
   send(name: FrameName, ...parts: readonly Uint8Array[]): void {
-    // It has the module.
+    // The runner has already loaded the module.
     if (name === 'load' && this.#start === 'later') return
     if (this.#start === 'continued' && ['load', 'input', 'checkpoint'].includes(name)) return
     if (name === 'suspend') this.#isClean = false

@@ -5,7 +5,7 @@ import { components } from './quiet-logger.ts'
 import { locateV8 } from './support/held-v8.ts'
 import { hurryHeld } from './support/hurry.ts'
 
-/** Executors made of parts of which others pass the same suite in portable.test.ts and native.test.ts. */
+/** The components of these executors pass the same suite in portable.test.ts and native.test.ts. */
 const found = locateV8()
 if ('missing' in found) {
   describe('executor acceptance: v8', () => {

@@ -8,8 +8,7 @@ import { isStopped } from '../src/portable/process-sample.ts'
 import { locateV8 } from './support/held-v8.ts'
 
 /**
- * SBX-5 says 100 ms. Where more than one program waits for each processor even a killed process waits for its turn to end,
- * and the figure says nothing about us.
+ * SBX-5 requires 100 ms. On an overloaded machine even a killed process waits to be scheduled, so the limit is relaxed.
  */
 const LIMIT_MS = (loadavg()[0] ?? 0) > availableParallelism() ? 1000 : 100
 const AGENT = fileURLToPath(new URL('agent-death.ts', import.meta.url))
@@ -79,7 +78,7 @@ describe.runIf(process.platform === 'linux')('when the agent is killed', () => {
     },
   )
 
-  it('SBX-5 without a parent death signal running runners still end, by the end of their stdin', async () => {
+  it('SBX-5 without a parent death signal, runners exit when their stdin closes', async () => {
     const { children, span } = await killAgent('none')
     expect(children.length).toBe(3)
     // On a busy machine the watching thread has to wait for its turn.

@@ -1,4 +1,4 @@
-/** An agent in a process of its own, for the test that kills it: starts tasks and says which processes they are. */
+/** A stand-in agent for the test that kills it. It starts tasks and prints their pids. */
 import { readdirSync, readFileSync } from 'node:fs'
 import {
   createHeldV8Executor,

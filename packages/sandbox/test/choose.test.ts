@@ -16,8 +16,8 @@ afterEach(async () => {
   await forgetFakeWardens()
 })
 
-describe('the choice of an executor', () => {
-  it('SBX-3 takes the portable one, and says why, where native containment is missing', async () => {
+describe('executor selection', () => {
+  it('SBX-3 falls back to the portable executor, with a reason, if the native binaries are missing', async () => {
     executor = chooseExecutor(components, { policy: 'best', native: MISSING })
     await expect(executor.execute(requestOf(await runTask('')))).rejects.toMatchObject({
       code: 'sandbox/stopped',
@@ -32,7 +32,7 @@ describe('the choice of an executor', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'SBX-3 takes the portable one, and names the missing layer, where containment does not hold',
+    'SBX-3 falls back to the portable executor and names the missing containment layer',
     async () => {
       const layers = [{ name: 'user-namespace', state: 'missing', detail: 'forbidden here' }]
       const report = said('report', JSON.stringify({ tier: 'process', layers }))
@@ -46,7 +46,7 @@ describe('the choice of an executor', () => {
   )
 
   it.skipIf('missing' in locateNative())(
-    'GOV-7 puts tasks below the group that the environment names, and says why it cannot',
+    'GOV-7 uses the cgroup from ASKEE_CGROUP, and reports why if it cannot',
     async () => {
       vi.stubEnv('ASKEE_CGROUP', '/nowhere/askee')
       executor = chooseExecutor(components, { policy: 'native' })
@@ -59,7 +59,7 @@ describe('the choice of an executor', () => {
   )
 
   it.skipIf('missing' in locateNative())(
-    'SBX-3 a line break in what the environment names never reaches the warden as a line of its own',
+    'SBX-3 a line break in an environment variable cannot inject a policy line',
     async () => {
       vi.stubEnv('ASKEE_CGROUP', '/nowhere\ntier process')
       executor = chooseExecutor(components, { policy: 'native' })
@@ -75,7 +75,7 @@ describe('the choice of an executor', () => {
     await expect(own.start()).rejects.toMatchObject({ code: 'sandbox/native-missing' })
   })
 
-  it('SBX-3 says that the portable one was asked for', async () => {
+  it('SBX-3 reports that the portable executor was requested', async () => {
     executor = chooseExecutor(components, { policy: 'portable' })
     await executor.start()
     expect(executor.describe()).toMatchObject({ name: 'portable', reason: 'portable was asked for' })
@@ -83,7 +83,7 @@ describe('the choice of an executor', () => {
     expect(missing?.map(({ name }) => name)).toEqual(['kernel isolation'])
   })
 
-  it('SBX-3 takes V8 in a bare process, and says why, where V8 was asked for and cannot be held', async () => {
+  it('SBX-3 falls back to unsandboxed V8, with a reason, if V8 cannot be sandboxed', async () => {
     executor = chooseExecutor(components, { policy: 'v8', native: MISSING })
     await executor.start()
     expect(executor.describe()).toMatchObject({
@@ -99,7 +99,7 @@ describe('the choice of an executor', () => {
     expect(executor.describe()).toMatchObject({ name: 'portable', reason: expect.stringContaining('seal') })
   })
 
-  it.skipIf('missing' in locateV8())('SBX-3 takes V8 under the warden where that holds', async () => {
+  it.skipIf('missing' in locateV8())('SBX-3 selects V8 under the warden if it can be sandboxed', async () => {
     const calm = hurryHeld()
     executor = chooseExecutor(components, { policy: 'v8' })
     await executor.start()
@@ -110,7 +110,7 @@ describe('the choice of an executor', () => {
   })
 
   it.skipIf('missing' in locateV8())(
-    'SBX-3 takes V8 under the warden where wasmtime was not built',
+    'SBX-3 selects V8 under the warden if wasmtime was not built',
     async () => {
       const calm = hurryHeld()
       const { warden } = locateV8() as { warden: string }
@@ -135,7 +135,7 @@ describe('the choice of an executor', () => {
     },
   )
 
-  it('SBX-3 looks for the programs only where the environment says, if it does', () => {
+  it('SBX-3 searches only ASKEE_NATIVE_DIR if it is set', () => {
     expect(locateNative({ ASKEE_NATIVE_DIR: '/no/such/folder' })).toMatchObject({
       missing: expect.stringContaining('/no/such/folder'),
     })

@@ -4,7 +4,7 @@ import { describe, it } from 'vitest'
 import { locateNative } from '../src/index.ts'
 import { expectSameEverywhere, twoEngines } from './support/two-engines.ts'
 
-/** A task of several steps that is still short: which input of the first round, or bytes of that form but larger. */
+/** For each workload, picks or builds an input that gives a short task with several steps. */
 const INPUTS: Readonly<Record<string, (round: readonly Uint8Array[]) => Uint8Array | undefined>> = {
   // u32 board, u32 queens placed, u32 count, u8 column.
   'n-queens': () => Uint8Array.of(14, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 3),

@@ -11,18 +11,18 @@ import { listing, Tally } from './support/tally.ts'
 import { answersOfV8, V8_COMPILERS } from './support/v8-compilers.ts'
 
 const binaries = locateNative()
-/** CI has time for fewer. While looking for a difference one can also ask for other seeds. */
+/** CI runs fewer modules. Set another first seed to search for new differences. */
 const FIRST = Number(process.env.ASKEE_DIFFERENTIAL_SEED ?? 100_000)
 const COUNT = Number(process.env.ASKEE_DIFFERENTIAL_COUNT ?? 10_000)
-/** Seeds of one V8 process. */
+/** Number of seeds per V8 process. */
 const BATCH = 500
-/** Tasks of the native executor at a time: of the lowest priority, they fill what gaps others leave, if enough stand ready. */
+/** Concurrent native tasks. They have the lowest priority, so many must be runnable to use the idle CPU time. */
 const WIDTH = 12
-/** One of so many modules is disassembled for the table. */
+/** One module in this many is disassembled for the statistics. */
 const SAMPLED = 9
 /** One module in this many is also moved between engines, which starts seven processes. */
 const INTERRUPTED = 50
-/** On a busy machine the lowest priority waits, and that is no difference. Milliseconds. */
+/** Milliseconds. Low-priority runners start slowly on a busy machine, which must not count as a difference. */
 const START_TIMEOUT = 300_000
 const WALL_TIME = 600_000
 const PATIENCE = 7_200_000
@@ -30,7 +30,7 @@ const PATIENCE = 7_200_000
 const tell = (text: string): void => void process.stderr.write(`${text}\n`)
 const seedsFrom = (first: number, count: number) => Array.from({ length: count }, (_, index) => first + index)
 
-describe.skipIf('missing' in binaries)('engines, at length', () => {
+describe.skipIf('missing' in binaries)('differential testing of engines', () => {
   const executors = new Map<string, Executor>(
     'missing' in binaries
       ? []
@@ -49,7 +49,7 @@ describe.skipIf('missing' in binaries)('engines, at length', () => {
   afterAll(() => Promise.all([...executors.values()].map((executor) => executor.stop())))
 
   it(
-    'WSM-1 wasmtime and both compilers of V8 agree on generated modules by the thousand',
+    'WSM-1 wasmtime and both V8 compilers agree on thousands of generated modules',
     async () => {
       const begun = performance.now()
       const seconds = () => ((performance.now() - begun) / 1000).toFixed(0)
@@ -76,9 +76,9 @@ describe.skipIf('missing' in binaries)('engines, at length', () => {
       const rows = [...census.rows(), ...tally.rows()]
       tell(`${done} generated modules on three compilers, ${seconds()} s\n${listing(rows)}`)
       expect(differences).toEqual([])
-      // Whoever looks for a difference asks for less.
+      // Skip the coverage checks in short debugging runs.
       if (COUNT < 1_000) return
-      // A generator that has become dull would prove nothing.
+      // Check that the generator still covers many instructions.
       expect(census.kinds).toBeGreaterThan(350)
       expect(tally.traps.get('null')).toBeLessThan(0.8 * done)
       expect(tally.traps.size).toBeGreaterThan(8)
@@ -95,7 +95,7 @@ describe.skipIf('missing' in binaries)('engines, at length', () => {
     PATIENCE,
   )
 
-  it('WSM-1 the control: without the pass the compilers of V8 differ on the same modules', async () => {
+  it('WSM-1 control: without instrumentation the V8 compilers disagree on the same modules', async () => {
     const [liftoff, turbofan] = await Promise.all([
       answersOfV8(V8_COMPILERS.liftoff, 100_000, 400, '--raw'),
       answersOfV8(V8_COMPILERS.turbofan, 100_000, 400, '--raw'),
@@ -104,7 +104,7 @@ describe.skipIf('missing' in binaries)('engines, at length', () => {
     expect(disagreements({ liftoff, turbofan }).length).toBeGreaterThan(0)
   })
 
-  /** Digests of all results, round after round, and the answer made of them. */
+  /** Returns the digests of the results of all rounds, and the workload's final answer. */
   async function digestsOn(executor: Executor, workload: Workload): Promise<string[]> {
     const module = await loadModule(workload.moduleName)
     const { bytes } = instrument(module, { abi: 'askee', maxMemoryBytes: workload.resources.memoryBytes })

@@ -21,7 +21,7 @@ function readAll(reader: FrameReader, bytes: Uint8Array, cuts: readonly number[]
 }
 
 describe('frames', () => {
-  it('SBX-4 what is written is read, however the pipe cuts it', () => {
+  it('SBX-4 decodes frames however the stream is chunked', () => {
     fc.assert(
       fc.property(frames, fc.array(fc.nat()), (sent, cuts) => {
         const bytes = Buffer.concat(sent.map(({ name, payload }) => encodeFrame(name, payload)))
@@ -34,7 +34,7 @@ describe('frames', () => {
     )
   })
 
-  it('SBX-4 noise is refused with a coded error and never anything else', () => {
+  it('SBX-4 random bytes only ever cause a coded error', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 8, maxLength: 200 }), (noise) => {
         try {
@@ -67,7 +67,7 @@ describe('frames', () => {
     }
   })
 
-  it('SBX-4 a header that promises much takes no memory before the bytes come', () => {
+  it('SBX-4 does not allocate a large declared payload before it arrives', () => {
     const caps = { result: 2 ** 32 - 1 }
     const header = encodeFrame('result')
     new DataView(header.buffer).setUint32(4, 2 ** 32 - 1, true)

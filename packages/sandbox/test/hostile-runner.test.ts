@@ -14,10 +14,10 @@ import { countedTask, requestOf, told } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { fakeWarden, forgetFakeWardens, said } from './support/fake-warden.ts'
 
-/** Of runners that start, and of tasks that end by themselves: many at once take a busy machine some seconds. */
+/** Timeout for starting runners and finishing tasks. Many at once take seconds on a busy machine. */
 const PATIENCE = 60_000
 
-/** A runner that an attacker has taken over: says hello, then whatever `script` says. */
+/** A compromised runner: it sends HELLO and then runs `script`. */
 function hostile(script: string): string[] {
   const hello = Buffer.from(encodeFrame('hello', Buffer.from([1, 0, ...Buffer.from('evil')]))).toString('hex')
   const code = `
@@ -68,8 +68,8 @@ function result(trap: number, fuel: bigint, outputLength: number): string {
   return hex('result', payload)
 }
 
-describe('a runner that breaks the rules', () => {
-  it('SBX-4 is killed as fault/engine, and the agent lives', async () => {
+describe('a runner that violates the protocol', () => {
+  it('SBX-4 is killed with fault/engine without crashing the agent', async () => {
     const scripts = [
       `say('00112233445566778899')`,
       `say('${hex('hello')}')`,
@@ -87,7 +87,7 @@ describe('a runner that breaks the rules', () => {
     expect(outcomes).toEqual(scripts.map(() => 'fault/engine'))
   })
 
-  it('SBX-4 ends its task and not the agent when there is no room for what it says', async () => {
+  it('SBX-4 fails only its task if its output cannot be allocated', async () => {
     const warden = await fakeWarden(`say('${said('report', '{"tier":"process","layers":[]}')}');
       say('${said('runner', encodeFrame('hello', Buffer.from('\u0001\u0000evil')))}')`)
     const command = { file: process.execPath, args: hostile(''), niceness: 0 }
@@ -99,7 +99,7 @@ describe('a runner that breaks the rules', () => {
       const runner = start()
       const fault = await new Promise<string>((resolve) => {
         const onFrame = () => {
-          // What V8 throws then.
+          // V8 throws this when an allocation fails.
           throw new RangeError('Array buffer allocation failed')
         }
         runner.listen({ onFrame, onFault: (code, message) => resolve(`${code} ${message}`) })
@@ -110,16 +110,16 @@ describe('a runner that breaks the rules', () => {
     await forgetFakeWardens()
   })
 
-  it('SBX-4 an honest result from the same place is taken', async () => {
+  it('SBX-4 control: a valid result from the same fake runner is accepted', async () => {
     expect(await outcomeWith(`say('${result(0, 100n, 2)}')`)).toBe('0000 null 100')
   })
 
-  it('SBX-4 that dies or says nothing is a fault of this node', async () => {
+  it('SBX-4 causes a node fault if it exits or stays silent', async () => {
     expect(await outcomeWith('process.exit(0)')).toBe('fault/child-died')
     expect(await outcomeWith('', 100)).toBe('fault/wall-time')
   })
 
-  it('SBX-4 is not used when it does not say the right hello, in time', async () => {
+  it('SBX-4 is not used if its HELLO is wrong or late', async () => {
     const starts = [
       poolOf([
         '-e',
@@ -135,7 +135,7 @@ describe('a runner that breaks the rules', () => {
     expect(missing.isGone).toBe(true)
   })
 
-  it('WSM-5 a checkpoint has one envelope, and other bytes another', async () => {
+  it('WSM-5 sealing a checkpoint is deterministic and depends on its content', async () => {
     const [a, b] = [Uint8Array.of(1), Uint8Array.of(2)]
     expect(sealCheckpoint(a, b, a)).toEqual(sealCheckpoint(a, b, a))
     expect(sealCheckpoint(a, b, a)).not.toEqual(sealCheckpoint(b, a, a))

@@ -14,7 +14,7 @@ async function started(init: PortableExecutorInit): Promise<Executor> {
 afterEach(() => executor?.stop())
 
 describe('the portable executor', () => {
-  it('GOV-7 kills a process that takes more memory than its share', async () => {
+  it('GOV-7 kills a process that exceeds its memory limit', async () => {
     const own = await started({})
     // 256 MiB, all of it touched, in a task that has no steps between which the runner could check.
     const fill = '(memory.fill (i32.const 0) (i32.const 1) (i32.const 268435456)) (loop $again (br $again))'
@@ -42,7 +42,7 @@ describe('the portable executor', () => {
     expect([...seen]).toEqual([expect.stringMatching(/^[0-9a-f]{16} stack-overflow \d+$/)])
   })
 
-  it('WSM-2 refuses imports, start sections and memories that no instrumented module has', async () => {
+  it('WSM-2 refuses imports, start sections and memories that instrumentation never produces', async () => {
     const own = await started({ spares: 0 })
     const counters = `
       (global (export "askee_fuel") (mut i64) (i64.const 0)) (global (export "askee_stack") (mut i32) (i32.const 0))`
@@ -62,7 +62,7 @@ describe('the portable executor', () => {
     for (const text of bad) expect(told(await outcomeOf(own, await wat(text)))).toBe('fault/module')
   })
 
-  it('SBX-5 a task from a spare leaves nothing to the next one', async () => {
+  it('SBX-5 a task run on a spare leaves no state for the next task', async () => {
     const own = await started({ spares: 1 })
     const module = await countedTask(`
       (i32.store (i32.const 4) (i32.add (i32.load (i32.const 4)) (i32.const 1)))
@@ -73,7 +73,7 @@ describe('the portable executor', () => {
     }
   })
 
-  it('SBX-5 a spare that died or grew old is not used', async () => {
+  it('SBX-5 does not use a spare that has exited or expired', async () => {
     const own = await started({ spares: 2, spareIdle: 30 })
     const module = await countedTask('')
     for (let round = 0; round < 2; round++) {
@@ -82,7 +82,7 @@ describe('the portable executor', () => {
     }
   })
 
-  it('SBX-3 says less when the tools of Linux are missing', async () => {
+  it('SBX-3 reports fewer layers when the Linux tools are missing', async () => {
     const full = (await started({})).describe().layers
     await executor?.stop()
     const bare = (await started({ wrapper: 'none' })).describe().layers

@@ -31,7 +31,7 @@ afterAll(hurryHeld())
 afterAll(() => rm(folder, { recursive: true, force: true }))
 
 describe.skipIf('missing' in binaries)('the native executor with a real warden', () => {
-  it('GOV-7 holds a task to its share of a processor', async () => {
+  it('GOV-7 enforces the CPU limit of a task', async () => {
     const own = await started()
     const module = await countedTask('(loop $again (br $again))')
     const limits = { wallTime: 60_000, cpuPercent: 20 }
@@ -50,7 +50,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     }
   })
 
-  it('GOV-7 holds engine and task together to what the whole process may take', async () => {
+  it('GOV-7 enforces the process memory limit on engine and task together', async () => {
     const own = await started()
     const pages: [number, number] = [3072, 3072]
     // 192 MiB, all of it touched.
@@ -66,7 +66,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect(told(await outcomeOf(own, module, { limits: wide }))).toMatch(/^ null/)
   })
 
-  it('SBX-3 says what is enforced and what is missing', async () => {
+  it('SBX-3 reports which layers are enforced and which are missing', async () => {
     const { tier, layers, report, engineVersion } = (await started()).describe()
     const enforced = report?.filter((layer) => layer.state === 'enforced').map(({ name }) => name)
     expect(enforced).toContain('no-new-privileges')
@@ -76,7 +76,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
       expect(enforced).toEqual(expect.arrayContaining(['seccomp', 'network-namespace']))
   })
 
-  it('SBX-5 an input larger than the window arrives whole, also when the task was frozen meanwhile', async () => {
+  it('SBX-5 delivers an input larger than the flow-control window, even across a freeze', async () => {
     const own = await started()
     const input = new Uint8Array(5 * 1024 * 1024).map((_, index) => index * 31)
     const module = await runTask(`
@@ -90,13 +90,13 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect(told(await execution.outcome)).toMatch(new RegExp(`^${tail}00005000 null \\d+$`))
   })
 
-  it('SBX-5 answers and kills while a frozen task does not read its input', async () => {
+  it('SBX-5 stays responsive and can kill a frozen task that is not reading its input', async () => {
     const own = await started()
     const module = await runTask('(drop (call $input_size))')
     const input = new Uint8Array(5 * 1024 * 1024)
     for (let delay = 0; delay < 30; delay += 3) {
       const execution = await own.execute(requestOf(module, { input, limits: { wallTime: 30_000 } }))
-      // At another place of the input in every round.
+      // Freeze at a different input offset in each round.
       await new Promise((resolve) => setTimeout(resolve, delay))
       await execution.freeze()
       await execution.usage()
@@ -107,7 +107,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     }
   }, 60_000)
 
-  it('SBX-4 keeps compiled modules under its key, and compiles again what was changed', async () => {
+  it('SBX-4 caches compiled modules under its key, and recompiles tampered files', async () => {
     const directory = join(folder, 'compiled')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await runTask('(call $output_write (i32.const 0) (i32.const 1))')
@@ -123,14 +123,14 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect((await readFile(path)).byteLength).toBe(good.byteLength)
   })
 
-  it('SBX-3 holds tasks as firmly when its folder is named by a relative path', async () => {
+  it('SBX-3 keeps full containment when the cache directory is a relative path', async () => {
     const directory = join(folder, 'relative')
     const own = await started({ cache: { directory: relative(process.cwd(), directory), key: KEY } })
     await outcomeOf(own, await runTask('(call $output_write (i32.const 0) (i32.const 2))'))
     expect(await readdir(directory)).toHaveLength(1)
   })
 
-  it('STO-1 writes compiled modules as PROTOCOL.md says, and nothing of them in clear', async () => {
+  it('STO-1 encrypts compiled modules as specified in PROTOCOL.md', async () => {
     const directory = join(folder, 'sealed')
     const own = await started({ cache: { directory, key: KEY } })
     const used = vi.spyOn(CompiledCache.prototype, 'used')
@@ -152,7 +152,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect(openCompiled(KEY, compiledIdentity(hello, digestOf(compiled!)), file)).toBeUndefined()
   })
 
-  it('CON-5 forgets what was compiled of a module, and a draft of it, and nothing else', async () => {
+  it('CON-5 forget deletes only the compiled code and temporary files of that module', async () => {
     const directory = join(folder, 'forgotten')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await runTask('(call $output_write (i32.const 0) (i32.const 3))')
@@ -165,7 +165,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect(await readdir(directory)).toEqual([strange])
   })
 
-  it('CON-2 says what compiled code takes on disk, never more than it promised, and keeps none that is not to be kept', async () => {
+  it('CON-2 reports cache usage within its stated maximum, and does not cache not-kept modules', async () => {
     const directory = join(folder, 'counted')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await runTask('(call $output_write (i32.const 0) (i32.const 5))')
@@ -186,7 +186,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect((await started()).mostKeptBytes?.()).toBe(0)
   })
 
-  it('SBX-5 notes the use of a compiled module under the name the warden gives it', async () => {
+  it('SBX-5 records cache use under the same file name as the warden', async () => {
     const directory = join(folder, 'noted')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await runTask('(call $output_write (i32.const 0) (i32.const 2))')
@@ -199,8 +199,8 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
   })
 })
 
-describe('the folder of compiled modules', () => {
-  it('SBX-5 loses what was used longest ago when it is over its size, and drafts of killed wardens', async () => {
+describe('the compiled-module cache', () => {
+  it('SBX-5 evicts the least recently used files when full, and temporary files of killed wardens', async () => {
     const directory = join(folder, 'pruned')
     const cache = new CompiledCache(components.clock, { directory, key: KEY, maxBytes: 250 })
     await cache.open()
@@ -214,7 +214,7 @@ describe('the folder of compiled modules', () => {
     expect((await readdir(directory)).sort()).toEqual(['b.compiled', 'c.compiled'])
   })
 
-  it('STO-1 loses what an earlier version kept in clear', async () => {
+  it('STO-1 deletes unencrypted files from an earlier version', async () => {
     const directory = join(folder, 'clear')
     await mkdir(directory)
     for (const [name, start] of [
@@ -227,7 +227,7 @@ describe('the folder of compiled modules', () => {
     expect(await readdir(directory)).toEqual(['b.compiled'])
   })
 
-  it('SBX-5 loses the draft of a warden that was killed when it is opened, and keeps what a living one writes', async () => {
+  it('SBX-5 on opening, deletes temporary files of killed wardens but not of running ones', async () => {
     const directory = join(folder, 'drafts')
     await mkdir(directory)
     const dead = spawnSync(process.execPath, ['--version']).pid

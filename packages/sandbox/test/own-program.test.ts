@@ -5,19 +5,19 @@ import { components } from './quiet-logger.ts'
 
 const MIB = 1024 * 1024
 const FOLDER = new URL('./support/', import.meta.url)
-/** On a busy machine it hardly runs, as any task. */
+/** Timeout. Like any task, the program gets little CPU time on a busy machine. */
 const PATIENCE = 120_000
 
-/** How the program of this folder ends that is asked for this. */
+/** Runs support/own-program.ts with a command and returns the outcome. */
 async function outcomeOf(wish: string, limits: Partial<OwnProgramLimits> = {}): Promise<ExecutionOutcome> {
   const program = { module: new URL('own-program.ts', FOLDER).href, reads: [FOLDER.pathname], writes: [] }
   const usual = { outputBytes: 1000, wallTime: PATIENCE, cpuPercent: 100, processBytes: 256 * MIB }
   return (await runOwnProgram(components, program, utf8(wish), { ...usual, ...limits })).outcome
 }
 
-describe('a function of our own in a process', () => {
+describe('runOwnProgram', () => {
   it(
-    'CMP-7 gives what it returns, and what it throws as a fault; it reads no other files',
+    'CMP-7 returns the output, reports exceptions as faults, and denies access to other files',
     async () => {
       const [returned, thrown, secret] = await Promise.all(
         ['echo', 'throw', 'read /etc/hostname'].map((wish) => outcomeOf(wish)),
@@ -30,7 +30,7 @@ describe('a function of our own in a process', () => {
   )
 
   it(
-    'CMP-7 ends at its limits of memory and time',
+    'CMP-7 enforces memory and time limits',
     async () => {
       const [large, long] = await Promise.all([outcomeOf('fill'), outcomeOf('wait', { wallTime: 300 })])
       expect([large, long]).toMatchObject([{ code: 'fault/host-memory' }, { code: 'fault/wall-time' }])

@@ -7,13 +7,13 @@ import { createPortableExecutor } from '../src/index.ts'
 import { executorAcceptance, requestOf, runTask } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 
-/** That they give way is looked at below: the rest ends on a busy machine too. */
+/** Priority is tested separately below. Normal priority lets the other tests finish on a busy machine. */
 const niceness = 0
 
 executorAcceptance('portable', () => createPortableExecutor(components, { niceness }))
 
-describe.skipIf(!existsSync('/proc/self/autogroup'))('a task beside the programs of a person', () => {
-  it('GOV-6 gives way to them also where the kernel shares the processor between sessions first', async () => {
+describe.skipIf(!existsSync('/proc/self/autogroup'))('a task running alongside the programs of the user', () => {
+  it('GOV-6 has the lowest priority even with autogroup scheduling', async () => {
     const executor = createPortableExecutor(components, { spares: 0 })
     await executor.start()
     const execution = await executor.execute(requestOf(await runTask('(loop $again (br $again))')))
@@ -21,13 +21,13 @@ describe.skipIf(!existsSync('/proc/self/autogroup'))('a task beside the programs
     const groupOf = (id: number) => readFileSync(`/proc/${id}/autogroup`, 'utf8').split(' ')
     expect(groupOf(pid)[0]).not.toBe(groupOf(process.pid)[0])
     expect(getPriority(pid)).toBe(19)
-    // The kernel takes one change in a while, of all programs together.
+    // The kernel rate-limits these changes system-wide.
     await vi.waitFor(() => expect(groupOf(pid).slice(1)).toEqual(['nice', '19\n']), 60_000)
     await execution.kill('seen')
     await executor.stop()
   })
 
-  it('GOV-7 gets about a quarter of a processor when that is its share, and wants more', async () => {
+  it('GOV-7 is throttled to about 25 % of a core when that is its limit', async () => {
     const executor = createPortableExecutor(components, { spares: 0, niceness })
     await executor.start()
     const module = await runTask('(loop $again (br $again))')
@@ -35,7 +35,7 @@ describe.skipIf(!existsSync('/proc/self/autogroup'))('a task beside the programs
     const execution = await executor.execute(requestOf(module, { limits }))
     const [pid = 0] = leavesBelow(process.pid)
     await vi.waitFor(() => expect(processorTime(pid)).toBeGreaterThan(300_000_000n), 60_000)
-    // Nanoseconds that it ran, and that it waited for others.
+    // Nanoseconds spent running and waiting on the run queue.
     const times = () => readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ').map(Number)
     const [before, begun] = [times(), performance.now()]
     await new Promise((resolve) => setTimeout(resolve, 2000))
@@ -43,7 +43,7 @@ describe.skipIf(!existsSync('/proc/self/autogroup'))('a task beside the programs
     const [ran = 0, waited = 0] = times().map((time, index) => (time - (before[index] ?? 0)) / span)
     await execution.kill('measured')
     await executor.stop()
-    // How near over ten seconds: test/e2e/processor-share.heavy.test.ts.
+    // test/e2e/processor-share.heavy.test.ts checks the accuracy over ten seconds.
     expect(ran).toBeLessThan(0.33)
     expect(ran + waited).toBeGreaterThan(0.18)
   }, 100_000)

@@ -10,21 +10,21 @@ async function isHeldBy(init: ChooseExecutorInit): Promise<boolean> {
   return holds
 }
 
-describe('whether a task is held to its share of a processor', () => {
-  it('GOV-7 is said by the portable executor, where the system tells what a process takes', async () => {
+describe('enforcesCpuLimit', () => {
+  it('GOV-7 is true for the portable executor if the system reports CPU usage', async () => {
     const isLinux = process.platform === 'linux'
     expect(await isHeldBy({ policy: 'portable' })).toBe(isLinux)
     expect(await isHeldBy({ policy: 'best', native: { missing: 'a test' } })).toBe(isLinux)
   })
 
   it.skipIf('missing' in locateNative())(
-    'GOV-7 is said by the warden, with a group for it or without',
+    'GOV-7 is true under the warden, with or without a cgroup',
     async () => {
       expect(await isHeldBy({ policy: 'native' })).toBe(true)
     },
   )
 
-  it('GOV-7 goes by layers that are in force, not by those that are known', () => {
+  it('GOV-7 considers only active layers', () => {
     const layer = (name: string, state: 'enforced' | 'missing') => ({ name, state, detail: '' })
     const base = { name: 'x', engine: 'v8', engineVersion: '0', tier: 'process', layers: [] } as const
     expect(holdsProcessorShare(base)).toBe(false)

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 
-describe.runIf(process.platform === 'linux')('programs started from a small process', () => {
-  it('SBX-5 end when whoever asked for them is killed, also while their pipes are on the way', async () => {
+describe.runIf(process.platform === 'linux')('programs started by the helper process', () => {
+  it('SBX-5 exit when the requester is killed, even while their pipes are being passed', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'askee-starter-'))
     const program = join(folder, 'cat')
     copyFileSync('/bin/cat', program)

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { ProgramStarter } from '../src/native/program-starter.ts'
 
-/** `cat`, given a word: what it gave back, and how it ended. */
+/** Pipes text through `cat`, and returns its output and how it exited. */
 async function cat(starter: ProgramStarter, end: 'input' | 'force') {
   const said = Promise.withResolvers<string>()
   const how = Promise.withResolvers<string>()
@@ -27,8 +27,8 @@ async function cat(starter: ProgramStarter, end: 'input' | 'force') {
 const parentOf = (pid: number): number =>
   Number(execFileSync('ps', ['-o', 'ppid=', '-p', String(pid)], { encoding: 'utf8' }))
 
-describe.runIf(process.platform === 'linux')('programs started from a small process', () => {
-  it('SBX-5 have their own pipes, and their end is told however it comes', async () => {
+describe.runIf(process.platform === 'linux')('programs started by the helper process', () => {
+  it('SBX-5 have their own pipes and report every kind of exit', async () => {
     const starter = new ProgramStarter()
     const both = await Promise.all([cat(starter, 'input'), cat(starter, 'force')])
     expect(await Promise.all(both.map(({ said }) => said))).toEqual(['word', 'word'])
@@ -39,7 +39,7 @@ describe.runIf(process.platform === 'linux')('programs started from a small proc
     expect(await missing).toMatch(/ENOENT/)
   })
 
-  it('SBX-5 are given up when that process dies, and the next one starts from another', async () => {
+  it('SBX-5 are reported as ended when the helper dies, and the next program gets a new helper', async () => {
     const starter = new ProgramStarter()
     const held = Promise.withResolvers<number>()
     const given = Promise.withResolvers<string>()

@@ -24,7 +24,7 @@ const NAME = `@askee/native-${process.platform}-${process.arch}`
 const PATIENCE = 240_000
 const built = locateNative({})
 
-describe.skipIf('missing' in built)('the optional package of this system', () => {
+describe.skipIf('missing' in built)('the optional platform package', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-shipped-'))
   const installed = join(folder, 'node_modules', NAME)
   const places = { built: join(folder, 'nothing-built'), shippedBeside: join(folder, 'agent.js') }
@@ -32,7 +32,7 @@ describe.skipIf('missing' in built)('the optional package of this system', () =>
 
   beforeAll(async () => {
     if ('missing' in built) return
-    // Others build while tests run: what is packed is a copy.
+    // Pack a copy, because another build may be running.
     const from = join(folder, 'built')
     mkdirSync(from)
     const seal = process.platform === 'linux' ? [join(dirname(built.warden), 'libaskee_seal.so')] : []
@@ -51,7 +51,7 @@ describe.skipIf('missing' in built)('the optional package of this system', () =>
   }
 
   it(
-    'SBX-1 is packed, installed by npm, found, and holds a task',
+    'SBX-1 can be packed, installed with npm, located and used to sandbox a task',
     async () => {
       expect(locateNative({}, places)).toEqual({ missing: expect.stringContaining(NAME) })
       await install()
@@ -72,7 +72,7 @@ describe.skipIf('missing' in built)('the optional package of this system', () =>
   )
 
   it(
-    'SBX-3 is not used when it is damaged, incomplete or of another version, and says so',
+    'SBX-3 is rejected, with a reason, if it is corrupt, incomplete or of another version',
     async () => {
       await install()
       const manifest = join(installed, 'askee-native.json')
@@ -100,7 +100,7 @@ describe.skipIf('missing' in built)('the optional package of this system', () =>
     PATIENCE,
   )
 
-  it('SBX-1 is looked for only where nothing was built', () => {
+  it('SBX-1 is used only if there is no local build', () => {
     expect(locateNative({}, { ...places, built: dirname((built as { warden: string }).warden) })).toEqual(
       built,
     )

@@ -15,7 +15,7 @@ const binaries = locateNative()
 const WRITE = '(call $output_write (i32.const 0) (i32.const 4))'
 const LARGE = `(data "${'a'.repeat(512 * 1024)}")`
 
-describe.skipIf('missing' in binaries)('the engine that ends a task soonest', () => {
+describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
   const portable = createPortableExecutor(components)
   let onV8 = 0
   let isV8Here = true
@@ -60,11 +60,11 @@ describe.skipIf('missing' in binaries)('the engine that ends a task soonest', ()
     await expect.poll(() => isOnV8(module, changes)).toBe(false)
   })
 
-  it('SBX-3 is wasmtime when the vote counts for that engine', async () => {
+  it('SBX-3 is wasmtime when the request asks for the described engine', async () => {
     expect(await isOnV8(await runTask(WRITE, LARGE), { engine: 'described' })).toBe(false)
   })
 
-  it('SBX-3 is wasmtime where V8 cannot be held', async () => {
+  it('SBX-3 is wasmtime if V8 cannot be sandboxed', async () => {
     isV8Here = false
     const alone = create()
     await alone.start()

@@ -2,7 +2,7 @@ import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { type Spare, SparePool } from '../src/spare-pool.ts'
 
-/** Processes that are ready when the test says so. */
+/** A pool of fake processes whose readiness the test controls. */
 function pool(mostSpares: number) {
   const timers = new VirtualTime()
   const started: { be: () => void; killed: boolean }[] = []
@@ -24,11 +24,11 @@ function pool(mostSpares: number) {
 }
 
 describe('spare processes', () => {
-  it('CMP-4 are more while tasks come sooner than a process starts, and one again after a rest', async () => {
+  it('CMP-4 increase while tasks arrive faster than a process starts, and drop to one when idle', async () => {
     const { timers, started, spares } = pool(3)
     spares.refill('a')
     expect(started).toHaveLength(1)
-    // Nobody is ready: the task waits for the one that will be soonest.
+    // No spare is ready, so the task waits for the oldest.
     const waiting = spares.acquire('a')
     spares.refill('a')
     expect(started).toHaveLength(3)
@@ -43,7 +43,7 @@ describe('spare processes', () => {
     expect(started).toHaveLength(5)
   })
 
-  it('CMP-4 stay one while each is ready before it is wanted', async () => {
+  it('CMP-4 stay at one while each is ready in time', async () => {
     const { started, spares } = pool(3)
     for (let task = 0; task < 5; task++) {
       spares.refill('a')
@@ -54,7 +54,7 @@ describe('spare processes', () => {
     expect(started).toHaveLength(5)
   })
 
-  it('CMP-4 are not started while kinds of tasks take turns, and again once a kind is repeated', async () => {
+  it('CMP-4 are not started while task kinds alternate, only once a kind repeats', async () => {
     const { started, spares } = pool(1)
     const run = async (kind: string): Promise<void> => {
       const acquired = spares.acquire(kind)
@@ -75,7 +75,7 @@ describe('spare processes', () => {
     expect(started).toHaveLength(9)
   })
 
-  it('SBX-5 are all gone once the pool is closed: a task that waited for one starts no other', async () => {
+  it('SBX-5 all exit when the pool closes, and a waiting task starts no new one', async () => {
     const started: Spare[] = []
     const spares = new SparePool<Spare>(new VirtualTime(), {
       spares: 1,

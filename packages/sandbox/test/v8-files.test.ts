@@ -15,7 +15,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
   })
   afterAll(() => rm(folder, { recursive: true, force: true }))
 
-  it('SBX-2 are the libraries that program and libraries name, the script and what seals it, and no other', async () => {
+  it('SBX-2 are exactly the required libraries, the script and the seal library', async () => {
     const init = { program: process.execPath, child: CHILD, seal: join(folder, 'seal.so') }
     const { interpreter, files } = await listV8Files(init)
     const program = await readElf(process.execPath)
@@ -36,14 +36,14 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
     )
   })
 
-  it('SBX-2 are not listed when the program is none', async () => {
+  it('SBX-2 cannot be listed if the program is not an ELF file', async () => {
     const script = join(folder, 'node')
     await writeFile(script, '#!/bin/sh\nexec node "$@"\n'.padEnd(100))
     const init = { program: script, child: CHILD, seal: script }
     await expect(listV8Files(init)).rejects.toMatchObject({ code: 'sandbox/elf' })
   })
 
-  it('SBX-4 damaged headers are refused, and nothing else happens', async () => {
+  it('SBX-4 corrupt ELF headers only ever cause a coded error', async () => {
     const { interpreter } = await readElf(process.execPath)
     const whole = await readFile(interpreter ?? process.execPath)
     const path = join(folder, 'damaged')

@@ -18,7 +18,7 @@ const MIB = 1024 * 1024
 const found = locateV8()
 const binaries = locateNative()
 
-/** What wardens below this process hold, but for their reapers. */
+/** The sandboxed descendants of this process, excluding reapers. */
 function heldProcesses(): number[] {
   const below = (pid: number) =>
     spawnSync('ps', ['-o', 'pid=,comm=', '--ppid', String(pid)], { encoding: 'utf8' })
@@ -54,7 +54,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     calm()
   })
 
-  it('SBX-3 is as well contained as wasmtime, and says what it has less', () => {
+  it('SBX-3 reaches the same tier as wasmtime and reports the layers that it lacks', () => {
     const { name, engine, tier, report, engineVersion } = v8.describe()
     expect({ name, engine, tier }).toEqual({ name: 'v8', engine: 'v8', tier: native.describe().tier })
     expect(engineVersion).toBe(process.versions.v8)
@@ -68,7 +68,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     expect(report?.map((layer) => layer.name)).toContain('listed-root')
   })
 
-  it('SBX-1 has both filters on every thread before a task is there, and stands still as a whole', async () => {
+  it('SBX-1 has both seccomp filters on every thread before a task arrives, and freezes all threads', async () => {
     const execution = await v8.execute(requestOf(await countedTask('(loop $again (br $again))')))
     const [pid = 0, ...others] = heldProcesses()
     expect(others).toEqual([])
@@ -85,7 +85,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     await execution.kill('test over')
   })
 
-  it('GOV-7 holds all threads of a task together to its share of a processor', async () => {
+  it('GOV-7 applies the CPU limit to all threads of a task together', async () => {
     const module = await countedTask('(loop $again (br $again))')
     const execution = await v8.execute(requestOf(module, { limits: { cpuPercent: 20 } }))
     await new Promise((resolve) => setTimeout(resolve, 300))
@@ -97,7 +97,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     expect((after.cpuTime - before.cpuTime) / (after.wallTime - before.wallTime)).toBeLessThan(0.3)
   })
 
-  it('WSM-1 much memory, input and output pass, though threads then fight for locks', async () => {
+  it('WSM-1 handles large memory, input and output despite lock contention', async () => {
     const module = await task({
       pages: [1, 1024],
       body: `(func (export "run") (local i32)
@@ -112,7 +112,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     }
   })
 
-  it('WSM-5 a checkpoint goes on from here on every other executor, and from there here', async () => {
+  it('WSM-5 exchanges checkpoints with every other executor in both directions', async () => {
     const module = await countdown(5_000_000)
     const request = requestOf(module, { input: Uint8Array.of(60), limits: { fuel: (10n ** 15n) as never } })
     const whole = told(await (await portable.execute(request)).outcome)

@@ -12,8 +12,8 @@ import { locateV8 } from './support/held-v8.ts'
 import { hurryHeld } from './support/hurry.ts'
 
 /**
- * Node itself in the runner's place, without its permission model: what a script that somebody else wrote can do there. Native
- * code in that place: test/escape.
+ * Runs untrusted scripts in Node in place of the runner, without Node's permission model. test/escape covers native
+ * code.
  */
 const found = locateV8()
 const SEAL = `process.dlopen({ exports: {} }, '/runner/seal.node')`
@@ -22,7 +22,7 @@ const UNSEALED = 'the runner was ended: it claimed a last filter that the kernel
 const BY_WATCH = "the task's process took more memory than its limit (signal 9)"
 const START_TIMEOUT = 50_000
 
-describe.skipIf('missing' in found)('a hostile script held as V8 is', () => {
+describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => {
   const { warden } = 'missing' in found ? { warden: '' } : found
   let folder = ''
   let calm = (): void => {}
@@ -36,8 +36,8 @@ describe.skipIf('missing' in found)('a hostile script held as V8 is', () => {
   })
 
   /**
-   * What `script` says by `say(text)`, or how its process was ended. It begins when a LOAD comes: then the warden has seen
-   * what holds it, and its end is not a start that failed.
+   * Returns what `script` passes to `say(text)`, or how its process was killed. The script starts on LOAD, after the
+   * warden has verified the sandbox, so its death is not mistaken for a failed start.
    */
   async function inside(script: string, more = ''): Promise<string> {
     const child = await mkdtemp(join(folder, 'child-'))
@@ -78,7 +78,7 @@ describe.skipIf('missing' in found)('a hostile script held as V8 is', () => {
     }
   }
 
-  it('SBX-2 finds no file of the machine, and cannot look for one', async () => {
+  it('SBX-2 cannot read or list host files', async () => {
     const said = await inside(`say([
       () => fs.readFileSync('/etc/passwd'),
       () => fs.readFileSync('/proc/self/status'),
@@ -86,11 +86,11 @@ describe.skipIf('missing' in found)('a hostile script held as V8 is', () => {
       ...['/', '/runner', '/lib'].map((folder) => () => fs.readdirSync(folder)),
       () => fs.readFileSync('/runner/main.cjs').length > 0,
     ].map(attempt).join(' '))`)
-    // No such name in the root; folders that Landlock does not let it read; what is there is read.
+    // Paths outside the root do not exist, Landlock denies listing directories, and mounted files are readable.
     expect(said).toBe('ENOENT ENOENT ENOENT EACCES EACCES EACCES did it: true')
   })
 
-  it('SBX-2 is killed by the first filter when it opens a file for writing, its own too', async () => {
+  it('SBX-2 is killed by the first seccomp filter when it opens any file for writing', async () => {
     const attempts = [
       ...['/runner/main.cjs', '/lib/libc.so.6', '/runner/new'].map((path) => [path, 'r+']),
       ...['w', 'a'].map((flags) => ['/runner/new', flags]),
@@ -99,50 +99,50 @@ describe.skipIf('missing' in found)('a hostile script held as V8 is', () => {
       expect(await inside(`say(attempt(() => fs.openSync('${path}', '${flags}')))`)).toBe(BY_FILTER)
   })
 
-  it('SBX-1 is killed by the first filter when it wants a socket or a process', async () => {
+  it('SBX-1 is killed by the first seccomp filter when it creates a socket or a process', async () => {
     const connect = `require('node:net').connect(9, '127.0.0.1').on('error', (error) => say(error.code))`
     expect(await inside(connect)).toBe(BY_FILTER)
     const spawn = `say(attempt(() => require('node:child_process').spawnSync('/runner/main.cjs').error.code))`
     expect(await inside(spawn)).toBe(BY_FILTER)
   })
 
-  it('SBX-1 signals nobody: the first filter answers', async () => {
+  it('SBX-1 is denied sending signals by the first seccomp filter', async () => {
     const said = await inside(
       `say([1, 0, -1].map((pid) => attempt(() => process.kill(pid, 'SIGTERM'))).join(' '))`,
     )
     expect(said).toBe('EPERM EPERM EPERM')
   })
 
-  it('SBX-1 once sealed opens nothing: the last filter answers', async () => {
+  it('SBX-1 is denied opening files by the final seccomp filter once sealed', async () => {
     const open = `attempt(() => fs.readFileSync('/runner/main.cjs').length > 0)`
     expect(await inside(`say(${open})`)).toBe('did it: true')
     expect(await inside(`${SEAL}; say(${open})`)).toBe('ENOENT')
   })
 
-  it('SBX-1 once sealed is killed by the last filter when it starts a thread or seals itself anew', async () => {
+  it('SBX-1 is killed by the final seccomp filter when it starts a thread or seals itself again', async () => {
     const worker = `const { Worker } = require('node:worker_threads')
       ${SEAL}
       new Worker('0', { eval: true }).on('online', () => say('did it'))`
     expect(await inside(worker)).toBe(BY_FILTER)
-    // The first of the threads that wait for files.
+    // This starts the first thread of libuv's pool.
     const stat = `fs.stat('/runner/main.cjs', () => say('did it'))`
     expect(await inside(stat)).toBe('did it')
     expect(await inside(`${SEAL}; ${stat}`)).toBe(BY_FILTER)
     expect(await inside(`${SEAL}; ${SEAL}; say('did it')`)).toBe(BY_FILTER)
   })
 
-  it('SBX-1 is ended when it says that it is sealed and is not', async () => {
+  it('SBX-1 is killed if it falsely claims to be sealed', async () => {
     const said = await inside(`send(33, Buffer.alloc(0)); setTimeout(() => say('did it'), 1000)`)
     expect(said).toBe(UNSEALED)
   })
 
-  it('GOV-7 gets no memory beyond its limit of data, touched or not', async () => {
+  it('GOV-7 cannot allocate beyond its data limit, even without touching the memory', async () => {
     const hog = `say(attempt(() => Buffer.allocUnsafeSlow(1 << 30).length))`
     expect(await inside(hog, memory(160))).toBe('ERR_MEMORY_ALLOCATION_FAILED')
     expect(await inside(hog, memory(2048))).toBe('did it: 1073741824')
   })
 
-  it('GOV-7 is ended by the watch when it fills memory that the limit of data has left it for code', async () => {
+  it('GOV-7 is killed by the memory monitor when it fills the allowance meant for code', async () => {
     const statements = JSON.stringify('a?.b;'.repeat(20_000))
     const hog = `require('node:v8').setFlagsFromString('--always-sparkplug')
         const kept = []

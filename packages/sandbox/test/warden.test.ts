@@ -12,7 +12,7 @@ const report = (tier: string) =>
 const hello = (text: string) => said('runner', encodeFrame('hello', Buffer.from(`\u0001\u0000${text}`)))
 const GOOD = `${report('contained')}${hello('wasmtime 1.2.3')}`
 
-/** An executor on a program in a warden's place whose first start, the probe, is honest. */
+/** An executor with a fake warden that behaves correctly only on its first start, the probe. */
 async function executorOn(script: string): Promise<Executor> {
   const warden = await fakeWarden(`if (count === 0) say('${GOOD}'); else { ${script} }`)
   const executor = createNativeExecutor(components, { binaries: { warden, runner: '/nowhere' }, spares: 0 })
@@ -35,7 +35,7 @@ async function outcomeOn(script: string, limits: Partial<ExecutionLimits> = {}):
 describe.skipIf(process.platform === 'win32')('the native executor', () => {
   afterAll(forgetFakeWardens)
 
-  it('SBX-3 gives no task to a warden that holds less than was promised at the start', async () => {
+  it('SBX-3 gives no task to a warden that reports a weaker tier than at start-up', async () => {
     const silent = await outcomeOn(`say('${report('process')}${hello('wasmtime 1.2.3')}')`)
     expect(silent).toMatch(/^fault\/start .*expected the tier contained, found process/)
     const refused = await outcomeOn(
@@ -44,14 +44,14 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     expect(refused).toMatch(/^fault\/start .*expected the tier contained/)
   })
 
-  it('SBX-3 demands in every policy the tier that was found', async () => {
+  it('SBX-3 requires the probed tier in every policy', async () => {
     const asks = await outcomeOn(
       `if (/^tier contained$/m.test(policy) && /^cpu-percent 100$/m.test(policy)) say('${said('refused', 'policy: as expected')}')`,
     )
     expect(asks).toContain('policy: as expected')
   })
 
-  it('GOV-7 demands in every policy the limits of the task', async () => {
+  it('GOV-7 includes the limits of the task in every policy', async () => {
     const wanted = ['cpu-percent 25', 'output-bytes 77']
     const script = `const lines = policy.split('\\n')
       const has = ${JSON.stringify(wanted)}.every((line) => lines.includes(line))
@@ -61,7 +61,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     expect(await outcomeOn(script, limits)).toContain('policy: as expected')
   })
 
-  it('SBX-3 fails to start where the demanded tier is not reached, or nothing is', async () => {
+  it('SBX-3 fails to start if the required tier, or any containment, is unavailable', async () => {
     const start = (warden: string, startTimeout = 60_000) =>
       createNativeExecutor(components, {
         binaries: { warden, runner: '/nowhere' },
@@ -87,7 +87,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     expect(other).toMatch(/^fault\/start .*expected "wasmtime 1.2.3", received "wasmtime 6.6.6"/)
   })
 
-  it('SBX-4 a warden or runner that breaks the rules is a fault, and the agent lives', async () => {
+  it('SBX-4 reports a protocol violation by warden or runner as a fault, without crashing', async () => {
     const lies = [
       said('frozen', Buffer.alloc(5)),
       said('exit', Buffer.alloc(3)),
@@ -103,13 +103,13 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     for (const outcome of outcomes) expect(outcome).toMatch(/^fault\/engine /)
   })
 
-  it('SBX-4 a breach in the moment between start and task is told as what it is', async () => {
+  it('SBX-4 reports a protocol violation that occurs between start-up and the task', async () => {
     expect(await outcomeOn(`say('${GOOD}${said('frozen', Buffer.alloc(5))}')`)).toMatch(
       /^fault\/(engine|start) .*frozen/,
     )
   })
 
-  it('SBX-5 says why a runner ended that gave no answer', async () => {
+  it('SBX-5 reports why a runner exited without a result', async () => {
     const ended = (kind: number, code: number, cause: number) => {
       const payload = Buffer.from([kind, code, 0, 0, 0, cause])
       return outcomeOn(
@@ -134,7 +134,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     expect(decodeExit(Buffer.from([0, 7, 0, 0, 0, 0])).message).toContain('exit code 7')
   })
 
-  it('SBX-5 sends no more of a task than the warden has room for', () => {
+  it('SBX-5 sends no more task data than the warden has granted credit for', () => {
     const chunks: number[] = []
     const window = new TaskWindow((chunk) => chunks.push(chunk.byteLength))
     const sum = () => chunks.reduce((total, bytes) => total + bytes, 0)

@@ -29,7 +29,7 @@ const EXECUTORS: readonly (readonly [string, boolean, () => Executor])[] = [
   ['portable', true, () => createPortableExecutor(components, { spares: 0, niceness: 0 })],
 ]
 
-/** Of a process that may just have ended. */
+/** Reads a /proc file of a process that may have just exited. */
 function read(pid: number, file: string): string {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'utf8').trim()
@@ -38,7 +38,7 @@ function read(pid: number, file: string): string {
   }
 }
 
-/** Runners below this test's process: the small one that starts wardens stands between. */
+/** The runners among this process's descendants, including those started through the helper process. */
 function runners(pid = process.pid): number[] {
   const children = read(pid, `task/${pid}/children`).split(' ').filter(Boolean).map(Number)
   const own = children.filter(
@@ -101,8 +101,8 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
     await untilGone(runners())
   })
 
-  it('SBX-1 share a process, and find nothing that another left', async () => {
-    // Says what it finds in memory, in a new page and in a global, and writes over all three.
+  it('SBX-1 share a process but see no state from earlier tasks', async () => {
+    // Outputs the contents of memory, a new page and a global, then overwrites all three.
     const module = await countedTask(
       `(i32.store8 (i32.const 1) (memory.grow (i32.const 1)))
        (i32.store8 (i32.const 2) (i32.load8_u (i32.const 70000)))
@@ -127,7 +127,7 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
     await untilGone([...seen])
   })
 
-  it('GOV-7 are each told of their own processor time', async () => {
+  it('GOV-7 each report only their own CPU time', async () => {
     const module = await runTask(
       `(local i32) (if (call $input_size) (then (loop $again
         (br_if $again (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 300000000))))))`,
@@ -145,7 +145,7 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
   it.each([
     [2048, 5],
     [400, 15],
-  ])('GOV-7 with %d pages each take no more than one of them may, %d times', async (pages, rounds) => {
+  ])('GOV-7 with %d pages each stay within the memory limit of one task over %d runs', async (pages, rounds) => {
     const module = await task({
       pages: [1, pages],
       body: `(func (export "run") (if (i32.ne (memory.grow (i32.const ${pages - 1})) (i32.const 1)) (then unreachable))
@@ -162,7 +162,7 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
     await untilGone([...seen])
   })
 
-  it('WSM-5 take their turns in steps too', async () => {
+  it('WSM-5 share a process when they are stepwise too', async () => {
     const module = await countdown(1)
     for (const length of [3, 1, 2]) {
       const { told } = await run(requestOf(module, { series: 'steps', input: Uint8Array.of(length) }))
@@ -173,7 +173,7 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
     await untilGone(runners())
   })
 
-  it('SBX-1 share it with no other series, module or limits, and with none after a checkpoint was asked for', async () => {
+  it('SBX-1 do not share a process across series, modules or limits, or after a checkpoint request', async () => {
     const module = await countedTask('')
     const request = requestOf(module, { series: 'c' })
     await run(request)
@@ -200,7 +200,7 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
     expect(runners().length).toBeLessThan(before.length)
   })
 
-  it('CON-5 none waits for more once the series is ended, or nothing came for a second', async () => {
+  it('CON-5 leave no idle process once the series ends or after one idle second', async () => {
     const module = await countedTask('')
     await run(requestOf(module, { series: 'f' }))
     const waiting = runners()

@@ -1,6 +1,6 @@
 /**
- * Makes `build/adapter.wasm`: copied from `compiled/` where that was made from the same sources, else compiled. With `--keep` it is
- * compiled, and becomes the new `compiled/`.
+ * Builds `build/adapter.wasm`, by copying it from `compiled/` if the sources are unchanged, or else by compiling.
+ * `--keep` always compiles and updates `compiled/`.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -10,14 +10,14 @@ import {
 
 export const WASI_MODULE = 'wasi_snapshot_preview1'
 const PAGE_BYTES = 65_536
-/** 8 MiB, what a program has on Linux. assembly/memory.ts has the same number. */
+/** 8 MiB, the default stack size on Linux. Must match assembly/memory.ts. */
 const STACK_PAGES = 128
-/** No more of a task's memory than one part in so many becomes stack. */
+/** The stack takes at most the task's memory divided by this. */
 const LARGEST_PART = 4
 
 /**
- * `plain`: the task's input is the program's standard input, its output the standard output. `described`: they are what
- * `describeInput` makes and `readOutput` reads.
+ * `plain`: the task's input and output are the program's stdin and stdout. `described`: they use the formats of
+ * `encodeProgramInput` and `readOutput`.
  */
 export type InputForm = 'plain' | 'described'
 
@@ -25,7 +25,11 @@ const STACK_WARNING =
   'The stack of this program may have only 64 KiB. Larger local variables or deep recursion would overwrite its other data and give wrong ' +
   'results without an error. Link it with -Wl,--stack-first,-z,stack-size=8388608.'
 
-/** The program with the adapter under it, and what may go wrong when it runs. @throws AskeeError `wasm/*`; `wasi/not-built` */
+/**
+ * Links the WASI adapter into a program. Returns the module and warnings about possible run-time problems.
+ *
+ * @throws AskeeError `wasm/*`; `wasi/not-built`
+ */
 export async function linkAdapter(
   program: Uint8Array,
   memoryBytes: number,

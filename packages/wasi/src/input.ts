@@ -1,20 +1,20 @@
 import { AskeeError, utf8 } from '@askee/core'
 
 export interface ProgramFile {
-  /** Relative, with `/` between its parts. */
+  /** Relative path with `/` separators. */
   readonly path: string
   readonly bytes: Uint8Array
 }
 
-/** What a program is started with. */
+/** The arguments, environment, stdin and files of a program. */
 export interface ProgramInput {
-  /** The program's own name first. */
+  /** Command-line arguments, starting with the program name. */
   readonly args: readonly string[]
   readonly env?: Readonly<Record<string, string>>
   readonly stdin?: Uint8Array
-  /** In the program's folder, to be read only. */
+  /** Read-only files in the program's working directory. */
   readonly files?: readonly ProgramFile[]
-  /** Seeds its random numbers: 8 bytes. */
+  /** 8-byte seed for the program's random numbers. */
   readonly seed: Uint8Array
 }
 
@@ -30,10 +30,12 @@ interface Entry {
 }
 
 /**
- * The input of a task whose module was prepared with `input: 'described'`. Numbers are little-endian, of four bytes, and count
- * from its beginning. Head: its length with all names, 8 bytes of seed, and for arguments, environment and standard input
- * what assembly/adapter.ts reads; entries of files and folders; texts; contents.
- * @throws AskeeError `wasi/input` for texts with a zero in them and for paths that lead out of the folder
+ * Encodes the input for a module that was prepared with `input: 'described'`. The layout is: header, file and directory
+ * entries, strings, contents. The header holds its own length including all names, the 8-byte seed, and the fields for
+ * arguments, environment and stdin that assembly/adapter.ts reads. Numbers are little-endian u32, and offsets count
+ * from the start of the input.
+ *
+ * @throws AskeeError `wasi/input` for strings that contain NUL and for paths that escape the directory
  */
 export function describeInput({ args, env = {}, stdin, files = [], seed }: ProgramInput): Uint8Array {
   const entries = entriesOf(files)
@@ -73,12 +75,12 @@ export function describeInput({ args, env = {}, stdin, files = [], seed }: Progr
   return out
 }
 
-/** Whether a path stays in the folder that it starts from, on every system. */
+/** Whether a relative path stays inside its base directory on every operating system. */
 export function isInnerPath(path: string): boolean {
   return path.split('/').every((part) => !['', '.', '..'].includes(part) && !/[\0\\]/.test(part))
 }
 
-/** Files, each after the folders it lies in; folders are named by their place from 1 on. */
+/** Lists the files, each after its parent directories. Directories are referenced by their 1-based index. */
 function entriesOf(files: readonly ProgramFile[]): Entry[] {
   const entries: Entry[] = []
   const folders = new Map<string, number>([['', 0]])

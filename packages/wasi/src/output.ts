@@ -2,13 +2,13 @@ import { isUtf8 } from 'node:buffer'
 import { AskeeError } from '@askee/core'
 import { isInnerPath, type ProgramFile } from './input.ts'
 
-/** What a program left. */
+/** The streams, files and exit code that a program produced. */
 export interface ProgramOutput {
   readonly stdout: Uint8Array
   readonly stderr: Uint8Array
-  /** Files it made and did not delete, in the order in which it made them. No path leads out of a folder. */
+  /** Files that the program created and did not delete, in creation order. No path escapes the directory. */
   readonly files: readonly ProgramFile[]
-  /** Null when it did not come to its end: the task's trap says why. */
+  /** Null if the program did not finish; the task's trap gives the reason. */
   readonly exitCode: number | null
 }
 
@@ -19,9 +19,10 @@ const FILE = 3
 const HEAD_BYTES = 5
 
 /**
- * Reads the output of a task whose module was prepared with `input: 'described'`: records, each a kind (one byte), a length
- * (four, little-endian) and that many bytes. A trap may have cut the last one short.
- * @throws AskeeError `wasi/output` for bytes that no such task gives
+ * Decodes the output of a module that was prepared with `input: 'described'`. It is a sequence of records: kind (u8),
+ * length (little-endian u32) and payload. A trap may have truncated the last one.
+ *
+ * @throws AskeeError `wasi/output` if the output is malformed
  */
 export function readOutput(output: Uint8Array): ProgramOutput {
   const view = new DataView(output.buffer, output.byteOffset, output.byteLength)
@@ -60,7 +61,7 @@ function fileOf(record: Uint8Array): ProgramFile {
   return { path, bytes: record.subarray(4 + length) }
 }
 
-/** A program names its files by any bytes. What is no text, and what parts folders on other systems, becomes `%5C`. */
+/** File names are arbitrary bytes. Invalid text and other systems' path separators are percent-encoded, as in `%5C`. */
 function pathOf(name: Buffer): string {
   const [encoding, strange] = isUtf8(name)
     ? (['utf8', /[\0\\]/g] as const)

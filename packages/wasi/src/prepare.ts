@@ -11,31 +11,32 @@ import { type InputForm, linkAdapter, WASI_MODULE } from './adapter.ts'
 import { reasonsToRefuse } from './reasons.ts'
 
 export interface PrepareOptions {
-  /** Memory that the task is given. Written into modules that declare no maximum. */
+  /** The task's memory limit. It becomes the maximum of a module that declares none. */
   readonly memoryBytes: number
-  /** Of a program for WASI. Default `plain`. */
+  /** Input and output format of a WASI program. Default `plain`. */
   readonly input?: InputForm
-  /** `deep`: functions may call one another eight times as deeply, as in every program for WASI. Older nodes take no such task. */
+  /** `deep` allows eight times the call depth, as WASI programs always get. Older nodes reject such tasks. */
   readonly stack?: 'usual' | 'deep'
 }
 
 export interface PreparedTask {
-  /** To be signed and sent. */
+  /** The module to sign and send. */
   readonly module: Uint8Array
-  /** Of what the compiler wrote: other versions of Askee may make another module of it. */
+  /** Digest of the compiler's output. Other versions of Askee may prepare a different module from it. */
   readonly source: Digest
   readonly admission: Admission
-  /** Whether it is a program for WASI preview 1, or a task that calls the interface of tasks itself. */
+  /** `program` for a WASI preview 1 program, `task` for a module that uses the task interface directly. */
   readonly kind: 'program' | 'task'
-  /** Functions for a network that a program imports: they answer that there is none. */
+  /** Socket functions that the program imports. They always fail, because tasks have no network. */
   readonly networkFunctions: readonly string[]
-  /** Ways in which the task may give wrong results, each with its remedy. Show them to the person. */
+  /** Ways in which the task may give wrong results, each with a remedy. Show them to the user. */
   readonly warnings: readonly string[]
 }
 
 /**
- * The module that nodes run, made of what a compiler wrote: the same bytes for the same module and options.
- * @throws AskeeError `wasm/*`; its message gives every reason at once, and how to build the module instead
+ * Converts a compiler's output into the module that nodes run. The conversion is deterministic.
+ *
+ * @throws AskeeError `wasm/*`, whose message lists all problems and how to build the module instead
  */
 export async function prepareTask(
   bytes: Uint8Array,
@@ -68,7 +69,7 @@ export async function prepareTask(
   }
 }
 
-/** The refusal with what the person can do about it. */
+/** Adds advice for the user to an admission error. */
 function explained(error: unknown, reasons: readonly string[]): unknown {
   if (!(error instanceof AskeeError) || !(WASM_ERROR_CODES as readonly string[]).includes(error.code))
     return error
@@ -78,7 +79,7 @@ function explained(error: unknown, reasons: readonly string[]): unknown {
   return new AskeeError(error.code, text, error.details, { cause: error })
 }
 
-/** How to build without what was found, where the survey has not said it already. */
+/** Build advice by error code, used when the module survey has given none. */
 const ADVICE: Readonly<Record<string, string>> = {
   'wasm/threads': 'Build it for one thread: without -pthread and without the target feature atomics.',
   'wasm/relaxed-simd': 'Its results differ between processors. Build it without -mrelaxed-simd.',

@@ -1,13 +1,13 @@
 import type { ModuleSurvey } from '@askee/wasm'
 import { WASI_MODULE } from './adapter.ts'
 
-/** How many names of one kind are listed. */
+/** Maximum number of names listed for each problem. */
 const NAMED = 5
 
 const HOW =
   'clang --target=wasm32-wasi, cargo build --target wasm32-wasip1, or GOOS=wasip1 GOARCH=wasm go build'
 
-/** Who else imports functions, and what to do instead. The first that fits names an import. */
+/** Toolchains recognized by their imports, with advice for each. The first match wins. */
 const MAKERS: readonly {
   readonly fits: (module: string, name: string) => boolean
   readonly says: string
@@ -46,7 +46,9 @@ const MAKERS: readonly {
 
 const OTHERS = 'It needs functions that no node provides'
 
-/** Why no node can run such a module, all reasons at once, each with what to do. Empty when nothing is seen from outside. */
+/**
+ * Lists the problems visible in a module's format, imports and memory that prevent it from running, each with a remedy.
+ */
 export function reasonsToRefuse({ form, imports, sharedMemory }: ModuleSurvey): readonly string[] {
   if (form === 'component') {
     return [`It is a component (WASI 0.2). Build a module for WASI 0.1 (preview 1) instead: ${HOW}.`]

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { COMPILED, compileAdapter } from '../scripts/compile.ts'
 
-it('WSM-2 the adapter in the tree is what the compiler makes of its sources', async () => {
+it('WSM-2 the checked-in adapter equals a fresh compilation of its sources', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'askee-adapter-'))
   try {
     const output = join(folder, 'adapter.wasm')

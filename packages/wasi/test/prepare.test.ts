@@ -13,7 +13,7 @@ const refusal = (bytes: Uint8Array): Promise<{ code: string; message: string }> 
     (error) => error,
   )
 
-/** A program that imports `imports` and does `code` between its start and a jump home. */
+/** Builds a WASI program whose start function runs the code that `change` returns. */
 function program(change: (builder: ModuleBuilder) => Code): Uint8Array {
   const builder = new ModuleBuilder()
   const code = change(builder)
@@ -26,19 +26,19 @@ async function run(bytes: Uint8Array, options: Partial<PrepareOptions> = {}, inp
   return runInV8(instrument(module, { maxMemoryBytes: MEMORY.memoryBytes }).bytes, { input })
 }
 
-describe('what compilers make', () => {
-  it('WSM-2 gives memory without a maximum the one that is asked for, the same bytes each time', async () => {
+describe('prepareTask', () => {
+  it('WSM-2 deterministically sets the requested maximum on a memory that declares none', async () => {
     const builder = new ModuleBuilder().memory(1, null).exportMemory()
     const bytes = builder.exportFunction('run', builder.func([], [], [], [])).bytes()
     const { module, admission, kind } = await prepareTask(bytes, MEMORY)
     expect([kind, admission.memory]).toEqual(['task', { min: 1, max: 4 }])
     expect(instrument(module).admission.memory).toEqual({ min: 1, max: 4 })
     expect((await prepareTask(bytes, MEMORY)).module).toEqual(module)
-    // What declares one is sent as it is.
+    // A module that declares a maximum is left unchanged.
     expect((await prepareTask(module, { memoryBytes: 9 * 65_536 })).module).toEqual(module)
   })
 
-  it('WSM-2 gives a task that calls itself 10,000 deep the stack for it, if that is asked for', async () => {
+  it('WSM-2 allows recursion 10,000 deep when a deep stack is requested', async () => {
     const builder = new ModuleBuilder().memory(1, 1).exportMemory()
     const depth = builder.func(
       [type.i32],
@@ -55,7 +55,7 @@ describe('what compilers make', () => {
     expect((await prepareTask(module, { ...MEMORY, stack: 'deep' })).module).toEqual(module)
   })
 
-  it('WSM-2 traps when a node refuses memory that the program was prepared for, but not beyond it', async () => {
+  it('WSM-2 traps if a node denies memory within the prepared limit, but not beyond it', async () => {
     const growing = (pages: number) =>
       program((builder) => {
         builder.importFunction(WASI, 'sched_yield', [], [type.i32])
@@ -71,7 +71,7 @@ describe('what compilers make', () => {
     expect(surveyModule(module).exports).toContain('memory_guard_16')
   })
 
-  it('WSM-2 says what the person did and how to build it, all reasons at once', async () => {
+  it('WSM-2 reports all problems at once, with build advice', async () => {
     const component = Uint8Array.of(0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0)
     expect((await refusal(component)).message).toMatch(/component.*WASI 0\.1.*clang --target=wasm32-wasi/s)
     const threads = new ModuleBuilder()
@@ -88,7 +88,7 @@ describe('what compilers make', () => {
     expect((await refusal(wide)).message).toContain('--memory-mb')
   })
 
-  it('WSM-2 warns of a stack that can overwrite data and was not moved, and of no other', async () => {
+  it('WSM-2 warns only about a stack that can overwrite data and could not be moved', async () => {
     const MIB = 1_048_576
     const warningsOf = async (top: number, dataAt: number, memoryBytes: number) => {
       const bytes = program((builder) => {
@@ -105,7 +105,7 @@ describe('what compilers make', () => {
     expect(await warningsOf(9 * MIB, 1024, 32 * MIB), 'large static variables').toEqual(warned)
   })
 
-  it('WSM-2 refuses a function of WASI that there is not, by its name', async () => {
+  it('WSM-2 rejects an unknown WASI function by name', async () => {
     const unknown = program((builder) => {
       builder.importFunction(WASI, 'fd_teleport', [type.i32], [type.i32])
       return []
@@ -118,7 +118,7 @@ describe('what compilers make', () => {
 })
 
 describe('the adapter', () => {
-  /** Exits with `code` inside of a function that would write afterwards. */
+  /** A program that exits with `code` in a function that would otherwise go on to write output. */
   const exiting = (code: number): Uint8Array =>
     program((builder) => {
       const exit = builder.importFunction(WASI, 'proc_exit', [type.i32], [])
@@ -137,11 +137,11 @@ describe('the adapter', () => {
       return [0x10, inner, 0x1a, 0x1a, i32(0), i32(1), 0x10, write]
     })
 
-  it('WSM-6 ends a program where it exits, and not by a trap', async () => {
+  it('WSM-6 ends a program at proc_exit without a trap', async () => {
     expect(await run(exiting(0))).toMatchObject({ trap: null, output: new Uint8Array(2) })
   })
 
-  it('WSM-6 makes an exit code other than 0 a trap where only standard output is the result', async () => {
+  it('WSM-6 turns a nonzero exit code into a trap in plain mode', async () => {
     expect(await run(exiting(3))).toMatchObject({ trap: 'unreachable', output: new Uint8Array(2) })
     const input = describeInput({ args: ['x'], seed: new Uint8Array(8) })
     const silent = program((builder) => {
@@ -152,7 +152,7 @@ describe('the adapter', () => {
     expect([trap, readOutput(output).exitCode]).toEqual([null, -3])
   })
 
-  it('WSM-6 shows a program memory that is its own, zero and without gaps, whatever lies above', async () => {
+  it('WSM-6 gives a program contiguous zeroed memory and hides the pages of the adapter', async () => {
     // Memory grows by a page between two reads of standard input, which needs the memory of the adapter.
     const bytes = program((builder) => {
       const read = builder.importFunction(WASI, 'fd_read', new Array<number>(4).fill(type.i32), [type.i32])
@@ -187,7 +187,7 @@ describe('the adapter', () => {
     expect(text).toBe('\x01abc\x01\x02\0\0\0def\x02\xff\x03')
   })
 
-  it('WSM-6 seeds random numbers from the input, and moves the clock only by looks and sleep', async () => {
+  it('WSM-6 seeds random numbers from the input, and advances the clock only on reads and sleeps', async () => {
     const bytes = program((builder) => {
       const random = builder.importFunction(WASI, 'random_get', [type.i32, type.i32], [type.i32])
       const parameters = [type.i32, type.i64, type.i32]
@@ -207,7 +207,7 @@ describe('input and output of programs', () => {
   const fileNamed = (name: Uint8Array): Uint8Array =>
     Uint8Array.of(3, 4 + name.length, 0, 0, 0, name.length, 0, 0, 0, ...name)
 
-  it('WSM-6 takes no path that leads out of a folder, from either side', () => {
+  it('WSM-6 rejects input and output paths that escape the directory', () => {
     const seed = new Uint8Array(8)
     for (const path of ['../a', 'a/../b', '/a', 'a//b', '.', '']) {
       const files = [{ path, bytes: new Uint8Array() }]
@@ -220,13 +220,13 @@ describe('input and output of programs', () => {
     expect(() => describeInput({ args: [], files, seed })).toThrow('inside of the program')
   })
 
-  it('WSM-6 reads files whatever bytes a program named them by', () => {
+  it('WSM-6 decodes output files whose names are arbitrary bytes', () => {
     const names = [utf8('..\\größe'), Buffer.from('gr\xf6\xdfe\\', 'latin1')]
     const paths = names.map((name) => readOutput(fileNamed(name)).files[0]?.path)
     expect(paths).toEqual(['..%5Cgröße', 'gr%F6%DFe%5C'])
   })
 
-  it('WSM-6 reads what a trap cut short, and nothing that no program writes', () => {
+  it('WSM-6 accepts output truncated by a trap and rejects malformed output', () => {
     const cut = Uint8Array.of(1, 2, 0, 0, 0, 65, 66, 2, 9, 0, 0, 0, 67)
     const { stdout, stderr, exitCode } = readOutput(cut)
     expect([Buffer.from(stdout).toString(), Buffer.from(stderr).toString(), exitCode]).toEqual([

@@ -1,6 +1,6 @@
 /**
- * M-4: what the pass costs. `node packages/wasm/bench/pass.ts` measures modules of its own; the workspace's bench
- * gives the real workloads to `measurePass`.
+ * Measures the overhead of instrumentation (M-4). `node packages/wasm/bench/pass.ts` uses built-in modules; the
+ * workspace benchmark passes the real workloads to `measurePass`.
  */
 import { check, instrument } from '../src/index.ts'
 import {
@@ -65,7 +65,7 @@ function measureCase({ name, module, input }: PassCase, rounds: number): PassRow
   }
 }
 
-/** Processor milliseconds of `repeats` runs, each in an instance made before. */
+/** CPU milliseconds for `repeats` runs, excluding instantiation. */
 function cpuOf(module: object, input: Uint8Array, repeats: number): number {
   const entries = Array.from({ length: repeats }, () => {
     const exported = instantiate(module, input)
@@ -106,7 +106,7 @@ function median(values: readonly number[]): number {
   return sorted[sorted.length >> 1] as number
 }
 
-/** Megabytes of module a second that admission and the whole pass read. */
+/** Measures the throughput of admission and of the whole pass, in MB/s. */
 export function measureSpeed(): { checkMBps: number; instrumentMBps: number } {
   const modules = Array.from({ length: 300 }, (_, seed) => generateModule(seed))
   const bytes = modules.reduce((sum, { byteLength }) => sum + byteLength, 0)

@@ -2,7 +2,7 @@ import { type Digest, digestBytes, domainHash, type Fuel, utf8 } from '@askee/co
 import { PASS_VERSION } from './constants.ts'
 import type { TrapCode } from './trap.ts'
 
-/** What a task ended with, and for what. */
+/** A task's result, with the module and input that produced it. */
 export interface ResultParts {
   /** Digest of the module before the pass. */
   readonly module: Digest

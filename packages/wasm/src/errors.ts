@@ -27,7 +27,7 @@ export const WASM_ERROR_CODES = [
 export type WasmErrorCode = (typeof WASM_ERROR_CODES)[number]
 
 export interface WasmErrorDetails {
-  /** Byte offset in the module where the offence stands. */
+  /** Byte offset of the violation in the module. */
   readonly offset: number
 }
 
@@ -39,17 +39,17 @@ export function isRefusal(error: unknown): error is WasmError {
 
 /** Characters that change how text around them is shown, or are not shown: controls, formats (bidi among them), separators. */
 const UNSEEN = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
-/** UTF-16 units of a name from a module that are shown. */
+/** Maximum length, in UTF-16 code units, of a module's name in a message. */
 const NAME_SHOWN = 100
 
-/** A name from a module as it may stand in a text: in quotes, cut short. */
+/** Quotes and truncates a name from a module for use in a message. */
 export function quoted(name: string): string {
   return JSON.stringify(name.length > NAME_SHOWN ? `${name.slice(0, NAME_SHOWN)}…` : name)
 }
 
 /**
- * Ends admission. The text names the offence and its offset, and is one line that shows as it is written: parts of it come
- * from the module.
+ * Throws an admission error with the violation and its offset. Parts of the text come from the module, so control and
+ * invisible characters are escaped.
  */
 export function refuse(code: WasmErrorCode, offset: number, offence: string): never {
   const text = `${offence} at byte ${offset}`.replace(UNSEEN, escaped)

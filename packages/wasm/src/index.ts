@@ -1,6 +1,6 @@
 /**
- * Determinism for WebAssembly: what is admitted, and the pass that makes every engine give the same output, trap
- * and fuel. Engine-neutral: nothing here runs a module. The specification is docs/determinism.md.
+ * Deterministic WebAssembly: admission checks, and the instrumentation pass that makes every engine give the same
+ * output, trap and fuel. Nothing here runs a module. The specification is docs/determinism.md.
  */
 export * from './constants.ts'
 export type { ResultParts } from './digest.ts'

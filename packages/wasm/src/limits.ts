@@ -1,15 +1,15 @@
 /**
- * Limits of version 1. None is above what V8 and wasmtime take after instrumentation, so that a module admitted
- * here is not refused by an engine; together they keep admission linear in the size of the module.
+ * Admission limits of version 1. They are low enough that V8 and wasmtime accept every admitted module after
+ * instrumentation, and they keep admission linear in the size of the module.
  */
 export const LIMITS = {
-  /** Bytes of a module. */
+  /** Maximum module size. */
   moduleBytes: 16 * 1024 * 1024,
-  /** Bytes that a module may grow to. Executors take 64 MiB, together with what they are told about the task. */
+  /** Maximum size after instrumentation. Executors accept 64 MiB, including the task's parameters. */
   instrumentedBytes: 48 * 1024 * 1024,
   types: 10_000,
   imports: 10_000,
-  /** Defined and imported together. */
+  /** Maximum number of functions, including imported ones. */
   functions: 100_000,
   globals: 10_000,
   exports: 100_000,
@@ -17,7 +17,7 @@ export const LIMITS = {
   elementSegments: 10_000,
   /** Items of one element segment. */
   elementItems: 1_000_000,
-  /** Elements of the table when it starts. */
+  /** Maximum initial table size. */
   tableElements: 1_000_000,
   /** Pages of 64 KiB. */
   memoryPages: 65_536,
@@ -27,9 +27,9 @@ export const LIMITS = {
   locals: 10_000,
   /** Bytes of one function body. */
   bodyBytes: 1024 * 1024,
-  /** Bytes that one function body may grow to: V8 takes 7,654,321. */
+  /** Maximum size of a function body after instrumentation. V8 accepts 7,654,321 bytes. */
   instrumentedBodyBytes: 7_500_000,
-  /** Blocks inside one another. */
+  /** Maximum nesting depth of blocks. */
   nesting: 4_096,
   branchTargets: 16_384,
   /** Bytes of an import or export name. */

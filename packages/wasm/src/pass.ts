@@ -11,11 +11,11 @@ import type { Module } from './module/model.ts'
 import { resumableModule } from './resumable/module.ts'
 
 export interface PassOptions {
-  /** `askee` (default): the interface of tasks; `none`: any imports and exports. */
+  /** `askee` (default) requires the task interface; `none` allows any imports and exports. */
   readonly abi?: Abi
   /**
-   * Memory that the task is given, in bytes. A larger declared maximum is lowered to it, so that growing beyond it is
-   * refused alike on every node; a module that begins with more is refused (`wasm/memory-limit`).
+   * The task's memory limit in bytes. A larger declared maximum is lowered to it, so that memory.grow fails alike on
+   * every node. A module with a larger initial memory is rejected (`wasm/memory-limit`).
    */
   readonly maxMemoryBytes?: number
   /**
@@ -35,18 +35,20 @@ export interface Instrumented {
 }
 
 /**
- * Whether a module may be run. Does all that {@link instrument} does and keeps nothing, since how large a module grows
- * is known only when it was written. Time is linear in its size; any bytes may be given.
- * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) naming the offence and its byte offset
+ * Checks whether a module may be run. It runs all of {@link instrument} and discards the output, because the
+ * instrumented size is only known then. It takes linear time and is safe for untrusted bytes.
+ *
+ * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
 export function check(bytes: Uint8Array, options: PassOptions = {}): Admission {
   return instrument(bytes, options).admission
 }
 
 /**
- * The module with fuel, stack limit and canonical NaN, as docs/determinism.md specifies them: at most
- * `LIMITS.instrumentedBytes`. The same bytes in give the same bytes out.
- * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) naming the offence and its byte offset
+ * Adds fuel metering, a stack limit and NaN canonicalization to a module, as specified in docs/determinism.md. The
+ * output is deterministic and at most `LIMITS.instrumentedBytes` long.
+ *
+ * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
 export function instrument(bytes: Uint8Array, options: PassOptions = {}): Instrumented {
   const decoded = decodeModule(bytes)

@@ -28,7 +28,7 @@ describe('two compilers', () => {
     expect(traps.size).toBeGreaterThan(4)
   })
 
-  it('WSM-3 endless recursion ends at one depth in frames of every shape, long before the native stack', async () => {
+  it('WSM-3 infinite recursion traps at the same depth on both compilers, well within the native stack', async () => {
     // Less than V8's default of 984 KiB, to show the margin.
     const small = '--stack-size=700'
     const [first, second] = await Promise.all([
@@ -46,7 +46,7 @@ describe('two compilers', () => {
     expect(V8_STACK_KB * 1024).toBeGreaterThan(1.5 * DEEP_STACK_BUDGET)
   })
 
-  it('WSM-3 a module that asks for it has eight times the stack, within what V8 is given', async () => {
+  it('WSM-3 a deep-stack module gets eight times the stack, within the stack limit of V8', async () => {
     const given = `--stack-size=${V8_STACK_KB}`
     const [first, second, plain] = await Promise.all([
       lines([given, ...BASELINE], 'frames.ts', '--deep'),
@@ -61,7 +61,7 @@ describe('two compilers', () => {
     })
   })
 
-  it('WSM-3 the control: without the pass the compilers differ and the native stack ends', async () => {
+  it('WSM-3 control: without instrumentation the compilers differ and the native stack overflows', async () => {
     const [first, second] = await Promise.all([
       lines(BASELINE, 'frames.ts', '--raw'),
       lines(OPTIMIZING, 'frames.ts', '--raw'),

@@ -24,7 +24,7 @@ describe('result digest', () => {
     expect(new Set(variants.map(resultDigest)).size).toBe(variants.length)
   })
 
-  it('WSM-1 is the one of version 1, for ever', () => {
+  it('WSM-1 matches the fixed test vector for version 1', () => {
     expect(resultDigest(base)).toBe(resultDigest({ ...base }))
     expect(resultDigest(base)).toBe('80d41624becbc8f9f8ba085b610d0fb11702029d9c88ae30e8945041a3affb1b')
   })

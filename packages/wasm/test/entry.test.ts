@@ -20,7 +20,7 @@ function stepwise(code: Code, prepare: (builder: ModuleBuilder) => void = () => 
   return builder.exportFunction('step', builder.func([], [type.i32], [], code)).bytes()
 }
 
-/** How many steps a task takes that never says it is done; 20,000 stands for no end. */
+/** Counts the steps that a never-finishing task takes, up to 20,000. */
 function stepsTaken(bytes: Uint8Array, fuel: bigint): number {
   const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes), { askee: { input_size: () => 1 } })
   const left = exports.askee_fuel as EngineGlobal
@@ -35,7 +35,7 @@ function stepsTaken(bytes: Uint8Array, fuel: bigint): number {
 }
 
 describe('entry', () => {
-  it('WSM-3 ends a task that always asks for one more step, though no step calls or loops', () => {
+  it('WSM-3 stops a task that always requests another step, even without calls or loops', () => {
     expect(stepsTaken(instrument(stepwise(i32(1))).bytes, 10_000n)).toBeLessThan(10_000 / ENTRY)
   })
 
@@ -69,7 +69,7 @@ describe('entry', () => {
     expect(counted(50)).toBe(50n * one + BigInt(COSTS_V1.functionEntry))
   })
 
-  it('WSM-3 traps in the very call that used too much, and never begins one without fuel', () => {
+  it('WSM-3 traps in the call that exceeds the fuel, and starts no call without fuel', () => {
     const used = BigInt(ENTRY + COSTS_V1.functionEntry + 1)
     const { bytes } = instrument(stepwise(i32(0)))
     expect(runInV8(bytes, { entry: 'step', fuel: used }).trap).toBeNull()

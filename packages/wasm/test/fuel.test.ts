@@ -39,7 +39,7 @@ describe('fuel', () => {
     expect(fuelOf(store)).toBe(base + 2n + BigInt(COSTS_V1.store))
   })
 
-  it('WSM-4 grows with the turns of a loop, exactly', () => {
+  it('WSM-4 is exactly linear in the iterations of a loop', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 500 }), fc.integer({ min: 0, max: 12 }), (turns, stores) => {
         const body = new Array<Code>(stores).fill(store)
@@ -71,7 +71,7 @@ describe('fuel', () => {
     expect(fuel).toBe(BigInt(entry + 2 + 3 * (turn + one) + 2 + 6 * (turn + stored)))
   })
 
-  it('WSM-4 is settled however a loop is left', () => {
+  it('WSM-4 is written back on every kind of loop exit', () => {
     const spent = (exit: Code): bigint => fuelOf([loop(100, [exit, store]), i32(1), drop], [type.i32])
     const after50 = (way: Code): Code => [get(0), i32(50), 0x46, way]
     const whole = spent([])
@@ -92,7 +92,7 @@ describe('fuel', () => {
     }
   })
 
-  it('WSM-4 charges at most 16 units in advance for what is then not reached', () => {
+  it('WSM-4 charges at most 16 units in advance for code that is then skipped', () => {
     const arm = (size: number): Code => [i32(0), 0x04, 0x40, new Array<Code>(size).fill(store), 0x0b]
     const unit = BigInt(COSTS_V1.taskEntry + COSTS_V1.functionEntry + 2)
     expect(fuelOf(arm(1))).toBe(unit + 4n)
@@ -132,13 +132,13 @@ describe('fuel', () => {
     expect(fuelOf(fill(65_536)) - fuelOf(fill(0))).toBe(BigInt(65_536 >> COSTS_V1.bulkBytesShift))
     const copy = (length: number): Code => [i32(0), i32(1), i32(length), 0xfc, 10, 0, 0]
     expect(fuelOf(copy(8_000)) - fuelOf(copy(0))).toBe(1000n)
-    // A length of 4 GiB is charged as such: this ends for want of fuel and not at the end of memory.
+    // A length of 4 GiB is charged in full, so this runs out of fuel before it goes out of bounds.
     const huge = runInV8(instrument(task(fill(-1))).bytes, { fuel: 1000n })
     expect(huge.trap).toBe('out-of-fuel')
     expect(huge.memory[0]).toBe(0)
   })
 
-  it('WSM-3 charges growth by the page, and the host by the byte', () => {
+  it('WSM-3 charges memory growth per page and host calls per byte', () => {
     const grow = (pages: number): Code => [i32(pages), 0x40, 0, drop]
     expect(fuelOf(grow(1)) - fuelOf(grow(0))).toBe(BigInt(COSTS_V1.memoryGrowPage))
     expect(fuelOf(grow(-1)) - fuelOf(grow(0))).toBe(
@@ -158,8 +158,8 @@ describe('fuel', () => {
   })
 })
 
-describe('work that was once free', () => {
-  it('WSM-4 is that of a loop that calls nothing, before an unreachable in it', () => {
+describe('fuel evasion', () => {
+  it('WSM-4 charges a loop without calls that ends in unreachable', () => {
     const until50 = (way: Code): Code => loop(100, [get(0), i32(50), 0x46, 0x04, 0x40, way, 0x0b, store])
     const trapped = runInV8(instrument(task(until50([0x00]), [type.i32])).bytes)
     const returned = runInV8(instrument(task(until50([0x0f]), [type.i32])).bytes)
@@ -175,7 +175,7 @@ describe('work that was once free', () => {
     expect(fuel).toBe(BigInt(before + 2 + 2 + COSTS_V1.store + 1))
   })
 
-  it('WSM-4 is that of setting declared locals to zero', () => {
+  it('WSM-4 charges for zeroing declared locals', () => {
     const calls = (locals: readonly number[]): bigint => {
       const builder = new ModuleBuilder().memory(1, 1).exportMemory()
       const callee = builder.func([], [], locals, [])
@@ -192,7 +192,7 @@ describe('work that was once free', () => {
     )
   })
 
-  it('WSM-3 is that of many calls of a function that neither calls nor loops', () => {
+  it('WSM-3 charges many calls of a leaf function without loops', () => {
     const builder = new ModuleBuilder().memory(1, 1).exportMemory()
     const stores = new Array<Code>(100).fill(store)
     const callee = builder.func([], [], [], stores)
@@ -208,14 +208,14 @@ describe('work that was once free', () => {
 })
 
 describe('memory.grow', () => {
-  it('WSM-3 past the maximum gives −1 and goes on', () => {
+  it('WSM-3 returns −1 beyond the maximum, and the task continues', () => {
     const code = [i32(0), i32(5), 0x40, 0, 0x36, 2, 0]
     const result = runInV8(instrument(task(code)).bytes, { fuel: 1n << 40n })
     expect(result.trap).toBeNull()
     expect([...result.memory.subarray(0, 4)]).toEqual([255, 255, 255, 255])
   })
 
-  it('WSM-3 refused by the host within the maximum is a fault of the node, never −1', () => {
+  it('WSM-3 causes a node fault, never −1, if the host fails within the maximum', () => {
     // A memory handed in with a smaller maximum stands for a host that is short of memory.
     const { bytes } = instrument(task([i32(1), 0x40, 0, drop]))
     const text = Buffer.from(bytes).toString('latin1')

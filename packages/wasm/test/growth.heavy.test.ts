@@ -29,8 +29,8 @@ function growing(bodies: number): Uint8Array {
   return out.view().slice()
 }
 
-it('WSM-2 lets a module grow to its limit and no further, and says the same when it only checks', async () => {
-  // In a thread, where the code runs as it is: Vitest's form of it takes several times as long.
+it('WSM-2 instrument and check enforce the same limit on the instrumented size', async () => {
+  // Use a worker thread, because the code runs several times slower after Vitest's transform.
   const grown = (await instrumentInThread(growing(8))).bytes.byteLength
   expect(grown).toBeLessThanOrEqual(LIMITS.instrumentedBytes)
   expect(grown).toBeGreaterThan(LIMITS.instrumentedBytes * 0.9)

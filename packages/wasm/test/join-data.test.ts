@@ -3,10 +3,10 @@ import { check, LIMITS, withJoinedData } from '../src/index.ts'
 import { ENGINE, type EngineMemory, ModuleBuilder } from '../src/testing/index.ts'
 
 const EXCESS = 10
-/** Between the first segments; between the others lie more zeros. */
+/** Gap between the first segments. The other gaps are wider. */
 const NARROW = 8
 
-/** A task with more data segments than admission takes, and how it goes on after them. */
+/** Builds a task with more data segments than admission allows. `more` appends to it. */
 function scattered(more: (builder: ModuleBuilder, next: number) => unknown = () => {}): Uint8Array {
   const builder = new ModuleBuilder().memory(20, 20).exportMemory()
   // Go writes one part of its data before another that lies below it.
@@ -26,7 +26,7 @@ const memoryOf = (bytes: Uint8Array): Uint8Array => {
 }
 
 describe('data in many segments, as Go writes it', () => {
-  it('WSM-2 is joined where the fewest zeros lie between, so that memory begins as it did', () => {
+  it('WSM-2 is merged across the smallest gaps without changing the initial memory', () => {
     const bytes = scattered()
     expect(() => check(bytes)).toThrow(expect.objectContaining({ code: 'wasm/too-large' }))
     const joined = withJoinedData(bytes)
@@ -37,7 +37,7 @@ describe('data in many segments, as Go writes it', () => {
     expect(withJoinedData(joined)).toBe(joined)
   })
 
-  it('WSM-2 stays as it is where segments overlap, are too many for engines, or can be named by code', () => {
+  it('WSM-2 is unchanged if segments overlap, exceed the engine limit or may be referenced by code', () => {
     const overlapping = scattered((builder) => builder.data(17, [7]))
     const named = scattered((builder) => builder.passiveData([1]))
     const far = scattered((builder, next) => {

@@ -14,7 +14,7 @@ function outcome(bytes: Uint8Array, abi: Abi): string | null {
   }
 }
 
-/** Compares with V8: what we admit it takes, and what it takes we refuse only for a feature or a limit. */
+/** Compares with V8: it must accept what we admit, and we may reject what it accepts only for a feature or a limit. */
 function compare(bytes: Uint8Array): 'admitted' | 'refused' {
   const code = outcome(bytes, 'none')
   const valid = ENGINE.validate(bytes)
@@ -57,7 +57,7 @@ describe('hostile bytes', () => {
     }
   })
 
-  it('WSM-2 never throws anything but a refusal from the pass, and puts out what V8 takes', () => {
+  it('WSM-2 instrument either throws an admission error or produces a module that V8 accepts', () => {
     const random = new Prng(77)
     const modules = Array.from({ length: 40 }, (_, seed) => generateModule(seed))
     for (let index = 0; index < 2000; index++) {
@@ -67,7 +67,7 @@ describe('hostile bytes', () => {
     }
   })
 
-  it('WSM-2 takes time linear in the size for modules made to be slow', () => {
+  it('WSM-2 takes linear time on adversarial modules', () => {
     const sections = (count: number): Uint8Array => {
       // Many functions that each declare the most locals in a few bytes.
       const body = [4, 1, 0x90, 0x4e, 0x7f, 0x0b]

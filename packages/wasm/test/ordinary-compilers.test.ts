@@ -7,7 +7,7 @@ import { task } from './support/bodies.ts'
 const padded = (opcode: number): number[] => [opcode, 0x80, 0x80, 0x80, 0x80, 0x00]
 
 describe('what valid modules may contain', () => {
-  it('WSM-2 lets a branch table look at a value of any type once for each target', () => {
+  it('WSM-2 accepts br_table targets of different types in unreachable code', () => {
     const builder = new ModuleBuilder()
     const blocks = [0x02, type.f64, 0x02, type.f32]
     const unknown = [0x00, 0x1b, i32(1), 0x0e, 1, 0, 1]
@@ -24,7 +24,7 @@ describe('what valid modules may contain', () => {
   })
 
   it.each(['askee', 'none'] as const)(
-    'WSM-2 writes the index of a memory in one byte, all that wasmtime takes (abi %s)',
+    'WSM-2 re-encodes a memory index in one byte, as wasmtime requires (abi %s)',
     (abi) => {
       const { bytes } = instrument(task([padded(0x3f), 0x1a, i32(0), padded(0x40), 0x1a]), { abi })
       expect(ENGINE.validate(bytes)).toBe(true)

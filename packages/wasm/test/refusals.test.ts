@@ -12,7 +12,7 @@ function refusal(bytes: Uint8Array, abi: Abi = 'askee'): WasmError {
   throw new Error('admitted')
 }
 
-/** A task but for what `change` does to it. */
+/** Builds a valid task and applies `change` to it. */
 function changed(change: (builder: ModuleBuilder) => void): Uint8Array {
   const builder = new ModuleBuilder().memory(1, 2).exportMemory()
   change(builder)
@@ -145,7 +145,7 @@ describe('admission', () => {
     expect([...covered].sort()).toEqual([...WASM_ERROR_CODES].sort())
   })
 
-  it('WSM-2 lowers the maximum of memory to what the task is given, and refuses to begin with more', () => {
+  it('WSM-2 lowers the maximum memory to the task limit, and rejects a larger initial memory', () => {
     const bytes = changed((builder) => builder.memory(2, 9))
     const given = 4 * 65_536 + 1
     expect(instrument(bytes, { maxMemoryBytes: given }).admission.memory).toEqual({ min: 2, max: 4 })
@@ -154,7 +154,7 @@ describe('admission', () => {
     )
   })
 
-  it('WSM-2 says an offence in one line that shows what is there, whatever names a module has', () => {
+  it('WSM-2 reports a violation in one printable line, whatever names the module contains', () => {
     const hidden = [
       '\u0000',
       '\n',
@@ -181,18 +181,18 @@ describe('admission', () => {
       }
     }
     expect(refusal(changed((b) => b.importFunction('env', 'größe', [], []))).message).toContain('"env.größe"')
-    // A pair of surrogates is never cut into what is no character.
+    // Truncation never splits a surrogate pair.
     const long = refusal(changed((b) => b.exportMemory(`askee_a${'😀'.repeat(2000)}`))).message
     expect(long.length).toBeLessThan(250)
     expect(long.isWellFormed()).toBe(true)
   })
 
-  it('WSM-2 gives the offset of the very instruction', () => {
+  it('WSM-2 reports the offset of the offending instruction', () => {
     const bytes = task([0x01, 0x01, 0xfe, 0x03, 0x00])
     expect(bytes[refusal(bytes).details.offset]).toBe(0xfe)
   })
 
-  it('WSM-2 admits a task and says what it is', () => {
+  it('WSM-2 admits a task and returns its properties', () => {
     const builder = new ModuleBuilder()
     builder.importFunction('askee', 'input_size', [], [type.i32])
     builder.memory(1, 7).exportMemory()
@@ -207,7 +207,7 @@ describe('admission', () => {
     })
   })
 
-  it('WSM-2 without the interface takes any import and no memory, but no forbidden feature or name', () => {
+  it('WSM-2 with abi none, allows any import and no memory but still rejects forbidden features and names', () => {
     const builder = new ModuleBuilder()
     builder.importFunction('env', 'anything', [type.f64], [type.f64])
     const main = builder.func([], [], [], [])

@@ -23,7 +23,7 @@ import { task } from './support/bodies.ts'
 
 const INPUT = Uint8Array.from({ length: 50 }, (_, index) => 255 - index)
 
-/** All that a run left behind but fuel; memory as a digest, since comparing it byte by byte takes long. */
+/** Summarizes a run, excluding fuel. Memory is hashed, because comparing it byte by byte is slow. */
 function summary({ output, trap, memory, globals }: RunResult): unknown {
   return { output: digestOf(output), trap, memory: digestOf(memory), globals }
 }
@@ -42,7 +42,7 @@ describe('what a module computes', () => {
       expect(after.fuel > 0n).toBe(true)
       traps.add(after.trap)
     }
-    // The generator is no proof if everything that it makes ends well, or nothing does.
+    // The generated modules must include both trapping and successful ones.
     expect(traps.has(null)).toBe(true)
     expect(traps.size).toBeGreaterThan(5)
   })
@@ -103,7 +103,7 @@ describe('NaN', () => {
     [[0xfd], SIMD],
   ]
 
-  it('WSM-3 is the positive quiet NaN without payload from every operation that may choose its bits', () => {
+  it('WSM-3 is canonicalized after every operation with nondeterministic NaN bits', () => {
     let operations = 0
     for (const [prefix, table] of tables) {
       table.forEach((signature, opcode) => {
@@ -138,10 +138,10 @@ describe('NaN', () => {
     expect(stored(type.f32, [f32Bits(odd), f32Bits(0), i32(1), 0x1b]).slice(0, 8)).toBe(kept)
   })
 
-  it('WSM-3 is canonical after operations whose NaN was left alone in between', () => {
+  it('WSM-3 is canonical at the end of a chain of operations that skip canonicalization', () => {
     const nan = f32Bits(0xffa12345)
     expect(stored(type.f32, [nan, f32Bits(0), 0x92, f32Bits(0), 0x94]).slice(0, 8)).toBe(CANONICAL_32)
-    // Through a local, a block, a call's result and an integer: seen, so canonical.
+    // A NaN that passes through a local, a block, a call or an integer is observable, so it must be canonical.
     const sum: Code = [nan, f32Bits(0), 0x92]
     expect(stored(type.f32, [0x02, type.f32, sum, 0x0b]).slice(0, 8)).toBe(CANONICAL_32)
     expect(stored(type.f32, [sum, 0xbc, 0xbe]).slice(0, 8)).toBe(CANONICAL_32)
@@ -153,7 +153,7 @@ describe('NaN', () => {
     expect(stored(type.v128, [product, vector([0, 0, 0, 0]), 0xfd, u32(80)])).toBe(CANONICAL_32.repeat(4))
   })
 
-  it('WSM-3 is canonical in a vector whose NaN lanes are half of a number of another shape', () => {
+  it('WSM-3 is canonical when vector lanes are reinterpreted as another shape', () => {
     const lanes = [...f32Bits(0xffa12345).slice(1), ...f32Bits(0x3f800000).slice(1)]
     const ones = f32Bits(0x3f800000).slice(1)
     const product: Code = [[0xfd, 12, lanes, lanes], vector(ones), 0xfd, u32(230)]

@@ -15,14 +15,14 @@ function linked(top: number, dataAt: number, subtract = 0x6b): Uint8Array {
   return builder.bytes()
 }
 
-it('WSM-6 WSM-2 a stack that could run into data moves above the memory of its program', () => {
+it('WSM-6 WSM-2 a stack that could overwrite data is moved above the initial memory', () => {
   const moved = withStackAbove(linked(PAGE + 2048, 1024), 10)
   const { exports } = new ENGINE.Instance(new ENGINE.Module(moved as Uint8Array))
   expect((exports.memory as EngineMemory).buffer.byteLength).toBe(19 * PAGE)
   expect(exports.stack).toMatchObject({ value: 19 * PAGE })
 })
 
-it('WSM-6 WSM-2 a stack stays where it lies below data, was made as large, or may be something else', () => {
+it('WSM-6 WSM-2 a stack is not moved if it is below the data, large enough or not recognized', () => {
   const others = [linked(PAGE, PAGE), linked(8 * PAGE, 1024), linked(PAGE + 2048, 1024, 0x6a)]
   expect(others.map((program) => withStackAbove(program, 7))).toEqual([undefined, undefined, undefined])
 })

@@ -54,13 +54,13 @@ function finish(exports: EngineExports): State {
   try {
     while (step() !== 0);
   } catch {
-    // What it left behind is compared all the same.
+    // The state after a trap is compared too.
   }
   return save(exports)
 }
 
 describe('state between steps', () => {
-  it('WSM-5 carried to another instance after the first step leads to the same end', () => {
+  it('WSM-5 gives the same result when moved to another instance after the first step', () => {
     let resumed = 0
     for (let seed = 0; seed < 60; seed++) {
       const { bytes } = instrument(generateModule(seed, { entry: 'step' }))
@@ -81,7 +81,7 @@ describe('state between steps', () => {
     expect(resumed).toBeGreaterThan(30)
   })
 
-  it('WSM-5 holds every mutable global bit for bit, and that the start function has run', () => {
+  it('WSM-5 includes every mutable global bit for bit, and whether the start function has run', () => {
     const builder = new ModuleBuilder().memory(1, 1).exportMemory()
     builder.global(type.i64, 'mutable', i64(-5n))
     builder.global(type.i32, 'constant', i32(9))

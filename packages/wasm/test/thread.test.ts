@@ -20,7 +20,7 @@ describe('in a thread', () => {
   it.each([
     ['small', task([])],
     ['large', MODULE],
-  ])('WSM-3 a %s module comes out as it does in place, and stays the caller’s', async (_size, module) => {
+  ])('WSM-3 a %s module gives the same output as instrument, and its buffer is not transferred', async (_size, module) => {
     const before = module.slice()
     const expected = instrument(module, { maxMemoryBytes: 2 << 16 })
     expect(await instrumentInThread(module, { maxMemoryBytes: 2 << 16 })).toEqual(expected)
@@ -31,7 +31,7 @@ describe('in a thread', () => {
     ['a large module', large(1_000_000, [0xfe, 0x03, 0x00])],
     ['a small module', task([0xfe, 0x03, 0x00])],
     ['too many bytes', new Uint8Array(LIMITS.moduleBytes + 1)],
-  ])('WSM-2 refuses %s by the same error', async (_name, module) => {
+  ])('WSM-2 rejects %s with the same error as instrument', async (_name, module) => {
     const expected = await instrumentInThread(module).catch((error: unknown) => error as WasmError)
     expect(() => check(module)).toThrow(expected as WasmError)
     const { name, code, details } = expected as WasmError
@@ -42,7 +42,7 @@ describe('in a thread', () => {
     ])
   })
 
-  it('WSM-2 leaves the event loop free meanwhile', async () => {
+  it('WSM-2 does not block the event loop', async () => {
     let turns = 0
     const beat = setInterval(() => turns++, 5)
     try {
@@ -53,7 +53,7 @@ describe('in a thread', () => {
     expect(turns).toBeGreaterThan(5)
   })
 
-  it('WSM-2 ends at its time limit, as a fault of this machine', async () => {
+  it('WSM-2 reports a node fault at its time limit', async () => {
     let fire = (): void => {}
     let cancelled = 0
     const after: Timers['after'] = (_delay, callback) => {
@@ -67,7 +67,7 @@ describe('in a thread', () => {
     expect(cancelled).toBe(1)
   })
 
-  it('WSM-2 ends when it is not wanted any more, before and during', async () => {
+  it('WSM-2 can be aborted before and during the work', async () => {
     const reason = new Error('not any more')
     await expect(instrumentInThread(task([]), {}, AbortSignal.abort(reason))).rejects.toBe(reason)
     const controller = new AbortController()
@@ -76,7 +76,7 @@ describe('in a thread', () => {
     await expect(running).rejects.toBe(reason)
   })
 
-  it('WSM-2 has memory for what takes most of it: elements by the million', async () => {
+  it('WSM-2 has enough memory for the worst case of millions of table elements', async () => {
     const out = new ByteWriter().bytes([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0])
     out.bytes([1, 4, 1, 0x60, 0, 0, 3, 2, 1, 0, 4, 4, 1, 0x70, 0, 1, 5, 4, 1, 1, 1, 1])
     out.section(7, new ByteWriter().u8(2).name('memory').bytes([2, 0]).name('run').bytes([0, 0]).view())

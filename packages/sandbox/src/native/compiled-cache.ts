@@ -4,28 +4,28 @@ import { join } from 'node:path'
 import { bytesEqual, type Clock, type Digest, digestBytes, digestOf, utf8 } from '@askee/core'
 
 export interface CompiledCacheInit {
-  /** Made with mode 0700 when missing. Only the warden reads and writes modules in it. */
+  /** Created with mode 0700 if missing. Only the warden reads and writes modules in it. */
   readonly directory: string
-  /** 32 bytes, secret: encrypts and authenticates every file, and hides in its name what it was compiled from. */
+  /** 32-byte secret key. It encrypts and authenticates every file, and keeps file names from revealing the module. */
   readonly key: Uint8Array
   /** Default 512 MiB. */
   readonly maxBytes?: number
 }
 
 const PAGE_BYTES = 4096
-/** The warden keeps no code above 8 MiB; its file is a little longer, in whole pages of the file system. */
+/** Maximum size of a cache file: the warden's limit of 8 MiB of code, plus one page for the header. */
 export const MOST_KEPT_BYTES = 8 * 1024 * 1024 + PAGE_BYTES
 const DEFAULT_MAX_BYTES = 512 * 1024 * 1024
-/** Tasks between two looks at the size. The warden keeps no file above 8 MiB: so much and 16 times 8 MiB is the most there is. */
+/** Number of tasks between size checks. Files are at most 8 MiB, so the cache can overshoot by 16 × 8 MiB. */
 const PRUNE_EVERY = 16
-/** `HEX.PID.draft`: what the warden PID is just writing. */
+/** `HEX.PID.draft` is a temporary file that the warden with that pid is writing. */
 const DRAFT = /\.(\d+)\.draft$/
-/** How a file begins that the warden of today wrote; those of before stood in clear. */
+/** Magic bytes of the current cache format. The previous format was not encrypted. */
 const MAGIC = utf8('ASKEECM2')
-/** A draft this old was left, whoever has its warden's number now. */
+/** A temporary file of this age is abandoned, even if its pid has been reused. */
 const DRAFT_AGE = 3_600_000
 
-/** Keeps the folder of compiled modules small: the least recently used go first. */
+/** Bounds the directory of compiled modules by evicting the least recently used. */
 export class CompiledCache {
   readonly #clock: Clock
   readonly #init: CompiledCacheInit
@@ -47,18 +47,18 @@ export class CompiledCache {
     await this.prune()
   }
 
-  /** Notes a use of `module` by the engine that said `hello`. */
+  /** Records that the engine identified by `hello` used `module`. */
   used(hello: string, module: Uint8Array): void {
     this.#tasks += 1
     const isTimeToPrune = this.#tasks % PRUNE_EVERY === 0
     const path = join(this.#init.directory, this.#nameOf(hello, digestOf(module)))
     const now = this.#clock.now() / 1000
-    // Not there yet, or pruned by another agent: neither matters.
+    // The file may not exist yet, or another agent may have pruned it. Both are harmless.
     this.#work = this.#work.then(() => utimes(path, now, now)).catch(() => undefined)
     if (isTimeToPrune) this.#work = this.#work.then(() => this.prune()).catch(() => undefined)
   }
 
-  /** Removes what was compiled of `module`, and what a killed warden was just writing of it. */
+  /** Deletes the compiled code of `module`, including any temporary file left by a killed warden. */
   async forget(hello: string, module: Digest): Promise<void> {
     const { directory } = this.#init
     const name = this.#nameOf(hello, module)
@@ -70,13 +70,13 @@ export class CompiledCache {
     }
   }
 
-  /** What is kept of `module` on disk, in whole pages of the file system; 0 when nothing is. Reads nothing of it. */
+  /** Disk space used by `module`, rounded up to whole pages; 0 if it is not cached. The file is not read. */
   async bytesOf(hello: string, module: Digest): Promise<number> {
     const found = await stat(join(this.#init.directory, this.#nameOf(hello, module))).catch(() => null)
     return found === null ? 0 : Math.ceil(found.size / PAGE_BYTES) * PAGE_BYTES
   }
 
-  /** Removes what was used longest ago until the rest fits, and what killed wardens left. */
+  /** Evicts the least recently used files until the cache fits, and deletes files left by killed wardens. */
   async prune(): Promise<void> {
     const { directory, maxBytes = DEFAULT_MAX_BYTES } = this.#init
     const files: { path: string; bytes: number; usedAt: number }[] = []
@@ -97,13 +97,13 @@ export class CompiledCache {
     }
   }
 
-  /** Name of a compiled module, as PROTOCOL.md gives it. */
+  /** File name of a compiled module, as specified in PROTOCOL.md. */
   #nameOf(hello: string, module: Digest): string {
     const name = createHmac('sha256', this.#init.key).update('askee/compiled/2/name')
     return `${name.update(compiledIdentity(hello, module)).digest('hex')}.compiled`
   }
 
-  /** Resolves when nothing is written any more. */
+  /** Resolves when pending writes have finished. */
   async close(): Promise<void> {
     await this.#work
   }
@@ -113,7 +113,7 @@ function exists(pid: number): boolean {
   try {
     return process.kill(pid, 0)
   } catch (error) {
-    // Somebody else's is one all the same.
+    // EPERM means that the process exists but belongs to another user.
     return (error as NodeJS.ErrnoException).code === 'EPERM'
   }
 }
@@ -129,7 +129,7 @@ async function isSealed(path: string): Promise<boolean> {
   }
 }
 
-/** 32 bytes that say what was compiled, and by what: the engine that said `hello`. */
+/** Returns a 32-byte identifier of the module and of the engine (`hello`) that compiled it. */
 export function compiledIdentity(hello: string, module: Digest): Buffer {
   const payload = Buffer.concat([Uint8Array.of(1, 0), utf8(hello)])
   const length = Buffer.alloc(4)

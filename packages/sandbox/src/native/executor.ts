@@ -8,14 +8,14 @@ import type { NativeBinaries } from './locate.ts'
 
 export type NativeExecutorComponents = TaskExecutionComponents
 
-/** `spares` cost some 10 MB each, `overheadBytes` is 64 MiB unless told. */
+/** Each spare uses about 10 MB. `overheadBytes` defaults to 64 MiB. */
 export interface NativeExecutorInit extends HeldExecutorInit {
   readonly binaries: NativeBinaries
-  /** Compiled modules are kept there; without it every task compiles. */
+  /** Cache for compiled modules. Without it every task is compiled again. */
   readonly cache?: CompiledCacheInit
 }
 
-/** A process takes some 20 ms to start, and 7 ms of a processor: so many at once keep short tasks coming. */
+/** Starting a process takes about 20 ms (7 ms of CPU time). This many spares keep up with short tasks. */
 const MOST_SPARES = 4
 
 /** Runs tasks in wasmtime, each under a warden of its own. */
@@ -40,7 +40,7 @@ class HeldWasmtime implements HeldEngine {
   constructor(runner: string, cache: CompiledCache | null, init: CompiledCacheInit | undefined) {
     this.#cache = cache
     const key = init === undefined ? '' : Buffer.from(init.key).toString('hex')
-    // The warden takes no path that depends on a working directory.
+    // The warden accepts only absolute paths.
     const kept = init === undefined ? [] : [`cache-directory ${resolve(init.directory)}`, `cache-key ${key}`]
     this.#lines = [`runner ${runner}`, ...kept]
   }

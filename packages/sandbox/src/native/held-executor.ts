@@ -18,41 +18,41 @@ import type { WardenReport } from './warden-frames.ts'
 import type { WardenProcess } from './warden-process.ts'
 import { expectTier, startWarden } from './warden-start.ts'
 
-/** What every executor under a warden can be told. */
+/** Options common to all executors that run under a warden. */
 export interface HeldExecutorInit {
-  /** Less than this and `start` fails. Default `process`: `describe()` tells what was reached. */
+  /** Minimum containment tier; `start` fails below it. Default `process`. `describe()` reports the actual tier. */
   readonly tier?: ContainmentTier
-  /** Below which cgroup v2 group tasks are put; default: where this process is. */
+  /** Parent cgroup (v2) for tasks. Default: the cgroup of this process. */
   readonly cgroup?: string
-  /** Wardens with a runner kept started once a task has been executed. Default 1. */
+  /** Number of wardens with runners to start in advance after the first task. Default 1. */
   readonly spares?: number
-  /** As many while tasks are short. Default: `spares`. */
+  /** Maximum number of spares, used while tasks are short. Default: `spares`. */
   readonly mostSpares?: number
   /** How long a spare waits for a task. Default 30 s. */
   readonly spareIdle?: Milliseconds
-  /** How long warden and runner may take to be ready. Default 20 s: on a busy machine the lowest priority waits. */
+  /** Start-up timeout for warden and runner. Default 20 s, because they run at the lowest priority. */
   readonly startTimeout?: Milliseconds
-  /** Memory a task's process may have beyond what belongs to the task. Bytes. */
+  /** Memory in bytes that the process may use in addition to the task's own. */
   readonly overheadBytes?: number
 }
 
-/** What is held: an engine in a runner, as its warden is told of it. */
+/** An engine that runs under the warden. */
 export interface HeldEngine {
-  /** Of the executor. */
+  /** Name of the executor. */
   readonly name: string
   readonly engine: EngineDescription['engine']
-  /** In the words of docs/containment.md; what the warden enforces comes after them. */
+  /** The engine's own containment layers, named as in docs/containment.md. The warden's layers follow them. */
   readonly layers: readonly string[]
   readonly overheadBytes: number
-  /** Finds out what the engine's lines of POLICY are. Called once, at the start. */
+  /** Returns the engine's POLICY lines. Called once at start-up. */
   open(): Promise<readonly string[]>
   /** @throws AskeeError when HELLO is not that of this engine */
   versionOf(hello: string): string
-  /** A task is about to run under the engine that said `hello`. */
+  /** Called before a task runs on the engine identified by `hello`. */
   used(hello: string, request: ExecutionRequest): void
-  /** Removes what is kept of a module. */
+  /** Deletes a module's cached compiled code. */
   forget?(module: Digest): Promise<void>
-  /** As the executor's. */
+  /** See {@link Executor.keptBytes}. */
   keptBytes?(module: Digest): Promise<number>
   mostKeptBytes?(): number
   close(): Promise<void>
@@ -66,8 +66,8 @@ interface Started {
 }
 
 /**
- * Runs tasks in an engine, each under a warden of its own (native-sandbox/). The tier is the one that the warden reported
- * at the start; a task that would get less is not run.
+ * Runs each task in an engine under its own warden (native-sandbox/). The tier is the one reported at start-up, and a
+ * task that would get a weaker tier is not run.
  */
 export class HeldExecutor implements Executor {
   readonly #components: TaskExecutionComponents
@@ -77,7 +77,7 @@ export class HeldExecutor implements Executor {
   readonly #start: StartProgram = process.platform === 'linux' ? new ProgramStarter().start : startHere
   #started: Started | null = null
 
-  /** @param warden path of the program */
+  /** @param warden path of the warden binary */
   constructor(
     components: TaskExecutionComponents,
     warden: string,
@@ -154,14 +154,15 @@ export class HeldExecutor implements Executor {
     return this.#engine.mostKeptBytes?.() ?? 0
   }
 
-  /** Starts a warden and a runner as for a task and asks what is in force. */
+  /** Starts a trial warden and runner to find out which containment layers are active. */
   async #probe(lines: readonly string[]): Promise<{ report: WardenReport; hello: string }> {
     let hello = ''
     const { process, ready } = startWarden(this.#components.timers, {
-      // Its parent is the agent, which it may have to move into a cgroup of its own; what is started later is in it already.
+      // Start it directly, because it may need to move its parent, the agent, into a separate cgroup. Later processes
+      // inherit that.
       start: startHere,
       warden: this.#warden,
-      // Less than a whole processor, so that what limits it is seen too.
+      // Request less than one core, so that the report also covers the CPU limit.
       policy: `${basicPolicy(this.#policyInit('process', lines))}\ncpu-percent 50`,
       tier: 'process',
       startTimeout: this.#startTimeout(),

@@ -9,26 +9,28 @@ export interface NativeBinaries {
   readonly runner: string
 }
 
-/** Why native containment is not there, and the warden where only the runner is missing: it holds V8 too. */
+/**
+ * Why native containment is unavailable. If only the runner is missing, it includes the warden, which can sandbox V8.
+ */
 export interface NativeMissing {
   readonly missing: string
   readonly wardenAlone?: string
 }
 
-/** Where programs are looked for. */
+/** Locations that are searched for the native binaries. */
 export interface NativePlaces {
-  /** The folder of what was built here. */
+  /** Directory of locally built binaries. */
   readonly built: string
-  /** A file from which the optional package of this system is looked for, as `require` does. */
+  /** File from which the optional platform package is resolved, as by `require`. */
   readonly shippedBeside: string | URL
 }
 
-/** Names the folder with the two programs; nothing else is looked at then. */
+/** Environment variable for the directory of the two binaries. If it is set, no other location is searched. */
 export const NATIVE_DIRECTORY_VARIABLE = 'ASKEE_NATIVE_DIR'
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
-/** The package `askee` has what was built where it was packed. */
+/** The `askee` package includes the binaries of the platform on which it was packed. */
 const PACKED = join(ROOT, 'native', `${process.platform}-${process.arch}`)
-/** Takes some minutes. */
+/** The build takes several minutes. */
 const BUILD = existsSync(PACKED)
   ? 'pack Askee again, after npm run build:native in its checkout'
   : 'npm run build:native'
@@ -38,8 +40,9 @@ const HERE: NativePlaces = {
 }
 
 /**
- * Finds warden and runner: where `ASKEE_NATIVE_DIR` says, else where `node scripts/build-native.ts` puts them, else in the
- * optional package of this system (`@askee/native-<platform>-<arch>`), if it is of our version and undamaged.
+ * Finds the warden and runner binaries. It uses `ASKEE_NATIVE_DIR` if set, then the output of `node
+ * scripts/build-native.ts`, then the optional package `@askee/native-<platform>-<arch>` if that is intact and has the
+ * same version.
  */
 export function locateNative(
   environment: Readonly<Record<string, string | undefined>> = process.env,

@@ -5,23 +5,24 @@ import { engineAllowance, processMemoryLimit } from '../memory-limit.ts'
 const MIB = 1024 * 1024
 /** The warden's own `compile-memory-bytes`. */
 const MAX_COMPILE_BYTES = 1024 * MIB
-/** CPU seconds for compiling: for any module, and for each MiB of it. */
+/** CPU seconds allowed for compiling: a base amount, plus an amount for each MiB of the module. */
 const COMPILE_SECONDS = 30
 const COMPILE_SECONDS_PER_MIB = 15
 const CACHE_LINE = 'cache-'
 
 export interface PolicyInit {
   readonly tier: ContainmentTier
-  /** What the engine needs of the warden, a line each. */
+  /** The engine's own POLICY lines. */
   readonly engine: readonly string[]
-  /** Of the engine, beside what belongs to the task. Bytes. */
+  /** Memory in bytes for the engine, in addition to the task's own. */
   readonly overheadBytes: number
   readonly cgroup?: string
 }
 
 /**
- * Lines of POLICY that hold for every task of this executor, for a start without one.
- * @throws AskeeError `sandbox/policy` for a path or name that would be more than one line
+ * Returns the POLICY lines common to all tasks of this executor. They suffice to start a warden without a task.
+ *
+ * @throws AskeeError `sandbox/policy` if a path or name contains a line break
  */
 export function basicPolicy({ tier, engine, cgroup }: PolicyInit): string {
   const lines = [`tier ${tier}`, ...engine, ...(cgroup === undefined ? [] : [`cgroup ${cgroup}`])]
@@ -35,12 +36,12 @@ export function basicPolicy({ tier, engine, cgroup }: PolicyInit): string {
   return lines.join('\n')
 }
 
-/** Paths come from the environment and from the system: a line break in one would say something else to the warden. */
+/** Paths come from the environment and the system. A line break in one would inject another policy line. */
 function isTorn(line: string): boolean {
   return [...line].some((character) => character < ' ' || character === '\u007f')
 }
 
-/** POLICY for one task. Without its lines about a cache the warden neither looks for compiled code nor keeps any. */
+/** Returns the POLICY for one task. Without the cache lines the warden neither reads nor writes compiled code. */
 export function policyOf(policy: PolicyInit, request: ExecutionRequest): string {
   const engine = policy.engine.filter(
     (line) => request.compiled !== 'not-kept' || !line.startsWith(CACHE_LINE),

@@ -2,17 +2,17 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { errorText } from '@askee/core'
 
-/** It does next to nothing: small heaps are enough. */
+/** The helper process does very little, so small heaps are enough. */
 const FLAGS = ['--max-semi-space-size=1', '--max-old-space-size=32', '--no-warnings']
 
 export interface ProgramListener {
-  /** The program runs; these are the ends of its standard input and output. */
+  /** Called when the program has started, with the pipes to its standard input and output. */
   onStart(pid: number, stdin: Socket, stdout: Socket): void
-  /** It ended, or was never there. What it wrote may still be on its way. */
+  /** Called when the program has exited or failed to start. Its output may still be in transit. */
   onExit(how: string): void
 }
 
-/** Starts a program without arguments and surroundings; returns what ends it by force. */
+/** Starts a program with no arguments and an empty environment. Returns a function that kills it. */
 export type StartProgram = (program: string, listener: ProgramListener) => () => void
 
 interface Started extends ProgramListener {
@@ -28,9 +28,9 @@ type Said =
   | { readonly id: number; readonly how: string }
 
 /**
- * Starts programs from a small process. To start one, a process is copied first: the agent, with its hundreds of megabytes, would
- * stand still for as long as some tasks take. Pipes are handed over, so that nothing stands between agent and program. The small
- * process is there while a program is.
+ * Starts programs from a small helper process. Forking the agent, with its hundreds of megabytes, would block it for
+ * longer than some tasks take. The pipes are passed back, so the agent talks to the program directly. The helper lives
+ * as long as one of its programs does.
  */
 export class ProgramStarter {
   readonly #programs = new Map<number, Started>()
@@ -86,7 +86,7 @@ export class ProgramStarter {
   }
 }
 
-/** Starts a program from this process: where pipes cannot be handed over. */
+/** Starts a program directly from this process, for systems where pipes cannot be passed between processes. */
 export const startHere: StartProgram = (program, { onStart, onExit }) => {
   const child = spawn(program, [], {
     env: {},
@@ -102,7 +102,10 @@ export const startHere: StartProgram = (program, { onStart, onExit }) => {
   return () => void child.kill('SIGKILL')
 }
 
-/** The starter's program: its text is run by a process of its own, so nothing from outside may stand in it. */
+/**
+ * Main function of the helper process. Its source text is executed there, so it must not refer to anything outside
+ * itself.
+ */
 function serve(): void {
   const { spawn } = process.getBuiltinModule('node:child_process')
   const running = new Map<number, ChildProcess>()
@@ -128,7 +131,8 @@ function serve(): void {
     say({ id, pid: child.pid }, child.stdin as Socket)
     say({ id, stdout: true }, child.stdout as Socket)
   })
-  // The end of the channel is not told while a pipe is being handed over: who is killed then would leave programs behind.
+  // Node does not report a closed IPC channel while a pipe is being passed. Watch stdin too, or killing the parent at
+  // that moment would leave orphans.
   process.stdin.once('error', () => process.exit())
   process.stdin.once('end', () => process.exit()).resume()
 }

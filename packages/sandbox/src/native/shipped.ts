@@ -4,24 +4,25 @@ import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { errorText } from '@askee/core'
 
-/** Packages and what looks for them belong to one release. A meta test holds it against the root package.json. */
+/** The native packages must be from the same release. A meta test compares this with the root package.json. */
 export const NATIVE_VERSION = '0.1.0'
-/** What a package of installers/npm says of its programs. */
+/** Name of the manifest that lists the binaries in a package from installers/npm. */
 export const SHIPPED_MANIFEST = 'askee-native.json'
 const SHA256 = /^[0-9a-f]{64}$/
 
-/** Of the optional package for this system. */
+/** Returns the name of the optional npm package for a platform. */
 export function shippedName(platform: string = process.platform, arch: string = process.arch): string {
   return `@askee/native-${platform}-${arch}`
 }
 
 /**
- * The folder `bin` of the installed optional package; null where it is not installed. Its version must be ours and its
- * programs those that were packed: half an installation, a mixture of two or a damaged file shall not run. Who can write to
- * the package can write its digests too: that is for the package manager to verify.
+ * Returns the `bin` directory of the optional platform package. Its version and file digests are checked, so that a
+ * partial, mixed or corrupt installation is not run. This does not detect tampering, because an attacker could also
+ * rewrite the digests; that is the package manager's job.
  *
- * @param from a file or URL from which the package is looked for, as `require` does
- * @returns null, the folder, or why what is installed is not used
+ * @param from a file or URL from which the package is resolved, as by `require`
+ *
+ * @returns the directory, null if the package is not installed, or the reason why it is unusable
  */
 export function shippedFolder(from: string | URL): string | { readonly missing: string } | null {
   const name = shippedName()
@@ -50,7 +51,7 @@ function flawOf(root: string): string | null {
     return `has version ${String(manifest.version)}, expected ${NATIVE_VERSION}`
   }
   const suffix = process.platform === 'win32' ? '.exe' : ''
-  // What else was packed is verified too.
+  // The other files in the manifest are verified too.
   const needed = [`askee-warden${suffix}`, `askee-runner${suffix}`]
   for (const name of new Set([...needed, ...Object.keys(manifest.sha256)])) {
     const expected = manifest.sha256[name]

@@ -1,9 +1,6 @@
 import { CHUNK_BYTES, WINDOW_BYTES } from './warden-frames.ts'
 
-/**
- * Bytes for a runner, cut into chunks and held back beyond what the warden has room for, so that a control frame never
- * waits behind more than one window.
- */
+/** Credit-based flow control for bytes sent to a runner. A control frame never waits behind more than one window. */
 export class TaskWindow {
   readonly #write: (chunk: Uint8Array) => void
   readonly #waiting: Uint8Array[] = []
@@ -18,7 +15,7 @@ export class TaskWindow {
     this.#flush()
   }
 
-  /** So many bytes more may be sent. */
+  /** Allows `bytes` more bytes to be sent. */
   grant(bytes: number): void {
     this.#room += bytes
     this.#flush()

@@ -29,10 +29,10 @@ const REFUSED_BYTES = 4096
 const USED_BYTES = 32
 const EXIT_BYTES = 6
 
-/** What a warden may say first. */
+/** The frames that a warden may send first. */
 export const OPENING_CAPS: FrameCaps<WardenFrameName> = { report: 64 * 1024, refused: REFUSED_BYTES }
 
-/** What it may say after REPORT. */
+/** The frames that a warden may send after REPORT. */
 export const HOLDING_CAPS: FrameCaps<WardenFrameName> = {
   runner: CHUNK_BYTES,
   credit: 4,
@@ -43,7 +43,7 @@ export const HOLDING_CAPS: FrameCaps<WardenFrameName> = {
   refused: REFUSED_BYTES,
 }
 
-/** What is really in force around one task. */
+/** The containment that is actually enforced for one task. */
 export interface WardenReport {
   readonly tier: ContainmentTier
   readonly layers: readonly LayerReport[]
@@ -92,7 +92,7 @@ export interface UsedReport {
   readonly peakMemoryBytes: number
 }
 
-/** Milliseconds and bytes. */
+/** Decodes a USED frame. Times are in milliseconds and sizes in bytes. */
 export function decodeUsed(payload: Uint8Array): UsedReport {
   const view = viewOf(payload, USED_BYTES)
   return {
@@ -101,7 +101,7 @@ export function decodeUsed(payload: Uint8Array): UsedReport {
   }
 }
 
-/** Why a runner ended, as a fault of this node: for one that gave no answer before. */
+/** Decodes an EXIT frame as a fault of this node, for a runner that exited without a result. */
 export function decodeExit(payload: Uint8Array): { code: FaultCode; message: string } {
   const view = viewOf(payload, EXIT_BYTES)
   const how = `${view.getUint8(0) === 0 ? 'exit code' : 'signal'} ${view.getUint32(1, true)}`
@@ -122,7 +122,7 @@ export function decodeExit(payload: Uint8Array): { code: FaultCode; message: str
   }
 }
 
-/** A REFUSED as an error: `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */
+/** Converts a REFUSED frame to an error: `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */
 export function refusal(payload: Uint8Array): AskeeError {
   const text = new TextDecoder().decode(payload)
   const what = /^(policy|tier): /.exec(text)?.[1] ?? 'start'

@@ -20,21 +20,21 @@ import {
   type WardenReport,
 } from './warden-frames.ts'
 
-/** A warden that does not end what it was told to end is itself killed; the kernel takes the task along. */
+/** Grace period after KILL before the warden itself is killed. The kernel then kills the task too. */
 const KILL_GRACE = 2000
-/** Frames below this are copied together: one write instead of two. */
+/** Frames below this size are concatenated, so that they take one write instead of two. */
 const SMALL_BYTES = 16 * 1024
 
 type Answer = 'frozen' | 'thawed' | 'used'
 
-/** One warden and the runner it holds. Speaks PROTOCOL.md outside and FRAMES.md inside. */
+/** A warden process and its runner. The runner's frames (FRAMES.md) are tunneled in the warden's (PROTOCOL.md). */
 export class WardenProcess implements LastingProcess {
   readonly exited: Promise<void>
-  /** What is in force; rejects with `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */
+  /** The warden's containment report. Rejects with `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */
   readonly report: Promise<WardenReport>
   readonly #timers: Timers
   readonly #endByForce: () => void
-  /** Written before the warden was there. */
+  /** Data queued before the warden started. */
   readonly #early: Uint8Array[] = []
   #pid: number | undefined
   #stdin: Socket | null = null
@@ -47,7 +47,7 @@ export class WardenProcess implements LastingProcess {
   #settle: { resolve(report: WardenReport): void; reject(error: AskeeError): void }
   #used: UsedReport | null = null
   #end: { code: FaultCode; message: string } = { code: 'fault/child-died', message: 'the warden ended' }
-  /** Nothing of the task runs any more: the warden reaped it and said so, or is gone itself. It still puts its things away. */
+  /** Resolves when the warden has reaped the task or has itself exited. It may still be cleaning up. */
   readonly #ended = Promise.withResolvers<void>()
   #servesAgain = false
   #isKilled = false
@@ -60,7 +60,7 @@ export class WardenProcess implements LastingProcess {
     this.report = new Promise((resolve, reject) => {
       this.#settle = { resolve, reject }
     })
-    // Whoever wants it awaits it; for the others an end is told by `onFault`.
+    // Avoid an unhandled rejection. Callers that do not await the report are notified through `onFault`.
     this.report.catch(() => undefined)
     const exited = Promise.withResolvers<void>()
     this.exited = exited.promise
@@ -81,7 +81,7 @@ export class WardenProcess implements LastingProcess {
     return this.#servesAgain
   }
 
-  /** What the warden said last of what its work took. */
+  /** The last resource usage that the warden reported. */
   get used(): ProcessUsage | null {
     return this.#used
   }
@@ -119,14 +119,14 @@ export class WardenProcess implements LastingProcess {
     await this.#ended.promise
   }
 
-  /** After the end: what the warden said last. */
+  /** After the task has ended, returns the last usage that the warden reported. */
   async usage(): Promise<ProcessUsage | null> {
     if (this.#isKilled || this.#isGone) await this.#ended.promise
     else await this.#ask('usage', 'used')
     return this.#used
   }
 
-  /** Told unasked after a result, by a warden whose runner takes another task. */
+  /** A warden whose runner is reusable sends its usage unprompted after each result. */
   async usageAfterResult(): Promise<ProcessUsage | null> {
     if (!this.#isGone) await new Promise<void>((resolve) => this.#waiting.used.push(resolve))
     return this.#used
@@ -141,7 +141,7 @@ export class WardenProcess implements LastingProcess {
   }
 
   #follow(start: StartProgram, warden: string, exited: () => void): () => void {
-    // After the last byte was read.
+    // Resolves after the last byte has been read.
     const closed = Promise.withResolvers<void>()
     const gone = (how: string) => {
       this.#isGone = true
@@ -166,7 +166,7 @@ export class WardenProcess implements LastingProcess {
       },
       onExit: (how) => {
         if (this.#stdout === null) closed.resolve()
-        // Were it there still, because what started it died first, it would end now.
+        // The warden may still be alive if the helper that started it died first.
         else this.#sendOuter('kill')
         void closed.promise.then(() => gone(how))
       },
@@ -177,11 +177,11 @@ export class WardenProcess implements LastingProcess {
     try {
       for (const frame of this.#outer.push(chunk)) this.#onFrame(frame)
     } catch (error) {
-      // Whatever it is: also no room for what the runner may say is this task's end and not the agent's.
+      // Any error, including a failure to allocate the runner's output, must end the task and not the agent.
       const message = errorText(error)
       this.#stdout?.removeAllListeners('data').resume()
       this.#settle.reject(error instanceof AskeeError ? error : new AskeeError('sandbox/start', message))
-      // Also for a listener that comes later: a spare can break the rules between two owners.
+      // Remember the fault for a later listener: a spare can violate the protocol between two owners.
       this.#end = { code: 'fault/engine', message }
       this.#fault(this.#end.code, this.#end.message)
     }
@@ -238,7 +238,7 @@ export class WardenProcess implements LastingProcess {
       this.#early.push(...parts)
       return
     }
-    // Frames of one turn go out in one write: each wakes the warden.
+    // Batch the frames of one event loop turn, because each write wakes the warden.
     stdin.cork()
     for (const part of parts) stdin.write(part)
     process.nextTick(() => stdin.uncork())

@@ -8,17 +8,17 @@ import { WardenProcess } from './warden-process.ts'
 
 export interface WardenStartInit {
   readonly start: StartProgram
-  /** Path of the program. */
+  /** Path of the warden binary. */
   readonly warden: string
   readonly policy: string
-  /** What was promised: a warden that reports less is not given a task, whatever it says itself. */
+  /** The required tier. A warden that reports a weaker one is not given a task. */
   readonly tier: ContainmentTier
   readonly startTimeout: Milliseconds
   /** Throws AskeeError when the runner's configuration is not the expected one. */
   acceptHello(configuration: string): void
 }
 
-/** Starts warden and runner; they are ready when REPORT keeps the promise and the runner said HELLO. */
+/** Starts a warden and its runner. They are ready once REPORT meets the required tier and HELLO has arrived. */
 export function startWarden(timers: Timers, init: WardenStartInit): Starting<WardenProcess> {
   const process = new WardenProcess(timers, init.start, init.warden, init.policy)
   const hello = awaitHello(timers, process, init.startTimeout, init.acceptHello)

@@ -2,13 +2,14 @@ import { writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import type { Milliseconds, Timers } from '@askee/core'
 
-/** Linux takes one change of a session's priority in 100 ms from all ordinary users together. */
+/** Retry delay. Linux allows unprivileged users one change of session priority every 100 ms, system-wide. */
 const AGAIN: Milliseconds = 110
 const ATTEMPTS = 50
 
 /**
- * Lets a process give way to all others. Linux shares the processor between sessions first (sched_autogroup): there niceness counts only
- * inside a session, and the session itself must be nice. So the process must have one of its own.
+ * Lowers the priority of a process. With sched_autogroup, Linux divides CPU time between sessions first and niceness
+ * applies only within a session. The process must therefore have its own session, which is niced too.
+ *
  * @param niceness 1 to 19
  */
 export function giveWay(timers: Timers, pid: number, niceness: number): void {
@@ -16,7 +17,7 @@ export function giveWay(timers: Timers, pid: number, niceness: number): void {
     // Threads that are created later inherit it; a runner creates them all after its exec.
     setPriority(pid, niceness)
   } catch {
-    // It died already, or the system has no priorities: neither is worth failing a task for.
+    // The process has exited, or the system has no priorities. Neither should fail the task.
   }
   if (process.platform === 'linux') beNiceSession(timers, pid, niceness, ATTEMPTS)
 }

@@ -15,33 +15,33 @@ import { probeWrapper, type Wrapper } from './wrapper.ts'
 export type PortableExecutorComponents = TaskExecutionComponents
 
 export interface PortableExecutorInit {
-  /** Runners kept started once a task has been executed; each costs some 45 MB. Default 1. */
+  /** Number of runners to start in advance after the first task. Each uses about 45 MB. Default 1. */
   readonly spares?: number
   /** How long a spare waits for a task. Default 30 s. */
   readonly spareIdle?: Milliseconds
-  /** How long a runner may take to say HELLO. Default 10 s. */
+  /** Timeout for a runner's HELLO. Default 10 s. */
   readonly startTimeout?: Milliseconds
   /** Resident memory a runner may have beyond memory, input and output of its task. Default 256 MiB. */
   readonly overheadBytes?: number
-  /** 0 to 19; default 19: work gives way to the person's programs. */
+  /** 0 to 19. Default 19, so that the user's programs take precedence. */
   readonly niceness?: number
-  /** More flags of V8, for tests of its compilers. */
+  /** Extra V8 flags, for testing its compilers. */
   readonly v8Flags?: readonly string[]
-  /** Linux tools in front of the runner; default: whatever this machine has. `none` shows what a machine without gets. */
+  /** Whether to wrap the runner in the available Linux tools (`probe`, the default) or run it without them (`none`). */
   readonly wrapper?: 'probe' | 'none'
 }
 
-/** V8 counts its stack up to this; the thread needs some more for what is not V8. */
+/** Stack space for non-V8 code, in addition to V8's own stack limit. */
 const STACK_MARGIN_KIB = 1024
 const DEFAULT_THREAD_STACK_KIB = 8192
 const NO_WRAPPER: Wrapper = { command: [], layers: [], tiesLife: false }
-/** What only a warden has. */
+/** The isolation layer, which only a warden provides. */
 const ISOLATION: LayerReport = {
   name: 'kernel isolation',
   state: 'missing',
   detail: 'no namespaces, empty root, Landlock or system call filter: the engine is the only barrier',
 }
-/** Processor time is read from /proc. */
+/** CPU throttling needs /proc to read CPU time. */
 const SHARE: LayerReport =
   process.platform === 'linux'
     ? { name: 'duty-cycle', state: 'enforced', detail: 'by the agent, ten times a second' }
@@ -52,8 +52,8 @@ const SHARE: LayerReport =
       }
 
 /**
- * Runs tasks in V8, each in a Node process of its own that has nothing but two pipes. The engine is the only wall
- * between a task and the files of the user it runs as: tier `process`.
+ * Runs each task in V8, in a Node process that has only two pipes. Only the engine separates a task from the user's
+ * files, so the tier is `process`.
  */
 export function createPortableExecutor(
   components: PortableExecutorComponents,
@@ -142,7 +142,7 @@ class PortableExecutor implements Executor {
     })
     return new TaskLauncher(this.#components, {
       pool,
-      // Any spare serves any request: what holds a task is set when it comes.
+      // Any spare can serve any request, because limits are applied when the task arrives.
       kindOf: () => '',
       next: (request) => {
         const kind = this.#taskKind(request)
@@ -151,7 +151,8 @@ class PortableExecutor implements Executor {
       serve: (runner, request) => {
         const process = new PortableProcess(this.#components, runner, this.#limitsOf(request))
         const kind = this.#taskKind(request)
-        // A thread of the runner that watches for this process's end reads what would be the next task.
+        // A runner that watches stdin for the parent's exit cannot be reused: its watcher thread would consume the next
+        // task.
         return kind === undefined || !wrapper.tiesLife ? process : warm.serve(process, kind)
       },
     })

@@ -7,14 +7,14 @@ import { startRunner } from './runner-start.ts'
 
 const START_TIMEOUT: Milliseconds = 30_000
 const NICENESS = 19
-/** It counts none. */
+/** Placeholder: built-in programs are not metered. */
 const FUEL = 1n as Fuel
 
-/** A function of Askee's own that takes too much time and memory for the agent's process. */
+/** A built-in function that needs too much time or memory to run in the agent's process. */
 export interface OwnProgram {
   /** Module that exports `run(input: Uint8Array): Promise<Uint8Array>`, as a URL. */
   readonly module: string
-  /** Folders that it may read, and write. */
+  /** Directories that the program may read. `writes` lists those that it may write. */
   readonly reads: readonly string[]
   readonly writes: readonly string[]
 }
@@ -24,8 +24,9 @@ export type OwnProgramLimits = Required<
 >
 
 /**
- * Runs it as a task is run without a warden: in a process of its own that is frozen and killed with the others, gives way to all programs, and
- * is held to its limits. The output is what the function returned; what it threw is a fault.
+ * Runs a built-in function like a portable task: in its own low-priority process, with limits enforced, and frozen and
+ * killed along with other tasks. Its return value becomes the output, and an exception becomes a fault.
+ *
  * @throws AskeeError `sandbox/start`
  */
 export async function runOwnProgram(

@@ -11,18 +11,18 @@ import {
 import { isStopped, type ProcessSample, sampleProcess } from './process-sample.ts'
 import type { RunnerProcess } from './runner-process.ts'
 
-/** How often a task's memory and processor time are looked at; it can overshoot for that long. */
+/** Interval for polling a task's memory and CPU time. A task can exceed its limits for that long. */
 const WATCH_PERIOD = 100
 const STOP_POLL = 1
 
 export interface PortableLimits {
   /** Resident memory above which the task is a fault of this node. */
   readonly bytes: number
-  /** Share of one processor, in per cent. */
+  /** CPU limit as a percentage of one core. */
   readonly cpuPercent: number
 }
 
-/** A runner with what this process does for it from outside: signals, and an eye on its memory and processor time. */
+/** A runner that this process supervises, using signals and polling its memory and CPU time. */
 export class PortableProcess implements LastingProcess {
   readonly exited: Promise<void>
   readonly #timers: Timers
@@ -30,12 +30,12 @@ export class PortableProcess implements LastingProcess {
   readonly #runner: RunnerProcess
   readonly #limits: PortableLimits
   readonly #baseline: ProcessSample | null
-  /** Knows whether it may go on: the person may be there. */
+  /** The freezer's handle, which blocks resuming while the user is active. */
   readonly #hold: TaskHold | undefined
   #sample: ProcessSample | null
   #isFrozen = false
   #pace: Pace = FRESH_PACE
-  /** When its processor time was counted for its share last, and how much it was. */
+  /** When the throttle last sampled the CPU time. */
   #looked: number
   #counted = 0
   #cancelWatch = (): void => {}
@@ -125,7 +125,7 @@ export class PortableProcess implements LastingProcess {
     }
   }
 
-  /** It runs while neither the agent nor its share of the processor wants it to stand. */
+  /** Runs the process unless the agent has frozen it or the throttle has paused it. */
   #turn(): void {
     if (this.#isFrozen || this.#pace.stands) {
       this.#runner.signal('SIGSTOP')
@@ -161,7 +161,7 @@ export class PortableProcess implements LastingProcess {
     const { pid } = this.#runner
     if (pid === undefined || this.#runner.isGone) return
     const sample = sampleProcess(pid)
-    // A process that has just died has no memory left in /proc: what was seen before stands.
+    // /proc shows no memory for a process that has just exited, so keep the previous sample.
     if (sample !== null && sample.peakBytes > 0) this.#sample = sample
   }
 }

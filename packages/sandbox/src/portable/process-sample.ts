@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Milliseconds } from '@askee/core'
 
-/** What the operating system says of a process. */
+/** Resource usage of a process, as reported by the operating system. */
 export interface ProcessSample {
   readonly cpuTime: Milliseconds
   readonly residentBytes: number
@@ -26,7 +26,7 @@ export function sampleProcess(pid: number): ProcessSample | null {
   }
 }
 
-/** Whether every thread of the process is stopped (or gone); null where there is no /proc to tell. */
+/** Whether every thread of the process is stopped or gone. Null on systems without /proc. */
 export function isStopped(pid: number): boolean | null {
   let threads: string[]
   try {

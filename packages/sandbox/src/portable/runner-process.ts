@@ -9,11 +9,11 @@ import { giveWay } from './background.ts'
 export interface RunnerCommand {
   readonly file: string
   readonly args: readonly string[]
-  /** 0 (normal) to 19 (gives way to everything else). */
+  /** 0 (normal priority) to 19 (lowest). */
   readonly niceness: number
 }
 
-/** A runner: one operating system process and its two pipes. What it says is bounded before it is read. */
+/** A runner process and its two pipes. The size of each frame is checked before it is read. */
 export class RunnerProcess {
   /** Resolves when the process is gone. */
   readonly exited: Promise<void>
@@ -27,7 +27,7 @@ export class RunnerProcess {
     this.#child = spawn(command.file, [...command.args], {
       env: {},
       cwd: '/',
-      // A session of its own, so that it can be nice as a whole.
+      // Use a separate session, so that the whole session can be niced.
       detached: process.platform === 'linux',
       stdio: ['pipe', 'pipe', 'ignore'],
       windowsHide: true,
@@ -66,12 +66,12 @@ export class RunnerProcess {
     this.#listener = listener
   }
 
-  /** From the next frame on only these are allowed. */
+  /** Sets the frames that are allowed from now on. */
   allow(caps: FrameCaps): void {
     this.#reader.allow(caps)
   }
 
-  /** Sends one frame; the parts of its payload are not copied together. */
+  /** Sends one frame without concatenating the parts of its payload. */
   send(name: FrameName, ...parts: readonly Uint8Array[]): void {
     const stdin = this.#child.stdin
     if (stdin === null || this.#isGone) return
@@ -102,7 +102,7 @@ export class RunnerProcess {
     try {
       for (const frame of this.#reader.push(chunk)) this.#listener.onFrame(frame)
     } catch (error) {
-      // Whatever it is: also no room for what the runner may say is this task's end and not the agent's.
+      // Any error, including a failure to allocate the runner's output, must end the task and not the agent.
       this.#child.stdout?.destroy()
       const listener = this.#listener
       this.#listener = DEAF

@@ -5,12 +5,12 @@ import { type RunnerCommand, RunnerProcess } from './runner-process.ts'
 
 export interface RunnerStartInit {
   readonly command: RunnerCommand
-  /** What HELLO must say. */
+  /** The configuration that HELLO must report. */
   readonly configuration: string
   readonly startTimeout: Milliseconds
 }
 
-/** Starts a runner; it is ready when it said HELLO. */
+/** Starts a runner. It is ready once it has sent HELLO. */
 export function startRunner(timers: Timers, init: RunnerStartInit): Starting<RunnerProcess> {
   const runner = new RunnerProcess(timers, init.command)
   return {

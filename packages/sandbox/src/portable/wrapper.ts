@@ -1,7 +1,9 @@
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 
-/** A command in front of the runner that has Linux hold it tighter, and what it adds in the words of docs/containment.md. */
+/**
+ * A command prefix that applies Linux restrictions to the runner, with the layers (docs/containment.md) that it adds.
+ */
 export interface Wrapper {
   readonly command: readonly string[]
   readonly layers: readonly string[]
@@ -15,7 +17,7 @@ const PRLIMIT = ['/usr/bin/prlimit', '/bin/prlimit']
 /** Enough for Node's own descriptors; a task has no call that opens one. */
 const MAX_OPEN_FILES = 64
 
-/** Finds out, by running it once, how tightly this machine can hold a runner with a stack of `stackKiB`. */
+/** Finds the strictest wrapper that works on this machine for a stack of `stackKiB`, by running it once. */
 export async function probeWrapper(stackKiB: number): Promise<Wrapper> {
   if (process.platform === 'win32') {
     // libuv puts every child into a job object that ends with its parent.

@@ -8,9 +8,9 @@ import { countedTask, runTask } from './wat.ts'
 const FOREVER = '(loop $again (br $again))'
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 
-/** Freeze, thaw, kill, usage, progress, and the end of the executor. */
+/** Tests freezing, thawing, killing, usage, progress and stopping the executor. */
 export function describeControl(executor: Executor, makeExecutor: MakeExecutor): void {
-  it('SBX-5 a frozen task uses no processor time and its wall time stands still', async () => {
+  it('SBX-5 a frozen task uses no CPU time and its running time does not advance', async () => {
     const execution = await executor.execute(
       requestOf(await countedTask(FOREVER), { limits: { wallTime: 1000 } }),
     )
@@ -27,7 +27,7 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     expect((await execution.usage()).cpuTime).toBeGreaterThanOrEqual(1000)
   })
 
-  it('SBX-5 frozen and thawed many times a task gives the same result', async () => {
+  it('SBX-5 a task gives the same result after many freezes and thaws', async () => {
     const module = await countdown(1_000_000)
     const input = Uint8Array.of(40)
     const whole = told(await outcomeOf(executor, module, { input }))
@@ -41,7 +41,7 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     await execution.thaw()
   })
 
-  it('SBX-5 a task can be killed, running and frozen, and the first reason stands', async () => {
+  it('SBX-5 kills running and frozen tasks, and reports the first reason given', async () => {
     const module = await countedTask(FOREVER)
     for (const freezeFirst of ['frozen', 'running']) {
       const execution = await executor.execute(requestOf(module))
@@ -61,9 +61,9 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
 
   it('GOV-7 reports processor time and peak memory of the task', async () => {
     const execution = await executor.execute(requestOf(await countedTask(FOREVER)))
-    // An engine's own start counts as processor time and not as running: what the task itself takes is told by growth.
+    // Engine start-up counts as CPU time but not as running time, so compare differences.
     const before = await execution.usage()
-    // Work of the lowest priority may wait long for its first turn on a busy machine.
+    // At the lowest priority a task may wait a long time to be scheduled on a busy machine.
     while ((await execution.usage()).cpuTime < before.cpuTime + 60) await sleep(20)
     await execution.kill('enough')
     const usage = await execution.usage()
@@ -74,7 +74,7 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     expect(usage.peakMemoryBytes).toBeGreaterThan(1024 * 1024)
   })
 
-  it('WSM-4 tells progress as fuel used, at most ten times a second', async () => {
+  it('WSM-4 reports progress as fuel used, at most ten times a second', async () => {
     const told: bigint[] = []
     const start = performance.now()
     const request = requestOf(await countdown(4_000_000), {
@@ -96,7 +96,7 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     expect(told(await outcomeOf(executor, module, { onLog }))).toBe(' null 0')
   })
 
-  it('SBX-5 stopping the executor kills what runs, and it takes no more work', async () => {
+  it('SBX-5 stopping the executor kills running tasks and rejects new ones', async () => {
     const own = makeExecutor()
     const module = await countedTask(FOREVER)
     await expect(own.execute(requestOf(module))).rejects.toMatchObject({ code: 'sandbox/stopped' })
@@ -109,7 +109,7 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     await expect(own.execute(requestOf(module))).rejects.toMatchObject({ code: 'sandbox/stopped' })
   })
 
-  it('SBX-3 says what holds a task', () => {
+  it('SBX-3 describes its containment layers', () => {
     const description = executor.describe()
     expect(description.layers.length).toBeGreaterThan(0)
     expect(['contained', 'process']).toContain(description.tier)

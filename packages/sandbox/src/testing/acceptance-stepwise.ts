@@ -8,9 +8,9 @@ import { LIMITS, outcomeOf, requestOf, told } from './run.ts'
 import { runTask, task } from './wat.ts'
 
 /**
- * Counts down from its first input byte: each step mixes the counter into memory and private globals of every type (one holds
- * a NaN with a payload), writes output, and the first grows the memory. Its start function counts how often it ran.
- * `pause` turns of a loop in each step give a request for a checkpoint time to arrive.
+ * A stepwise task that counts down from its first input byte. Each step mixes the counter into memory and private
+ * globals of every type (one holds a NaN with a payload) and writes output; the first also grows the memory. The start
+ * function counts its calls. Each step loops `pause` times, so that a checkpoint request has time to arrive.
  */
 export function countdown(pause: number): Promise<Uint8Array> {
   return task({
@@ -54,7 +54,7 @@ async function runInPieces(
     const changes = resumeFrom === undefined ? { input } : { input, resumeFrom }
     const execution = await executor.execute(requestOf(module, changes))
     if (delay !== null) {
-      // At 0 the request goes out with the task: on a busy machine it would come too late.
+      // With no delay the request is sent with the task; on a busy machine it could otherwise arrive too late.
       if (delay > 0) await new Promise((resolve) => setTimeout(resolve, delay))
       await execution.checkpoint()
     }
@@ -66,16 +66,16 @@ async function runInPieces(
   throw new Error('unreachable: the last piece is never interrupted')
 }
 
-/** A checkpoint of `module` in mid work. */
+/** Returns a checkpoint taken partway through `module`. */
 async function interrupted(executor: Executor, module: Uint8Array, input: Uint8Array): Promise<Checkpoint> {
   const { seen } = await runInPieces(executor, module, input, [0])
   if (seen[0] === undefined) throw new Error('expected a checkpoint')
   return seen[0]
 }
 
-/** Turns of a loop a step: so much that a busy machine still gets its request in before the last of a hundred steps. */
+/** Loop iterations per step: enough for a request to arrive within a hundred steps on a busy machine. */
 const PAUSE = 3_000_000
-/** Tasks of the lowest priority on a busy machine need their time, ms. */
+/** Timeout in milliseconds. Low-priority tasks are slow on a busy machine. */
 const PATIENCE = 240_000
 const INPUT = Uint8Array.of(100)
 
@@ -133,7 +133,7 @@ export function describeStepwise(executor: Executor): void {
   )
 
   it(
-    'WSM-5 a trap after a resume is the trap of the whole run',
+    'WSM-5 a resumed task traps exactly like an uninterrupted one',
     async () => {
       const module = await countdown(PAUSE)
       const limits = { outputBytes: 12 * 99 }
@@ -147,7 +147,7 @@ export function describeStepwise(executor: Executor): void {
   )
 
   it(
-    'WSM-5 CMP-8 a task that pauses at an amount of fuel has the same state there, wherever it came from',
+    'WSM-5 CMP-8 pausing at a given fuel gives the same state, wherever the task was resumed from',
     async () => {
       const module = await countdown(1)
       const input = Uint8Array.of(12)
@@ -177,7 +177,7 @@ export function describeStepwise(executor: Executor): void {
     PATIENCE,
   )
 
-  it('WSM-5 refuses a checkpoint that is damaged, anywhere', async () => {
+  it('WSM-5 refuses a checkpoint that is corrupt at any offset', async () => {
     const module = await countdown(PAUSE)
     const checkpoint = await interrupted(executor, module, INPUT)
     await fc.assert(

@@ -10,9 +10,10 @@ import { countedTask } from './wat.ts'
 export type MakeExecutor = () => Executor
 
 /**
- * Registers the suite that every adapter of the Executor port must pass, named `name`. `makeExecutor` gives an executor
- * that was not started; the suite starts and stops it.
- * @param of `process`: only how the task's process is limited and ended, where the engine has passed the whole suite in another one
+ * Registers the acceptance suite that every Executor must pass. `makeExecutor` returns an unstarted executor, which the
+ * suite starts and stops.
+ *
+ * @param of `process` tests only process limits and termination, for an engine that passes the full suite elsewhere
  */
 export function executorAcceptance(
   name: string,
@@ -45,7 +46,7 @@ function describeResults(executor: Executor): void {
     })
   }
 
-  it('WSM-1 gives the input to the task and its output back', async () => {
+  it('WSM-1 passes the input to the task and returns its output', async () => {
     const module = await countedTask(`
       (drop (call $input_read (i32.const 0) (i32.const 1) (call $input_size)))
       (call $output_write (i32.const 0) (call $input_size))
@@ -54,7 +55,7 @@ function describeResults(executor: Executor): void {
     expect(told(outcome)).toBe('080700 null 0')
   })
 
-  it('WSM-1 input_read says how many bytes it copied, also past the end of the input', async () => {
+  it('WSM-1 input_read returns the number of bytes copied, even past the end of the input', async () => {
     const read = (at: number, from: number, length: number) =>
       `(i32.store8 (i32.const ${at}) (call $input_read (i32.const 100) (i32.const ${from}) (i32.const ${length})))`
     const module = await countedTask(`
@@ -71,7 +72,7 @@ function describeResults(executor: Executor): void {
     expect(told(await outcomeOf(executor, module))).toBe('01020304 unreachable 5')
   })
 
-  it('WSM-1 keeps the output that fitted when a write is too large, and nothing of that write', async () => {
+  it('WSM-1 discards a write that exceeds the output limit and keeps earlier output', async () => {
     const module = await countedTask(`
       (i32.store (i32.const 0) (i32.const 0x04030201))
       (call $output_write (i32.const 0) (i32.const 3)) (call $output_write (i32.const 0) (i32.const 3))`)
@@ -79,7 +80,7 @@ function describeResults(executor: Executor): void {
     expect(told(outcome)).toBe('010203 output-too-large 0')
   })
 
-  it('WSM-4 counts fuel, and all of the limit when it ran out', async () => {
+  it('WSM-4 reports the fuel used, which equals the limit when it runs out', async () => {
     const burn = await countedTask('(call $burn (i64.const 1234))')
     expect(told(await outcomeOf(executor, burn))).toBe(' null 1234')
     expect(told(await outcomeOf(executor, burn, { limits: { fuel: 1234n as never } }))).toBe(' null 1234')
@@ -95,7 +96,7 @@ function describeResults(executor: Executor): void {
     expect(told(await outcomeOf(executor, quiet))).toBe(' out-of-fuel 1000000000000')
   })
 
-  it('WSM-1 a memory that cannot grow for lack of room on this machine is a fault, not a result', async () => {
+  it('WSM-1 running out of host memory in memory.grow is a fault, not a result', async () => {
     const module = await countedTask('(global.set $stack (i32.const 0x80000000)) unreachable')
     expect(told(await outcomeOf(executor, module))).toBe('fault/host-memory')
   })
@@ -106,7 +107,7 @@ function describeResults(executor: Executor): void {
     expect(['fault/engine', 'fault/child-died']).toContain(told(outcome))
   })
 
-  it('WSM-1 tasks that run at the same time do not see one another', async () => {
+  it('WSM-1 concurrent tasks are isolated from each other', async () => {
     const module = await countedTask(`
       (drop (call $input_read (i32.const 0) (i32.const 0) (i32.const 4)))
       (call $burn (i64.load32_u (i32.const 0))) (call $output_write (i32.const 0) (i32.const 4))`)
@@ -117,7 +118,7 @@ function describeResults(executor: Executor): void {
     expect(outcomes.map(told)).toEqual(numbers.map((number) => `0${number}000000 null ${number}`))
   })
 
-  it('WSM-2 refuses what is not an instrumented module, as a fault', async () => {
+  it('WSM-2 reports a fault for a module that is not instrumented', async () => {
     const good = await countedTask('')
     const bad = [
       new Uint8Array(0),
@@ -150,7 +151,7 @@ function describeResults(executor: Executor): void {
     expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(6 * 4096)
   })
 
-  it('GOV-7 a flood of log lines is cut and the task goes on', async () => {
+  it('GOV-7 truncates a flood of log lines without stopping the task', async () => {
     const module = await countedTask(`(local i32)
       (loop $again (call $log (i32.const 0) (i32.const 0))
         (br_if $again (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 100000))))`)

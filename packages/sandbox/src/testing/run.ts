@@ -12,7 +12,7 @@ export interface RequestChanges extends Partial<Omit<ExecutionRequest, 'module' 
   readonly limits?: Partial<ExecutionLimits>
 }
 
-/** A request for `module` with small limits and no input, changed by `changes`. */
+/** Builds a request for `module` with small limits and no input, overridden by `changes`. */
 export function requestOf(module: Uint8Array, changes: RequestChanges = {}): ExecutionRequest {
   return { input: new Uint8Array(0), ...changes, module, limits: { ...LIMITS, ...changes.limits } }
 }
@@ -26,7 +26,7 @@ export async function outcomeOf(
   return execution.outcome
 }
 
-/** What a vote would see, as plain text: output in hexadecimal, trap, fuel; or the kind and code of what else happened. */
+/** Formats an outcome for comparison: hex output, trap and fuel for a result, otherwise its kind and code. */
 export function told(outcome: ExecutionOutcome): string {
   if (outcome.kind === 'completed') {
     const { output, trap, fuel } = outcome.result

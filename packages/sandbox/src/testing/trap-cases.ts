@@ -21,14 +21,14 @@ const instructions = (name: string, trap: TrapCode, text: string, rest = ''): Tr
   module: () => runTask(text, rest),
 })
 
-/** Admission refuses these; an executor must still not take them for anything else. */
+/** Admission rejects these modules, but an executor must still report the right trap. */
 const atStart = (name: string, trap: TrapCode, text: string, rest: string): TrapCase => ({
   name,
   trap,
   module: () => countedTask(text, rest),
 })
 
-/** Every way to end by a trap that the admitted features have, with the code that every engine must give it. */
+/** Every trap that the admitted features can cause, with the code that all engines must report. */
 export const TRAP_CASES: readonly TrapCase[] = [
   instructions('unreachable', 'unreachable', 'unreachable'),
   instructions('a load past the memory', 'memory-out-of-bounds', '(drop (i32.load (i32.const 65533)))'),

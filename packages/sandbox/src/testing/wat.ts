@@ -5,7 +5,7 @@ const FEATURES = { bulk_memory: true, simd: true, mutable_globals: true, multi_v
 
 let wabt: ReturnType<typeof wabtModule> | undefined
 
-/** Binary of a module in WebAssembly text. */
+/** Assembles a module from the WebAssembly text format. */
 export async function wat(text: string): Promise<Uint8Array> {
   wabt ??= wabtModule()
   const parsed = (await wabt).parseWat('task.wat', text, FEATURES)
@@ -17,9 +17,9 @@ export async function wat(text: string): Promise<Uint8Array> {
 }
 
 export interface TaskText {
-  /** Pages of memory: least and most. */
+  /** Minimum and maximum memory size in pages. */
   readonly pages?: readonly [number, number]
-  /** Types, functions, tables and more, in text. */
+  /** Types, functions, tables and other fields, in the WebAssembly text format. */
   readonly body: string
 }
 
@@ -29,15 +29,15 @@ const IMPORTS = `
     (import "askee" "output_write" (func $output_write (param i32 i32)))
     (import "askee" "log" (func $log (param i32 i32)))`
 
-/** A module with the interface of tasks, through the determinism pass: what executors get. */
+/** Builds and instruments a module that implements the task interface. */
 export async function task({ pages = [1, 4], body }: TaskText): Promise<Uint8Array> {
   const plain = await wat(`(module ${IMPORTS} (memory (export "memory") ${pages[0]} ${pages[1]}) ${body})`)
   return instrument(plain).bytes
 }
 
 /**
- * A module as the pass would put it out, but whose counters do not count by themselves: `$burn` (i64) takes fuel, and
- * `$fuel` and `$stack` can be set to anything. For what a module from the pass never does, or does at a cost of its own.
+ * Builds a module that looks instrumented but updates its counters manually: `$burn` (i64) consumes fuel, and `$fuel`
+ * and `$stack` can be set freely. It is for behavior that instrumented code never shows, or would charge extra for.
  */
 export function countedTask(instructions: string, rest = ''): Promise<Uint8Array> {
   return wat(`(module ${IMPORTS} (memory (export "memory") 1 4)

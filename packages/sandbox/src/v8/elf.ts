@@ -1,13 +1,13 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 
-/** What a program or library of Linux says that it needs to start. */
+/** The load-time dependencies of an ELF executable or library. */
 export interface ElfNeeds {
   /** The dynamic loader (PT_INTERP); null for a library, or a program linked statically. */
   readonly interpreter: string | null
   /** Names of libraries (DT_NEEDED), in order. */
   readonly libraries: readonly string[]
-  /** Folders to look in first (DT_RPATH, DT_RUNPATH), as written. */
+  /** Directories to search first (DT_RPATH, DT_RUNPATH), unexpanded. */
   readonly folders: readonly string[]
 }
 
@@ -30,8 +30,9 @@ interface Segment {
 }
 
 /**
- * Reads the headers of a 64-bit little endian ELF file (System V ABI, chapters 4 and 5). Nothing of it is executed.
- * @throws AskeeError `sandbox/elf` when it is none, or damaged
+ * Parses the headers of a 64-bit little-endian ELF file (System V ABI, chapters 4 and 5) without executing it.
+ *
+ * @throws AskeeError `sandbox/elf` if the file is not ELF or is corrupt
  */
 export async function readElf(path: string): Promise<ElfNeeds> {
   const file = await open(path)

@@ -7,19 +7,19 @@ import type { TaskExecutionComponents } from '../task-execution.ts'
 import { CHILD, heldFlags, runnerConfiguration } from './flags.ts'
 import { v8PolicyLines } from './policy.ts'
 
-/** `spares` cost some 45 MB each, `overheadBytes` is 256 MiB unless told. */
+/** Each spare uses about 45 MB. `overheadBytes` defaults to 256 MiB. */
 export interface HeldV8ExecutorInit extends HeldExecutorInit {
-  /** Path of the warden; the library that seals the runner lies beside it. */
+  /** Path of the warden. The library that seals the runner is in the same directory. */
   readonly warden: string
-  /** More flags of V8, for tests of its compilers. */
+  /** Extra V8 flags, for testing its compilers. */
   readonly v8Flags?: readonly string[]
 }
 
 const SEAL = 'libaskee_seal.so'
 
 /**
- * Runs tasks in V8, each in a Node process under a warden of its own: the second engine, as well contained as Node can be.
- * What holds less than around wasmtime is missing in `describe().report`. Linux only.
+ * Runs each task in V8, in a Node process under its own warden. `describe().report` marks the layers that wasmtime has
+ * and Node lacks. Linux only.
  */
 export function createHeldV8Executor(
   components: TaskExecutionComponents,
@@ -63,10 +63,10 @@ class HeldV8 implements HeldEngine {
   }
 
   used(): void {
-    // Nothing is kept between tasks.
+    // V8 has no compiled-code cache.
   }
 
   async close(): Promise<void> {
-    // Nothing is open between tasks.
+    // There is nothing to close.
   }
 }

@@ -3,13 +3,13 @@ import { basename, dirname, join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { readElf } from './elf.ts'
 
-/** A file of this machine and its name in the root that a warden makes. */
+/** A host file and its path inside the warden's sandbox root. */
 export interface ListedFile {
   readonly inside: string
   readonly outside: string
 }
 
-/** All that Node needs to start its runner. */
+/** The files that Node needs to start the runner. */
 export interface V8Files {
   /** The dynamic loader; null for a Node that was linked statically. */
   readonly interpreter: ListedFile | null
@@ -17,22 +17,23 @@ export interface V8Files {
 }
 
 export interface V8FilesInit {
-  /** The node program. */
+  /** Path of the Node binary. */
   readonly program: string
-  /** Folder of the runner's script and what it imports. */
+  /** Directory of the runner script and its imports. */
   readonly child: string
   /** The library that seals the runner. */
   readonly seal: string
 }
 
-/** Where the script lies in the new root, and the seal beside it: `child/main.cjs` knows. */
+/** Directory of the script and the seal library inside the sandbox root. `child/main.cjs` relies on this path. */
 export const RUNNER_FOLDER = '/runner/'
 const USUAL_FOLDERS = ['/lib64', '/usr/lib64', '/lib', '/usr/lib'] as const
 const MOST_LIBRARIES = 24
 
 /**
- * Lists the files, by what the headers of program and libraries say they need.
- * @throws AskeeError `sandbox/elf` when one is missing or damaged
+ * Lists the files that the runner needs, following the ELF headers of Node and its libraries.
+ *
+ * @throws AskeeError `sandbox/elf` if one is missing or corrupt
  */
 export async function listV8Files(init: V8FilesInit): Promise<V8Files> {
   const program = await readElf(init.program)
@@ -46,7 +47,7 @@ export async function listV8Files(init: V8FilesInit): Promise<V8Files> {
   return { interpreter: interpreter === null ? null : { inside: interpreter, outside: interpreter }, files }
 }
 
-/** The libraries of a program and theirs, under one folder that the loader is told of. */
+/** Lists a program's transitive libraries, all mapped into one directory on the loader's search path. */
 async function librariesOf(program: string, interpreter: string | null): Promise<ListedFile[]> {
   const mapped = await mappedLibraries()
   const found = new Map<string, string>()
@@ -55,7 +56,7 @@ async function librariesOf(program: string, interpreter: string | null): Promise
     const { libraries, folders } = await readElf(path)
     const own = folders.map((folder) => folder.replace(/\$ORIGIN|\$\{ORIGIN\}/g, () => dirname(path!)))
     for (const name of libraries) {
-      // The loader is there already when it looks for what is needed.
+      // The loader is already mapped when it resolves dependencies.
       if (found.has(name) || name === basename(interpreter ?? '')) continue
       const library = await findLibrary(name, own, mapped)
       if (found.size === MOST_LIBRARIES) {
@@ -68,7 +69,7 @@ async function librariesOf(program: string, interpreter: string | null): Promise
   return [...found].map(([name, outside]) => ({ inside: `/lib/${name}`, outside }))
 }
 
-/** What this process, which runs the same program, has loaded: so the loader's own configuration has its say. */
+/** The libraries mapped into this process. It runs the same binary, so they reflect the loader's configuration. */
 async function mappedLibraries(): Promise<ReadonlySet<string>> {
   const maps = await readFile('/proc/self/maps', 'utf8').catch(() => '')
   const paths = maps.split('\n').map((line) => line.slice(line.indexOf('/')))

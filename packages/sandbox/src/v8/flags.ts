@@ -13,7 +13,7 @@ const COMPILER_FLAGS = [
   '--wasm-inlining-budget=20000',
 ]
 
-/** Flags of Node for a runner whose script lies in `folder`; HELLO repeats them. */
+/** Node flags for a runner whose script is in `folder`. The runner echoes them in HELLO. */
 export function runnerFlags(folder: string, more: readonly string[]): string[] {
   return [
     '--no-warnings',
@@ -27,13 +27,13 @@ export function runnerFlags(folder: string, more: readonly string[]): string[] {
   ]
 }
 
-/** Flags of a runner under a warden: one task has one thread; more of V8's own would only take turns in its share of a processor. */
+/** Node flags for a runner under a warden. Extra V8 threads would only compete for the task's CPU share. */
 export function heldFlags(more: readonly string[]): string[] {
   const own = ['--allow-addons', '--v8-pool-size=1', '--disable-sigusr1']
   return runnerFlags(RUNNER_FOLDER, [...own, ...more])
 }
 
-/** What HELLO of a runner with these flags must say. */
+/** The configuration that a runner with these flags must report in HELLO. */
 export function runnerConfiguration(flags: readonly string[]): string {
   return `v8 ${process.versions.v8} node ${process.versions.node} ${flags.join(' ')}`
 }

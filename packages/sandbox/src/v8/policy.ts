@@ -1,11 +1,11 @@
 import { listV8Files, RUNNER_FOLDER, type V8Files, type V8FilesInit } from './files.ts'
 
 export interface V8PolicyInit extends V8FilesInit {
-  /** Of Node, before the script. */
+  /** Node flags, placed before the script. */
   readonly flags: readonly string[]
 }
 
-/** Threads of Node: V8's worker and the one that delays its work, the one of the loop, and some to spare. */
+/** Thread limit: V8's worker and delayed-task threads, the event loop, and some headroom. */
 const MOST_THREADS = 8
 
 /**
@@ -16,7 +16,7 @@ export async function v8PolicyLines(init: V8PolicyInit): Promise<string[]> {
   return policyLines(init.program, init.flags, await listV8Files(init))
 }
 
-/** The same for files that were found already. */
+/** Returns the POLICY lines for files that have already been listed. */
 export function policyLines(
   program: string,
   flags: readonly string[],

@@ -4,10 +4,10 @@ const FEATURES = { bulk_memory: true, simd: true, mutable_globals: true, multi_v
 /** A line of the text format begins with an instruction, or with a parenthesis when it declares something. */
 const INSTRUCTION = /^\s+([a-z][a-z0-9_]*(?:\.[a-z0-9_]+)*)/gm
 
-/** What modules consist of, counted by an independent disassembler. */
+/** Instruction statistics of modules, from an independent disassembler. */
 export class Census {
   readonly #modules: { bytes: number; instructions: number }[] = []
-  /** In how many modules an instruction stands. */
+  /** Number of modules that contain each instruction. */
   readonly #holders = new Map<string, number>()
 
   async count(modules: Iterable<Uint8Array>): Promise<void> {
@@ -46,7 +46,7 @@ export class Census {
   }
 }
 
-/** Least, median and most. */
+/** Formats the minimum, median and maximum. */
 export function spread(values: readonly number[]): string {
   const sorted = [...values].sort((a, b) => a - b)
   const at = (share: number) => (sorted[Math.floor((sorted.length - 1) * share)] ?? 0).toLocaleString('en')

@@ -1,4 +1,4 @@
-/** Files of compiled modules as PROTOCOL.md gives them, written down a second time with OpenSSL's ciphers. */
+/** An independent implementation of the cache file format in PROTOCOL.md, using OpenSSL's ciphers. */
 import { createCipheriv, createHmac } from 'node:crypto'
 
 const MAGIC = Buffer.from('ASKEECM2')
@@ -24,7 +24,7 @@ export function sealCompiled(key: Uint8Array, identity: Uint8Array, compiled: Ui
   return Buffer.concat([MAGIC, tag, stream(key, tag, compiled)])
 }
 
-/** What was compiled, or undefined when it is not authentic. */
+/** Returns the compiled code, or undefined if authentication fails. */
 export function openCompiled(key: Uint8Array, identity: Uint8Array, file: Buffer): Buffer | undefined {
   const tag = file.subarray(MAGIC.byteLength, HEADER_BYTES)
   const compiled = stream(key, tag, file.subarray(HEADER_BYTES))

@@ -18,8 +18,8 @@ export function said(name: WardenFrameName, payload: Uint8Array | string = ''): 
 }
 
 /**
- * A program in a warden's place: reads POLICY, runs `script` with `say` (hexadecimal), `count` (how many were started
- * before it) and `policy`, then waits for KILL or the end.
+ * Writes a fake warden. It reads POLICY, runs `script`, and waits for KILL or the end of stdin. The script can use
+ * `say` (sends hex bytes), `count` (the number of earlier starts) and `policy`.
  */
 export async function fakeWarden(script: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'askee-fake-warden-'))

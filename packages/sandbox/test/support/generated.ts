@@ -13,7 +13,7 @@ const ENDLESS_CALLS = 1_000_000_000
 /** Generated modules declare at most three pages. */
 const MEMORY_BYTES = 4 * 65_536
 
-/** The module of a seed: `run` and `step` by turns; every eleventh may recurse until fuel or stack end it. */
+/** Generates the module for a seed. `run` and `step` alternate, and every eleventh may recurse without bound. */
 export function generatedModule(seed: number): Uint8Array {
   const entry = seed % 2 === 0 ? 'run' : 'step'
   return generateModule(seed, { entry, nan: 'seen', ...(seed % 11 === 0 ? { calls: ENDLESS_CALLS } : {}) })
@@ -32,12 +32,15 @@ export function generatedRequest(seed: number): ExecutionRequest {
   return { module: bytes, input: INPUT, limits }
 }
 
-/** The answer to a task with the digest of what ran: where sources changed during a run, the modules differ, not the engines. */
+/**
+ * Prefixes an answer with the module's digest, so that a source change during a run is not mistaken for an engine
+ * difference.
+ */
 export function answerOf(module: Uint8Array, answer: string): string {
   return `${createHash('sha256').update(module).digest('hex').slice(0, 12)} ${answer}`
 }
 
-/** What `executor` says of each seed, `width` at a time. */
+/** Runs each seed on `executor`, `width` at a time, and returns the answers. */
 export async function answersOf(
   executor: Executor,
   seeds: readonly number[],
@@ -57,7 +60,7 @@ export async function answersOf(
   return answers
 }
 
-/** Seeds on which the answers differ, with what each said. */
+/** Lists the seeds on which the engines disagree, with each answer. */
 export function disagreements(named: Readonly<Record<string, ReadonlyMap<number, string>>>): string[] {
   const [first, ...others] = Object.entries(named)
   if (first === undefined) return []

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { locateNative } from '../../src/index.ts'
 
-/** The warden, or why V8 cannot be held here: it needs a root of its own, and so namespaces. */
+/** Returns the warden, or the reason why V8 cannot be sandboxed here. It needs namespaces for its private root. */
 export function locateV8(): { readonly warden: string } | { readonly missing: string } {
   if (process.platform !== 'linux') return { missing: 'Linux only' }
   const binaries = locateNative()

@@ -2,18 +2,18 @@ import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 
-/** How long the warden takes at most to set the priorities of what it starts. */
+/** Poll interval: the longest that the warden takes to set the priorities of its children. */
 const LOOK = 30
 const HURRIES = 12
 
 /**
- * Takes what wardens below this process, or below `root`, hold out of the idle class as far as this user may, so that tests of other things end
- * on a busy machine too. Returns what stops it.
+ * Moves the sandboxed descendants of `root` out of the idle scheduling class, if permitted, so that tests finish on a
+ * busy machine. Returns a function that stops doing so.
  */
 export function hurryHeld(root = process.pid): () => void {
   const left = new Map<number, number>()
   const look = () => {
-    // Between this process and its wardens stands what starts them.
+    // The wardens may be children of the helper process that starts them.
     for (const warden of childrenOf(root).flatMap((child) => [child, ...childrenOf(child)])) {
       for (const held of childrenOf(warden)) {
         const times = left.get(held) ?? HURRIES
@@ -39,19 +39,19 @@ function childrenOf(pid: number): number[] {
 }
 
 function hurry(pid: number): void {
-  // A program to start for each look would take as long as many a task.
+  // Check first: spawning a program on every poll would take as long as many tasks.
   if (isIdle(pid))
     spawnSync('chrt', ['--all-tasks', '--other', '--pid', '0', String(pid)], { stdio: 'ignore' })
   for (const attempt of [() => setPriority(pid, 0), () => writeFileSync(`/proc/${pid}/autogroup`, '0')]) {
     try {
       attempt()
     } catch {
-      // An ordinary user may not: it takes longer then.
+      // Unprivileged users may not do this; the test is then just slower.
     }
   }
 }
 
-/** Whether the kernel gives it only what nobody else wants (SCHED_IDLE, the 41st field of proc_pid_stat(5)). */
+/** Whether the process has the SCHED_IDLE policy (field 41 in proc_pid_stat(5)). */
 function isIdle(pid: number): boolean {
   try {
     // The name, which may have spaces, ends with the last parenthesis and is the second field.

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** Does what it is told to. */
+/** Performs the command given as input. */
 export async function run(input: Uint8Array): Promise<Uint8Array> {
   const [wish, path = ''] = Buffer.from(input).toString().split(' ')
   if (wish === 'throw') throw new Error('thrown')

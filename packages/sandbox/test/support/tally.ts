@@ -1,6 +1,6 @@
 import { spread } from './census.ts'
 
-/** What generated tasks ended with. */
+/** Counts the outcomes of generated tasks. */
 export class Tally {
   readonly #traps = new Map<string, number>()
   readonly #outputs = new Set<string>()
@@ -34,7 +34,7 @@ export class Tally {
   }
 }
 
-/** Two columns. */
+/** Formats rows as two columns. */
 export function listing(rows: readonly (readonly [string, string])[]): string {
   const width = Math.max(...rows.map(([name]) => name.length))
   return rows.map(([name, value]) => `  ${name.padEnd(width)}  ${value}`).join('\n')

@@ -13,12 +13,12 @@ import { told } from '../../src/testing/index.ts'
 import { components } from '../quiet-logger.ts'
 import { hurryHeld } from './hurry.ts'
 
-/** Interruptions of one run; it goes on on the other engine after each. */
+/** Number of interruptions per run. The task switches engine after each. */
 const HOPS = 4
-/** Latest moment of an interruption after the start of its piece, ms. */
+/** Maximum delay in milliseconds before an interruption. */
 const LATEST = 25
 
-/** V8 and wasmtime, started for the tests around. Where the programs of the second are missing both are V8. */
+/** Starts V8 and wasmtime executors for the enclosing suite. Without the native binaries both are V8. */
 export function twoEngines(): { readonly portable: Executor; readonly native: Executor } {
   const binaries = locateNative()
   const portable = createPortableExecutor(components, { niceness: 0 })
@@ -50,7 +50,7 @@ async function hop(
       ...(resumeFrom === undefined ? {} : { resumeFrom }),
     })
     if (delay !== null) {
-      // At 0 the request goes out with the task: later a short one may have ended.
+      // With no delay the request is sent with the task; a short task could otherwise finish first.
       if (delay > 0) await new Promise((resolve) => setTimeout(resolve, delay))
       await execution.checkpoint()
     }
@@ -63,7 +63,7 @@ async function hop(
   throw new Error('unreachable: the last piece is never interrupted')
 }
 
-/** Both directions, at moments drawn from `seed`; the first interruption comes as early as can be. */
+/** Checks migration in both directions, at times derived from `seed`. The first interruption is immediate. */
 export async function expectSameEverywhere(
   { portable, native }: { readonly portable: Executor; readonly native: Executor },
   request: ExecutionRequest,

@@ -12,7 +12,7 @@ export const V8_COMPILERS = {
   turbofan: ['--no-liftoff', '--no-wasm-tier-up'],
 } as const
 
-/** What V8 with these flags says of `count` seeds from `first` on, in one process; `--raw` leaves the pass out. */
+/** Runs `count` seeds from `first` in one V8 process with these flags. `--raw` skips instrumentation. */
 export async function answersOfV8(
   flags: readonly string[],
   first: number,

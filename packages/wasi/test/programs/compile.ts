@@ -7,7 +7,10 @@ import type { ProgramFile, ProgramOutput } from '../../src/index.ts'
 
 const FOLDER = fileURLToPath(new URL('.', import.meta.url))
 
-/** Without the programs of npm's packages: clang would run their wasm-opt, in JavaScript, for far longer than it takes itself. */
+/**
+ * PATH without npm binaries: clang would otherwise run their JavaScript wasm-opt, which is far slower than clang
+ * itself.
+ */
 const PATH = (process.env.PATH ?? '')
   .split(delimiter)
   .filter((folder) => !folder.includes('node_modules'))
@@ -45,10 +48,10 @@ function rust(): Compiler {
   return { native: [rustc, ...options], wasi: [rustc, '--target', target, ...options] }
 }
 
-/** The first compiler that has the library for WASI: one from rustup may stand before the system's. */
+/** Finds the first rustc that has the WASI target. One from rustup may shadow the system's. */
 export function rustForWasi(): { readonly rustc: string; readonly target: string } | undefined {
   for (const rustc of ['rustc', '/usr/bin/rustc']) {
-    // The target was called wasm32-wasi at first.
+    // Older versions call the target wasm32-wasi.
     for (const target of ['wasm32-wasip1', 'wasm32-wasi']) {
       const asked = ['--print', 'target-libdir', '--target', target]
       const { stdout } = spawnSync(rustc, asked, { encoding: 'utf8' })
@@ -65,7 +68,7 @@ export interface BothForms {
   remove(): void
 }
 
-/** Both forms of a program of this folder, or undefined where its compiler is missing. */
+/** Compiles a program in this directory natively and for WASI. Returns undefined if its compiler is missing. */
 export function compileBoth(source: string): BothForms | undefined {
   const { native, wasi, env = {} } = COMPILERS[source.split('.').at(-1) ?? ''] as Compiler
   const folder = mkdtempSync(join(tmpdir(), 'askee-program-'))
@@ -91,11 +94,11 @@ export function compileBoth(source: string): BothForms | undefined {
 
 function isMissing(error: unknown): boolean {
   const { code, stderr } = error as { code?: string; stderr?: Buffer }
-  // The compiler, its linker, or the library for WebAssembly.
+  // The compiler, its linker or its WebAssembly library is missing.
   return code === 'ENOENT' || /wasm-ld|file not found/.test(String(stderr))
 }
 
-/** Runs a program of this machine in a folder of its own. */
+/** Runs a native program in a fresh directory. */
 export function runNative(
   program: string,
   started: {

@@ -12,14 +12,14 @@ const FILES = [
 ]
 const ENV = { GREETING: 'grüße' }
 
-/** In a form that a failed test shows as text. */
+/** Converts the output to text, so that failures are readable. */
 function shown({ stdout, stderr, files, exitCode }: ProgramOutput): unknown {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1')
   const made = files.map(({ path, bytes }) => [path, text(bytes)] as const)
   return { stdout: text(stdout), stderr: text(stderr), exitCode, made: Object.fromEntries(made.toSorted()) }
 }
 
-/** Compiles a program for this machine and for WASI, and runs both: skipped with a word where its compiler is missing. */
+/** Runs a program natively and as a task and compares the output. Skips with a message if its compiler is missing. */
 export async function expectSameAsAtHome(source: string, args: readonly string[]): Promise<void> {
   const programs = compileBoth(source)
   if (programs === undefined) return console.warn(`${source}: no compiler here`)

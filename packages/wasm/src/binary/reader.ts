@@ -3,8 +3,8 @@ import { refuse } from '../errors.ts'
 const TEXT = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /**
- * Reads the WebAssembly binary format (specification, chapter 5) strictly: every LEB128 number in at most the
- * bytes its width allows, with its unused bits right. Every failure is `wasm/malformed` with the byte offset.
+ * A strict reader for the WebAssembly binary format (specification, chapter 5). It rejects LEB128 numbers that are too
+ * long or have invalid unused bits. Every failure is `wasm/malformed` with the byte offset.
  */
 export class ByteReader {
   readonly bytes: Uint8Array
@@ -86,7 +86,7 @@ export class ByteReader {
     this.pos += length
   }
 
-  /** A count of things that take at least one byte each, so that no count can exceed what is left. */
+  /** Reads a vector length. Each item takes at least one byte, so it cannot exceed the remaining bytes. */
   count(limit: number, what: string): number {
     const start = this.pos
     const count = this.u32()

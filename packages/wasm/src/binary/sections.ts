@@ -2,15 +2,16 @@ import { ByteReader } from './reader.ts'
 
 export interface SectionPlace {
   readonly id: number
-  /** Where its id stands, where its content begins, and where it ends. */
+  /** Offset of the section's id. `start` and `end` delimit its content. */
   readonly offset: number
   readonly start: number
   readonly end: number
 }
 
 /**
- * The sections of a module after its eight bytes of header; what is in them is not looked at.
- * @throws AskeeError `wasm/malformed` when they do not fill the module
+ * Iterates over the sections of a module without parsing their content.
+ *
+ * @throws AskeeError `wasm/malformed` if their lengths do not add up to the module's
  */
 export function* sectionsOf(bytes: Uint8Array): Generator<SectionPlace> {
   const reader = new ByteReader(bytes, 8)

@@ -11,12 +11,12 @@ export class ByteWriter {
     return this.#length
   }
 
-  /** Forgets what was written and keeps the memory. */
+  /** Discards the content but keeps the buffer. */
   clear(): void {
     this.#length = 0
   }
 
-  /** What was written; valid until the next write. */
+  /** Returns a view of the content, valid until the next write. */
   view(): Uint8Array {
     return this.#bytes.subarray(0, this.#length)
   }
@@ -42,7 +42,7 @@ export class ByteWriter {
     return this
   }
 
-  /** `source[from, to)`. */
+  /** Appends `source[from, to)`. */
   range(source: Uint8Array, from: number, to: number): this {
     const length = to - from
     this.#reserve(length)

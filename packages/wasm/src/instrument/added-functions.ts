@@ -38,8 +38,8 @@ export function addedBody(added: AddedFunction, plan: Plan, module: Module): Uin
 }
 
 /**
- * run or step as the executor calls it: charged and checked before, and checked after. A step that calls nothing and
- * does not loop has no check of its own, and a task may ask for as many steps as it likes.
+ * Wraps the exported `run` or `step`: it charges and checks fuel before the call, and checks it again afterwards. A
+ * step without calls or loops has no check of its own, and a task can request any number of steps.
  */
 function entryStandIn(out: ByteWriter, added: AddedFunction & { kind: 'entry' }, plan: Plan): void {
   const globals = plan.counters
@@ -57,7 +57,7 @@ function entryStandIn(out: ByteWriter, added: AddedFunction & { kind: 'entry' },
   checkFuel(out, globals, place)
 }
 
-/** Charges a call of the host, by length where it has one, and passes it on. */
+/** Wraps a host function: charges for the call, and for its length argument if it has one. */
 function importStandIn(out: ByteWriter, added: AddedFunction & { kind: 'import' }, plan: Plan): void {
   const params = plan.types[added.type]?.params.length ?? 0
   const globals = plan.counters
@@ -72,7 +72,7 @@ function importStandIn(out: ByteWriter, added: AddedFunction & { kind: 'import' 
   out.u8(OP.call).u32(added.target)
 }
 
-/** memory.grow that never shows the task a shortage of the host: it traps and marks the node's fault. */
+/** Wraps memory.grow so that a task never sees the host run out of memory: it traps and flags a node fault instead. */
 function growStandIn(out: ByteWriter, plan: Plan, maximum: number): void {
   const globals = plan.counters
   const [delta, before, fuel] = [0, 1, 2]
@@ -88,7 +88,9 @@ function growStandIn(out: ByteWriter, plan: Plan, maximum: number): void {
   out.u8(OP.unreachable).u8(OP.end).u8(OP.end).u8(OP.localGet).u32(before)
 }
 
-/** One word of state by its index, as a chain of comparisons: executors call it once a word and checkpoint. */
+/**
+ * Reads or writes one state word by index. A chain of comparisons suffices, since it runs once per word and checkpoint.
+ */
 function stateAccess(out: ByteWriter, kind: 'state-get' | 'state-set', plan: Plan): void {
   const hasFrames = plan.savedBytesGlobal !== null
   out.u8(0)

@@ -1,28 +1,28 @@
-/** What the pass does at one place of a body. The meaning of `a` and `b` is said at each kind. */
+/** The kinds of edit that the pass makes in a function body. Each kind documents its operands `a`, `b` and `c`. */
 export const EDIT = {
-  /** a: cost, b: innermost loop or −1. Charge. */
+  /** Charges fuel. a: cost, b: innermost loop or −1. */
   charge: 0,
-  /** a: cost, b: this loop. Charge and check, at a loop's header. */
+  /** Charges and checks fuel at a loop header. a: cost, b: the loop. */
   loopCharge: 1,
-  /** b: the loop that begins here. Load fuel into the local if the loop calls nothing. */
+  /** Loads fuel into a local if the loop makes no calls. b: the loop that begins here. */
   beforeLoop: 2,
-  /** a: shape (NAN_*), b: 1 when no one sees the bits. */
+  /** Canonicalizes a NaN. a: shape (NAN_*), b: 1 if its bits are never observed. */
   canonical: 3,
-  /** a: bytes replaced, b: function to call instead. */
+  /** Redirects a call. a: bytes replaced, b: the function to call instead. */
   call: 4,
-  /** a: how the length is counted (LENGTH), b: innermost loop or −1. Charge for the length on the stack. */
+  /** Charges for the length operand on the stack. a: its unit (LENGTH), b: innermost loop or −1. */
   length: 5,
-  /** a: depth of the function's label. `return`. */
+  /** Replaces a `return`. a: depth of the function's label. */
   return: 6,
-  /** b: this loop, c: loop around it. The loop's end is reached. */
+  /** Marks the end of a loop. b: the loop, c: its enclosing loop. */
   afterLoop: 7,
-  /** b: innermost loop, c: loop of the outermost target. Before a branch that may leave the loop. */
+  /** Precedes a branch that may leave the loop. b: innermost loop, c: loop of the outermost target. */
   leave: 8,
-  /** a: label, b and c as for `leave`. A br_if without values. */
+  /** Replaces a br_if without values. a: label, b and c as for `leave`. */
   leaveIf: 9,
-  /** a: bytes of the `if`, b: 1 when its only arm ends by going back to a loop. Exchange the arms. */
+  /** Swaps the arms of an `if`. a: bytes of the `if`, b: 1 if its only arm ends by branching back to a loop. */
   exchangeArms: 10,
-  /** a: bytes replaced, b: opcode. memory.size or memory.grow with its index in one byte. */
+  /** Re-encodes memory.size or memory.grow with a one-byte index. a: bytes replaced, b: opcode. */
   memoryIndex: 11,
 } as const
 
@@ -30,8 +30,8 @@ export const EDIT = {
 export const LENGTH = { memoryBytes: 0, elements: 1, pages: 2 } as const
 
 /**
- * Edits of one function body in the order of their places, in parallel arrays because a module has millions.
- * Costs and NaN edits change after they were recorded, when what follows is known.
+ * The edits of one function body in offset order, stored in parallel arrays because a module can have millions. Costs
+ * and NaN edits are updated later, once the following code is known.
  */
 export class EditTape {
   #at = new Int32Array(1024)
@@ -43,7 +43,7 @@ export class EditTape {
   length = 0
   /** For each loop the loop around it, or −1. */
   readonly loopParent: number[] = []
-  /** For each loop whether something in it is called. */
+  /** For each loop, whether it contains a call. */
   readonly loopCalls: boolean[] = []
 
   reset(): void {
@@ -87,19 +87,19 @@ export class EditTape {
     this.#a[index] = (this.#a[index] as number) + cost
   }
 
-  /** The only arm of this `if` goes back to a loop. */
+  /** Records that the only arm of this `if` branches back to a loop. */
   exchangeArms(index: number): void {
     this.#b[index] = 1
   }
 
-  /** Nobody sees the bits of this NaN: the edit is left out. */
+  /** Drops a NaN canonicalization whose result bits are never observed. */
   dismissCanonical(index: number): void {
     this.#b[index] = 1
   }
 
   /**
-   * Charges small regions in advance, with the region that always runs before them in the same loop: `most` units
-   * at most for each such region. A loop of a few instructions is then charged once a turn and not at every `if`.
+   * Merges the cost of small regions into the region that always precedes them in the same loop, up to `most` units. A
+   * short loop is then charged once per iteration instead of at every `if`.
    */
   chargeInAdvance(most: number): void {
     const taken = new Map<number, number>()

@@ -1,7 +1,7 @@
 import { ByteWriter } from '../binary/writer.ts'
 import type { Module } from '../module/model.ts'
 
-/** Content of the element section with other functions in it; `indexOf` takes the index of one and gives the new one. */
+/** Encodes the element section with each function index mapped through `indexOf`. */
 export function elementsSection(module: Module, indexOf: (index: number) => number): Uint8Array {
   const content = new ByteWriter().u32(module.elements.length)
   for (const { flags, at, items } of module.elements) {

@@ -129,7 +129,7 @@ function emitLoopHeader(out: ByteWriter, globals: PassGlobals, cost: number, pla
   out.u8(OP.end)
 }
 
-/** Writes one edit; returns how many bytes of the original it stands for. */
+/** Writes one edit and returns the number of original bytes that it replaces. */
 function emitEdit(
   out: ByteWriter,
   body: Body,

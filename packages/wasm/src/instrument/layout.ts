@@ -34,14 +34,14 @@ export interface Scratch {
   readonly checksEntry: boolean
 }
 
-/** Stack accounting of one function in bytes, or 0 when it is not accounted. */
+/** The stack budget that one call of this function is charged, in bytes; 0 if it is exempt. */
 export function frameBytes(body: Body): number {
   const bytes =
     STACK_FRAME_BYTES + body.signatureBytes + body.localBytes + body.operands.peakBytes + body.computedBytes
   return body.calls || bytes > STACK_LEAF_BYTES ? bytes : 0
 }
 
-/** Whether the loop (or none: −1) keeps fuel in the local: nothing called in it can change it. */
+/** Whether the loop (−1 for none) can cache fuel in a local, because it makes no calls. */
 export function keepsFuelLocal(body: Body, loop: number): boolean {
   return loop >= 0 && body.tape.loopCalls[loop] === false
 }
@@ -59,7 +59,7 @@ export function planScratch(body: Body, stackBytes: number): Scratch {
     else if (kind === EDIT.length) fuel = length = true
     else if (kind === EDIT.canonical && tape.b(index) === 0) shapes |= 1 << tape.a(index)
   }
-  // Thousands of calls may stand in a row; were a callee of any size unchecked, they would do their product for nothing.
+  // Large leaf functions need a check too: thousands of consecutive calls could otherwise do unbounded work unchecked.
   const checksEntry = body.calls || units > COSTS_V1.unchecked
   let next = body.localCount
   const take = (needed: boolean): number => (needed ? next++ : -1)

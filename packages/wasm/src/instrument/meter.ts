@@ -62,8 +62,10 @@ export function bodyContext(module: Module, plan: Plan): BodyContext {
 }
 
 /**
- * Appends a body with its length. The total is checked here too, so that a module that is made to grow is not written to its end.
- * @param offset of the function in the original module, for the refusal
+ * Appends a body with its length. It checks the total size, so that a module designed to expand is rejected early.
+ *
+ * @param offset the function's offset in the original module, for the error
+ *
  * @throws AskeeError `wasm/too-large`
  */
 export function appendBody(

@@ -89,7 +89,7 @@ function section(
   out.section(id, content.view())
 }
 
-/** Written anew, since the pass may have lowered the maximum. An imported memory stands among the imports. */
+/** Re-encodes the memory section, because the pass may have lowered the maximum. An imported memory is not in it. */
 function writeMemory(out: ByteWriter, module: Module, framePages: number | undefined): void {
   const { memory } = module
   if (memory === null || !module.raw.has(SECTION.memory)) return
@@ -135,7 +135,7 @@ function writeExports(out: ByteWriter, module: Module, plan: Plan, step: number 
   out.section(SECTION.export, new ByteWriter(content.length + 8).u32(count).bytes(content.view()).view())
 }
 
-/** Written anew where functions were replaced, so that the table holds what charges. */
+/** Re-encodes the element section if functions were wrapped, so that the table refers to the metered wrappers. */
 function writeElements(out: ByteWriter, module: Module, plan: Plan): void {
   if (plan.standIns.size === 0) {
     section(out, module, SECTION.element, 0)

@@ -29,7 +29,7 @@ export interface StateWord {
 
 const MAX_FUEL = 0x7fff_ffff_ffff_ffffn
 
-/** Everything the pass adds to a module, decided before the first function body is looked at. */
+/** Everything that the pass adds to a module, decided before any function body is read. */
 export interface Plan {
   readonly types: readonly FunctionType[]
   readonly functions: readonly AddedFunction[]
@@ -39,16 +39,16 @@ export interface Plan {
   readonly growStandIn: number | null
   readonly globals: readonly AddedGlobal[]
   readonly counters: PassGlobals
-  /** What the stack accounting begins with. */
+  /** Initial stack budget in bytes. */
   readonly stackBudget: number
-  /** Global that says whether the start function has run; null without one to defer. */
+  /** Global that records whether the start function has run. Null if there is no deferred start function. */
   readonly startedGlobal: number | null
   readonly stateWordsGlobal: number | null
   /** Mutable globals in the order of their words of state. */
   readonly state: readonly StateWord[]
-  /** Of a resumable task: the global with the size of its stack of saved frames. */
+  /** In a resumable task, the global with the size of the saved frames. */
   readonly savedBytesGlobal: number | null
-  /** Function that is exported as run or step instead of the module's own; null without the interface of tasks. */
+  /** Wrapper that is exported as `run` or `step`. Null for a module without the task interface. */
   readonly entryStandIn: number | null
 }
 
@@ -77,7 +77,7 @@ export function planModule(module: Module, admission: Admission, resumable: bool
   if (entry !== undefined) {
     entryStandIn = firstFunction + functions.length
     const type = module.functions[entry.index] as number
-    // An entry may be an imported function: what is called is what charges.
+    // An entry point may be an imported function; call its metered wrapper then.
     const charging = (index: number): number => standIns.get(index) ?? index
     const start = deferred === null ? null : charging(deferred.index)
     functions.push({ kind: 'entry', type, target: charging(entry.index), start })
@@ -132,7 +132,7 @@ export function planModule(module: Module, admission: Admission, resumable: bool
   }
 }
 
-/** Index of the type, appended when the module has none like it. */
+/** Returns the index of a function type, appending it if it is new. */
 export function internType(types: FunctionType[], params: number[], results: number[]): number {
   const same = (a: Uint8Array, b: number[]): boolean => a.length === b.length && b.every((x, i) => a[i] === x)
   const found = types.findIndex((type) => same(type.params, params) && same(type.results, results))

@@ -77,8 +77,8 @@ const BITSELECT = [0xfd, 0x52]
 const ANY_TRUE = [0xfd, 0x53]
 
 /**
- * Replaces a NaN on the stack by the canonical one. A scalar is asked whether x ≥ x, which is false for NaN alone as x = x
- * is, but takes one branch on x86 where equality takes two.
+ * Replaces a NaN on the stack with the canonical NaN. Scalars are tested with x ≥ x: like x = x it is false only for
+ * NaN, but on x86 it takes one branch instead of two.
  */
 export function canonicalize(out: ByteWriter, shape: number, scratch: Scratch): void {
   const scalar = shape === NAN_F32 || shape === NAN_F64
@@ -105,8 +105,8 @@ export function canonicalizeIfNaN(out: ByteWriter, shape: number, scratch: Scrat
 }
 
 /**
- * Where fuel is while a piece of code runs: `global`: in the global, and after a charge also in `local` (−1: not);
- * `local`: only in the local, in a loop that calls nothing.
+ * Where the fuel counter currently lives: in the global (copied to `local` after a charge, unless that is −1), or only
+ * in the local, inside a loop without calls.
  */
 export interface FuelPlace {
   readonly local: number
@@ -173,7 +173,7 @@ export function trapIf(out: ByteWriter): void {
   out.u8(OP.if).u8(EMPTY).u8(OP.unreachable).u8(OP.end)
 }
 
-/** Charges for a length that lies in local `length`, and checks. */
+/** Charges fuel for the length in the local `length`, and checks it. */
 export function chargeLength(
   out: ByteWriter,
   globals: PassGlobals,

@@ -3,17 +3,17 @@ import { ByteWriter } from '../binary/writer.ts'
 import type { FunctionType, Module } from '../module/model.ts'
 import { NAMING, walkBody } from './instructions.ts'
 
-/** What the names in function bodies become. */
+/** How indices in function bodies are remapped when linking. */
 export interface Renaming {
   readonly call: (index: number) => number
   readonly global: (index: number) => number
   /** Functions called instead of memory.size and memory.grow; null leaves them. */
   readonly memory: { readonly size: number; readonly grow: number } | null
-  /** Of functions that the program can end in the middle of: global that says that it has ended. Else null. */
+  /** For a function during which the program may exit, returns the global that flags the exit; otherwise null. */
   readonly ending: (bodyIndex: number) => number | null
 }
 
-/** Bodies of the module's own functions, each with its length, under their new names. */
+/** Encodes the module's own function bodies, each with its length, with remapped indices. */
 export function renameBodies(module: Module, renaming: Renaming): ByteWriter {
   const code = new ByteWriter(module.bytes.byteLength + 1024)
   const one = new ByteWriter(4096)
@@ -72,7 +72,7 @@ const ZERO: ReadonlyMap<number, readonly number[]> = new Map([
   [0x7b, [0xfd, 12, ...new Array<number>(16).fill(0)]],
 ])
 
-/** Code after a call that returns from the function, with zeros, once the program has ended. */
+/** Code inserted after a call: if the program has exited, it returns zeros from the function. */
 function leave(ended: number | null, { results }: FunctionType): Uint8Array {
   const out = new ByteWriter(32)
   if (ended === null) return out.view()
@@ -82,8 +82,8 @@ function leave(ended: number | null, { results }: FunctionType): Uint8Array {
 }
 
 /**
- * Own functions out of which a call of the imported function `exit` can happen, directly or through others. Through the
- * table any function in it may be called.
+ * Finds the functions that may call the imported function `exit`, directly or transitively. An indirect call may reach
+ * any function in the table.
  */
 export function functionsThatMayExit(module: Module, exit: number): ReadonlySet<number> {
   const callers = new Map<number, number[]>()

@@ -2,7 +2,7 @@ import type { ByteReader } from '../binary/reader.ts'
 import { refuse } from '../errors.ts'
 import { refuseInstruction } from '../opcodes/refused.ts'
 
-/** Instructions that name something of the module, and so change when it is linked to another one. */
+/** Instructions that contain a module-level index, which linking must remap. */
 export const NAMING = {
   call: 0x10,
   callIndirect: 0x11,
@@ -16,7 +16,8 @@ export const NAMING = {
 export type Visit = (opcode: number, offset: number) => boolean
 
 /**
- * Walks over the instructions of a function body, its local declarations among them, without validating anything.
+ * Iterates over the instructions of a function body, which starts with its local declarations, without validating them.
+ *
  * @throws AskeeError `wasm/*` for instructions that no task may contain
  */
 export function walkBody(reader: ByteReader, visit: Visit): void {
@@ -102,7 +103,7 @@ function skipBulk(reader: ByteReader, offset: number): void {
   if (opcode <= 7) return
   if (opcode > 17) refuse('wasm/malformed', offset, `unknown instruction 0xfc ${opcode}`)
   reader.u32()
-  // memory.init, memory.copy, table.init and table.copy name two things.
+  // memory.init, memory.copy, table.init and table.copy have two index immediates.
   if ([8, 10, 12, 14].includes(opcode)) reader.u32()
 }
 

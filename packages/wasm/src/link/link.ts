@@ -13,19 +13,19 @@ import {
 } from '../module/model.ts'
 import { functionsThatMayExit, renameBodies } from './bodies.ts'
 
-/** How a library is put under a program. Names are of functions, where nothing else is said. */
+/** How a library is linked into a program. Names refer to functions unless stated otherwise. */
 export interface LinkPlan {
-  /** Module name of the imports that the library's exports take the place of. */
+  /** The import module that the library's exports replace. */
   readonly provides: string
   /** The program's export that the library calls, as its import `program.start`. */
   readonly start: string
   /** The library's export that becomes `run`. */
   readonly run: string
-  /** Import of the program that ends it, wherever it is called. */
+  /** The program's import that terminates it. */
   readonly exit: string
   /** The library's exported global that is not 0 once the program has ended. */
   readonly ended: string
-  /** The library's exports that the program has instead of memory.size and memory.grow. */
+  /** The library's exports that replace memory.size and memory.grow in the program. */
   readonly memory: { readonly size: string; readonly grow: string }
   /** Pages of 64 KiB that program and library may have together. */
   readonly maxPages: number
@@ -41,9 +41,12 @@ const HEADER = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
 const PROGRAM = 'program'
 
 /**
- * One module of a program and the library that it imports functions from. Both use the program's memory; the library has
- * none and no table. A program that calls `plan.exit` returns from there function by function, as if it had come to its end.
- * @throws AskeeError `wasm/*` for a program that is no module, lacks `plan.start`, or imports what the library does not have
+ * Statically links a program with the library whose functions it imports. Both use the program's memory; the library
+ * has no memory or table of its own. A call of `plan.exit` returns through every function on the stack, like a normal
+ * end.
+ *
+ * @throws AskeeError `wasm/*` if the program is malformed, lacks `plan.start`, or imports something that the library
+ * lacks
  */
 export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: LinkPlan): Uint8Array {
   const own = decodeModule(program)
@@ -73,7 +76,7 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   copied(out, SECTION.table, own)
   if (own.memory !== null && !own.memory.imported)
     out.section(SECTION.memory, new ByteWriter().u32(1).u8(1).u32(own.memory.min).u32(plan.maxPages).view())
-  // A constant i32 after all others, which takes the place of `plan.guard`.
+  // Append an i32 constant global that replaces `plan.guard`.
   const limit = new ByteWriter().u8(0x7f).u8(0).u8(0x41).s64(BigInt(plan.maxPages)).u8(0x0b).view()
   joined(out, SECTION.global, own, linked, plan.guard === undefined ? [] : [limit])
   writeExports(out, own, names.library(exported(linked, plan.run, EXTERNAL_FUNCTION)), plan)
@@ -87,7 +90,7 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
 }
 
 interface Names {
-  /** New index of a function by its old one. */
+  /** Maps a function's old index to its new one. */
   readonly program: (index: number) => number
   readonly library: (index: number) => number
 }
@@ -137,7 +140,7 @@ function exported(module: Module, name: string, kind: number): number {
   return found?.index ?? refuse('wasm/missing-export', module.bytes.byteLength, `no export ${quoted(name)}`)
 }
 
-/** Of the program's exports only its memory is of use to a task. Programs are used to megabytes of stack. */
+/** A task needs only the program's memory export. It also gets a deep stack, since programs expect megabytes of it. */
 function writeExports(out: ByteWriter, own: Module, run: number, plan: LinkPlan): void {
   const memory = own.exports.some(({ name }) => name === 'memory')
   const names = [
@@ -180,7 +183,7 @@ function writeCode(out: ByteWriter, own: Module, linked: Module, names: Names, p
   out.section(SECTION.code, code.view())
 }
 
-/** A section with the entries of both. */
+/** Concatenates the entries of a section from both modules. */
 function joined(
   out: ByteWriter,
   id: number,

@@ -9,21 +9,21 @@ import {
   type ModuleExport,
 } from './model.ts'
 
-/** Which contract a module is held to: the interface of tasks, or none (`--no-abi`). */
+/** The interface that a module must implement: the task interface, or none (`--no-abi`). */
 export type Abi = 'askee' | 'none'
 
-/** What admission found out. */
+/** Properties of a module that passed admission. */
 export interface Admission {
   readonly abi: Abi
-  /** How the task is entered; null without the interface of tasks. */
+  /** The task's entry point. Null for a module without the task interface. */
   readonly entry: 'run' | 'step' | null
   /** Pages of 64 KiB. */
   readonly memory: { readonly min: number; readonly max: number | null } | null
-  /** Functions defined, without imported ones. */
+  /** Number of functions, excluding imported ones. */
   readonly functions: number
   /** Names imported from module `askee`. */
   readonly imports: readonly string[]
-  /** Whether it begins with eight times the stack of other modules. */
+  /** Whether the module gets eight times the default stack budget. */
   readonly deepStack: boolean
 }
 
@@ -40,10 +40,7 @@ export const ABI_IMPORTS: ReadonlyMap<string, { readonly params: number; readonl
     ['log', { params: 2, results: 0 }],
   ])
 
-/**
- * Holds a decoded module to its contract.
- * @throws AskeeError `wasm/*`
- */
+/** Checks a decoded module against the interface `abi`. @throws AskeeError `wasm/*` */
 export function admit(module: Module, abi: Abi): Admission {
   for (const { name, offset } of module.exports) {
     if (name.startsWith(RESERVED_PREFIX) && name !== DEEP_STACK_EXPORT) {
@@ -114,7 +111,9 @@ function admitEntryType(module: Module, found: ModuleExport, results: number): v
   }
 }
 
-/** Active segments are written before the first charge, so whether they fit may not depend on an engine. */
+/**
+ * Active segments are written before any fuel is charged, so their bounds are checked here and not left to the engine.
+ */
 function admitSegments(module: Module): void {
   for (const { at, items, offset } of module.elements) {
     if (at === null) continue
@@ -130,7 +129,7 @@ function admitSegments(module: Module): void {
   }
 }
 
-/** The state between two steps is memory and globals that can be read bit for bit. */
+/** Checks that all state between two steps can be saved: only memory and globals that can be read bit for bit. */
 function admitCheckpoint(module: Module): void {
   const vector = module.globals.findIndex(({ mutable, type }) => mutable && type === V128)
   if (vector >= 0) {

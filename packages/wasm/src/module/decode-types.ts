@@ -5,7 +5,7 @@ import { readLimits, readTable, readValueType } from './decode-shared.ts'
 import type * as model from './model.ts'
 import { EXTERNAL_FUNCTION, EXTERNAL_GLOBAL, EXTERNAL_MEMORY, EXTERNAL_TABLE, SECTION } from './model.ts'
 
-/** The module while its sections are read. */
+/** A module under construction while its sections are decoded. */
 export class ModuleDraft implements model.Module {
   readonly bytes: Uint8Array
   readonly raw = new Map<number, model.RawSection>()

@@ -13,8 +13,9 @@ const ORDER: ReadonlyMap<number, number> = new Map(
 )
 
 /**
- * Everything but the function bodies, checked: WebAssembly core specification, chapter 5 (binary format) and
- * the module part of chapter 3 (validation).
+ * Decodes and validates everything except the function bodies, following the WebAssembly core specification, chapter 5
+ * (binary format) and the module part of chapter 3 (validation).
+ *
  * @throws AskeeError `wasm/*`
  */
 export function decodeModule(bytes: Uint8Array): Module {

@@ -4,21 +4,23 @@ import { ByteWriter } from '../binary/writer.ts'
 import { LIMITS } from '../limits.ts'
 import { SECTION } from './model.ts'
 
-/** Engines take no more, so no compiler writes more. */
+/** The limit of engines, which compilers therefore respect. */
 const MOST_SEGMENTS = 100_000
 
 interface Segment {
-  /** Address, and the one after its last byte. */
+  /** Memory address of the segment's first byte. */
   readonly at: number
   readonly to: number
-  /** Where its bytes stand in the module. */
+  /** Offset of the segment's bytes in the module. */
   readonly start: number
   readonly end: number
 }
 
 /**
- * The module with as many data segments as admission takes. Go leaves out runs of zeros and so writes up to 100,000 segments; those
- * with the fewest zeros between them become one. Else the module itself: also when its segments overlap or when code may name them.
+ * Merges data segments until their number is within the admission limit, smallest gaps first. Go omits runs of zeros
+ * and so emits up to 100,000 segments. The module is returned unchanged if it is within the limit, if its segments
+ * overlap, or if code may refer to them.
+ *
  * @throws AskeeError `wasm/malformed`
  */
 export function withJoinedData(module: Uint8Array): Uint8Array {
@@ -45,7 +47,7 @@ export function withJoinedData(module: Uint8Array): Uint8Array {
   return out.section(SECTION.data, content.view()).range(module, data.end, module.byteLength).view().slice()
 }
 
-/** The segments in the order of their addresses, if these are constant and none overlaps another; else none. */
+/** Returns the data segments sorted by address, or none if they overlap or an address is not constant. */
 export function readApart(module: Uint8Array, { start, end }: SectionPlace): readonly Segment[] {
   const reader = new ByteReader(module, start, end)
   const count = reader.u32()

@@ -1,4 +1,6 @@
-/** A module as its binary says, indices checked, function bodies not yet. Offsets are bytes in the module. */
+/**
+ * The decoded form of a module. Indices are validated, function bodies are not. Offsets are byte offsets in the module.
+ */
 export interface FunctionType {
   readonly params: Uint8Array
   readonly results: Uint8Array
@@ -47,7 +49,7 @@ export interface ConstantExpression {
 
 export interface ElementSegment {
   readonly offset: number
-  /** 0–7 as the binary writes them. */
+  /** Segment flags (0–7), as in the binary format. */
   readonly flags: number
   /** Null for passive and declarative segments. */
   readonly at: ConstantExpression | null

@@ -8,11 +8,14 @@ import { SECTION } from './model.ts'
 const EMPTY = 0x40
 
 /**
- * An instrumented task that stands still at the first end of a step with no more than `left` units of fuel: `step` goes on until
- * then without a pause, and from then on does nothing and says that there is more to do. So whoever asks for a checkpoint gets
- * the state at that place, however late the question comes. Steps, fuel and state are those of the task itself.
- * @param task output of `instrument`, with `step`
- * @param left below zero: never, since the fuel runs out before
+ * Rewrites an instrumented task to pause at the first step boundary with at most `left` fuel remaining. `step` runs up
+ * to that point in one call, and afterwards does nothing but report that work remains. A checkpoint therefore captures
+ * exactly that state, however late it is requested. Fuel and state are unchanged.
+ *
+ * @param task output of `instrument` that exports `step`
+ *
+ * @param left if negative, the task never pauses, because it runs out of fuel first
+ *
  * @throws AskeeError `wasm/*`
  */
 export function pausingAt(task: Uint8Array, left: bigint): Uint8Array {
@@ -31,7 +34,7 @@ export function pausingAt(task: Uint8Array, left: bigint): Uint8Array {
   const [step, fuel] = [exported.get('step'), exported.get(FUEL_GLOBAL)]
   if (step === undefined || fuel === undefined)
     return refuse('wasm/missing-export', task.byteLength, 'no export step')
-  // A task imports functions alone.
+  // A task imports only functions.
   const imported = sections.some(({ id }) => id === SECTION.import) ? readerOf(SECTION.import).u32() : 0
   const functions = readerOf(SECTION.function)
   const types = Array.from({ length: functions.u32() }, () => functions.u32())

@@ -7,15 +7,16 @@ import { EXTERNAL_MEMORY, SECTION } from './model.ts'
 const PAGE_BYTES = 65_536
 
 /**
- * The module with a maximum of `bytes` for its memory if it declares none, as most compilers leave it; else the module itself.
- * A module that begins with more gets what it begins with.
+ * Sets the maximum memory to `bytes`, or to the initial size if that is larger. Most compilers declare no maximum; a
+ * module that does is returned unchanged.
+ *
  * @throws AskeeError `wasm/malformed`
  */
 export function withMemoryMaximum(module: Uint8Array, bytes: number): Uint8Array {
   for (const { id, offset, start, end } of sectionsOf(module)) {
     if (id !== SECTION.memory) continue
     const reader = new ByteReader(module, start, end)
-    // One memory without a maximum; what else there can be is left to admission.
+    // Handle only a single memory without a maximum; admission deals with the other cases.
     if (reader.u32() !== 1 || reader.u8() !== 0) return module
     const min = reader.u32()
     const max = Math.max(min, Math.floor(bytes / PAGE_BYTES))
@@ -27,7 +28,8 @@ export function withMemoryMaximum(module: Uint8Array, bytes: number): Uint8Array
 }
 
 /**
- * A task with a deep stack (`DEEP_STACK_EXPORT`), which it does not ask for itself.
+ * Adds the export `DEEP_STACK_EXPORT` to a task, which gives it a deep stack.
+ *
  * @throws AskeeError `wasm/malformed`
  */
 export function withDeepStack(task: Uint8Array): Uint8Array {
@@ -35,7 +37,7 @@ export function withDeepStack(task: Uint8Array): Uint8Array {
     if (id !== SECTION.export) continue
     const reader = new ByteReader(task, start, end)
     const exports = new ByteWriter(end - start + 32).u32(reader.u32() + 1).range(task, reader.pos, end)
-    // Anything may be exported by this name; a task has a memory.
+    // Any kind of export will do, and every task has a memory.
     exports.name(DEEP_STACK_EXPORT).u8(EXTERNAL_MEMORY).u32(0)
     const out = new ByteWriter(task.byteLength + 32).range(task, 0, offset)
     return out.section(SECTION.export, exports.view()).range(task, end, task.byteLength).view().slice()
@@ -44,7 +46,8 @@ export function withDeepStack(task: Uint8Array): Uint8Array {
 }
 
 /**
- * The module without names, debug information and whatever else is not run.
+ * Removes custom sections, such as names and debug information.
+ *
  * @throws AskeeError `wasm/malformed`
  */
 export function withoutCustomSections(module: Uint8Array): Uint8Array {

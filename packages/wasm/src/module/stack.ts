@@ -6,11 +6,11 @@ import { SECTION } from './model.ts'
 
 const PAGE_BYTES = 65_536
 /**
- * How functions with variables in memory begin, names or none, where global 0 is the stack pointer: global.get 0, i32.const,
- * i32.sub, local.tee, global.set 0. Linkers may write 0 in several bytes.
+ * Prologue of a function that uses the shadow stack, with global 0 as the stack pointer: global.get 0, i32.const,
+ * i32.sub, local.tee, global.set 0. It matches stripped modules too. Linkers may encode 0 in several bytes.
  */
 const PROLOGUE = /\x23\x80*\0\x41[\x80-\xff]*[\0-\x7f]\x6b\x22[\x80-\xff]*[\0-\x7f]\x24\x80*\0/
-/** How an i32 variable begins that has a constant value at first. */
+/** Encoding prefix of a mutable i32 global with a constant initializer. */
 const VARIABLE = [0x7f, 1, 0x41]
 
 /** A stack that lies above the program's data and grows down towards it. */
@@ -33,8 +33,10 @@ export function hasExposedStack(program: Uint8Array): boolean {
 }
 
 /**
- * The program with its stack in `pages` pages above the memory that it begins with, which it must not use for anything else.
- * @returns undefined where the stack cannot reach data, may be as large already, or is not known
+ * Moves the program's stack to `pages` new pages above its initial memory, which it must not use for anything else.
+ *
+ * @returns undefined if the stack cannot reach data, may already be that large, or is not recognized
+ *
  * @throws AskeeError `wasm/malformed`
  */
 export function withStackAbove(program: Uint8Array, pages: number): Uint8Array | undefined {

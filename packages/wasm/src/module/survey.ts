@@ -4,7 +4,7 @@ import { isRefusal } from '../errors.ts'
 import { LIMITS } from '../limits.ts'
 import { SECTION } from './model.ts'
 
-/** What a module is made for, as far as it can be read: nothing is checked, also what is refused is listed. */
+/** A best-effort summary of a module's format and imports. It is not validated, and includes what admission rejects. */
 export interface ModuleSurvey {
   readonly form: 'module' | 'component' | 'other'
   readonly imports: readonly { readonly module: string; readonly name: string }[]
@@ -60,7 +60,7 @@ export function surveyModule(bytes: Uint8Array): ModuleSurvey {
   try {
     for (const { id, start, end } of sectionsOf(bytes)) read[id]?.(new ByteReader(bytes, start, end))
   } catch (error) {
-    // A damaged module: what was read before stands.
+    // The module is malformed: return what has been read so far.
     if (!isRefusal(error)) throw error
   }
   return { form: 'module', imports, exports, sharedMemory }

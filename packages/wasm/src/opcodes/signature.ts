@@ -7,7 +7,7 @@ export interface Signature {
   readonly result: number
   /** Shape whose NaN result must be made canonical, or 0. */
   readonly canonical: number
-  /** Shape of the operands whose NaN bits cannot be seen in the result, or 0. */
+  /** Shape of the operands whose NaN bits do not affect the result, or 0. */
   readonly ignores: number
   readonly cost: number
 }

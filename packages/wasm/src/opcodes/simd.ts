@@ -18,7 +18,7 @@ function build(): SignatureTable {
   const narrow = { canonical: NAN_F32X4, ignores: NAN_F32X4 }
   const wide = { canonical: NAN_F64X2, ignores: NAN_F64X2 }
 
-  // From 96 on almost everything takes two vectors; what differs is put over it below.
+  // From opcode 96 on, most instructions take two vectors. The exceptions are overridden below.
   binary(range(96, 247).filter((code) => !RESERVED.includes(code)))
   put([15, 16, 17], [I32], V128)
   put([18], [I64], V128)

@@ -23,7 +23,7 @@ export function isValueType(byte: number): boolean {
   return byte >= V128 && byte <= I32
 }
 
-/** Shapes in which the bits of a NaN are looked at: the four canonical NaN of the pass. 0: none. */
+/** The four value shapes whose NaNs the pass canonicalizes. 0 means none. */
 export const NAN_F32 = 1
 export const NAN_F64 = 2
 export const NAN_F32X4 = 3

@@ -38,14 +38,14 @@ const SPILLING: ReadonlySet<number> = new Set([OP.block, OP.loop, OP.if, OP.call
 /** An open block, loop or `if` of the original body. */
 interface Scope {
   readonly label: Label
-  /** Of an `if`: where its second arm begins. */
+  /** For an `if`, the start of its else arm. */
   readonly otherwise: Label | null
   /** Locals that hold the operands below the block while it runs. */
   readonly spilled: readonly number[]
   /** The level that contains the block, and how many resume targets it had when the block began. */
   readonly outer: Level
   readonly targetsBefore: number
-  /** Of a loop: its own level. */
+  /** For a loop, its own level. */
   readonly inner: Level | null
   hasElse: boolean
 }

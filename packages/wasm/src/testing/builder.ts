@@ -47,7 +47,7 @@ export const globalGet = (index: number): number[] => [0x23, ...u32(index)]
 export const globalSet = (index: number): number[] => [0x24, ...u32(index)]
 export const call = (index: number): number[] => [0x10, ...u32(index)]
 
-/** Encodes modules for tests, valid ones and others: nothing is checked. Imports must come before functions. */
+/** Encodes valid and invalid modules for tests, without validation. Add imports before functions. */
 export class ModuleBuilder {
   readonly #types: string[] = []
   readonly #typeBytes: number[][] = []
@@ -85,14 +85,14 @@ export class ModuleBuilder {
     return this.#importedFunctions++
   }
 
-  /** Any import: kind byte and description. */
+  /** Adds an import from its raw kind byte and description. */
   importRaw(module: string, name: string, description: Code): this {
     const bytes = new ByteWriter(64).name(module).name(name)
     this.#imports.push([...bytes.view(), ...flatten(description)])
     return this
   }
 
-  /** A function; the final `end` is added. `locals` one type each. */
+  /** Adds a function and appends the final `end`. `locals` has one type per local. */
   func(params: readonly number[], results: readonly number[], locals: readonly number[], code: Code): number {
     const declared = locals.flatMap((local) => [1, local])
     this.#functions.push(this.type(params, results))
@@ -117,7 +117,7 @@ export class ModuleBuilder {
     return this
   }
 
-  /** Limits as bytes, for memories that are refused. */
+  /** Adds a memory from raw limit bytes, for testing invalid memories. */
   memoryRaw(bytes: Code): this {
     this.#memory = flatten(bytes)
     return this
@@ -160,7 +160,7 @@ export class ModuleBuilder {
     return this
   }
 
-  /** Active segment of functions at a constant place. */
+  /** Adds an active element segment at a constant offset. */
   elements(at: number, functions: readonly number[]): this {
     const items = functions.flatMap((index) => u32(index))
     return this.elementsRaw([0, i32(at), 0x0b, u32(functions.length), items])

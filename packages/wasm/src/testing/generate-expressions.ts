@@ -33,7 +33,7 @@ const INTERESTING_F32 = [
   0, 0x80000000, 0x3f800000, 0xbf800000, 0x7f800000, 0x7fc00000, 0xffa12345, 1, 0x4f000000,
 ]
 
-/** Code that leaves one value of type `valueType`. Deeper means simpler. */
+/** Generates code that pushes one value of `valueType`. The greater `depth` is, the simpler the code. */
 export function expression(scope: FunctionScope, valueType: number, depth: number): Code {
   const { random } = scope
   if (depth <= 0 || random.chance(12)) return leaf(scope, valueType)
@@ -74,7 +74,7 @@ export function constant({ random }: FunctionScope, valueType: number): number[]
   }
 }
 
-/** An address that is mostly inside of the memory. */
+/** Generates an address that is usually in bounds. */
 export function address(scope: FunctionScope, depth: number): Code {
   if (scope.random.chance(2)) return expression(scope, t.i32, depth - 1)
   return [expression(scope, t.i32, depth - 1), i32(0xffc0), 0x71]
@@ -150,7 +150,7 @@ function vectorSpecial(scope: FunctionScope, depth: number): Code {
   return [vector, scope.observable(type, expression(scope, type, depth - 1)), 0xfd, code, random.below(lanes)]
 }
 
-/** Any instruction that only computes. */
+/** Generates an arbitrary numeric or vector instruction. */
 function operation(scope: FunctionScope, valueType: number, depth: number): Code {
   const { random } = scope
   const { bytes, signature } = random.pick(OPERATIONS.get(valueType)!)
@@ -160,7 +160,7 @@ function operation(scope: FunctionScope, valueType: number, depth: number): Code
   const sensitive = signature.ignores === 0
   const operands = signature.params.map((param, index) => {
     const operand = expression(scope, param, depth - 1)
-    // copysign, reinterpret, splat: the bits of their operand are seen.
+    // copysign, reinterpret and splat expose the bits of their operand.
     if (sensitive && (index === 1 || signature.params.length === 1)) return scope.observable(param, operand)
     return operand
   })

@@ -9,7 +9,7 @@ export interface GeneratedFunction {
   readonly results: readonly number[]
 }
 
-/** What a generated module has, as far as its functions can name it. */
+/** The parts of a generated module that its functions can refer to. */
 export interface ModuleScope {
   readonly random: Prng
   /** `hidden`: the bits of a NaN never reach an integer, memory or another shape. */
@@ -47,7 +47,7 @@ export class FunctionScope {
     return this.module.random
   }
 
-  /** Some local of the type; its scratch local is never among them. */
+  /** Picks a random local of the type, never the scratch local. */
   local(type: number): number {
     const own = this.params.flatMap((param, index) => (param === type ? [index] : []))
     const first = this.#scratch(type) + 1
@@ -58,7 +58,7 @@ export class FunctionScope {
     return this.params.length + TYPES.indexOf(type) * (LOCALS_OF_EACH + 1)
   }
 
-  /** A local of its own. */
+  /** Allocates a new local. */
   newLocal(type: number): number {
     this.locals.push(type)
     return this.params.length + this.locals.length - 1
@@ -78,7 +78,7 @@ export class FunctionScope {
     }
   }
 
-  /** `code` of a float, with 0 for NaN where its bits must not be seen. */
+  /** Wraps float `code` so that NaN becomes 0 if NaN bits must stay hidden. */
   observable(type: number, code: Code): Code {
     if (this.module.nan === 'seen' || (type !== t.f32 && type !== t.f64)) return code
     const local = this.#scratch(type)

@@ -5,7 +5,7 @@ import type { FunctionScope } from './generate-scope.ts'
 const VALUE_TYPES = [t.i32, t.i64, t.f32, t.f64, t.v128]
 const MOST_LOOPS = 3
 
-/** Some statements; none leaves a value. */
+/** Generates `count` statements, which leave the operand stack unchanged. */
 export function statements(scope: FunctionScope, count: number, depth: number): Code {
   return Array.from({ length: count }, () => statement(scope, depth))
 }
@@ -59,7 +59,7 @@ function ifStatement(scope: FunctionScope, depth: number): Code {
   })
 }
 
-/** A loop that passes its header a few times at most, however it is continued. */
+/** Generates a loop whose iteration count is bounded, whatever branches it contains. */
 function loop(scope: FunctionScope, depth: number): Code {
   if (scope.loops >= MOST_LOOPS) return []
   scope.loops++
@@ -172,7 +172,7 @@ function hostCall(scope: FunctionScope, depth: number): Code {
   return [0x10, u32(size), set(scope.local(t.i32))]
 }
 
-/** Return in the middle, or (rarely) unreachable. */
+/** Generates an early return or, rarely, `unreachable`. */
 function leave(scope: FunctionScope, depth: number): Code {
   const condition = [expression(scope, t.i32, depth - 1), i32(7), 0x71, 0x45]
   const way = scope.random.chance(10)

@@ -9,7 +9,10 @@ export interface GenerateOptions {
   readonly entry?: 'run' | 'step' | 'main'
   /** `hidden`: what the module computes does not depend on the bits of a NaN, so that it can be run without the pass. */
   readonly nan?: 'hidden' | 'seen'
-  /** Calls that it makes at most, default 40; that and counted loops make every module end. With millions only fuel and stack do. */
+  /**
+   * Maximum number of calls, default 40. With counted loops, this makes every module terminate. With millions, only the
+   * fuel and stack limits do.
+   */
   readonly calls?: number
 }
 

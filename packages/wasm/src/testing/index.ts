@@ -1,6 +1,6 @@
 /**
- * For tests of whoever runs instrumented modules: a deterministic generator of valid modules, an encoder for
- * modules of one's own, a mutator that damages them, and a reference run in this process's V8.
+ * Test helpers for code that runs instrumented modules: a deterministic module generator, a module builder, a mutator,
+ * and a reference run in this process's V8.
  */
 export type { Code } from './builder.ts'
 export {

@@ -1,6 +1,8 @@
 import type { Prng } from './prng.ts'
 
-/** A copy of `bytes` that is damaged in one to four places: bits, bytes, cuts, insertions, blocks copied about. */
+/**
+ * Returns a copy of `bytes` with one to four mutations: changed bits or bytes, deletions, insertions or copied blocks.
+ */
 export function mutate(bytes: Uint8Array, random: Prng): Uint8Array {
   let out: Uint8Array = bytes.slice()
   const times = 1 + random.below(4)
@@ -14,7 +16,7 @@ const TELLING = [
 
 function mutateOnce(bytes: Uint8Array, random: Prng): Uint8Array {
   if (bytes.length < 9) return Uint8Array.of(random.below(256))
-  // Most damage spares the header: a module that ends at byte 4 teaches nothing.
+  // Most mutations spare the header, because a module that fails at byte 4 tests little.
   const at = random.chance(95) ? 8 + random.below(bytes.length - 8) : random.below(bytes.length)
   const choice = random.below(8)
   if (choice <= 1) {

@@ -2,7 +2,7 @@ import { FUEL_GLOBAL, FUEL_RESERVE_GLOBAL, HOST_SHORTAGE, STACK_GLOBAL } from '.
 import type { TrapCode } from '../trap.ts'
 import { ENGINE, type EngineExports, type EngineGlobal, type EngineMemory } from './engine.ts'
 
-/** Traps of V8 by a part of their text. */
+/** Maps substrings of V8's error messages to trap codes. */
 const TRAPS: readonly (readonly [string, TrapCode])[] = [
   ['unreachable', 'unreachable'],
   ['memory access out of bounds', 'memory-out-of-bounds'],
@@ -30,9 +30,10 @@ export interface RunResult {
 }
 
 /**
- * Runs a module in this process, instrumented or not, by the rules of docs/determinism.md. For tests of trusted
- * modules only: nothing here contains anything.
- * @throws Error when the engine itself fails, exhausted native stack among that
+ * Runs a module, instrumented or not, in this process by the rules of docs/determinism.md. There is no sandbox, so use
+ * it only for trusted modules in tests.
+ *
+ * @throws Error if the engine itself fails, for example by exhausting the native stack
  */
 export function runInV8(
   bytes: Uint8Array,

@@ -4,29 +4,32 @@ import { LIMITS } from '../limits.ts'
 import { type Instrumented, instrument, type PassOptions } from '../pass.ts'
 import type { PassAnswer, PassTask } from './messages.ts'
 
-/** Bytes of a module that is instrumented in place: about as quick as starting a thread. */
+/** Modules up to this size are instrumented on the calling thread, which is about as fast as starting a worker. */
 const IN_PLACE_BYTES = 256 * 1024
 /** The largest module takes some seconds of an idle processor; most of this is for busy and slow machines. */
 const TIME_LIMIT = 120_000 as Milliseconds
 /**
- * Of the thread's JavaScript heap. Nothing that is admitted needs half of it. The bytes themselves are not counted:
- * they are bounded by LIMITS.
+ * Heap limits of the worker. No admissible module needs half of them. Byte buffers are not counted; LIMITS bounds
+ * those.
  */
 const RESOURCES = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 64, stackSizeMb: 4 } as const
 
 export interface ThreadOptions extends PassOptions {
-  /** Default: the machine's. */
+  /** Default: the system's timers. */
   readonly timers?: Timers
-  /** How long the thread may take; default two minutes. */
+  /** Timeout for the worker thread. Default two minutes. */
   readonly timeLimit?: Milliseconds
 }
 
 /**
- * {@link instrument} without holding up the event loop: modules above 256 KiB are instrumented in a thread of their own, which
- * has limits of memory and time. The bytes stay the caller's. Each call starts one thread, so the caller bounds how many.
- * @param signal ends the thread; the promise is rejected with its reason
- * @throws AskeeError `wasm/*` as {@link instrument}; `fault/pass-time` and `fault/pass-thread` when this machine failed at
- * it, which says nothing about the module
+ * Like {@link instrument}, without blocking the event loop: modules above 256 KiB are instrumented in a worker thread
+ * with memory and time limits. `bytes` is copied, not transferred. Each call starts one thread, so the caller must
+ * limit concurrency.
+ *
+ * @param signal terminates the thread and rejects the promise with its reason
+ *
+ * @throws AskeeError `wasm/*` as {@link instrument} does; `fault/pass-time` and `fault/pass-thread` for failures of
+ * this machine, which do not mean that the module is invalid
  */
 export async function instrumentInThread(
   bytes: Uint8Array,
@@ -35,7 +38,7 @@ export async function instrumentInThread(
 ): Promise<Instrumented> {
   signal?.throwIfAborted()
   const { timers = systemTimers, timeLimit = TIME_LIMIT, ...pass } = options
-  // What is too large is refused by its length alone, before anything of it is copied.
+  // An oversized module is rejected by its length, before it is copied.
   if (bytes.byteLength <= IN_PLACE_BYTES || bytes.byteLength > LIMITS.moduleBytes)
     return instrument(bytes, pass)
   const answer = await answerOfThread({ bytes: bytes.slice(), options: pass }, timers, timeLimit, signal)

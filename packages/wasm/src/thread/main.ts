@@ -1,4 +1,7 @@
-/** Body of the thread that instrument-in-thread.ts starts: one module, one answer. Anything but a refusal ends it. */
+/**
+ * The worker of instrument-in-thread.ts. It instruments one module and posts one reply. Any error other than an
+ * admission error crashes it.
+ */
 import { parentPort, workerData } from 'node:worker_threads'
 import { isRefusal } from '../errors.ts'
 import { instrument } from '../pass.ts'

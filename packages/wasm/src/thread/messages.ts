@@ -1,13 +1,13 @@
 import type { WasmErrorCode, WasmErrorDetails } from '../errors.ts'
 import type { Instrumented, PassOptions } from '../pass.ts'
 
-/** What a thread is started with. The buffer of `bytes` was handed over. */
+/** The worker's input. The buffer of `bytes` is transferred. */
 export interface PassTask {
   readonly bytes: Uint8Array
   readonly options: PassOptions
 }
 
-/** Its only message. An error does not keep its class from one thread to another, so a refusal is told by its parts. */
+/** The worker's reply. Errors lose their class between threads, so an admission error is sent as its fields. */
 export type PassAnswer =
   | { readonly kind: 'instrumented'; readonly instrumented: Instrumented }
   | {

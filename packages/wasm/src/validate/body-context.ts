@@ -11,9 +11,9 @@ export interface BodyContext {
   readonly elementSegments: number
   /** Null without a data count section. */
   readonly dataSegments: number | null
-  /** Function that stands for an imported one, by index of the imported one; empty when nothing is replaced. */
+  /** Maps an imported function's index to that of its wrapper. Empty if nothing is wrapped. */
   readonly standIns: ReadonlyMap<number, number>
-  /** Function that stands for memory.grow, or null. */
+  /** Index of the wrapper for memory.grow, or null. */
   readonly growStandIn: number | null
   /** Whether segments and the table may change: not in a task that is checkpointed between steps. */
   readonly tables: 'constant' | 'mutable'

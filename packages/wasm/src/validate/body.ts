@@ -31,7 +31,7 @@ export class Body {
   signatureBytes = 0
   /** Where the local declarations end and the instructions begin. */
   codeStart = 0
-  /** Count of declared groups, and where they stand. */
+  /** Number of local declaration groups. */
   localGroups = 0
   localGroupsStart = 0
   /** Whether it calls: such a function can recurse. */
@@ -39,7 +39,7 @@ export class Body {
   /** Bytes of values computed, which an optimizing compiler could keep alive over a call. */
   computedBytes = 0
   depth = 0
-  /** Where the last branch back to a loop ended. */
+  /** Offset just after the last branch back to a loop. */
   wentBack = -1
   /** Edit to which the cost of the current instruction goes; −1 in code that cannot be reached. */
   region = -1
@@ -98,7 +98,7 @@ export class Body {
     return this.#frames[this.depth - 1] as Frame
   }
 
-  /** The frame that label `label` names; refused when there is none. */
+  /** Returns the control frame that `label` refers to, or rejects the module. */
   target(label: number, offset: number): Frame {
     if (label >= this.depth) refuse('wasm/invalid', offset, `branch to label ${label}, which does not exist,`)
     return this.#frames[this.depth - 1 - label] as Frame
@@ -131,7 +131,7 @@ export class Body {
     if (this.region >= 0) this.tape.addCost(this.region, cost)
   }
 
-  /** A new region from `at` on, in the current loop; region `before` of the same loop always runs before it. */
+  /** Starts a fuel region at `at` in the current loop. The region `before`, in the same loop, always precedes it. */
   beginRegion(at: number, before: number): void {
     this.region = this.tape.add(at, EDIT.charge, 0, this.frame.loop, before)
   }
@@ -177,7 +177,7 @@ export class Body {
     operands.pushAll(params)
   }
 
-  /** Checks that the results are there and nothing else, at `else` or `end`. */
+  /** At `else` or `end`, checks that the stack holds exactly the block's results. */
   closeFrame(offset: number): Frame {
     const { frame, operands } = this
     operands.popAll(frame.results, offset)
@@ -228,7 +228,7 @@ export class Body {
     if (this.region >= 0) this.tape.add(this.reader.pos, EDIT.afterLoop, 0, loop, parent)
   }
 
-  /** After an instruction behind which nothing is reached. */
+  /** Marks the rest of the current block as unreachable. */
   unreachable(): void {
     this.operands.markUnreachable(this.frame.bytes)
     this.region = -1
@@ -245,7 +245,7 @@ export class Body {
     if (this.context.savesOperands) this.#firstUnsaved = this.tape.length
   }
 
-  /** Types and NaN of an instruction that only computes. */
+  /** Validates a pure instruction's operand types and records any NaN canonicalization. */
   plain(signature: Signature, offset: number): void {
     const { operands } = this
     const { params, ignores } = signature

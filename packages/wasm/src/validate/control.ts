@@ -70,7 +70,7 @@ function elseArm(body: Body, offset: number): void {
   const { frame } = body
   if (frame.kind !== FRAME.if) refuse('wasm/invalid', offset, 'else without if')
   body.closeFrame(offset)
-  // What the first arm reached counts for the end: it falls through to there.
+  // A reachable first arm falls through to the end, like a branch to it.
   if (body.region >= 0) frame.targeted = true
   frame.kind = FRAME.else
   const { operands } = body

@@ -17,7 +17,7 @@ export interface Frame {
   entryRegion: number
   /** Loop around the block's content, or −1. */
   loop: number
-  /** Of an `if` in a loop: the edit that exchanges its arms. Else −1. */
+  /** For an `if` in a loop, the edit that swaps its arms; otherwise −1. */
   exchange: number
 }
 

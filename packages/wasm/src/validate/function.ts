@@ -146,7 +146,7 @@ function memorySize(body: Body, opcode: number, offset: number): void {
   shortenMemoryIndex(body, opcode, offset)
 }
 
-/** The index 0 may be written in several bytes; wasmtime takes one. */
+/** Shortens a multi-byte encoding of memory index 0, because wasmtime accepts only one byte. */
 function shortenMemoryIndex({ reader, tape }: Body, opcode: number, offset: number): void {
   const bytes = reader.pos - offset
   if (bytes > 2) tape.add(offset, EDIT.memoryIndex, bytes, opcode)

@@ -1,7 +1,7 @@
 import { refuse } from '../errors.ts'
 import { ANY, typeName, V128 } from '../opcodes/types.ts'
 
-/** No edit made this value. */
+/** Marks a value that has no pending NaN edit. */
 export const NO_PRODUCER = -1
 
 /**
@@ -14,9 +14,9 @@ export class OperandStack {
   height = 0
   /** Height below which the current block may not pop. */
   floor = 0
-  /** Whether below the floor there is anything one likes: the code cannot be reached. */
+  /** Whether the stack is polymorphic (any type can be popped below the floor), as in unreachable code. */
   polymorphic = false
-  /** Edit that made the value popped last. */
+  /** The pending NaN edit of the value that was popped last. */
   producer = NO_PRODUCER
   bytes = 0
   peakBytes = 0
@@ -57,7 +57,7 @@ export class OperandStack {
     for (let index = types.length - 1; index >= 0; index--) this.pop(types[index] as number, offset)
   }
 
-  /** Checks that values of `types` lie on top, and leaves all as it is: a value of any type stays one. */
+  /** Checks that values of `types` are on top without popping them. A value of unknown type stays unknown. */
   check(types: Uint8Array, offset: number): void {
     let at = this.height
     for (let index = types.length - 1; index >= 0; index--) {
