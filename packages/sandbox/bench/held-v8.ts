@@ -8,7 +8,12 @@
 import { spawn } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { systemTimers } from '@askee/core'
-import { createHeldV8Executor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
+import {
+  createPortableExecutor,
+  createSandboxedV8Executor,
+  type Executor,
+  locateNative,
+} from '../src/index.ts'
 import { countedTask, runTask } from '../src/testing/wat.ts'
 import { hurryHeld } from '../test/support/hurry.ts'
 import { COMPONENTS, quantile, smallRequest, timed } from './sample.ts'
@@ -19,7 +24,7 @@ interface Spans {
 }
 
 /** Milliseconds, median and 95th percentile. */
-export interface HeldV8Row {
+export interface SandboxedV8Row {
   readonly what: string
   readonly wall: number
   readonly wallP95: number
@@ -36,16 +41,16 @@ const LOOP = `(local i32 i32) (loop $again
   (br_if $again (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 150000000))))`
 
 /** Measures each configuration `rounds` times, interleaved. */
-export async function measureHeldV8(rounds = 25): Promise<readonly HeldV8Row[]> {
+export async function measureSandboxedV8(rounds = 25): Promise<readonly SandboxedV8Row[]> {
   const binaries = locateNative()
   if ('missing' in binaries) throw new Error(binaries.missing)
   const { warden } = binaries
   const empty = await runTask('(call $output_write (i32.const 0) (i32.const 4))')
   const busy = await countedTask(LOOP)
   const bare = createPortableExecutor(COMPONENTS, { spares: 0 })
-  const held = createHeldV8Executor(COMPONENTS, { warden, spares: 0, startTimeout: 60_000 })
+  const held = createSandboxedV8Executor(COMPONENTS, { warden, spares: 0, startTimeout: 60_000 })
   const bareWarm = createPortableExecutor(COMPONENTS, { spares: 1 })
-  const heldWarm = createHeldV8Executor(COMPONENTS, { warden, spares: 1, startTimeout: 60_000 })
+  const heldWarm = createSandboxedV8Executor(COMPONENTS, { warden, spares: 1, startTimeout: 60_000 })
   const executors = [bare, held, bareWarm, heldWarm]
   await Promise.all(executors.map((executor) => executor.start()))
   const ways: readonly (readonly [string, (spans: Spans) => Promise<void>])[] = [
@@ -99,7 +104,7 @@ if (import.meta.main) {
     options: { rounds: { type: 'string', default: '25' }, hurry: { type: 'boolean', default: false } },
   })
   const calm = values.hurry ? hurryHeld() : undefined
-  for (const { what, wall, wallP95, processor } of await measureHeldV8(Number(values.rounds))) {
+  for (const { what, wall, wallP95, processor } of await measureSandboxedV8(Number(values.rounds))) {
     const counted = Number.isNaN(processor) ? '' : `, ${processor.toFixed(0)} ms of processor`
     console.log(`${what}: ${wall.toFixed(1)} ms (p95 ${wallP95.toFixed(1)})${counted}`)
   }

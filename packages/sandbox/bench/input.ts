@@ -2,9 +2,9 @@ import { cpus } from 'node:os'
 import { createFreezer, type Freezer } from '@askee/freezer'
 import { openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
 import {
-  createHeldV8Executor,
   createNativeExecutor,
   createPortableExecutor,
+  createSandboxedV8Executor,
   type ExecutionRequest,
   type Executor,
   locateNative,
@@ -42,7 +42,7 @@ const BUSY = 300_000_000n
 /** Minimum pause between samples. */
 const PAUSE = 50
 /** Interval for polling the tasks. */
-const LOOK = 0.1
+const POLL_INTERVAL = 0.1
 /** Before a sample, other programs must use less than `share` of the CPU for `span` milliseconds. */
 const QUIET = { share: 0.1, span: 100, patience: 300 }
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
@@ -65,7 +65,9 @@ export async function measureInput(samples = 200): Promise<InputMeasured> {
     const executors = {
       'portable executor': await measure(createPortableExecutor(components, { spares: 0 })),
       'V8 under the warden':
-        warden === undefined ? null : await measure(createHeldV8Executor(components, { warden, spares: 0 })),
+        warden === undefined
+          ? null
+          : await measure(createSandboxedV8Executor(components, { warden, spares: 0 })),
       'native executor':
         'missing' in binaries
           ? null
@@ -104,7 +106,8 @@ async function stillAfterInput(
     const start = performance.now()
     await display.touch()
     // Block the event loop until the tasks are frozen.
-    while (!pids.every(standsStill) && performance.now() - start < GIVE_UP) Atomics.wait(nap, 0, 0, LOOK)
+    while (!pids.every(standsStill) && performance.now() - start < GIVE_UP)
+      Atomics.wait(nap, 0, 0, POLL_INTERVAL)
     spans.push(performance.now() - start)
     await heard.promise
     heard = Promise.withResolvers()

@@ -16,7 +16,7 @@ const HOST_SHORTAGE = -2147483648
 const MAX_FAULT_TEXT = 1000
 /** Path at which the warden mounts the library that seals this process. */
 const SEAL = '/runner/seal.node'
-const IS_HELD = process.argv.includes('held')
+const IS_SANDBOXED = process.argv.includes('held')
 const FAULTS = { engine: 0, hostMemory: 1, module: 2, badCheckpoint: 3 }
 
 class Fault extends Error {
@@ -205,9 +205,9 @@ async function runTask(load) {
 async function main() {
   warmUp()
   // Seal before HELLO, so that a runner that fails under its final seccomp filter fails at start-up.
-  if (IS_HELD) await seal()
+  if (IS_SANDBOXED) await seal()
   sayHello()
-  if (IS_HELD) pipes.write('ready')
+  if (IS_SANDBOXED) pipes.write('ready')
   const load = readLoad()
   try {
     while ((await runTask(load)) && (await pipes.isNextPossible()));

@@ -1,12 +1,12 @@
 import { AskeeError, type Digest, errorText } from '@askee/core'
 import type { EngineDescription, Execution, ExecutionRequest, Executor } from './executor.ts'
+import { FastestEngineExecutor } from './fastest-engine.ts'
 import type { CompiledCacheInit } from './native/compiled-cache.ts'
 import { createNativeExecutor } from './native/executor.ts'
 import { locateNative, type NativeBinaries, type NativeMissing } from './native/locate.ts'
 import { createPortableExecutor } from './portable/executor.ts'
-import { SoonestExecutor } from './soonest.ts'
 import type { TaskExecutionComponents } from './task-execution.ts'
-import { createHeldV8Executor } from './v8/executor.ts'
+import { createSandboxedV8Executor } from './v8/executor.ts'
 
 /**
  * Which executor to use. `describe()` reports the tier reached and the reason for any fallback.
@@ -54,7 +54,8 @@ class ChosenExecutor implements Executor {
   /** @throws AskeeError `sandbox/native-missing`, `sandbox/start` */
   async start(signal?: AbortSignal): Promise<void> {
     if (this.#chosen !== null) return
-    const held = this.#init.policy === 'portable' ? 'portable was asked for' : await this.#startHeld(signal)
+    const held =
+      this.#init.policy === 'portable' ? 'portable was asked for' : await this.#startSandboxed(signal)
     if (typeof held !== 'string') {
       this.#chosen = held
       return
@@ -102,7 +103,7 @@ class ChosenExecutor implements Executor {
   /**
    * @returns the started sandboxed executor, or the reason why none is available. The `native` policy throws instead.
    */
-  async #startHeld(signal?: AbortSignal): Promise<Executor | string> {
+  async #startSandboxed(signal?: AbortSignal): Promise<Executor | string> {
     const { policy } = this.#init
     const binaries = this.#init.native ?? locateNative()
     const isMissing = 'missing' in binaries
@@ -125,7 +126,7 @@ class ChosenExecutor implements Executor {
   }
 
   #createV8(warden: string): Executor {
-    return createHeldV8Executor(this.#components, { warden, tier: 'contained', ...this.#below() })
+    return createSandboxedV8Executor(this.#components, { warden, tier: 'contained', ...this.#below() })
   }
 
   #createNative(binaries: NativeBinaries): Executor {
@@ -136,7 +137,9 @@ class ChosenExecutor implements Executor {
       ...(cache === undefined ? {} : { cache }),
       ...this.#below(),
     })
-    return policy === 'native' ? native : new SoonestExecutor(native, () => this.#startV8(binaries.warden))
+    return policy === 'native'
+      ? native
+      : new FastestEngineExecutor(native, () => this.#startV8(binaries.warden))
   }
 
   async #startV8(warden: string): Promise<Executor | null> {

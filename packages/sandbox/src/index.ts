@@ -6,6 +6,8 @@
  */
 export { sealCheckpoint, stateOf } from './checkpoint.ts'
 export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './choose.ts'
+export { enforcesCpuLimit } from './cpu-limit.ts'
+export * from './deprecated.ts'
 export * from './executor.ts'
 export type { CompiledCacheInit } from './native/compiled-cache.ts'
 export {
@@ -14,12 +16,15 @@ export {
   type NativeExecutorInit,
 } from './native/executor.ts'
 export { locateNative, type NativeBinaries } from './native/locate.ts'
-export { FRESH_PACE, nextPace, type Pace } from './pace.ts'
+export {
+  type BuiltinProgram,
+  type BuiltinProgramLimits,
+  runBuiltinProgram,
+} from './portable/builtin-program.ts'
 export {
   createPortableExecutor,
   type PortableExecutorComponents,
   type PortableExecutorInit,
 } from './portable/executor.ts'
-export { type OwnProgram, type OwnProgramLimits, runOwnProgram } from './portable/own-program.ts'
-export { holdsProcessorShare } from './processor-hold.ts'
-export { createHeldV8Executor, type HeldV8ExecutorInit } from './v8/executor.ts'
+export { INITIAL_THROTTLE, nextThrottleState, type ThrottleState } from './throttle.ts'
+export { createSandboxedV8Executor, type SandboxedV8ExecutorInit } from './v8/executor.ts'

@@ -11,7 +11,7 @@ export interface RunnerListener {
   onFault(code: FaultCode, message: string): void
 }
 
-export const DEAF: RunnerListener = { onFrame: () => undefined, onFault: () => undefined }
+export const NOOP_LISTENER: RunnerListener = { onFrame: () => undefined, onFault: () => undefined }
 
 /** A task's resource usage, as measured by the operating system. */
 export interface ProcessUsage {
@@ -48,7 +48,7 @@ export interface TaskProcess {
 }
 
 /** A process whose runner takes another task after a result. */
-export interface LastingProcess extends TaskProcess {
+export interface ReusableProcess extends TaskProcess {
   /** The most recently measured usage. */
   readonly used: ProcessUsage | null
   /** Cumulative usage of all its tasks. Called once after each result. */
@@ -56,7 +56,7 @@ export interface LastingProcess extends TaskProcess {
 }
 
 /** Registers the process with the freezer until it exits, so that it is frozen together with all other tasks. */
-export function freezeWithOthers(
+export function registerWithFreezer(
   freezer: Pick<Freezer, 'hold'> | undefined,
   { pid, exited }: Pick<TaskProcess, 'pid' | 'exited'>,
   kind: HeldProcess['kind'],

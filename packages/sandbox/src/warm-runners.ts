@@ -3,14 +3,14 @@ import { checkpointId } from './checkpoint.ts'
 import type { Checkpoint, ExecutionLimits } from './executor.ts'
 import type { FrameCaps, FrameName } from './frames.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
-import type { LastingProcess, ProcessUsage, RunnerListener, TaskProcess } from './task-process.ts'
+import type { ProcessUsage, ReusableProcess, RunnerListener, TaskProcess } from './task-process.ts'
 
 /** How long a runner waits for another task. Tasks of a campaign follow each other within some milliseconds. */
 const IDLE: Milliseconds = 1000
 /** How long a runner that stopped at a checkpoint waits to continue. Its caller stores the checkpoint meanwhile. */
 const PAUSED_IDLE: Milliseconds = 30_000
 /** Maximum idle runners kept while a new one starts for a task that none can take. A V8 runner uses about 50 MB. */
-const WAITING_BESIDE_NEW = 2
+const MAX_IDLE_WHILE_STARTING = 2
 
 /** Identifies the tasks that can share a runner, one after another. */
 export interface TaskKind {
@@ -23,7 +23,7 @@ export interface TaskKind {
 
 interface Waiting {
   readonly kind: TaskKind
-  readonly process: LastingProcess
+  readonly process: ReusableProcess
   readonly cancelEnd: () => void
   /** The checkpoint at which its task is paused; undefined when that task has ended. */
   readonly pausedAt: string | undefined
@@ -45,10 +45,10 @@ export class WarmRunners {
   }
 
   /** Wraps a newly started process for its first task. */
-  serve(process: LastingProcess, kind: TaskKind): TaskProcess {
+  serve(process: ReusableProcess, kind: TaskKind): TaskProcess {
     // A paused runner still holds its task's memory, which the new task may need.
     for (const one of this.#waiting.filter(({ pausedAt }) => pausedAt !== undefined)) this.#end(one)
-    for (const one of this.#waiting.slice(0, -WAITING_BESIDE_NEW)) this.#end(one)
+    for (const one of this.#waiting.slice(0, -MAX_IDLE_WHILE_STARTING)) this.#end(one)
     return this.#turn(process, kind, 'first')
   }
 
@@ -70,12 +70,12 @@ export class WarmRunners {
     }
   }
 
-  #turn(process: LastingProcess, kind: TaskKind, start: Start): Turn {
-    return new Turn(process, start, (usage, pausedAt) => this.#keep(process, kind, usage, pausedAt))
+  #turn(process: ReusableProcess, kind: TaskKind, start: Start): ProcessLease {
+    return new ProcessLease(process, start, (usage, pausedAt) => this.#keep(process, kind, usage, pausedAt))
   }
 
   #keep(
-    process: LastingProcess,
+    process: ReusableProcess,
     kind: TaskKind,
     usage: Promise<unknown>,
     pausedAt: string | undefined,
@@ -118,8 +118,8 @@ type Start = 'first' | 'later' | 'continued'
 type OnFree = (usage: Promise<unknown>, pausedAt: string | undefined) => void
 
 /** One task's use of a reusable process. */
-class Turn implements TaskProcess {
-  readonly #process: LastingProcess
+class ProcessLease implements TaskProcess {
+  readonly #process: ReusableProcess
   readonly #start: Start
   readonly #onFree: OnFree
   /** CPU time used by earlier tasks in this process. */
@@ -131,7 +131,7 @@ class Turn implements TaskProcess {
   /** This task's final usage, saved when the process is released for reuse. */
   #used: ProcessUsage | null = null
 
-  constructor(process: LastingProcess, start: Start, onFree: OnFree) {
+  constructor(process: ReusableProcess, start: Start, onFree: OnFree) {
     this.#process = process
     this.#start = start
     this.#onFree = onFree

@@ -1,5 +1,5 @@
 import { afterAll, describe, it } from 'vitest'
-import { createHeldV8Executor, createPortableExecutor } from '../src/index.ts'
+import { createPortableExecutor, createSandboxedV8Executor } from '../src/index.ts'
 import { executorAcceptance } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { locateV8 } from './support/held-v8.ts'
@@ -14,7 +14,7 @@ if ('missing' in found) {
 } else {
   const { warden } = found
   afterAll(hurryHeld())
-  executorAcceptance('v8', () => createHeldV8Executor(components, { warden, startTimeout: 50_000 }))
+  executorAcceptance('v8', () => createSandboxedV8Executor(components, { warden, startTimeout: 50_000 }))
 }
 
 executorAcceptance(

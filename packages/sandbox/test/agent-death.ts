@@ -1,9 +1,9 @@
 /** A stand-in agent for the test that kills it. It starts tasks and prints their pids. */
 import { readdirSync, readFileSync } from 'node:fs'
 import {
-  createHeldV8Executor,
   createNativeExecutor,
   createPortableExecutor,
+  createSandboxedV8Executor,
   type Executor,
   locateNative,
 } from '../src/index.ts'
@@ -25,7 +25,7 @@ calm?.()
 
 function createExecutor(): Executor {
   if ('warden' in binaries && kind === 'v8') {
-    return createHeldV8Executor(components, { warden: binaries.warden, startTimeout: 50_000 })
+    return createSandboxedV8Executor(components, { warden: binaries.warden, startTimeout: 50_000 })
   }
   if ('warden' in binaries && kind === 'native') return createNativeExecutor(components, { binaries })
   return createPortableExecutor(components, { niceness: 0, wrapper: kind === 'none' ? 'none' : 'probe' })

@@ -2,9 +2,9 @@ import { dirname, join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { encodeFrame } from '../src/frames.ts'
 import { chooseExecutor, type Executor, locateNative } from '../src/index.ts'
-import { outcomeOf, requestOf, runTask, told } from '../src/testing/index.ts'
+import { formatOutcome, outcomeOf, requestOf, runTask } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
-import { fakeWarden, forgetFakeWardens, said } from './support/fake-warden.ts'
+import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
 import { locateV8 } from './support/held-v8.ts'
 import { hurryHeld } from './support/hurry.ts'
 
@@ -13,7 +13,7 @@ let executor: Executor | undefined
 afterEach(async () => {
   vi.unstubAllEnvs()
   await executor?.stop()
-  await forgetFakeWardens()
+  await removeFakeWardens()
 })
 
 describe('executor selection', () => {
@@ -28,15 +28,15 @@ describe('executor selection', () => {
       tier: 'process',
       reason: expect.stringContaining('nothing was built'),
     })
-    expect(told(await outcomeOf(executor, await runTask('')))).toMatch(/^ null \d+$/)
+    expect(formatOutcome(await outcomeOf(executor, await runTask('')))).toMatch(/^ null \d+$/)
   })
 
   it.skipIf(process.platform === 'win32')(
     'SBX-3 falls back to the portable executor and names the missing containment layer',
     async () => {
       const layers = [{ name: 'user-namespace', state: 'missing', detail: 'forbidden here' }]
-      const report = said('report', JSON.stringify({ tier: 'process', layers }))
-      const hello = said('runner', encodeFrame('hello', Buffer.from('\u0001\u0000wasmtime 1.2.3')))
+      const report = hexFrame('report', JSON.stringify({ tier: 'process', layers }))
+      const hello = hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000wasmtime 1.2.3')))
       const warden = await fakeWarden(`say('${report}${hello}')`)
       executor = chooseExecutor(components, { policy: 'best', native: { warden, runner: '/nowhere' } })
       await executor.start()
@@ -105,7 +105,7 @@ describe('executor selection', () => {
     await executor.start()
     expect(executor.describe()).toMatchObject({ name: 'v8', engine: 'v8', tier: 'contained' })
     expect(executor.describe().reason).toBeUndefined()
-    expect(told(await outcomeOf(executor, await runTask('')))).toMatch(/^ null \d+$/)
+    expect(formatOutcome(await outcomeOf(executor, await runTask('')))).toMatch(/^ null \d+$/)
     calm()
   })
 

@@ -1,4 +1,4 @@
-import { pausingAt } from '@askee/wasm'
+import { withPauseAtFuel } from '@askee/wasm'
 import { describe, expect, it } from 'vitest'
 import { type ExecutionOutcome, type Executor, locateNative } from '../src/index.ts'
 import { countdown, requestOf } from '../src/testing/index.ts'
@@ -23,7 +23,7 @@ describe.skipIf('missing' in locateNative())('two engines', () => {
     const task = await countdown(1)
     const { fuel } = requestOf(task).limits
     for (const used of [1n, 2000n]) {
-      const request = requestOf(pausingAt(task, fuel - used), { input })
+      const request = requestOf(withPauseAtFuel(task, fuel - used), { input })
       const checkpointOn = async (executor: Executor): Promise<ExecutionOutcome> => {
         const execution = await executor.execute(request)
         await execution.checkpoint()

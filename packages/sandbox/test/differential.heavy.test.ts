@@ -4,8 +4,8 @@ import { carryOut, loadModule, WORKLOADS, type Workload } from '@askee/workloads
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
 import { components } from './quiet-logger.ts'
-import { Census } from './support/census.ts'
 import { answersOf, disagreements, generatedModule } from './support/generated.ts'
+import { InstructionStats } from './support/instruction-stats.ts'
 import { expectGeneratedSameWhenInterrupted } from './support/relay.ts'
 import { listing, Tally } from './support/tally.ts'
 import { answersOfV8, V8_COMPILERS } from './support/v8-compilers.ts'
@@ -25,7 +25,7 @@ const INTERRUPTED = 50
 /** Milliseconds. Low-priority runners start slowly on a busy machine, which must not count as a difference. */
 const START_TIMEOUT = 300_000
 const WALL_TIME = 600_000
-const PATIENCE = 7_200_000
+const TIMEOUT = 7_200_000
 
 const tell = (text: string): void => void process.stderr.write(`${text}\n`)
 const seedsFrom = (first: number, count: number) => Array.from({ length: count }, (_, index) => first + index)
@@ -56,7 +56,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
       let done = 0
       const differences: string[] = []
       const tally = new Tally()
-      const census = new Census()
+      const census = new InstructionStats()
       while (done < COUNT) {
         const first = FIRST + done
         const count = Math.min(BATCH, COUNT - done)
@@ -83,7 +83,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
       expect(tally.traps.get('null')).toBeLessThan(0.8 * done)
       expect(tally.traps.size).toBeGreaterThan(8)
     },
-    PATIENCE,
+    TIMEOUT,
   )
 
   it(
@@ -92,7 +92,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
       const engines = { native: executors.get('wasmtime')!, portable: executors.get('turbofan')! }
       await expectGeneratedSameWhenInterrupted(engines, seedsFrom(FIRST, Math.ceil(COUNT / INTERRUPTED)))
     },
-    PATIENCE,
+    TIMEOUT,
   )
 
   it('WSM-1 control: without instrumentation the V8 compilers disagree on the same modules', async () => {
@@ -134,7 +134,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
         expect(others).toEqual([wasmtime, wasmtime])
         expect(wasmtime?.at(-1)).toBe(workload.expected('default'))
       },
-      PATIENCE,
+      TIMEOUT,
     )
   }
 })

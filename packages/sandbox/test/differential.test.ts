@@ -5,7 +5,7 @@ import { answersOf, disagreements } from './support/generated.ts'
 
 const binaries = locateNative()
 const SEEDS = Array.from({ length: 20 }, (_, index) => 5000 + index)
-const PATIENCE = 240_000
+const TIMEOUT = 240_000
 
 describe.skipIf('missing' in binaries)('engines', () => {
   const started: Executor[] = []
@@ -35,6 +35,6 @@ describe.skipIf('missing' in binaries)('engines', () => {
       expect(traps.size).toBeGreaterThan(3)
       expect([...native.values()].filter((answer) => answer.includes(' fault/'))).toEqual([])
     },
-    PATIENCE,
+    TIMEOUT,
   )
 })

@@ -3,19 +3,19 @@ import { describe, expect, it } from 'vitest'
 import { sealCheckpoint } from '../src/checkpoint.ts'
 import { encodeFrame, type FrameName } from '../src/frames.ts'
 import { readModuleShape } from '../src/module-shape.ts'
-import { startHere } from '../src/native/program-starter.ts'
+import { startDirectly } from '../src/native/program-starter.ts'
 import { WardenProcess } from '../src/native/warden-process.ts'
 import { PortableProcess } from '../src/portable/portable-process.ts'
 import { RunnerProcess } from '../src/portable/runner-process.ts'
 import { startRunner } from '../src/portable/runner-start.ts'
 import { SparePool } from '../src/spare-pool.ts'
 import { TaskExecution } from '../src/task-execution.ts'
-import { countedTask, requestOf, told } from '../src/testing/index.ts'
+import { countedTask, formatOutcome, requestOf } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
-import { fakeWarden, forgetFakeWardens, said } from './support/fake-warden.ts'
+import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
 
 /** Timeout for starting runners and finishing tasks. Many at once take seconds on a busy machine. */
-const PATIENCE = 60_000
+const TIMEOUT = 60_000
 
 /** A compromised runner: it sends HELLO and then runs `script`. */
 function hostile(script: string): string[] {
@@ -30,7 +30,7 @@ function hostile(script: string): string[] {
   return ['-e', code]
 }
 
-function poolOf(args: string[], startTimeout = PATIENCE): SparePool<RunnerProcess> {
+function poolOf(args: string[], startTimeout = TIMEOUT): SparePool<RunnerProcess> {
   const command = { file: process.execPath, args, niceness: 0 }
   return new SparePool(components.timers, {
     launch: () => startRunner(components.timers, { command, configuration: 'evil', startTimeout }),
@@ -39,7 +39,7 @@ function poolOf(args: string[], startTimeout = PATIENCE): SparePool<RunnerProces
   })
 }
 
-async function outcomeWith(script: string, wallTime = PATIENCE): Promise<string> {
+async function outcomeWith(script: string, wallTime = TIMEOUT): Promise<string> {
   const module = await countedTask('')
   const request = requestOf(module, { limits: { wallTime, fuel: 100n as Fuel } })
   const shape = readModuleShape(module)
@@ -54,7 +54,7 @@ async function outcomeWith(script: string, wallTime = PATIENCE): Promise<string>
   execution.begin()
   const outcome = await execution.outcome
   await runner.exited
-  return told(outcome)
+  return formatOutcome(outcome)
 }
 
 const hex = (name: FrameName, payload = new Uint8Array(0)) =>
@@ -88,11 +88,11 @@ describe('a runner that violates the protocol', () => {
   })
 
   it('SBX-4 fails only its task if its output cannot be allocated', async () => {
-    const warden = await fakeWarden(`say('${said('report', '{"tier":"process","layers":[]}')}');
-      say('${said('runner', encodeFrame('hello', Buffer.from('\u0001\u0000evil')))}')`)
+    const warden = await fakeWarden(`say('${hexFrame('report', '{"tier":"process","layers":[]}')}');
+      say('${hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000evil')))}')`)
     const command = { file: process.execPath, args: hostile(''), niceness: 0 }
     const starts = [
-      () => new WardenProcess(components.timers, startHere, warden, ''),
+      () => new WardenProcess(components.timers, startDirectly, warden, ''),
       () => new RunnerProcess(components.timers, command),
     ]
     for (const start of starts) {
@@ -107,7 +107,7 @@ describe('a runner that violates the protocol', () => {
       expect(fault).toBe('fault/engine RangeError: Array buffer allocation failed')
       await runner.kill()
     }
-    await forgetFakeWardens()
+    await removeFakeWardens()
   })
 
   it('SBX-4 control: a valid result from the same fake runner is accepted', async () => {

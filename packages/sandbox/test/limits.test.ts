@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { createPortableExecutor, type Executor, type PortableExecutorInit } from '../src/index.ts'
-import { countedTask, outcomeOf, requestOf, runTask, task, told, wat } from '../src/testing/index.ts'
+import { countedTask, formatOutcome, outcomeOf, requestOf, runTask, task, wat } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 
 let executor: Executor | undefined
@@ -20,7 +20,7 @@ describe('the portable executor', () => {
     const fill = '(memory.fill (i32.const 0) (i32.const 1) (i32.const 268435456)) (loop $again (br $again))'
     const module = await task({ pages: [4096, 4096], body: `(func (export "run") ${fill})` })
     const limits = { memoryBytes: 4096 * 65_536, processBytes: 64 * 1024 * 1024, fuel: (2n ** 62n) as never }
-    expect(told(await outcomeOf(own, module, { limits }))).toBe('fault/host-memory')
+    expect(formatOutcome(await outcomeOf(own, module, { limits }))).toBe('fault/host-memory')
   })
 
   it('WSM-1 both compilers of V8 give the same output, trap and fuel', async () => {
@@ -36,7 +36,7 @@ describe('the portable executor', () => {
     const seen = new Set<string>()
     for (const v8Flags of [['--liftoff-only'], ['--no-liftoff'], ['--single-threaded']]) {
       const own = await started({ v8Flags, spares: 0 })
-      seen.add(told(await outcomeOf(own, module)))
+      seen.add(formatOutcome(await outcomeOf(own, module)))
       await own.stop()
     }
     expect([...seen]).toEqual([expect.stringMatching(/^[0-9a-f]{16} stack-overflow \d+$/)])
@@ -59,7 +59,7 @@ describe('the portable executor', () => {
       `(module ${memory} ${counters} ${run} (func (export "step") (result i32) (i32.const 0)))`,
       `(module ${memory} ${counters} (func (export "step") (result i32) (i32.const 0)))`,
     ]
-    for (const text of bad) expect(told(await outcomeOf(own, await wat(text)))).toBe('fault/module')
+    for (const text of bad) expect(formatOutcome(await outcomeOf(own, await wat(text)))).toBe('fault/module')
   })
 
   it('SBX-5 a task run on a spare leaves no state for the next task', async () => {
@@ -68,7 +68,7 @@ describe('the portable executor', () => {
       (i32.store (i32.const 4) (i32.add (i32.load (i32.const 4)) (i32.const 1)))
       (call $output_write (i32.const 4) (i32.const 4))`)
     for (let round = 0; round < 3; round++) {
-      expect(told(await outcomeOf(own, module))).toBe('01000000 null 0')
+      expect(formatOutcome(await outcomeOf(own, module))).toBe('01000000 null 0')
       await new Promise((resolve) => setTimeout(resolve, 150))
     }
   })
@@ -77,7 +77,7 @@ describe('the portable executor', () => {
     const own = await started({ spares: 2, spareIdle: 30 })
     const module = await countedTask('')
     for (let round = 0; round < 2; round++) {
-      expect(told(await outcomeOf(own, module))).toBe(' null 0')
+      expect(formatOutcome(await outcomeOf(own, module))).toBe(' null 0')
       await new Promise((resolve) => setTimeout(resolve, 300))
     }
   })
@@ -95,6 +95,6 @@ describe('the portable executor', () => {
     const pending = own.execute(requestOf(await countedTask('(loop $again (br $again))')))
     await own.stop()
     const execution = await pending
-    expect(['killed', 'fault/start', 'fault/child-died']).toContain(told(await execution.outcome))
+    expect(['killed', 'fault/start', 'fault/child-died']).toContain(formatOutcome(await execution.outcome))
   })
 })

@@ -6,7 +6,7 @@ import { digestOf } from '@askee/core'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createNativeExecutor, type Executor, locateNative, type NativeExecutorInit } from '../src/index.ts'
 import { CompiledCache, compiledIdentity } from '../src/native/compiled-cache.ts'
-import { countedTask, outcomeOf, requestOf, runTask, task, told } from '../src/testing/index.ts'
+import { countedTask, formatOutcome, outcomeOf, requestOf, runTask, task } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { compiledFileName, openCompiled, sealCompiled } from './support/compiled-file.ts'
 import { hurryHeld } from './support/hurry.ts'
@@ -58,12 +58,12 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     const module = await task({ pages, body })
     const limits = { memoryBytes: 3072 * 65_536, fuel: 10_000_000_000n as never, wallTime: 60_000 }
     const narrow = { ...limits, processBytes: 96 * 1024 * 1024 }
-    expect(told(await outcomeOf(own, module, { limits: narrow }))).toMatch(
+    expect(formatOutcome(await outcomeOf(own, module, { limits: narrow }))).toMatch(
       /^fault\/(host-memory|start|engine)/,
     )
-    expect(told(await outcomeOf(own, module, { limits }))).toMatch(/^ null/)
+    expect(formatOutcome(await outcomeOf(own, module, { limits }))).toMatch(/^ null/)
     const wide = { ...limits, processBytes: 512 * 1024 * 1024 }
-    expect(told(await outcomeOf(own, module, { limits: wide }))).toMatch(/^ null/)
+    expect(formatOutcome(await outcomeOf(own, module, { limits: wide }))).toMatch(/^ null/)
   })
 
   it('SBX-3 reports which layers are enforced and which are missing', async () => {
@@ -87,7 +87,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     await execution.freeze()
     await execution.thaw()
     const tail = Buffer.from(input.subarray(-4)).toString('hex')
-    expect(told(await execution.outcome)).toMatch(new RegExp(`^${tail}00005000 null \\d+$`))
+    expect(formatOutcome(await execution.outcome)).toMatch(new RegExp(`^${tail}00005000 null \\d+$`))
   })
 
   it('SBX-5 stays responsive and can kill a frozen task that is not reading its input', async () => {
@@ -111,15 +111,15 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     const directory = join(folder, 'compiled')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await runTask('(call $output_write (i32.const 0) (i32.const 1))')
-    const first = told(await outcomeOf(own, module))
+    const first = formatOutcome(await outcomeOf(own, module))
     const [name] = await readdir(directory)
     expect(name).toMatch(/^[0-9a-f]{64}\.compiled$/)
     expect((await stat(directory)).mode & 0o777).toBe(0o700)
     const path = join(directory, name!)
     const good = await readFile(path)
-    expect(told(await outcomeOf(own, module))).toBe(first)
+    expect(formatOutcome(await outcomeOf(own, module))).toBe(first)
     await truncate(path, good.byteLength - 1)
-    expect(told(await outcomeOf(own, module))).toBe(first)
+    expect(formatOutcome(await outcomeOf(own, module))).toBe(first)
     expect((await readFile(path)).byteLength).toBe(good.byteLength)
   })
 
@@ -170,10 +170,10 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     const own = await started({ cache: { directory, key: KEY } })
     const module = await runTask('(call $output_write (i32.const 0) (i32.const 5))')
     const digest = digestOf(module)
-    const first = told(await outcomeOf(own, module, { compiled: 'not-kept' }))
+    const first = formatOutcome(await outcomeOf(own, module, { compiled: 'not-kept' }))
     expect(await readdir(directory)).toEqual([])
     expect(await own.keptBytes?.(digest)).toBe(0)
-    expect(told(await outcomeOf(own, module))).toBe(first)
+    expect(formatOutcome(await outcomeOf(own, module))).toBe(first)
     const [name] = await readdir(directory)
     const { size } = await stat(join(directory, name!))
     const kept = (await own.keptBytes?.(digest)) ?? 0

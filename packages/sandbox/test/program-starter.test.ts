@@ -4,7 +4,7 @@ import { ProgramStarter } from '../src/native/program-starter.ts'
 
 /** Pipes text through `cat`, and returns its output and how it exited. */
 async function cat(starter: ProgramStarter, end: 'input' | 'force') {
-  const said = Promise.withResolvers<string>()
+  const output = Promise.withResolvers<string>()
   const how = Promise.withResolvers<string>()
   const started = Promise.withResolvers<number>()
   const kill = starter.start('/bin/cat', {
@@ -14,14 +14,14 @@ async function cat(starter: ProgramStarter, end: 'input' | 'force') {
         text += chunk
         if (end === 'force') kill()
       })
-      stdout.once('close', () => said.resolve(text))
+      stdout.once('close', () => output.resolve(text))
       stdin.write('word')
       if (end === 'input') stdin.end()
       started.resolve(pid)
     },
     onExit: how.resolve,
   })
-  return { pid: await started.promise, said: said.promise, how: how.promise }
+  return { pid: await started.promise, output: output.promise, how: how.promise }
 }
 
 const parentOf = (pid: number): number =>
@@ -31,7 +31,7 @@ describe.runIf(process.platform === 'linux')('programs started by the helper pro
   it('SBX-5 have their own pipes and report every kind of exit', async () => {
     const starter = new ProgramStarter()
     const both = await Promise.all([cat(starter, 'input'), cat(starter, 'force')])
-    expect(await Promise.all(both.map(({ said }) => said))).toEqual(['word', 'word'])
+    expect(await Promise.all(both.map(({ output }) => output))).toEqual(['word', 'word'])
     expect(await Promise.all(both.map(({ how }) => how))).toEqual(['exit code 0', 'signal SIGKILL'])
     const missing = new Promise((resolve) =>
       starter.start('/nowhere', { onStart: () => resolve('started'), onExit: resolve }),
@@ -49,7 +49,7 @@ describe.runIf(process.platform === 'linux')('programs started by the helper pro
     process.kill(first, 'SIGKILL')
     expect(await given.promise).toBe('what started it ended')
     const next = await cat(starter, 'input')
-    expect([await next.said, await next.how]).toEqual(['word', 'exit code 0'])
+    expect([await next.output, await next.how]).toEqual(['word', 'exit code 0'])
     process.kill(await held.promise)
   })
 })

@@ -15,13 +15,13 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createNativeExecutor, locateNative } from '../src/index.ts'
-import { countedTask, outcomeOf, told } from '../src/testing/index.ts'
+import { countedTask, formatOutcome, outcomeOf } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 
 const run = promisify(execFile)
 const PACK = fileURLToPath(new URL('../../../scripts/pack-native.ts', import.meta.url))
 const NAME = `@askee/native-${process.platform}-${process.arch}`
-const PATIENCE = 240_000
+const TIMEOUT = 240_000
 const built = locateNative({})
 
 describe.skipIf('missing' in built)('the optional platform package', () => {
@@ -41,7 +41,7 @@ describe.skipIf('missing' in built)('the optional platform package', () => {
     const { stdout } = await run(process.execPath, [PACK, '--from', from, '--out', folder])
     tarball = stdout.trim()
     writeFileSync(join(folder, 'package.json'), '{ "name": "somebody", "private": true }\n')
-  }, PATIENCE)
+  }, TIMEOUT)
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
   async function install(): Promise<void> {
@@ -58,17 +58,17 @@ describe.skipIf('missing' in built)('the optional platform package', () => {
       const binaries = locateNative({}, places)
       if ('missing' in binaries) throw new Error(binaries.missing)
       expect(dirname(binaries.warden)).toBe(join(installed, 'bin'))
-      const executor = createNativeExecutor(components, { binaries, spares: 0, startTimeout: PATIENCE })
+      const executor = createNativeExecutor(components, { binaries, spares: 0, startTimeout: TIMEOUT })
       await executor.start()
       try {
         expect(executor.describe().engine).toBe('wasmtime')
         const module = await countedTask('')
-        expect(told(await outcomeOf(executor, module))).toMatch(/^[0-9a-f]* null \d+$/)
+        expect(formatOutcome(await outcomeOf(executor, module))).toMatch(/^[0-9a-f]* null \d+$/)
       } finally {
         await executor.stop()
       }
     },
-    PATIENCE,
+    TIMEOUT,
   )
 
   it(
@@ -97,7 +97,7 @@ describe.skipIf('missing' in built)('the optional platform package', () => {
       rmSync(runner)
       expect(seen()).toMatch(/cannot be read/)
     },
-    PATIENCE,
+    TIMEOUT,
   )
 
   it('SBX-1 is used only if there is no local build', () => {

@@ -3,13 +3,13 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
   type Checkpoint,
-  createHeldV8Executor,
   createNativeExecutor,
   createPortableExecutor,
+  createSandboxedV8Executor,
   type Executor,
   locateNative,
 } from '../src/index.ts'
-import { countdown, countedTask, requestOf, task, told } from '../src/testing/index.ts'
+import { countdown, countedTask, formatOutcome, requestOf, task } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { locateV8 } from './support/held-v8.ts'
 import { hurryHeld } from './support/hurry.ts'
@@ -19,7 +19,7 @@ const found = locateV8()
 const binaries = locateNative()
 
 /** The sandboxed descendants of this process, excluding reapers. */
-function heldProcesses(): number[] {
+function sandboxedProcesses(): number[] {
   const below = (pid: number) =>
     spawnSync('ps', ['-o', 'pid=,comm=', '--ppid', String(pid)], { encoding: 'utf8' })
       .stdout.split('\n')
@@ -41,7 +41,7 @@ function ofThreads(pid: number, field: RegExp): string[] {
 
 describe.skipIf('missing' in found)('V8 under a warden', () => {
   const paths = 'missing' in binaries ? { warden: '', runner: '' } : binaries
-  const v8 = createHeldV8Executor(components, { ...paths, startTimeout: 50_000, spares: 0 })
+  const v8 = createSandboxedV8Executor(components, { ...paths, startTimeout: 50_000, spares: 0 })
   const native = createNativeExecutor(components, { binaries: paths, startTimeout: 50_000 })
   const portable = createPortableExecutor(components, { niceness: 0 })
   let calm = (): void => {}
@@ -70,7 +70,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
 
   it('SBX-1 has both seccomp filters on every thread before a task arrives, and freezes all threads', async () => {
     const execution = await v8.execute(requestOf(await countedTask('(loop $again (br $again))')))
-    const [pid = 0, ...others] = heldProcesses()
+    const [pid = 0, ...others] = sandboxedProcesses()
     expect(others).toEqual([])
     expect(ofThreads(pid, /^Seccomp_filters:\s+(\d+)/m)).toEqual(expect.arrayContaining(['2', '2', '2']))
     expect(new Set(ofThreads(pid, /^Seccomp_filters:\s+(\d+)/m))).toEqual(new Set(['2']))
@@ -115,7 +115,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
   it('WSM-5 exchanges checkpoints with every other executor in both directions', async () => {
     const module = await countdown(5_000_000)
     const request = requestOf(module, { input: Uint8Array.of(60), limits: { fuel: (10n ** 15n) as never } })
-    const whole = told(await (await portable.execute(request)).outcome)
+    const whole = formatOutcome(await (await portable.execute(request)).outcome)
     expect(whole).toMatch(/^[0-9a-f]* null \d+$/)
     const order = [v8, native, v8, portable, v8]
     let resumeFrom: Checkpoint | undefined
@@ -126,7 +126,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
       await execution.checkpoint()
       const outcome = await execution.outcome
       if (outcome.kind !== 'checkpointed') {
-        expect(told(outcome)).toBe(whole)
+        expect(formatOutcome(outcome)).toBe(whole)
         break
       }
       resumeFrom = outcome.checkpoint
@@ -134,6 +134,6 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     }
     expect(hops).toBeGreaterThan(1)
     const rest = resumeFrom === undefined ? request : { ...request, resumeFrom }
-    expect(told(await (await native.execute(rest)).outcome)).toBe(whole)
+    expect(formatOutcome(await (await native.execute(rest)).outcome)).toBe(whole)
   })
 })

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { FRAME_TYPES } from '../src/frames.ts'
 import { basicPolicy } from '../src/native/policy.ts'
-import { startHere } from '../src/native/program-starter.ts'
+import { startDirectly } from '../src/native/program-starter.ts'
 import { startWarden } from '../src/native/warden-start.ts'
 import { v8PolicyLines } from '../src/v8/policy.ts'
 import { components } from './quiet-logger.ts'
@@ -62,7 +62,7 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
     const policy = basicPolicy({ tier: 'contained', engine, overheadBytes: 0 }) + more
     const acceptHello = () => undefined
     const init = { warden, policy, tier: 'contained', startTimeout: START_TIMEOUT, acceptHello } as const
-    const { process: held, ready } = startWarden(components.timers, { start: startHere, ...init })
+    const { process: held, ready } = startWarden(components.timers, { start: startDirectly, ...init })
     try {
       await ready
       return await new Promise<string>((resolve) => {
@@ -79,7 +79,7 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
   }
 
   it('SBX-2 cannot read or list host files', async () => {
-    const said = await inside(`say([
+    const output = await inside(`say([
       () => fs.readFileSync('/etc/passwd'),
       () => fs.readFileSync('/proc/self/status'),
       () => fs.readFileSync(${JSON.stringify(process.execPath)}),
@@ -87,7 +87,7 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
       () => fs.readFileSync('/runner/main.cjs').length > 0,
     ].map(attempt).join(' '))`)
     // Paths outside the root do not exist, Landlock denies listing directories, and mounted files are readable.
-    expect(said).toBe('ENOENT ENOENT ENOENT EACCES EACCES EACCES did it: true')
+    expect(output).toBe('ENOENT ENOENT ENOENT EACCES EACCES EACCES did it: true')
   })
 
   it('SBX-2 is killed by the first seccomp filter when it opens any file for writing', async () => {
@@ -107,10 +107,10 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
   })
 
   it('SBX-1 is denied sending signals by the first seccomp filter', async () => {
-    const said = await inside(
+    const output = await inside(
       `say([1, 0, -1].map((pid) => attempt(() => process.kill(pid, 'SIGTERM'))).join(' '))`,
     )
-    expect(said).toBe('EPERM EPERM EPERM')
+    expect(output).toBe('EPERM EPERM EPERM')
   })
 
   it('SBX-1 is denied opening files by the final seccomp filter once sealed', async () => {
@@ -132,8 +132,8 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
   })
 
   it('SBX-1 is killed if it falsely claims to be sealed', async () => {
-    const said = await inside(`send(33, Buffer.alloc(0)); setTimeout(() => say('did it'), 1000)`)
-    expect(said).toBe(UNSEALED)
+    const output = await inside(`send(33, Buffer.alloc(0)); setTimeout(() => say('did it'), 1000)`)
+    expect(output).toBe(UNSEALED)
   })
 
   it('GOV-7 cannot allocate beyond its data limit, even without touching the memory', async () => {

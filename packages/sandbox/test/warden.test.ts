@@ -1,15 +1,15 @@
 import { afterAll, describe, expect, it } from 'vitest'
 import { encodeFrame } from '../src/frames.ts'
 import { createNativeExecutor, type ExecutionLimits, type Executor } from '../src/index.ts'
-import { TaskWindow } from '../src/native/task-window.ts'
+import { SendWindow } from '../src/native/send-window.ts'
 import { CHUNK_BYTES, decodeExit, WINDOW_BYTES } from '../src/native/warden-frames.ts'
 import { countedTask, outcomeOf } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
-import { fakeWarden, forgetFakeWardens, said } from './support/fake-warden.ts'
+import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
 
 const report = (tier: string) =>
-  said('report', JSON.stringify({ tier, layers: [{ name: 'seccomp', state: 'enforced', detail: '' }] }))
-const hello = (text: string) => said('runner', encodeFrame('hello', Buffer.from(`\u0001\u0000${text}`)))
+  hexFrame('report', JSON.stringify({ tier, layers: [{ name: 'seccomp', state: 'enforced', detail: '' }] }))
+const hello = (text: string) => hexFrame('runner', encodeFrame('hello', Buffer.from(`\u0001\u0000${text}`)))
 const GOOD = `${report('contained')}${hello('wasmtime 1.2.3')}`
 
 /** An executor with a fake warden that behaves correctly only on its first start, the probe. */
@@ -33,20 +33,20 @@ async function outcomeOn(script: string, limits: Partial<ExecutionLimits> = {}):
 }
 
 describe.skipIf(process.platform === 'win32')('the native executor', () => {
-  afterAll(forgetFakeWardens)
+  afterAll(removeFakeWardens)
 
   it('SBX-3 gives no task to a warden that reports a weaker tier than at start-up', async () => {
     const silent = await outcomeOn(`say('${report('process')}${hello('wasmtime 1.2.3')}')`)
     expect(silent).toMatch(/^fault\/start .*expected the tier contained, found process/)
     const refused = await outcomeOn(
-      `say('${report('process')}${said('refused', 'tier: no seccomp')}'); process.exit(0)`,
+      `say('${report('process')}${hexFrame('refused', 'tier: no seccomp')}'); process.exit(0)`,
     )
     expect(refused).toMatch(/^fault\/start .*expected the tier contained/)
   })
 
   it('SBX-3 requires the probed tier in every policy', async () => {
     const asks = await outcomeOn(
-      `if (/^tier contained$/m.test(policy) && /^cpu-percent 100$/m.test(policy)) say('${said('refused', 'policy: as expected')}')`,
+      `if (/^tier contained$/m.test(policy) && /^cpu-percent 100$/m.test(policy)) say('${hexFrame('refused', 'policy: as expected')}')`,
     )
     expect(asks).toContain('policy: as expected')
   })
@@ -56,7 +56,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     const script = `const lines = policy.split('\\n')
       const has = ${JSON.stringify(wanted)}.every((line) => lines.includes(line))
       const memory = Number(/^memory-bytes (.*)$/m.exec(policy)[1])
-      if (has && memory >= 300e6 && memory < 500e6) say('${said('refused', 'policy: as expected')}')`
+      if (has && memory >= 300e6 && memory < 500e6) say('${hexFrame('refused', 'policy: as expected')}')`
     const limits = { cpuPercent: 25, outputBytes: 77, memoryBytes: 300_000_000 }
     expect(await outcomeOn(script, limits)).toContain('policy: as expected')
   })
@@ -71,7 +71,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     const weak = await fakeWarden(`say('${report('process')}${hello('wasmtime 1.2.3')}')`)
     await expect(start(weak)).rejects.toMatchObject({ code: 'sandbox/tier' })
     const unwilling = await fakeWarden(
-      `say('${said('refused', 'start: no user namespaces')}'); process.exit(0)`,
+      `say('${hexFrame('refused', 'start: no user namespaces')}'); process.exit(0)`,
     )
     await expect(start(unwilling)).rejects.toMatchObject({
       code: 'sandbox/start',
@@ -89,13 +89,13 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
 
   it('SBX-4 reports a protocol violation by warden or runner as a fault, without crashing', async () => {
     const lies = [
-      said('frozen', Buffer.alloc(5)),
-      said('exit', Buffer.alloc(3)),
-      said('credit'),
-      said('policy', 'x'),
+      hexFrame('frozen', Buffer.alloc(5)),
+      hexFrame('exit', Buffer.alloc(3)),
+      hexFrame('credit'),
+      hexFrame('policy', 'x'),
       'ffffffffffffffff',
-      said('runner', encodeFrame('go')),
-      said('runner', encodeFrame('hello')),
+      hexFrame('runner', encodeFrame('go')),
+      hexFrame('runner', encodeFrame('hello')),
     ]
     const outcomes = await Promise.all(
       lies.map((lie) => outcomeOn(`say('${GOOD}'); setTimeout(() => say('${lie}'), 300)`)),
@@ -104,7 +104,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
   })
 
   it('SBX-4 reports a protocol violation that occurs between start-up and the task', async () => {
-    expect(await outcomeOn(`say('${GOOD}${said('frozen', Buffer.alloc(5))}')`)).toMatch(
+    expect(await outcomeOn(`say('${GOOD}${hexFrame('frozen', Buffer.alloc(5))}')`)).toMatch(
       /^fault\/(engine|start) .*frozen/,
     )
   })
@@ -113,7 +113,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     const ended = (kind: number, code: number, cause: number) => {
       const payload = Buffer.from([kind, code, 0, 0, 0, cause])
       return outcomeOn(
-        `say('${GOOD}'); setTimeout(() => { say('${said('exit', payload)}'); process.exit(0) }, 300)`,
+        `say('${GOOD}'); setTimeout(() => { say('${hexFrame('exit', payload)}'); process.exit(0) }, 300)`,
       )
     }
     const outcomes = await Promise.all([
@@ -136,7 +136,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
 
   it('SBX-5 sends no more task data than the warden has granted credit for', () => {
     const chunks: number[] = []
-    const window = new TaskWindow((chunk) => chunks.push(chunk.byteLength))
+    const window = new SendWindow((chunk) => chunks.push(chunk.byteLength))
     const sum = () => chunks.reduce((total, bytes) => total + bytes, 0)
     window.push(new Uint8Array(3 * WINDOW_BYTES + 5))
     window.push(new Uint8Array(7))

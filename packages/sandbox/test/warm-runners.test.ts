@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
-  createHeldV8Executor,
   createNativeExecutor,
   createPortableExecutor,
+  createSandboxedV8Executor,
   type ExecutionRequest,
   type Executor,
   locateNative,
 } from '../src/index.ts'
-import { countdown, countedTask, requestOf, runTask, task, told } from '../src/testing/index.ts'
+import { countdown, countedTask, formatOutcome, requestOf, runTask, task } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { locateV8 } from './support/held-v8.ts'
 import { hurryHeld } from './support/hurry.ts'
@@ -24,7 +24,7 @@ const EXECUTORS: readonly (readonly [string, boolean, () => Executor])[] = [
   [
     'v8',
     !('missing' in v8),
-    () => createHeldV8Executor(components, { warden: 'missing' in v8 ? '' : v8.warden, spares: 0 }),
+    () => createSandboxedV8Executor(components, { warden: 'missing' in v8 ? '' : v8.warden, spares: 0 }),
   ],
   ['portable', true, () => createPortableExecutor(components, { spares: 0, niceness: 0 })],
 ]
@@ -68,12 +68,12 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
   const run = async (request: ExecutionRequest) => {
     const execution = await executor.execute(request)
     const outcome = await execution.outcome
-    return { told: told(outcome), usage: await execution.usage() }
+    return { summary: formatOutcome(outcome), usage: await execution.usage() }
   }
 
   it('WSM-7 continue in the same process after stopAt, and only from that checkpoint', async () => {
     const base = requestOf(await countdown(10), { input: Uint8Array.of(100), series: 'paused' })
-    const whole = (await run({ ...base, series: 'whole' })).told
+    const whole = (await run({ ...base, series: 'whole' })).summary
     executor.endSeries?.('whole')
     const stopAt = async (fuel: bigint, resumeFrom?: Uint8Array) => {
       const execution = await executor.execute({
@@ -83,7 +83,8 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
       })
       const outcome = await execution.outcome
       await execution.usage()
-      if (outcome.kind !== 'checkpointed') throw new Error(`expected a checkpoint, received ${told(outcome)}`)
+      if (outcome.kind !== 'checkpointed')
+        throw new Error(`expected a checkpoint, received ${formatOutcome(outcome)}`)
       return outcome.checkpoint
     }
     const before = runners()
@@ -96,7 +97,7 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
 
     expect(await stopAt(10_000n, first)).toEqual(second)
     await untilGone(paused)
-    expect((await run({ ...base, resumeFrom: second })).told).toBe(whole)
+    expect((await run({ ...base, resumeFrom: second })).summary).toBe(whole)
     executor.endSeries?.('paused')
     await untilGone(runners())
   })
@@ -116,10 +117,10 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
     const request = requestOf(module, { series: 'a' })
     const seen = new Set<number>()
     for (const input of [Uint8Array.of(1, 2, 3, 4), Uint8Array.of(9), new Uint8Array(0)]) {
-      const { told } = await run({ ...request, input })
+      const { summary } = await run({ ...request, input })
       const read = Buffer.alloc(4)
       read.set(input)
-      expect(told).toBe(`2a010005${read.toString('hex')} ${input.length === 1 ? 'unreachable' : null} 7`)
+      expect(summary).toBe(`2a010005${read.toString('hex')} ${input.length === 1 ? 'unreachable' : null} 7`)
       for (const pid of runners()) seen.add(pid)
     }
     expect(seen.size).toBe(1)
@@ -145,28 +146,31 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
   it.each([
     [2048, 5],
     [400, 15],
-  ])('GOV-7 with %d pages each stay within the memory limit of one task over %d runs', async (pages, rounds) => {
-    const module = await task({
-      pages: [1, pages],
-      body: `(func (export "run") (if (i32.ne (memory.grow (i32.const ${pages - 1})) (i32.const 1)) (then unreachable))
+  ])(
+    'GOV-7 with %d pages each stay within the memory limit of one task over %d runs',
+    async (pages, rounds) => {
+      const module = await task({
+        pages: [1, pages],
+        body: `(func (export "run") (if (i32.ne (memory.grow (i32.const ${pages - 1})) (i32.const 1)) (then unreachable))
         (memory.fill (i32.const 0) (i32.const 1) (i32.const ${pages * 65_536})))`,
-    })
-    const request = requestOf(module, { series: 'much', limits: { memoryBytes: pages * 65_536 } })
-    const seen = new Set<number>()
-    for (let round = 0; round < rounds; round++) {
-      expect((await run(request)).told).toMatch(/^ null /)
-      for (const pid of runners()) seen.add(pid)
-    }
-    expect(seen.size).toBe(1)
-    executor.endSeries?.('much')
-    await untilGone([...seen])
-  })
+      })
+      const request = requestOf(module, { series: 'much', limits: { memoryBytes: pages * 65_536 } })
+      const seen = new Set<number>()
+      for (let round = 0; round < rounds; round++) {
+        expect((await run(request)).summary).toMatch(/^ null /)
+        for (const pid of runners()) seen.add(pid)
+      }
+      expect(seen.size).toBe(1)
+      executor.endSeries?.('much')
+      await untilGone([...seen])
+    },
+  )
 
   it('WSM-5 share a process when they are stepwise too', async () => {
     const module = await countdown(1)
     for (const length of [3, 1, 2]) {
-      const { told } = await run(requestOf(module, { series: 'steps', input: Uint8Array.of(length) }))
-      expect(told).toMatch(new RegExp(`^[0-9a-f]{${24 * length}} null `))
+      const { summary } = await run(requestOf(module, { series: 'steps', input: Uint8Array.of(length) }))
+      expect(summary).toMatch(new RegExp(`^[0-9a-f]{${24 * length}} null `))
     }
     expect(runners()).toHaveLength(1)
     executor.endSeries?.('steps')
@@ -195,7 +199,7 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
     const execution = await executor.execute(requestOf(stepwise, { series: 'e' }))
     const before = runners()
     await execution.checkpoint()
-    expect(told(await execution.outcome)).toMatch(/ null /)
+    expect(formatOutcome(await execution.outcome)).toMatch(/ null /)
     await execution.kill('over')
     expect(runners().length).toBeLessThan(before.length)
   })
@@ -206,6 +210,6 @@ describe.each(here)('tasks of one series (%s)', (_name, _isHere, createExecutor)
     const waiting = runners()
     expect(waiting.length).toBeGreaterThan(0)
     await untilGone(waiting)
-    expect(await run(requestOf(module, { series: 'f' }))).toMatchObject({ told: ' null 0' })
+    expect(await run(requestOf(module, { series: 'f' }))).toMatchObject({ summary: ' null 0' })
   })
 })

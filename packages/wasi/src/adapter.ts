@@ -3,7 +3,7 @@ import { AskeeError } from '@askee/core'
 import {
   hasExposedStack,
   linkLibrary,
-  withJoinedData,
+  withMergedDataSegments,
   withoutCustomSections,
   withStackAbove,
 } from '@askee/wasm'
@@ -13,7 +13,7 @@ const PAGE_BYTES = 65_536
 /** 8 MiB, the default stack size on Linux. Must match assembly/memory.ts. */
 const STACK_PAGES = 128
 /** The stack takes at most the task's memory divided by this. */
-const LARGEST_PART = 4
+const STACK_DIVISOR = 4
 
 /**
  * `plain`: the task's input and output are the program's stdin and stdout. `described`: they use the formats of
@@ -36,13 +36,13 @@ export async function linkAdapter(
   input: InputForm,
 ): Promise<{ module: Uint8Array; warnings: readonly string[] }> {
   const maxPages = Math.floor(memoryBytes / PAGE_BYTES)
-  const hasRoom = STACK_PAGES <= maxPages / LARGEST_PART
+  const hasRoom = STACK_PAGES <= maxPages / STACK_DIVISOR
   const moved = hasRoom ? withStackAbove(program, STACK_PAGES) : undefined
   const memory =
     moved === undefined
       ? { size: 'memory_size', grow: 'memory_grow' }
       : { size: 'memory_size_below_stack', grow: 'memory_grow_above_stack' }
-  const bare = withJoinedData(withoutCustomSections(moved ?? program))
+  const bare = withMergedDataSegments(withoutCustomSections(moved ?? program))
   const module = linkLibrary(bare, await loadAdapter(), {
     provides: WASI_MODULE,
     start: '_start',

@@ -3,6 +3,8 @@
  * preview 1 program is linked with an adapter (`assembly/`) that implements WASI on the four task host functions. Nodes
  * see a plain task, so every engine gives the same result and fuel.
  */
-export { describeInput, type ProgramFile, type ProgramInput } from './input.ts'
+
+export * from './deprecated.ts'
+export { encodeProgramInput, type ProgramFile, type ProgramInput } from './input.ts'
 export { type ProgramOutput, readOutput } from './output.ts'
 export { type PreparedTask, type PrepareOptions, prepareTask } from './prepare.ts'

@@ -37,7 +37,7 @@ interface Entry {
  *
  * @throws AskeeError `wasi/input` for strings that contain NUL and for paths that escape the directory
  */
-export function describeInput({ args, env = {}, stdin, files = [], seed }: ProgramInput): Uint8Array {
+export function encodeProgramInput({ args, env = {}, stdin, files = [], seed }: ProgramInput): Uint8Array {
   const entries = entriesOf(files)
   const argumentTexts = zeroEnded(args)
   const environment = Object.entries(env).map(([name, value]) => `${name}=${value}`)

@@ -2,13 +2,13 @@ import type { ModuleSurvey } from '@askee/wasm'
 import { WASI_MODULE } from './adapter.ts'
 
 /** Maximum number of names listed for each problem. */
-const NAMED = 5
+const MAX_LISTED_NAMES = 5
 
 const HOW =
   'clang --target=wasm32-wasi, cargo build --target wasm32-wasip1, or GOOS=wasip1 GOARCH=wasm go build'
 
 /** Toolchains recognized by their imports, with advice for each. The first match wins. */
-const MAKERS: readonly {
+const TOOLCHAINS: readonly {
   readonly fits: (module: string, name: string) => boolean
   readonly says: string
 }[] = [
@@ -56,11 +56,11 @@ export function reasonsToRefuse({ form, imports, sharedMemory }: ModuleSurvey): 
   const foreign = imports.filter(({ module }) => module !== 'askee' && module !== WASI_MODULE)
   const byReason = Map.groupBy(
     foreign.filter(({ name }) => name !== 'memory'),
-    ({ module, name }) => MAKERS.find(({ fits }) => fits(module, name))?.says ?? OTHERS,
+    ({ module, name }) => TOOLCHAINS.find(({ fits }) => fits(module, name))?.says ?? OTHERS,
   )
   const reasons = [...byReason].map(([says, of]) => {
-    const names = of.slice(0, NAMED).map(({ module, name }) => `${module}.${name}`)
-    return `${says} (it imports ${names.join(', ')}${of.length > NAMED ? ` and ${of.length - NAMED} more` : ''}).`
+    const names = of.slice(0, MAX_LISTED_NAMES).map(({ module, name }) => `${module}.${name}`)
+    return `${says} (it imports ${names.join(', ')}${of.length > MAX_LISTED_NAMES ? ` and ${of.length - MAX_LISTED_NAMES} more` : ''}).`
   })
   const startsThreads = foreign.some(({ module }) => module.startsWith('wasi') && module !== 'wasi_unstable')
   if (sharedMemory && !startsThreads) {

@@ -1,5 +1,5 @@
 import { it } from 'vitest'
-import { expectSameAsAtHome } from './support/at-home.ts'
+import { expectSameAsNative } from './support/compare-native.ts'
 
 it('WSM-6 a C program behaves the same as a task and natively', () =>
-  expectSameAsAtHome('behaviour.c', ['one', 'two words', '']))
+  expectSameAsNative('behaviour.c', ['one', 'two words', '']))

@@ -2,7 +2,7 @@ import { utf8 } from '@askee/core'
 import { instrument, surveyModule } from '@askee/wasm'
 import { type Code, get, i32, ModuleBuilder, runInV8, type } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
-import { describeInput, type PrepareOptions, prepareTask, readOutput } from '../src/index.ts'
+import { encodeProgramInput, type PrepareOptions, prepareTask, readOutput } from '../src/index.ts'
 
 const MEMORY = { memoryBytes: 4 * 65_536 }
 const WASI = 'wasi_snapshot_preview1'
@@ -143,7 +143,7 @@ describe('the adapter', () => {
 
   it('WSM-6 turns a nonzero exit code into a trap in plain mode', async () => {
     expect(await run(exiting(3))).toMatchObject({ trap: 'unreachable', output: new Uint8Array(2) })
-    const input = describeInput({ args: ['x'], seed: new Uint8Array(8) })
+    const input = encodeProgramInput({ args: ['x'], seed: new Uint8Array(8) })
     const silent = program((builder) => {
       const exit = builder.importFunction(WASI, 'proc_exit', [type.i32], [])
       return [i32(-3), 0x10, exit]
@@ -211,13 +211,13 @@ describe('input and output of programs', () => {
     const seed = new Uint8Array(8)
     for (const path of ['../a', 'a/../b', '/a', 'a//b', '.', '']) {
       const files = [{ path, bytes: new Uint8Array() }]
-      expect(() => describeInput({ args: [], files, seed })).toThrow('inside of the program')
+      expect(() => encodeProgramInput({ args: [], files, seed })).toThrow('inside of the program')
       expect(() => readOutput(fileNamed(utf8(path)))).toThrow(
         expect.objectContaining({ code: 'wasi/output' }),
       )
     }
     const files = [{ path: 'a\\b', bytes: new Uint8Array() }]
-    expect(() => describeInput({ args: [], files, seed })).toThrow('inside of the program')
+    expect(() => encodeProgramInput({ args: [], files, seed })).toThrow('inside of the program')
   })
 
   it('WSM-6 decodes output files whose names are arbitrary bytes', () => {

@@ -38,7 +38,7 @@ export function isRefusal(error: unknown): error is WasmError {
 }
 
 /** Characters that change how text around them is shown, or are not shown: controls, formats (bidi among them), separators. */
-const UNSEEN = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
+const INVISIBLE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
 /** Maximum length, in UTF-16 code units, of a module's name in a message. */
 const NAME_SHOWN = 100
 
@@ -52,7 +52,7 @@ export function quoted(name: string): string {
  * invisible characters are escaped.
  */
 export function refuse(code: WasmErrorCode, offset: number, offence: string): never {
-  const text = `${offence} at byte ${offset}`.replace(UNSEEN, escaped)
+  const text = `${offence} at byte ${offset}`.replace(INVISIBLE, escaped)
   throw new AskeeError<WasmErrorCode, WasmErrorDetails>(code, text, { offset })
 }
 

@@ -3,6 +3,7 @@
  * output, trap and fuel. Nothing here runs a module. The specification is docs/determinism.md.
  */
 export * from './constants.ts'
+export * from './deprecated.ts'
 export type { ResultParts } from './digest.ts'
 export { resultDigest } from './digest.ts'
 export type { WasmError, WasmErrorCode, WasmErrorDetails } from './errors.ts'
@@ -11,8 +12,8 @@ export { LIMITS } from './limits.ts'
 export type { LinkPlan } from './link/link.ts'
 export { linkLibrary } from './link/link.ts'
 export type { Abi, Admission } from './module/admission.ts'
-export { withJoinedData } from './module/join-data.ts'
-export { pausingAt } from './module/pause.ts'
+export { withMergedDataSegments } from './module/join-data.ts'
+export { withPauseAtFuel } from './module/pause.ts'
 export { withDeepStack, withMemoryMaximum, withoutCustomSections } from './module/rewrite.ts'
 export { hasExposedStack, withStackAbove } from './module/stack.ts'
 export type { ModuleSurvey } from './module/survey.ts'

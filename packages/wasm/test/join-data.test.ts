@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { check, LIMITS, withJoinedData } from '../src/index.ts'
+import { check, LIMITS, withMergedDataSegments } from '../src/index.ts'
 import { ENGINE, type EngineMemory, ModuleBuilder } from '../src/testing/index.ts'
 
 const EXCESS = 10
@@ -29,12 +29,12 @@ describe('data in many segments, as Go writes it', () => {
   it('WSM-2 is merged across the smallest gaps without changing the initial memory', () => {
     const bytes = scattered()
     expect(() => check(bytes)).toThrow(expect.objectContaining({ code: 'wasm/too-large' }))
-    const joined = withJoinedData(bytes)
+    const joined = withMergedDataSegments(bytes)
     expect(check(joined).entry).toBe('run')
     expect(Buffer.compare(memoryOf(joined), memoryOf(bytes))).toBe(0)
     // The first eleven became one, with the zeros between them and without ten heads of six bytes.
     expect(joined.byteLength - bytes.byteLength).toBeLessThan(EXCESS * NARROW)
-    expect(withJoinedData(joined)).toBe(joined)
+    expect(withMergedDataSegments(joined)).toBe(joined)
   })
 
   it('WSM-2 is unchanged if segments overlap, exceed the engine limit or may be referenced by code', () => {
@@ -43,6 +43,6 @@ describe('data in many segments, as Go writes it', () => {
     const far = scattered((builder, next) => {
       for (let index = LIMITS.dataSegments; index > 0; index--) builder.data(next, [])
     })
-    for (const bytes of [overlapping, named, far]) expect(withJoinedData(bytes)).toBe(bytes)
+    for (const bytes of [overlapping, named, far]) expect(withMergedDataSegments(bytes)).toBe(bytes)
   })
 })

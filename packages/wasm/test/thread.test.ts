@@ -20,12 +20,15 @@ describe('in a thread', () => {
   it.each([
     ['small', task([])],
     ['large', MODULE],
-  ])('WSM-3 a %s module gives the same output as instrument, and its buffer is not transferred', async (_size, module) => {
-    const before = module.slice()
-    const expected = instrument(module, { maxMemoryBytes: 2 << 16 })
-    expect(await instrumentInThread(module, { maxMemoryBytes: 2 << 16 })).toEqual(expected)
-    expect(Buffer.compare(module, before)).toBe(0)
-  })
+  ])(
+    'WSM-3 a %s module gives the same output as instrument, and its buffer is not transferred',
+    async (_size, module) => {
+      const before = module.slice()
+      const expected = instrument(module, { maxMemoryBytes: 2 << 16 })
+      expect(await instrumentInThread(module, { maxMemoryBytes: 2 << 16 })).toEqual(expected)
+      expect(Buffer.compare(module, before)).toBe(0)
+    },
+  )
 
   it.each([
     ['a large module', large(1_000_000, [0xfe, 0x03, 0x00])],

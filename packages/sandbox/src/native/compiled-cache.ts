@@ -14,7 +14,7 @@ export interface CompiledCacheInit {
 
 const PAGE_BYTES = 4096
 /** Maximum size of a cache file: the warden's limit of 8 MiB of code, plus one page for the header. */
-export const MOST_KEPT_BYTES = 8 * 1024 * 1024 + PAGE_BYTES
+export const MAX_CACHE_FILE_BYTES = 8 * 1024 * 1024 + PAGE_BYTES
 const DEFAULT_MAX_BYTES = 512 * 1024 * 1024
 /** Number of tasks between size checks. Files are at most 8 MiB, so the cache can overshoot by 16 × 8 MiB. */
 const PRUNE_EVERY = 16

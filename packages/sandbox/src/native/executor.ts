@@ -2,21 +2,21 @@ import { resolve } from 'node:path'
 import { AskeeError, type Digest } from '@askee/core'
 import type { ExecutionRequest, Executor } from '../executor.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
-import { CompiledCache, type CompiledCacheInit, MOST_KEPT_BYTES } from './compiled-cache.ts'
-import { type HeldEngine, HeldExecutor, type HeldExecutorInit } from './held-executor.ts'
+import { CompiledCache, type CompiledCacheInit, MAX_CACHE_FILE_BYTES } from './compiled-cache.ts'
 import type { NativeBinaries } from './locate.ts'
+import { type SandboxedEngine, WardenExecutor, type WardenExecutorInit } from './warden-executor.ts'
 
 export type NativeExecutorComponents = TaskExecutionComponents
 
 /** Each spare uses about 10 MB. `overheadBytes` defaults to 64 MiB. */
-export interface NativeExecutorInit extends HeldExecutorInit {
+export interface NativeExecutorInit extends WardenExecutorInit {
   readonly binaries: NativeBinaries
   /** Cache for compiled modules. Without it every task is compiled again. */
   readonly cache?: CompiledCacheInit
 }
 
 /** Starting a process takes about 20 ms (7 ms of CPU time). This many spares keep up with short tasks. */
-const MOST_SPARES = 4
+const MAX_SPARES = 4
 
 /** Runs tasks in wasmtime, each under a warden of its own. */
 export function createNativeExecutor(
@@ -25,10 +25,10 @@ export function createNativeExecutor(
 ): Executor {
   const cache = init.cache === undefined ? null : new CompiledCache(components.clock, init.cache)
   const engine = new HeldWasmtime(init.binaries.runner, cache, init.cache)
-  return new HeldExecutor(components, init.binaries.warden, engine, { mostSpares: MOST_SPARES, ...init })
+  return new WardenExecutor(components, init.binaries.warden, engine, { mostSpares: MAX_SPARES, ...init })
 }
 
-class HeldWasmtime implements HeldEngine {
+class HeldWasmtime implements SandboxedEngine {
   readonly name = 'native'
   readonly engine = 'wasmtime'
   readonly layers = ['WebAssembly (wasmtime) with four imported functions']
@@ -70,7 +70,7 @@ class HeldWasmtime implements HeldEngine {
   }
 
   mostKeptBytes(): number {
-    return this.#cache === null ? 0 : MOST_KEPT_BYTES
+    return this.#cache === null ? 0 : MAX_CACHE_FILE_BYTES
   }
 
   async close(): Promise<void> {

@@ -1,7 +1,7 @@
 import { accessSync, constants, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { shippedFolder, shippedName } from './shipped.ts'
+import { platformPackageFolder, platformPackageName } from './shipped.ts'
 
 /** Paths of the two programs of native-sandbox/. */
 export interface NativeBinaries {
@@ -18,7 +18,7 @@ export interface NativeMissing {
 }
 
 /** Locations that are searched for the native binaries. */
-export interface NativePlaces {
+export interface NativeSearchPaths {
   /** Directory of locally built binaries. */
   readonly built: string
   /** File from which the optional platform package is resolved, as by `require`. */
@@ -34,7 +34,7 @@ const PACKED = join(ROOT, 'native', `${process.platform}-${process.arch}`)
 const BUILD = existsSync(PACKED)
   ? 'pack Askee again, after npm run build:native in its checkout'
   : 'npm run build:native'
-const HERE: NativePlaces = {
+const HERE: NativeSearchPaths = {
   built: existsSync(PACKED) ? PACKED : join(ROOT, 'native-sandbox/target/release'),
   shippedBeside: import.meta.url,
 }
@@ -46,7 +46,7 @@ const HERE: NativePlaces = {
  */
 export function locateNative(
   environment: Readonly<Record<string, string | undefined>> = process.env,
-  places: NativePlaces = HERE,
+  places: NativeSearchPaths = HERE,
 ): NativeBinaries | NativeMissing {
   const named = environment[NATIVE_DIRECTORY_VARIABLE]
   if (named !== undefined) {
@@ -54,15 +54,17 @@ export function locateNative(
   }
   const built = binariesIn(places.built)
   if (built !== null) return built
-  const shipped = shippedFolder(places.shippedBeside)
+  const shipped = platformPackageFolder(places.shippedBeside)
   if (shipped === null) {
     return {
-      missing: `nothing was built (${BUILD}), and the package ${shippedName()} is not installed`,
+      missing: `nothing was built (${BUILD}), and the package ${platformPackageName()} is not installed`,
     }
   }
   if (typeof shipped !== 'string') return shipped
   return (
-    binariesIn(shipped) ?? { missing: `${shippedName()} has programs that cannot be run; install it again` }
+    binariesIn(shipped) ?? {
+      missing: `${platformPackageName()} has programs that cannot be run; install it again`,
+    }
   )
 }
 

@@ -26,7 +26,7 @@ export interface PolicyInit {
  */
 export function basicPolicy({ tier, engine, cgroup }: PolicyInit): string {
   const lines = [`tier ${tier}`, ...engine, ...(cgroup === undefined ? [] : [`cgroup ${cgroup}`])]
-  const torn = lines.find(isTorn)
+  const torn = lines.find(hasLineBreak)
   if (torn !== undefined) {
     throw new AskeeError(
       'sandbox/policy',
@@ -37,7 +37,7 @@ export function basicPolicy({ tier, engine, cgroup }: PolicyInit): string {
 }
 
 /** Paths come from the environment and the system. A line break in one would inject another policy line. */
-function isTorn(line: string): boolean {
+function hasLineBreak(line: string): boolean {
   return [...line].some((character) => character < ' ' || character === '\u007f')
 }
 

@@ -22,7 +22,7 @@ interface Started extends ProgramListener {
 }
 
 type Order = { readonly id: number; readonly program: string } | { readonly id: number; readonly end: true }
-type Said =
+type HelperMessage =
   | { readonly id: number; readonly pid: number }
   | { readonly id: number; readonly stdout: true }
   | { readonly id: number; readonly how: string }
@@ -61,18 +61,20 @@ export class ProgramStarter {
       if (this.#process === starter) this.#process = null
       for (const [id, program] of this.#programs) if (program.starter === starter) this.#end(id, how)
     }
-    starter.on('message', (said, handle) => this.#hear(said as Said, handle as Socket | undefined))
+    starter.on('message', (message, handle) =>
+      this.#onMessage(message as HelperMessage, handle as Socket | undefined),
+    )
     starter.once('error', (error) => gone(errorText(error)))
     starter.once('exit', () => gone('what started it ended'))
     this.#process = starter
     return starter
   }
 
-  #hear(said: Said, handle: Socket | undefined): void {
-    const program = this.#programs.get(said.id)
-    if ('how' in said) this.#end(said.id, said.how)
+  #onMessage(message: HelperMessage, handle: Socket | undefined): void {
+    const program = this.#programs.get(message.id)
+    if ('how' in message) this.#end(message.id, message.how)
     else if (program === undefined || handle === undefined) handle?.destroy()
-    else if ('pid' in said) Object.assign(program, { stdin: handle, pid: said.pid })
+    else if ('pid' in message) Object.assign(program, { stdin: handle, pid: message.pid })
     else if (program.stdin !== undefined) program.onStart(program.pid ?? 0, program.stdin, handle)
   }
 
@@ -87,7 +89,7 @@ export class ProgramStarter {
 }
 
 /** Starts a program directly from this process, for systems where pipes cannot be passed between processes. */
-export const startHere: StartProgram = (program, { onStart, onExit }) => {
+export const startDirectly: StartProgram = (program, { onStart, onExit }) => {
   const child = spawn(program, [], {
     env: {},
     cwd: '/',
@@ -109,8 +111,8 @@ export const startHere: StartProgram = (program, { onStart, onExit }) => {
 function serve(): void {
   const { spawn } = process.getBuiltinModule('node:child_process')
   const running = new Map<number, ChildProcess>()
-  const say = (said: Said, handle?: Socket | null): void => {
-    process.send?.(said, handle ?? undefined, {}, () => undefined)
+  const say = (message: HelperMessage, handle?: Socket | null): void => {
+    process.send?.(message, handle ?? undefined, {}, () => undefined)
   }
   process.on('message', (order: Order) => {
     const { id } = order

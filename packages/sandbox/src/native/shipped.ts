@@ -11,7 +11,10 @@ export const SHIPPED_MANIFEST = 'askee-native.json'
 const SHA256 = /^[0-9a-f]{64}$/
 
 /** Returns the name of the optional npm package for a platform. */
-export function shippedName(platform: string = process.platform, arch: string = process.arch): string {
+export function platformPackageName(
+  platform: string = process.platform,
+  arch: string = process.arch,
+): string {
   return `@askee/native-${platform}-${arch}`
 }
 
@@ -24,8 +27,8 @@ export function shippedName(platform: string = process.platform, arch: string = 
  *
  * @returns the directory, null if the package is not installed, or the reason why it is unusable
  */
-export function shippedFolder(from: string | URL): string | { readonly missing: string } | null {
-  const name = shippedName()
+export function platformPackageFolder(from: string | URL): string | { readonly missing: string } | null {
+  const name = platformPackageName()
   const root = packageFolder(name, from)
   if (root === null) return null
   try {

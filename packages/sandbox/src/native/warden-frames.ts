@@ -33,7 +33,7 @@ const EXIT_BYTES = 6
 export const OPENING_CAPS: FrameCaps<WardenFrameName> = { report: 64 * 1024, refused: REFUSED_BYTES }
 
 /** The frames that a warden may send after REPORT. */
-export const HOLDING_CAPS: FrameCaps<WardenFrameName> = {
+export const RUNNING_CAPS: FrameCaps<WardenFrameName> = {
   runner: CHUNK_BYTES,
   credit: 4,
   frozen: 4,

@@ -3,16 +3,21 @@ import { AskeeError, errorText, type Timers } from '@askee/core'
 import type { FaultCode } from '../executor.ts'
 import { type Frame, type FrameCaps, type FrameName, FrameReader, frameHeader, headerOf } from '../frames.ts'
 import { HELLO_CAPS } from '../messages.ts'
-import { DEAF, type LastingProcess, type ProcessUsage, type RunnerListener } from '../task-process.ts'
+import {
+  NOOP_LISTENER,
+  type ProcessUsage,
+  type ReusableProcess,
+  type RunnerListener,
+} from '../task-process.ts'
 import type { StartProgram } from './program-starter.ts'
-import { TaskWindow } from './task-window.ts'
+import { SendWindow } from './send-window.ts'
 import {
   decodeCredit,
   decodeExit,
   decodeReport,
   decodeUsed,
-  HOLDING_CAPS,
   OPENING_CAPS,
+  RUNNING_CAPS,
   refusal,
   type UsedReport,
   WARDEN_TYPES,
@@ -28,7 +33,7 @@ const SMALL_BYTES = 16 * 1024
 type Answer = 'frozen' | 'thawed' | 'used'
 
 /** A warden process and its runner. The runner's frames (FRAMES.md) are tunneled in the warden's (PROTOCOL.md). */
-export class WardenProcess implements LastingProcess {
+export class WardenProcess implements ReusableProcess {
   readonly exited: Promise<void>
   /** The warden's containment report. Rejects with `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */
   readonly report: Promise<WardenReport>
@@ -41,15 +46,15 @@ export class WardenProcess implements LastingProcess {
   #stdout: Socket | null = null
   readonly #outer = new FrameReader<WardenFrameName>(OPENING_CAPS, WARDEN_TYPES)
   readonly #inner = new FrameReader(HELLO_CAPS)
-  readonly #window = new TaskWindow((chunk) => this.#sendOuter('task', chunk))
+  readonly #window = new SendWindow((chunk) => this.#sendOuter('task', chunk))
   readonly #waiting: Record<Answer, (() => void)[]> = { frozen: [], thawed: [], used: [] }
-  #listener: RunnerListener = DEAF
+  #listener: RunnerListener = NOOP_LISTENER
   #settle: { resolve(report: WardenReport): void; reject(error: AskeeError): void }
   #used: UsedReport | null = null
   #end: { code: FaultCode; message: string } = { code: 'fault/child-died', message: 'the warden ended' }
   /** Resolves when the warden has reaped the task or has itself exited. It may still be cleaning up. */
   readonly #ended = Promise.withResolvers<void>()
-  #servesAgain = false
+  #isReusable = false
   #isKilled = false
   #isGone = false
   #cancelGrace = (): void => {}
@@ -77,8 +82,8 @@ export class WardenProcess implements LastingProcess {
   }
 
   /** Whether the runner takes another task after a result. */
-  get servesAgain(): boolean {
-    return this.#servesAgain
+  get isReusable(): boolean {
+    return this.#isReusable
   }
 
   /** The last resource usage that the warden reported. */
@@ -190,9 +195,9 @@ export class WardenProcess implements LastingProcess {
   #onFrame({ name, payload }: Frame<WardenFrameName>): void {
     switch (name) {
       case 'report': {
-        this.#outer.allow(HOLDING_CAPS)
+        this.#outer.allow(RUNNING_CAPS)
         const report = decodeReport(payload)
-        this.#servesAgain = report.again
+        this.#isReusable = report.again
         this.#settle.resolve(report)
         break
       }
@@ -225,7 +230,7 @@ export class WardenProcess implements LastingProcess {
 
   #fault(code: FaultCode, message: string): void {
     const listener = this.#listener
-    this.#listener = DEAF
+    this.#listener = NOOP_LISTENER
     listener.onFault(code, message)
   }
 

@@ -22,7 +22,7 @@ export interface WardenStartInit {
 export function startWarden(timers: Timers, init: WardenStartInit): Starting<WardenProcess> {
   const process = new WardenProcess(timers, init.start, init.warden, init.policy)
   const hello = awaitHello(timers, process, init.startTimeout, init.acceptHello)
-  const report = process.report.then((told) => expectTier(told, init.tier))
+  const report = process.report.then((reported) => expectTier(reported, init.tier))
   const ready = Promise.all([report, hello]).then(
     () => undefined,
     (error: unknown) => {

@@ -34,7 +34,7 @@ export interface PortableExecutorInit {
 /** Stack space for non-V8 code, in addition to V8's own stack limit. */
 const STACK_MARGIN_KIB = 1024
 const DEFAULT_THREAD_STACK_KIB = 8192
-const NO_WRAPPER: Wrapper = { command: [], layers: [], tiesLife: false }
+const NO_WRAPPER: Wrapper = { command: [], layers: [], diesWithParent: false }
 /** The isolation layer, which only a warden provides. */
 const ISOLATION: LayerReport = {
   name: 'kernel isolation',
@@ -128,9 +128,9 @@ class PortableExecutor implements Executor {
 
   #launcher(wrapper: Wrapper, warm: WarmRunners): TaskLauncher<RunnerProcess> {
     const { timers } = this.#components
-    const worker = wrapper.tiesLife ? [] : ['--allow-worker']
+    const worker = wrapper.diesWithParent ? [] : ['--allow-worker']
     const flags = runnerFlags(CHILD, [...worker, ...(this.#init.v8Flags ?? [])])
-    const script = wrapper.tiesLife ? [`${CHILD}main.cjs`] : [`${CHILD}main.cjs`, 'watch']
+    const script = wrapper.diesWithParent ? [`${CHILD}main.cjs`] : [`${CHILD}main.cjs`, 'watch']
     const [file, ...args] = [...wrapper.command, process.execPath, ...flags, ...script]
     const command = { file: file!, args, niceness: this.#init.niceness ?? 19 }
     const configuration = runnerConfiguration(flags)
@@ -153,7 +153,7 @@ class PortableExecutor implements Executor {
         const kind = this.#taskKind(request)
         // A runner that watches stdin for the parent's exit cannot be reused: its watcher thread would consume the next
         // task.
-        return kind === undefined || !wrapper.tiesLife ? process : warm.serve(process, kind)
+        return kind === undefined || !wrapper.diesWithParent ? process : warm.serve(process, kind)
       },
     })
   }

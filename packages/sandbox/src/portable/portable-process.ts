@@ -1,13 +1,13 @@
 import { AskeeError, type Clock, type Timers } from '@askee/core'
 import type { Freezer, TaskHold } from '@askee/freezer'
 import type { FrameCaps, FrameName } from '../frames.ts'
-import { FRESH_PACE, nextPace, type Pace } from '../pace.ts'
 import {
-  freezeWithOthers,
-  type LastingProcess,
   type ProcessUsage,
+  type ReusableProcess,
   type RunnerListener,
+  registerWithFreezer,
 } from '../task-process.ts'
+import { INITIAL_THROTTLE, nextThrottleState, type ThrottleState } from '../throttle.ts'
 import { isStopped, type ProcessSample, sampleProcess } from './process-sample.ts'
 import type { RunnerProcess } from './runner-process.ts'
 
@@ -23,7 +23,7 @@ export interface PortableLimits {
 }
 
 /** A runner that this process supervises, using signals and polling its memory and CPU time. */
-export class PortableProcess implements LastingProcess {
+export class PortableProcess implements ReusableProcess {
   readonly exited: Promise<void>
   readonly #timers: Timers
   readonly #clock: Clock
@@ -34,9 +34,9 @@ export class PortableProcess implements LastingProcess {
   readonly #hold: TaskHold | undefined
   #sample: ProcessSample | null
   #isFrozen = false
-  #pace: Pace = FRESH_PACE
+  #pace: ThrottleState = INITIAL_THROTTLE
   /** When the throttle last sampled the CPU time. */
-  #looked: number
+  #sampledAt: number
   #counted = 0
   #cancelWatch = (): void => {}
 
@@ -49,9 +49,9 @@ export class PortableProcess implements LastingProcess {
     this.#clock = clock
     this.#runner = runner
     this.#limits = limits
-    this.#looked = clock.monotonic()
+    this.#sampledAt = clock.monotonic()
     this.exited = runner.exited
-    this.#hold = freezeWithOthers(freezer, runner, 'runner')
+    this.#hold = registerWithFreezer(freezer, runner, 'runner')
     this.#baseline = sampleProcess(runner.pid ?? -1)
     this.#sample = this.#baseline
     this.#counted = this.#baseline?.cpuTime ?? 0
@@ -148,12 +148,12 @@ export class PortableProcess implements LastingProcess {
     const { cpuPercent } = this.#limits
     const now = this.#clock.monotonic()
     const used = this.#sample?.cpuTime ?? 0
-    const [elapsed, spent] = [now - this.#looked, used - this.#counted]
-    this.#looked = now
+    const [elapsed, spent] = [now - this.#sampledAt, used - this.#counted]
+    this.#sampledAt = now
     this.#counted = used
     if (cpuPercent >= 100 || process.platform === 'win32') return
     const { stands } = this.#pace
-    this.#pace = nextPace(this.#pace, elapsed, spent, cpuPercent / 100)
+    this.#pace = nextThrottleState(this.#pace, elapsed, spent, cpuPercent / 100)
     if (this.#pace.stands !== stands) this.#turn()
   }
 

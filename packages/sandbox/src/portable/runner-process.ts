@@ -3,8 +3,8 @@ import { errorText, type Timers } from '@askee/core'
 import { hurry } from '@askee/freezer'
 import { encodeFrame, type FrameCaps, type FrameName, FrameReader, frameHeader } from '../frames.ts'
 import { HELLO_CAPS } from '../messages.ts'
-import { DEAF, type RunnerListener } from '../task-process.ts'
-import { giveWay } from './background.ts'
+import { NOOP_LISTENER, type RunnerListener } from '../task-process.ts'
+import { lowerPriority } from './priority.ts'
 
 export interface RunnerCommand {
   readonly file: string
@@ -19,7 +19,7 @@ export class RunnerProcess {
   readonly exited: Promise<void>
   readonly #child: ChildProcess
   readonly #reader = new FrameReader(HELLO_CAPS)
-  #listener: RunnerListener = DEAF
+  #listener: RunnerListener = NOOP_LISTENER
   #isGone = false
   #how = 'it could not be started'
 
@@ -50,7 +50,7 @@ export class RunnerProcess {
     child.stdin?.on('error', () => undefined)
     child.stdout?.on('error', () => undefined)
     child.stdout?.on('data', (chunk: Buffer) => this.#read(chunk))
-    if (child.pid !== undefined && command.niceness > 0) giveWay(timers, child.pid, command.niceness)
+    if (child.pid !== undefined && command.niceness > 0) lowerPriority(timers, child.pid, command.niceness)
   }
 
   /** Undefined when the process could not be started. */
@@ -105,14 +105,14 @@ export class RunnerProcess {
       // Any error, including a failure to allocate the runner's output, must end the task and not the agent.
       this.#child.stdout?.destroy()
       const listener = this.#listener
-      this.#listener = DEAF
+      this.#listener = NOOP_LISTENER
       listener.onFault('fault/engine', errorText(error))
     }
   }
 
   #close(): void {
     const listener = this.#listener
-    this.#listener = DEAF
+    this.#listener = NOOP_LISTENER
     listener.onFault('fault/child-died', `the runner ended without a result: ${this.#how}`)
   }
 }

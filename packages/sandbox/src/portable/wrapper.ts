@@ -8,10 +8,10 @@ export interface Wrapper {
   readonly command: readonly string[]
   readonly layers: readonly string[]
   /** Whether the kernel kills the runner when the agent dies; if not, a thread of the runner watches its stdin. */
-  readonly tiesLife: boolean
+  readonly diesWithParent: boolean
 }
 
-const NONE: Wrapper = { command: [], layers: [], tiesLife: false }
+const NONE: Wrapper = { command: [], layers: [], diesWithParent: false }
 const SETPRIV = ['/usr/bin/setpriv', '/bin/setpriv']
 const PRLIMIT = ['/usr/bin/prlimit', '/bin/prlimit']
 /** Enough for Node's own descriptors; a task has no call that opens one. */
@@ -21,7 +21,7 @@ const MAX_OPEN_FILES = 64
 export async function probeWrapper(stackKiB: number): Promise<Wrapper> {
   if (process.platform === 'win32') {
     // libuv puts every child into a job object that ends with its parent.
-    return { command: [], layers: ['killed with the agent (job object)'], tiesLife: true }
+    return { command: [], layers: ['killed with the agent (job object)'], diesWithParent: true }
   }
   if (process.platform !== 'linux') return NONE
   const setpriv = SETPRIV.find((path) => existsSync(path))
@@ -30,13 +30,13 @@ export async function probeWrapper(stackKiB: number): Promise<Wrapper> {
   const held: Wrapper = {
     command: [setpriv, '--pdeathsig', 'KILL', '--no-new-privs', '--'],
     layers: ['killed with the agent (parent death signal)', 'no new privileges'],
-    tiesLife: true,
+    diesWithParent: true,
   }
   const limits = ['--core=0', '--fsize=0', `--nofile=${MAX_OPEN_FILES}`, `--stack=${stackKiB * 1024}:`]
   const limited: Wrapper = {
     command: [...held.command, prlimit ?? '', ...limits, '--'],
     layers: [...held.layers, 'no core dumps, no file growth, few descriptors (rlimits)'],
-    tiesLife: true,
+    diesWithParent: true,
   }
   if (prlimit !== undefined && (await runs(limited))) return limited
   return (await runs(held)) ? held : NONE

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { Executor } from '../executor.ts'
 import { countdown } from './acceptance-stepwise.ts'
 import type { MakeExecutor } from './executor-acceptance.ts'
-import { outcomeOf, requestOf, told } from './run.ts'
+import { formatOutcome, outcomeOf, requestOf } from './run.ts'
 import { countedTask, runTask } from './wat.ts'
 
 const FOREVER = '(loop $again (br $again))'
@@ -23,20 +23,20 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     expect(after.wallTime).toBe(before.wallTime)
     expect(after.frozenTime - before.frozenTime).toBeGreaterThan(500)
     await execution.thaw()
-    expect(told(await execution.outcome)).toBe('fault/wall-time')
+    expect(formatOutcome(await execution.outcome)).toBe('fault/wall-time')
     expect((await execution.usage()).cpuTime).toBeGreaterThanOrEqual(1000)
   })
 
   it('SBX-5 a task gives the same result after many freezes and thaws', async () => {
     const module = await countdown(1_000_000)
     const input = Uint8Array.of(40)
-    const whole = told(await outcomeOf(executor, module, { input }))
+    const whole = formatOutcome(await outcomeOf(executor, module, { input }))
     const execution = await executor.execute(requestOf(module, { input }))
     for (let round = 0; round < 50; round++) {
       await Promise.all([execution.freeze(), execution.freeze()])
       await execution.thaw()
     }
-    expect(told(await execution.outcome)).toBe(whole)
+    expect(formatOutcome(await execution.outcome)).toBe(whole)
     await execution.freeze()
     await execution.thaw()
   })
@@ -75,17 +75,17 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
   })
 
   it('WSM-4 reports progress as fuel used, at most ten times a second', async () => {
-    const told: bigint[] = []
+    const reported: bigint[] = []
     const start = performance.now()
     const request = requestOf(await countdown(4_000_000), {
       input: Uint8Array.of(200),
       limits: { outputBytes: 10_000 },
-      onProgress: ({ fuel }) => told.push(fuel),
+      onProgress: ({ fuel }) => reported.push(fuel),
     })
     await (await executor.execute(request)).outcome
-    expect(told.length).toBeGreaterThan(0)
-    expect(told.length).toBeLessThanOrEqual((performance.now() - start) / 100)
-    expect(told).toEqual([...told].sort((a, b) => (a < b ? -1 : 1)))
+    expect(reported.length).toBeGreaterThan(0)
+    expect(reported.length).toBeLessThanOrEqual((performance.now() - start) / 100)
+    expect(reported).toEqual([...reported].sort((a, b) => (a < b ? -1 : 1)))
   })
 
   it('SBX-5 a listener that throws harms neither the task nor the agent', async () => {
@@ -93,7 +93,7 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     const onLog = () => {
       throw new Error('listener')
     }
-    expect(told(await outcomeOf(executor, module, { onLog }))).toBe(' null 0')
+    expect(formatOutcome(await outcomeOf(executor, module, { onLog }))).toBe(' null 0')
   })
 
   it('SBX-5 stopping the executor kills running tasks and rejects new ones', async () => {
@@ -105,7 +105,7 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     await execution.freeze()
     await own.stop()
     await own.stop()
-    expect(['killed', 'fault/child-died']).toContain(told(await execution.outcome))
+    expect(['killed', 'fault/child-died']).toContain(formatOutcome(await execution.outcome))
     await expect(own.execute(requestOf(module))).rejects.toMatchObject({ code: 'sandbox/stopped' })
   })
 

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
 import type { Executor } from '../executor.ts'
-import { outcomeOf, requestOf, told } from './run.ts'
+import { formatOutcome, outcomeOf, requestOf } from './run.ts'
 import { countedTask, runTask, task } from './wat.ts'
 
 /** Limits of a task: memory, output, wall time. */
 export function describeLimits(executor: Executor): void {
   it('GOV-7 refuses a module that may take more memory than allowed', async () => {
     const module = await task({ pages: [1, 5], body: '(func (export "run"))' })
-    expect(told(await outcomeOf(executor, module))).toBe('fault/module')
+    expect(formatOutcome(await outcomeOf(executor, module))).toBe('fault/module')
     const allowed = await outcomeOf(executor, module, { limits: { memoryBytes: 5 * 65_536 } })
     expect(allowed).toMatchObject({ kind: 'completed', result: { trap: null } })
   })
@@ -16,13 +16,13 @@ export function describeLimits(executor: Executor): void {
     const module = await countedTask(`
       (i32.store8 (i32.const 0) (memory.grow (i32.const 3))) (i32.store8 (i32.const 1) (memory.grow (i32.const 1)))
       (call $output_write (i32.const 0) (i32.const 2))`)
-    expect(told(await outcomeOf(executor, module))).toBe('01ff null 0')
+    expect(formatOutcome(await outcomeOf(executor, module))).toBe('01ff null 0')
   })
 
   it('GOV-7 ends a task at its limit of CPU time, and does not count the time that it is throttled', async () => {
     const module = await countedTask('(loop $again (br $again))')
     const execution = await executor.execute(requestOf(module, { limits: { wallTime: 200, cpuPercent: 30 } }))
-    expect(told(await execution.outcome)).toBe('fault/wall-time')
+    expect(formatOutcome(await execution.outcome)).toBe('fault/wall-time')
     expect((await execution.usage()).cpuTime).toBeGreaterThanOrEqual(200)
   })
 

@@ -1,10 +1,10 @@
 import type { Fuel } from '@askee/core'
-import { pausingAt } from '@askee/wasm'
+import { withPauseAtFuel } from '@askee/wasm'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { sealCheckpoint, stateOf } from '../checkpoint.ts'
 import type { Checkpoint, ExecutionOutcome, Executor } from '../executor.ts'
-import { LIMITS, outcomeOf, requestOf, told } from './run.ts'
+import { formatOutcome, LIMITS, outcomeOf, requestOf } from './run.ts'
 import { runTask, task } from './wat.ts'
 
 /**
@@ -76,7 +76,7 @@ async function interrupted(executor: Executor, module: Uint8Array, input: Uint8A
 /** Loop iterations per step: enough for a request to arrive within a hundred steps on a busy machine. */
 const PAUSE = 3_000_000
 /** Timeout in milliseconds. Low-priority tasks are slow on a busy machine. */
-const PATIENCE = 240_000
+const TIMEOUT = 240_000
 const INPUT = Uint8Array.of(100)
 
 /** Checkpoints of tasks with `step`. */
@@ -92,7 +92,8 @@ export function describeStepwise(executor: Executor): void {
     const stopAt = async (fuel: bigint, resumeFrom?: Checkpoint) => {
       const changes = { input: INPUT, stopAt: fuel as Fuel, ...(resumeFrom && { resumeFrom }) }
       const outcome = await outcomeOf(executor, module, changes)
-      if (outcome.kind !== 'checkpointed') throw new Error(`expected a checkpoint, received ${told(outcome)}`)
+      if (outcome.kind !== 'checkpointed')
+        throw new Error(`expected a checkpoint, received ${formatOutcome(outcome)}`)
       return outcome
     }
     const [early, late] = [await stopAt(10_000n), await stopAt(20_000n)]
@@ -106,7 +107,7 @@ export function describeStepwise(executor: Executor): void {
     const module = await task({ pages: [1, 2048], body: `(func (export "step") (result i32) ${grow})` })
     const within = async (mebibytes: number) => {
       const limits = { memoryBytes: 2048 * 65_536, processBytes: mebibytes * 2 ** 20 }
-      return told(await outcomeOf(executor, module, { limits }))
+      return formatOutcome(await outcomeOf(executor, module, { limits }))
     }
     expect(await within(64)).toBe('fault/host-memory')
     expect(await within(80)).toMatch(/^ null/)
@@ -116,20 +117,20 @@ export function describeStepwise(executor: Executor): void {
     'WSM-5 a task interrupted anywhere ends with the same result',
     async () => {
       const module = await countdown(PAUSE)
-      const whole = told(await outcomeOf(executor, module, { input: INPUT }))
+      const whole = formatOutcome(await outcomeOf(executor, module, { input: INPUT }))
       let interruptions = 0
       const delays = fc.array(fc.integer({ min: 0, max: 60 }), { maxLength: 3 })
       await fc.assert(
         fc.asyncProperty(delays, async (pieces) => {
           const { outcome, seen } = await runInPieces(executor, module, INPUT, [0, ...pieces])
           interruptions += seen.length
-          expect(told(outcome)).toBe(whole)
+          expect(formatOutcome(outcome)).toBe(whole)
         }),
         { numRuns: 5 },
       )
       expect(interruptions).toBeGreaterThan(0)
     },
-    PATIENCE,
+    TIMEOUT,
   )
 
   it(
@@ -141,9 +142,9 @@ export function describeStepwise(executor: Executor): void {
       const resumed = await outcomeOf(executor, module, { input: INPUT, limits, resumeFrom: checkpoint })
       const whole = await outcomeOf(executor, await countdown(PAUSE), { input: INPUT, limits })
       expect(whole).toMatchObject({ result: { trap: 'output-too-large' } })
-      expect(told(resumed)).toBe(told(whole))
+      expect(formatOutcome(resumed)).toBe(formatOutcome(whole))
     },
-    PATIENCE,
+    TIMEOUT,
   )
 
   it(
@@ -154,7 +155,7 @@ export function describeStepwise(executor: Executor): void {
       const whole = await outcomeOf(executor, module, { input })
       const used = whole.kind === 'completed' ? whole.result.fuel : 0n
       const pausedAt = async (fuel: bigint, state?: Uint8Array): Promise<ExecutionOutcome> => {
-        const pausing = pausingAt(module, LIMITS.fuel - fuel)
+        const pausing = withPauseAtFuel(module, LIMITS.fuel - fuel)
         const resumeFrom = state && { resumeFrom: sealCheckpoint(pausing, input, state) }
         const execution = await executor.execute(requestOf(pausing, { input, ...resumeFrom }))
         await execution.checkpoint()
@@ -172,9 +173,9 @@ export function describeStepwise(executor: Executor): void {
       const later = await stateAt(half)
       expect(later.state.equals(first.state)).toBe(false)
       expect(await stateAt(half, first.state)).toEqual(later)
-      expect(told(await pausedAt(used + 1n, later.state))).toBe(told(whole))
+      expect(formatOutcome(await pausedAt(used + 1n, later.state))).toBe(formatOutcome(whole))
     },
-    PATIENCE,
+    TIMEOUT,
   )
 
   it('WSM-5 refuses a checkpoint that is corrupt at any offset', async () => {
@@ -188,14 +189,14 @@ export function describeStepwise(executor: Executor): void {
           const damaged = checkpoint.slice()
           damaged[at]! ^= change
           const outcome = await outcomeOf(executor, module, { input: INPUT, resumeFrom: damaged })
-          expect(told(outcome)).toBe('fault/bad-checkpoint')
+          expect(formatOutcome(outcome)).toBe('fault/bad-checkpoint')
         },
       ),
       { numRuns: 20 },
     )
     for (const part of [new Uint8Array(0), checkpoint.subarray(0, 100), checkpoint.subarray(1)]) {
       const outcome = await outcomeOf(executor, module, { input: INPUT, resumeFrom: part })
-      expect(told(outcome)).toBe('fault/bad-checkpoint')
+      expect(formatOutcome(outcome)).toBe('fault/bad-checkpoint')
     }
   })
 
@@ -209,7 +210,7 @@ export function describeStepwise(executor: Executor): void {
       outcomeOf(executor, module, { input: INPUT, resumeFrom: checkpoint, limits: { outputBytes: 1 } }),
       outcomeOf(executor, await runTask(''), { input: INPUT, resumeFrom: checkpoint }),
     ])
-    expect(outcomes.map(told)).toEqual(Array(5).fill('fault/bad-checkpoint'))
+    expect(outcomes.map(formatOutcome)).toEqual(Array(5).fill('fault/bad-checkpoint'))
   })
 
   it('WSM-5 cannot checkpoint a module with run', async () => {

@@ -3,7 +3,7 @@ import type { Executor } from '../executor.ts'
 import { describeControl } from './acceptance-control.ts'
 import { describeLimits } from './acceptance-limits.ts'
 import { describeStepwise } from './acceptance-stepwise.ts'
-import { outcomeOf, requestOf, told } from './run.ts'
+import { formatOutcome, outcomeOf, requestOf } from './run.ts'
 import { TRAP_CASES } from './trap-cases.ts'
 import { countedTask } from './wat.ts'
 
@@ -52,7 +52,7 @@ function describeResults(executor: Executor): void {
       (call $output_write (i32.const 0) (call $input_size))
       (call $output_write (i32.const 0) (i32.const 0))`)
     const outcome = await outcomeOf(executor, module, { input: Uint8Array.of(9, 8, 7) })
-    expect(told(outcome)).toBe('080700 null 0')
+    expect(formatOutcome(outcome)).toBe('080700 null 0')
   })
 
   it('WSM-1 input_read returns the number of bytes copied, even past the end of the input', async () => {
@@ -62,14 +62,14 @@ function describeResults(executor: Executor): void {
       ${read(0, 0, 2)} ${read(1, 2, 5)} ${read(2, 3, 5)} ${read(3, -1, 5)}
       (call $output_write (i32.const 0) (i32.const 4))`)
     const outcome = await outcomeOf(executor, module, { input: Uint8Array.of(1, 2, 3) })
-    expect(told(outcome)).toBe('02010000 null 0')
+    expect(formatOutcome(outcome)).toBe('02010000 null 0')
   })
 
   it('WSM-1 keeps the output from before a trap', async () => {
     const module = await countedTask(`
       (i32.store (i32.const 0) (i32.const 0x04030201))
       (call $output_write (i32.const 0) (i32.const 4)) (call $burn (i64.const 5)) unreachable`)
-    expect(told(await outcomeOf(executor, module))).toBe('01020304 unreachable 5')
+    expect(formatOutcome(await outcomeOf(executor, module))).toBe('01020304 unreachable 5')
   })
 
   it('WSM-1 discards a write that exceeds the output limit and keeps earlier output', async () => {
@@ -77,34 +77,36 @@ function describeResults(executor: Executor): void {
       (i32.store (i32.const 0) (i32.const 0x04030201))
       (call $output_write (i32.const 0) (i32.const 3)) (call $output_write (i32.const 0) (i32.const 3))`)
     const outcome = await outcomeOf(executor, module, { limits: { outputBytes: 5 } })
-    expect(told(outcome)).toBe('010203 output-too-large 0')
+    expect(formatOutcome(outcome)).toBe('010203 output-too-large 0')
   })
 
   it('WSM-4 reports the fuel used, which equals the limit when it runs out', async () => {
     const burn = await countedTask('(call $burn (i64.const 1234))')
-    expect(told(await outcomeOf(executor, burn))).toBe(' null 1234')
-    expect(told(await outcomeOf(executor, burn, { limits: { fuel: 1234n as never } }))).toBe(' null 1234')
-    expect(told(await outcomeOf(executor, burn, { limits: { fuel: 1233n as never } }))).toBe(
+    expect(formatOutcome(await outcomeOf(executor, burn))).toBe(' null 1234')
+    expect(formatOutcome(await outcomeOf(executor, burn, { limits: { fuel: 1234n as never } }))).toBe(
+      ' null 1234',
+    )
+    expect(formatOutcome(await outcomeOf(executor, burn, { limits: { fuel: 1233n as never } }))).toBe(
       ' out-of-fuel 1233',
     )
   })
 
   it('WSM-4 never reports fuel outside the limit, whatever a module does to its counter', async () => {
     const gains = await countedTask('(call $burn (i64.const -50))')
-    expect(told(await outcomeOf(executor, gains))).toBe(' null 0')
+    expect(formatOutcome(await outcomeOf(executor, gains))).toBe(' null 0')
     const quiet = await countedTask('(global.set $fuel (i64.const -1))')
-    expect(told(await outcomeOf(executor, quiet))).toBe(' out-of-fuel 1000000000000')
+    expect(formatOutcome(await outcomeOf(executor, quiet))).toBe(' out-of-fuel 1000000000000')
   })
 
   it('WSM-1 running out of host memory in memory.grow is a fault, not a result', async () => {
     const module = await countedTask('(global.set $stack (i32.const 0x80000000)) unreachable')
-    expect(told(await outcomeOf(executor, module))).toBe('fault/host-memory')
+    expect(formatOutcome(await outcomeOf(executor, module))).toBe('fault/host-memory')
   })
 
   it('WSM-1 a native stack overflow is a fault, not a result', async () => {
     const module = await countedTask('(call $deep)', '(func $deep (call $deep) (call $deep))')
     const outcome = await outcomeOf(executor, module)
-    expect(['fault/engine', 'fault/child-died']).toContain(told(outcome))
+    expect(['fault/engine', 'fault/child-died']).toContain(formatOutcome(outcome))
   })
 
   it('WSM-1 concurrent tasks are isolated from each other', async () => {
@@ -115,7 +117,7 @@ function describeResults(executor: Executor): void {
     const outcomes = await Promise.all(
       numbers.map((number) => outcomeOf(executor, module, { input: Uint8Array.of(number, 0, 0, 0) })),
     )
-    expect(outcomes.map(told)).toEqual(numbers.map((number) => `0${number}000000 null ${number}`))
+    expect(outcomes.map(formatOutcome)).toEqual(numbers.map((number) => `0${number}000000 null ${number}`))
   })
 
   it('WSM-2 reports a fault for a module that is not instrumented', async () => {
@@ -126,7 +128,7 @@ function describeResults(executor: Executor): void {
       good.subarray(0, -3),
       good.map((byte) => byte ^ 1),
     ]
-    for (const module of bad) expect(told(await outcomeOf(executor, module))).toBe('fault/module')
+    for (const module of bad) expect(formatOutcome(await outcomeOf(executor, module))).toBe('fault/module')
   })
 
   it('WSM-2 refuses a body that the engine does not validate', async () => {
@@ -135,7 +137,7 @@ function describeResults(executor: Executor): void {
     const at = Buffer.from(module).lastIndexOf(Buffer.from([0x41, 5, 0x1a, 0x0b]))
     const broken = module.slice()
     broken[at + 2] = 0x0b
-    expect(told(await outcomeOf(executor, broken))).toBe('fault/module')
+    expect(formatOutcome(await outcomeOf(executor, broken))).toBe('fault/module')
   })
 
   it('WSM-1 log lines arrive escaped and capped and change no result', async () => {
@@ -145,7 +147,7 @@ function describeResults(executor: Executor): void {
     )
     const lines: string[] = []
     const outcome = await outcomeOf(executor, module, { onLog: (line) => lines.push(line) })
-    expect(told(outcome)).toBe(' null 0')
+    expect(formatOutcome(outcome)).toBe(' null 0')
     expect(lines[0]).toBe('a\\u{1b}[2J\\u{a}\\u{9b}z')
     expect(lines.length).toBe(3)
     expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(6 * 4096)
@@ -158,7 +160,7 @@ function describeResults(executor: Executor): void {
     let lines = 0
     const request = requestOf(module, { onLog: () => (lines += 1) })
     const outcome = await (await executor.execute(request)).outcome
-    expect(told(outcome)).toBe(' null 0')
+    expect(formatOutcome(outcome)).toBe(' null 0')
     expect(lines).toBe(4096)
   })
 }

@@ -27,7 +27,7 @@ export async function outcomeOf(
 }
 
 /** Formats an outcome for comparison: hex output, trap and fuel for a result, otherwise its kind and code. */
-export function told(outcome: ExecutionOutcome): string {
+export function formatOutcome(outcome: ExecutionOutcome): string {
   if (outcome.kind === 'completed') {
     const { output, trap, fuel } = outcome.result
     return `${Buffer.from(output).toString('hex')} ${trap} ${fuel}`

@@ -2,7 +2,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 
 /** The load-time dependencies of an ELF executable or library. */
-export interface ElfNeeds {
+export interface ElfDependencies {
   /** The dynamic loader (PT_INTERP); null for a library, or a program linked statically. */
   readonly interpreter: string | null
   /** Names of libraries (DT_NEEDED), in order. */
@@ -34,7 +34,7 @@ interface Segment {
  *
  * @throws AskeeError `sandbox/elf` if the file is not ELF or is corrupt
  */
-export async function readElf(path: string): Promise<ElfNeeds> {
+export async function readElf(path: string): Promise<ElfDependencies> {
   const file = await open(path)
   try {
     return await new ElfFile(file, path).needs()
@@ -52,7 +52,7 @@ class ElfFile {
     this.#path = path
   }
 
-  async needs(): Promise<ElfNeeds> {
+  async needs(): Promise<ElfDependencies> {
     const segments = await this.#segments()
     const interpreter = segments.find(({ type }) => type === INTERPRETER)
     const dynamic = segments.find(({ type }) => type === DYNAMIC)
@@ -85,7 +85,7 @@ class ElfFile {
   async #dynamic(
     { offset, bytes }: Segment,
     segments: readonly Segment[],
-  ): Promise<Pick<ElfNeeds, 'libraries' | 'folders'>> {
+  ): Promise<Pick<ElfDependencies, 'libraries' | 'folders'>> {
     const table = await this.#read(offset, Math.min(bytes, MAX_DYNAMIC_BYTES))
     const entries: (readonly [bigint, number])[] = []
     for (let at = 0; at + ENTRY_BYTES <= table.byteLength; at += ENTRY_BYTES) {

@@ -2,13 +2,13 @@ import { access, realpath } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import type { Executor } from '../executor.ts'
-import { type HeldEngine, HeldExecutor, type HeldExecutorInit } from '../native/held-executor.ts'
+import { type SandboxedEngine, WardenExecutor, type WardenExecutorInit } from '../native/warden-executor.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { CHILD, heldFlags, runnerConfiguration } from './flags.ts'
 import { v8PolicyLines } from './policy.ts'
 
 /** Each spare uses about 45 MB. `overheadBytes` defaults to 256 MiB. */
-export interface HeldV8ExecutorInit extends HeldExecutorInit {
+export interface SandboxedV8ExecutorInit extends WardenExecutorInit {
   /** Path of the warden. The library that seals the runner is in the same directory. */
   readonly warden: string
   /** Extra V8 flags, for testing its compilers. */
@@ -21,14 +21,14 @@ const SEAL = 'libaskee_seal.so'
  * Runs each task in V8, in a Node process under its own warden. `describe().report` marks the layers that wasmtime has
  * and Node lacks. Linux only.
  */
-export function createHeldV8Executor(
+export function createSandboxedV8Executor(
   components: TaskExecutionComponents,
-  init: HeldV8ExecutorInit,
+  init: SandboxedV8ExecutorInit,
 ): Executor {
-  return new HeldExecutor(components, init.warden, new HeldV8(init), init)
+  return new WardenExecutor(components, init.warden, new HeldV8(init), init)
 }
 
-class HeldV8 implements HeldEngine {
+class HeldV8 implements SandboxedEngine {
   readonly name = 'v8'
   readonly engine = 'v8'
   readonly layers = [
@@ -36,10 +36,10 @@ class HeldV8 implements HeldEngine {
     "Node's permission model (no protection against a broken engine)",
   ]
   readonly overheadBytes = 256 * 1024 * 1024
-  readonly #init: HeldV8ExecutorInit
+  readonly #init: SandboxedV8ExecutorInit
   readonly #flags: readonly string[]
 
-  constructor(init: HeldV8ExecutorInit) {
+  constructor(init: SandboxedV8ExecutorInit) {
     this.#init = init
     this.#flags = heldFlags(init.v8Flags ?? [])
   }

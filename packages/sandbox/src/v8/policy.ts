@@ -6,7 +6,7 @@ export interface V8PolicyInit extends V8FilesInit {
 }
 
 /** Thread limit: V8's worker and delayed-task threads, the event loop, and some headroom. */
-const MOST_THREADS = 8
+const MAX_THREADS = 8
 
 /**
  * Lines of POLICY for V8's runner.
@@ -29,6 +29,6 @@ export function policyLines(
     ...args.map((argument) => `argument ${argument}`),
     ...(interpreter === null ? [] : [`interpreter ${interpreter.inside} ${interpreter.outside}`]),
     ...files.map(({ inside, outside }) => `file ${inside} ${outside}`),
-    `pids ${MOST_THREADS}`,
+    `pids ${MAX_THREADS}`,
   ]
 }

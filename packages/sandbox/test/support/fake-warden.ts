@@ -7,12 +7,12 @@ import { WARDEN_TYPES, type WardenFrameName } from '../../src/native/warden-fram
 const FOLDERS: string[] = []
 
 /** Removes the programs that `fakeWarden` wrote. */
-export async function forgetFakeWardens(): Promise<void> {
+export async function removeFakeWardens(): Promise<void> {
   await Promise.all(FOLDERS.splice(0).map((folder) => rm(folder, { recursive: true, force: true })))
 }
 
 /** A frame of PROTOCOL.md in hexadecimal. */
-export function said(name: WardenFrameName, payload: Uint8Array | string = ''): string {
+export function hexFrame(name: WardenFrameName, payload: Uint8Array | string = ''): string {
   const bytes = Buffer.from(payload)
   return Buffer.concat([headerOf(WARDEN_TYPES[name], bytes.byteLength), bytes]).toString('hex')
 }

@@ -3,7 +3,7 @@ import type { Fuel } from '@askee/core'
 import { instrument } from '@askee/wasm'
 import { generateModule } from '@askee/wasm/testing'
 import type { ExecutionRequest, Executor } from '../../src/index.ts'
-import { told } from '../../src/testing/index.ts'
+import { formatOutcome } from '../../src/testing/index.ts'
 
 const INPUT = Uint8Array.from({ length: 40 }, (_, index) => index * 7)
 const OUTPUT_BYTES = 65_536
@@ -52,7 +52,7 @@ export async function answersOf(
     for (let seed = waiting.shift(); seed !== undefined; seed = waiting.shift()) {
       const request = generatedRequest(seed)
       const outcome = await (await executor.execute(request)).outcome
-      const answer = outcome.kind === 'fault' ? `${outcome.code}: ${outcome.message}` : told(outcome)
+      const answer = outcome.kind === 'fault' ? `${outcome.code}: ${outcome.message}` : formatOutcome(outcome)
       answers.set(seed, answerOf(request.module, answer))
     }
   }

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 
 /** Poll interval: the longest that the warden takes to set the priorities of its children. */
-const LOOK = 30
+const POLL_INTERVAL = 30
 const HURRIES = 12
 
 /**
@@ -22,7 +22,7 @@ export function hurryHeld(root = process.pid): () => void {
       }
     }
   }
-  const timer = setInterval(look, LOOK)
+  const timer = setInterval(look, POLL_INTERVAL)
   return () => clearInterval(timer)
 }
 

@@ -3,7 +3,7 @@ import { instrument } from '@askee/wasm'
 import { generateModule, Prng } from '@askee/wasm/testing'
 import { expect } from 'vitest'
 import type { Checkpoint, ExecutionOutcome, ExecutionRequest, Executor } from '../../src/index.ts'
-import { told } from '../../src/testing/index.ts'
+import { formatOutcome } from '../../src/testing/index.ts'
 import { generatedRequest } from './generated.ts'
 
 export interface Engines {
@@ -12,7 +12,9 @@ export interface Engines {
 }
 
 function summary(outcome: ExecutionOutcome): string {
-  return outcome.kind === 'checkpointed' ? `${digestOf(outcome.checkpoint)} ${outcome.fuel}` : told(outcome)
+  return outcome.kind === 'checkpointed'
+    ? `${digestOf(outcome.checkpoint)} ${outcome.fuel}`
+    : formatOutcome(outcome)
 }
 
 /**
@@ -28,7 +30,7 @@ export async function expectSameWhenInterrupted(
   { seed, stops }: { readonly seed: number; readonly stops: number },
 ): Promise<number> {
   const whole = await (await portable.execute({ ...request, module: instrument(source).bytes })).outcome
-  if (whole.kind !== 'completed') throw new Error(`expected a result, received ${told(whole)}`)
+  if (whole.kind !== 'completed') throw new Error(`expected a result, received ${formatOutcome(whole)}`)
   const fuel = Number(whole.result.fuel)
   const random = new Prng(seed)
   const sliceFuel = 1 + Math.floor(fuel / (100 + random.below(900)))
@@ -50,7 +52,7 @@ export async function expectSameWhenInterrupted(
     expect(onWasmtime, `seed ${seed}, stop ${index}`).toBe(onV8)
     checkpoints = outcomes.flatMap((outcome) => (outcome.kind === 'checkpointed' ? [outcome.checkpoint] : []))
     if (checkpoints.length > 0) continue
-    expect(onV8, `seed ${seed}`).toBe(told(whole))
+    expect(onV8, `seed ${seed}`).toBe(formatOutcome(whole))
     return index
   }
   throw new Error('expected the last run to end')

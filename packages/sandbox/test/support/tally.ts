@@ -1,4 +1,4 @@
-import { spread } from './census.ts'
+import { spread } from './instruction-stats.ts'
 
 /** Counts the outcomes of generated tasks. */
 export class Tally {

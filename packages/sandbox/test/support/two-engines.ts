@@ -9,7 +9,7 @@ import {
   type Executor,
   locateNative,
 } from '../../src/index.ts'
-import { told } from '../../src/testing/index.ts'
+import { formatOutcome } from '../../src/testing/index.ts'
 import { components } from '../quiet-logger.ts'
 import { hurryHeld } from './hurry.ts'
 
@@ -55,7 +55,7 @@ async function hop(
       await execution.checkpoint()
     }
     const outcome: ExecutionOutcome = await execution.outcome
-    if (outcome.kind !== 'checkpointed') return { answer: told(outcome), hops }
+    if (outcome.kind !== 'checkpointed') return { answer: formatOutcome(outcome), hops }
     resumeFrom = outcome.checkpoint
     hops += 1
     executor = executor === first ? second : first
@@ -70,9 +70,9 @@ export async function expectSameEverywhere(
   seed: number,
 ): Promise<void> {
   const prng = new Prng(seed)
-  const whole = told(await (await portable.execute(request)).outcome)
+  const whole = formatOutcome(await (await portable.execute(request)).outcome)
   expect(whole).toMatch(/^[0-9a-f]* null \d+$/)
-  expect(told(await (await native.execute(request)).outcome)).toBe(whole)
+  expect(formatOutcome(await (await native.execute(request)).outcome)).toBe(whole)
   let hops = 0
   for (const order of [
     [native, portable],

@@ -1,6 +1,6 @@
 import { ByteReader } from './reader.ts'
 
-export interface SectionPlace {
+export interface SectionRange {
   readonly id: number
   /** Offset of the section's id. `start` and `end` delimit its content. */
   readonly offset: number
@@ -13,7 +13,7 @@ export interface SectionPlace {
  *
  * @throws AskeeError `wasm/malformed` if their lengths do not add up to the module's
  */
-export function* sectionsOf(bytes: Uint8Array): Generator<SectionPlace> {
+export function* sectionsOf(bytes: Uint8Array): Generator<SectionRange> {
   const reader = new ByteReader(bytes, 8)
   while (!reader.atEnd) {
     const offset = reader.pos

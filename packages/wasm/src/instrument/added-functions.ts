@@ -23,13 +23,13 @@ export function addedBody(added: AddedFunction, plan: Plan, module: Module): Uin
   const out = new ByteWriter(128)
   switch (added.kind) {
     case 'import':
-      importStandIn(out, added, plan)
+      importWrapper(out, added, plan)
       break
     case 'grow':
-      growStandIn(out, plan, module.memory?.max ?? 0)
+      growWrapper(out, plan, module.memory?.max ?? 0)
       break
     case 'entry':
-      entryStandIn(out, added, plan)
+      entryWrapper(out, added, plan)
       break
     default:
       stateAccess(out, added.kind, plan)
@@ -41,7 +41,7 @@ export function addedBody(added: AddedFunction, plan: Plan, module: Module): Uin
  * Wraps the exported `run` or `step`: it charges and checks fuel before the call, and checks it again afterwards. A
  * step without calls or loops has no check of its own, and a task can request any number of steps.
  */
-function entryStandIn(out: ByteWriter, added: AddedFunction & { kind: 'entry' }, plan: Plan): void {
+function entryWrapper(out: ByteWriter, added: AddedFunction & { kind: 'entry' }, plan: Plan): void {
   const globals = plan.counters
   const place = { local: 0, kept: 'global' } as const
   out.u8(1).u8(1).u8(I64_TYPE)
@@ -58,7 +58,7 @@ function entryStandIn(out: ByteWriter, added: AddedFunction & { kind: 'entry' },
 }
 
 /** Wraps a host function: charges for the call, and for its length argument if it has one. */
-function importStandIn(out: ByteWriter, added: AddedFunction & { kind: 'import' }, plan: Plan): void {
+function importWrapper(out: ByteWriter, added: AddedFunction & { kind: 'import' }, plan: Plan): void {
   const params = plan.types[added.type]?.params.length ?? 0
   const globals = plan.counters
   const local = params
@@ -73,7 +73,7 @@ function importStandIn(out: ByteWriter, added: AddedFunction & { kind: 'import' 
 }
 
 /** Wraps memory.grow so that a task never sees the host run out of memory: it traps and flags a node fault instead. */
-function growStandIn(out: ByteWriter, plan: Plan, maximum: number): void {
+function growWrapper(out: ByteWriter, plan: Plan, maximum: number): void {
   const globals = plan.counters
   const [delta, before, fuel] = [0, 1, 2]
   out.u8(2).u8(1).u8(I32_TYPE).u8(1).u8(I64_TYPE)

@@ -9,9 +9,9 @@ import {
   chargeLength,
   checkFuel,
   EMPTY,
-  type FuelPlace,
+  type FuelLocation,
   OP,
-  settleFuel,
+  storeFuel,
   trapIf,
   UNLIKELY_IF,
   yieldPoint,
@@ -118,7 +118,7 @@ function releaseFrame(out: ByteWriter, globals: PassGlobals, stackBytes: number)
   out.u8(OP.globalSet).u32(globals.stack)
 }
 
-function emitLoopHeader(out: ByteWriter, globals: PassGlobals, cost: number, place: FuelPlace): void {
+function emitLoopHeader(out: ByteWriter, globals: PassGlobals, cost: number, place: FuelLocation): void {
   charge(out, globals, cost, place)
   if (globals.slices === null) {
     checkFuel(out, globals, place)
@@ -141,7 +141,7 @@ function emitEdit(
   const a = tape.a(index)
   const b = tape.b(index)
   const keeps = (loop: number): boolean => keepsFuelLocal(body, loop)
-  const kept: FuelPlace = { local: scratch.fuel, kept: 'local' }
+  const kept: FuelLocation = { local: scratch.fuel, kept: 'local' }
   switch (tape.kind(index)) {
     case EDIT.charge:
       charge(out, globals, a, keeps(b) ? kept : { local: -1, kept: 'global' })
@@ -156,12 +156,12 @@ function emitEdit(
       return 0
     case EDIT.afterLoop:
     case EDIT.leave:
-      if (keeps(b) && !keeps(tape.c(index))) settleFuel(out, globals, scratch.fuel)
+      if (keeps(b) && !keeps(tape.c(index))) storeFuel(out, globals, scratch.fuel)
       return 0
     case EDIT.leaveIf:
       if (!keeps(b) || keeps(tape.c(index))) return 0
       out.u8(OP.if).u8(EMPTY)
-      settleFuel(out, globals, scratch.fuel)
+      storeFuel(out, globals, scratch.fuel)
       out
         .u8(OP.br)
         .u32(a + 1)

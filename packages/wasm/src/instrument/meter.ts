@@ -54,8 +54,8 @@ export function bodyContext(module: Module, plan: Plan): BodyContext {
     hasMemory: module.memory !== null,
     elementSegments: module.elements.length,
     dataSegments: module.dataCount,
-    standIns: plan.standIns,
-    growStandIn: plan.growStandIn,
+    wrappers: plan.wrappers,
+    growWrapper: plan.growWrapper,
     tables: plan.stateWordsGlobal === null ? 'mutable' : 'constant',
     savesOperands: plan.counters.slices !== null,
   }

@@ -118,8 +118,8 @@ function writeExports(out: ByteWriter, module: Module, plan: Plan, step: number 
     count++
   }
   for (const { name, kind, index } of module.exports) {
-    const entry = kind === 0 && (name === 'run' || name === 'step') ? plan.entryStandIn : null
-    const standIn = kind === 0 ? plan.standIns.get(index) : undefined
+    const entry = kind === 0 && (name === 'run' || name === 'step') ? plan.entryWrapper : null
+    const standIn = kind === 0 ? plan.wrappers.get(index) : undefined
     if (entry !== null && step !== undefined) write('step', kind, step)
     else write(name, kind, entry ?? standIn ?? index)
   }
@@ -137,11 +137,11 @@ function writeExports(out: ByteWriter, module: Module, plan: Plan, step: number 
 
 /** Re-encodes the element section if functions were wrapped, so that the table refers to the metered wrappers. */
 function writeElements(out: ByteWriter, module: Module, plan: Plan): void {
-  if (plan.standIns.size === 0) {
+  if (plan.wrappers.size === 0) {
     section(out, module, SECTION.element, 0)
     return
   }
   if (module.elements.length === 0) return
-  const indexOf = (index: number): number => plan.standIns.get(index) ?? index
+  const indexOf = (index: number): number => plan.wrappers.get(index) ?? index
   out.section(SECTION.element, elementsSection(module, indexOf))
 }

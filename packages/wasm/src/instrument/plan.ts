@@ -35,8 +35,8 @@ export interface Plan {
   readonly functions: readonly AddedFunction[]
   /** Index of the first added function. */
   readonly firstFunction: number
-  readonly standIns: ReadonlyMap<number, number>
-  readonly growStandIn: number | null
+  readonly wrappers: ReadonlyMap<number, number>
+  readonly growWrapper: number | null
   readonly globals: readonly AddedGlobal[]
   readonly counters: PassGlobals
   /** Initial stack budget in bytes. */
@@ -49,7 +49,7 @@ export interface Plan {
   /** In a resumable task, the global with the size of the saved frames. */
   readonly savedBytesGlobal: number | null
   /** Wrapper that is exported as `run` or `step`. Null for a module without the task interface. */
-  readonly entryStandIn: number | null
+  readonly entryWrapper: number | null
 }
 
 /** @param resumable whether a task with `run` is going to be converted to one with `step` */
@@ -59,26 +59,26 @@ export function planModule(module: Module, admission: Admission, resumable: bool
   const task = admission.abi === 'askee'
   const functions: AddedFunction[] = []
   const firstFunction = module.functions.length
-  const standIns = new Map<number, number>()
-  let growStandIn: number | null = null
-  let entryStandIn: number | null = null
+  const wrappers = new Map<number, number>()
+  let growWrapper: number | null = null
+  let entryWrapper: number | null = null
   if (task) {
     const imported = module.imports.filter(({ kind }) => kind === EXTERNAL_FUNCTION)
     imported.forEach(({ name, typeIndex }, target) => {
       if (!ABI_IMPORTS.has(name)) return
-      standIns.set(target, firstFunction + functions.length)
+      wrappers.set(target, firstFunction + functions.length)
       functions.push({ kind: 'import', type: typeIndex, name, target })
     })
-    growStandIn = firstFunction + functions.length
+    growWrapper = firstFunction + functions.length
     functions.push({ kind: 'grow', type: typeOf([I32], [I32]) })
   }
   const deferred = task ? module.start : null
   const entry = module.exports.find(({ name }) => name === admission.entry)
   if (entry !== undefined) {
-    entryStandIn = firstFunction + functions.length
+    entryWrapper = firstFunction + functions.length
     const type = module.functions[entry.index] as number
     // An entry point may be an imported function; call its metered wrapper then.
-    const charging = (index: number): number => standIns.get(index) ?? index
+    const charging = (index: number): number => wrappers.get(index) ?? index
     const start = deferred === null ? null : charging(deferred.index)
     functions.push({ kind: 'entry', type, target: charging(entry.index), start })
   }
@@ -119,8 +119,8 @@ export function planModule(module: Module, admission: Admission, resumable: bool
     types,
     functions,
     firstFunction,
-    standIns,
-    growStandIn,
+    wrappers,
+    growWrapper,
     globals,
     counters: { fuel, stack, slices },
     stackBudget,
@@ -128,7 +128,7 @@ export function planModule(module: Module, admission: Admission, resumable: bool
     stateWordsGlobal,
     state,
     savedBytesGlobal,
-    entryStandIn,
+    entryWrapper,
   }
 }
 

@@ -108,24 +108,24 @@ export function canonicalizeIfNaN(out: ByteWriter, shape: number, scratch: Scrat
  * Where the fuel counter currently lives: in the global (copied to `local` after a charge, unless that is −1), or only
  * in the local, inside a loop without calls.
  */
-export interface FuelPlace {
+export interface FuelLocation {
   readonly local: number
   readonly kept: 'global' | 'local'
 }
 
 /** fuel := fuel − cost. */
-export function charge(out: ByteWriter, globals: PassGlobals, cost: number, place: FuelPlace): void {
+export function charge(out: ByteWriter, globals: PassGlobals, cost: number, place: FuelLocation): void {
   readFuel(out, globals, place)
   out.u8(OP.i64Const).s32(cost).u8(OP.i64Sub)
   writeFuel(out, globals, place)
 }
 
-function readFuel(out: ByteWriter, globals: PassGlobals, place: FuelPlace): void {
+function readFuel(out: ByteWriter, globals: PassGlobals, place: FuelLocation): void {
   if (place.kept === 'local') out.u8(OP.localGet).u32(place.local)
   else out.u8(OP.globalGet).u32(globals.fuel)
 }
 
-function writeFuel(out: ByteWriter, globals: PassGlobals, place: FuelPlace): void {
+function writeFuel(out: ByteWriter, globals: PassGlobals, place: FuelLocation): void {
   if (place.kept === 'local') {
     out.u8(OP.localSet).u32(place.local)
     return
@@ -135,16 +135,16 @@ function writeFuel(out: ByteWriter, globals: PassGlobals, place: FuelPlace): voi
 }
 
 /** Writes fuel back to the global. */
-export function settleFuel(out: ByteWriter, globals: PassGlobals, local: number): void {
+export function storeFuel(out: ByteWriter, globals: PassGlobals, local: number): void {
   out.u8(OP.localGet).u32(local).u8(OP.globalSet).u32(globals.fuel)
 }
 
 /** Traps when the fuel is used up, and leaves the global negative. The end of a slice is ignored here. */
-export function checkFuel(out: ByteWriter, globals: PassGlobals, place: FuelPlace): void {
+export function checkFuel(out: ByteWriter, globals: PassGlobals, place: FuelLocation): void {
   out.u8(OP.localGet).u32(place.local)
   if (globals.slices !== null) out.u8(OP.globalGet).u32(globals.slices.reserve).u8(OP.i64Add)
   out.u8(OP.i64Const).u8(0).u8(OP.i64LtS).u8(OP.if).u8(EMPTY)
-  if (place.kept === 'local') settleFuel(out, globals, place.local)
+  if (place.kept === 'local') storeFuel(out, globals, place.local)
   out.u8(OP.unreachable).u8(OP.end)
 }
 
@@ -158,13 +158,13 @@ export function yieldPoint(
   globals: PassGlobals,
   slices: Slices,
   cost: number,
-  place: FuelPlace,
+  place: FuelLocation,
 ): void {
   out.u8(OP.i64Const).s32(cost)
   if (place.kept === 'local') {
     out.u8(OP.globalSet).u32(slices.loopCredit)
     out.u8(OP.globalGet).u32(globals.fuel).u8(OP.localGet).u32(place.local).u8(OP.i64Sub)
-    settleFuel(out, globals, place.local)
+    storeFuel(out, globals, place.local)
   }
   out.u8(OP.globalSet).u32(slices.globalCredit).u8(OP.call).u32(slices.yieldMarker)
 }
@@ -179,7 +179,7 @@ export function chargeLength(
   globals: PassGlobals,
   how: number,
   length: number,
-  place: FuelPlace,
+  place: FuelLocation,
 ): void {
   readFuel(out, globals, place)
   out.u8(OP.localGet).u32(length)

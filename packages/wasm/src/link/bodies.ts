@@ -1,10 +1,10 @@
 import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import type { FunctionType, Module } from '../module/model.ts'
-import { NAMING, walkBody } from './instructions.ts'
+import { INDEX_OPCODES, walkBody } from './instructions.ts'
 
 /** How indices in function bodies are remapped when linking. */
-export interface Renaming {
+export interface IndexMapping {
   readonly call: (index: number) => number
   readonly global: (index: number) => number
   /** Functions called instead of memory.size and memory.grow; null leaves them. */
@@ -14,7 +14,7 @@ export interface Renaming {
 }
 
 /** Encodes the module's own function bodies, each with its length, with remapped indices. */
-export function renameBodies(module: Module, renaming: Renaming): ByteWriter {
+export function remapBodies(module: Module, renaming: IndexMapping): ByteWriter {
   const code = new ByteWriter(module.bytes.byteLength + 1024)
   const one = new ByteWriter(4096)
   module.bodies.forEach(({ start, end }, index) => {
@@ -26,7 +26,7 @@ export function renameBodies(module: Module, renaming: Renaming): ByteWriter {
   return code
 }
 
-function renameBody(out: ByteWriter, reader: ByteReader, renaming: Renaming, leaving: Uint8Array): void {
+function renameBody(out: ByteWriter, reader: ByteReader, renaming: IndexMapping, leaving: Uint8Array): void {
   const { bytes } = reader
   let copied = reader.pos
   const put = (offset: number, opcode: number, index: number): void => {
@@ -35,26 +35,26 @@ function renameBody(out: ByteWriter, reader: ByteReader, renaming: Renaming, lea
   }
   walkBody(reader, (opcode, offset) => {
     switch (opcode) {
-      case NAMING.call:
+      case INDEX_OPCODES.call:
         put(offset, opcode, renaming.call(reader.u32()))
         out.bytes(leaving)
         return true
-      case NAMING.callIndirect:
+      case INDEX_OPCODES.callIndirect:
         reader.u32()
         reader.u32()
         out.range(bytes, copied, reader.pos).bytes(leaving)
         copied = reader.pos
         return true
-      case NAMING.globalGet:
-      case NAMING.globalSet:
+      case INDEX_OPCODES.globalGet:
+      case INDEX_OPCODES.globalSet:
         put(offset, opcode, renaming.global(reader.u32()))
         return true
-      case NAMING.memorySize:
-      case NAMING.memoryGrow: {
+      case INDEX_OPCODES.memorySize:
+      case INDEX_OPCODES.memoryGrow: {
         if (renaming.memory === null) return false
         reader.u32()
         const { size, grow } = renaming.memory
-        put(offset, NAMING.call, opcode === NAMING.memorySize ? size : grow)
+        put(offset, INDEX_OPCODES.call, opcode === INDEX_OPCODES.memorySize ? size : grow)
         return true
       }
       default:
@@ -76,7 +76,7 @@ const ZERO: ReadonlyMap<number, readonly number[]> = new Map([
 function leave(ended: number | null, { results }: FunctionType): Uint8Array {
   const out = new ByteWriter(32)
   if (ended === null) return out.view()
-  out.u8(NAMING.globalGet).u32(ended).u8(0x04).u8(0x40)
+  out.u8(INDEX_OPCODES.globalGet).u32(ended).u8(0x04).u8(0x40)
   for (const type of results) out.bytes(ZERO.get(type) ?? [])
   return out.u8(0x0f).u8(0x0b).view()
 }
@@ -92,8 +92,8 @@ export function functionsThatMayExit(module: Module, exit: number): ReadonlySet<
     const own = module.importedFunctions + body
     const reader = new ByteReader(module.bytes, start, end)
     walkBody(reader, (opcode) => {
-      if (opcode === NAMING.callIndirect && indirect.at(-1) !== own) indirect.push(own)
-      if (opcode !== NAMING.call) return false
+      if (opcode === INDEX_OPCODES.callIndirect && indirect.at(-1) !== own) indirect.push(own)
+      if (opcode !== INDEX_OPCODES.call) return false
       const callee = reader.u32()
       const known = callers.get(callee)
       if (known === undefined) callers.set(callee, [own])

@@ -3,7 +3,7 @@ import { refuse } from '../errors.ts'
 import { refuseInstruction } from '../opcodes/refused.ts'
 
 /** Instructions that contain a module-level index, which linking must remap. */
-export const NAMING = {
+export const INDEX_OPCODES = {
   call: 0x10,
   callIndirect: 0x11,
   globalGet: 0x23,
@@ -58,20 +58,20 @@ function skipImmediates(reader: ByteReader, opcode: number, offset: number): voi
       return
     case 0x0c:
     case 0x0d:
-    case NAMING.call:
+    case INDEX_OPCODES.call:
     case 0x20:
     case 0x21:
     case 0x22:
-    case NAMING.globalGet:
-    case NAMING.globalSet:
-    case NAMING.memorySize:
-    case NAMING.memoryGrow:
+    case INDEX_OPCODES.globalGet:
+    case INDEX_OPCODES.globalSet:
+    case INDEX_OPCODES.memorySize:
+    case INDEX_OPCODES.memoryGrow:
       reader.u32()
       return
     case 0x0e:
       for (let left = reader.u32() + 1; left > 0; left--) reader.u32()
       return
-    case NAMING.callIndirect:
+    case INDEX_OPCODES.callIndirect:
       reader.u32()
       reader.u32()
       return

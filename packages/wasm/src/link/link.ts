@@ -11,7 +11,7 @@ import {
   type ModuleImport,
   SECTION,
 } from '../module/model.ts'
-import { functionsThatMayExit, renameBodies } from './bodies.ts'
+import { functionsThatMayExit, remapBodies } from './bodies.ts'
 
 /** How a library is linked into a program. Names refer to functions unless stated otherwise. */
 export interface LinkPlan {
@@ -162,14 +162,14 @@ function writeCode(out: ByteWriter, own: Module, linked: Module, names: Names, p
     .filter(({ kind }) => kind === EXTERNAL_FUNCTION)
     .findIndex(({ module, name }) => module === plan.provides && name === plan.exit)
   const mayExit = exit < 0 ? new Set<number>() : functionsThatMayExit(own, exit)
-  const program = renameBodies(own, {
+  const program = remapBodies(own, {
     call: names.program,
     global: (index) => index,
     memory: { size: memoryFunction(plan.memory.size), grow: memoryFunction(plan.memory.grow) },
     ending: (body) => (mayExit.has(own.importedFunctions + body) ? ended : null),
   })
   const guard = plan.guard === undefined ? -1 : exported(linked, plan.guard, EXTERNAL_GLOBAL)
-  const library = renameBodies(linked, {
+  const library = remapBodies(linked, {
     call: names.library,
     global: (index) => length + (index === guard ? linked.globals.length : index),
     memory: null,

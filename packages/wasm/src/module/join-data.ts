@@ -1,11 +1,11 @@
 import { ByteReader } from '../binary/reader.ts'
-import { type SectionPlace, sectionsOf } from '../binary/sections.ts'
+import { type SectionRange, sectionsOf } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { LIMITS } from '../limits.ts'
 import { SECTION } from './model.ts'
 
 /** The limit of engines, which compilers therefore respect. */
-const MOST_SEGMENTS = 100_000
+const MAX_SEGMENTS = 100_000
 
 interface Segment {
   /** Memory address of the segment's first byte. */
@@ -23,11 +23,11 @@ interface Segment {
  *
  * @throws AskeeError `wasm/malformed`
  */
-export function withJoinedData(module: Uint8Array): Uint8Array {
+export function withMergedDataSegments(module: Uint8Array): Uint8Array {
   const sections = [...sectionsOf(module)]
   const data = sections.find(({ id }) => id === SECTION.data)
   if (data === undefined || sections.some(({ id }) => id === SECTION.dataCount)) return module
-  const segments = readApart(module, data)
+  const segments = readDisjointSegments(module, data)
   const excess = segments.length - LIMITS.dataSegments
   if (excess <= 0) return module
 
@@ -48,10 +48,10 @@ export function withJoinedData(module: Uint8Array): Uint8Array {
 }
 
 /** Returns the data segments sorted by address, or none if they overlap or an address is not constant. */
-export function readApart(module: Uint8Array, { start, end }: SectionPlace): readonly Segment[] {
+export function readDisjointSegments(module: Uint8Array, { start, end }: SectionRange): readonly Segment[] {
   const reader = new ByteReader(module, start, end)
   const count = reader.u32()
-  if (count > MOST_SEGMENTS) return []
+  if (count > MAX_SEGMENTS) return []
   const segments: Segment[] = []
   while (segments.length < count) {
     if (reader.u8() !== 0 || reader.u8() !== 0x41) return []

@@ -18,7 +18,7 @@ const EMPTY = 0x40
  *
  * @throws AskeeError `wasm/*`
  */
-export function pausingAt(task: Uint8Array, left: bigint): Uint8Array {
+export function withPauseAtFuel(task: Uint8Array, left: bigint): Uint8Array {
   const sections = [...sectionsOf(task)]
   const readerOf = (wanted: number): ByteReader => {
     const found = sections.find(({ id }) => id === wanted)

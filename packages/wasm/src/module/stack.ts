@@ -1,7 +1,7 @@
 import { ByteReader } from '../binary/reader.ts'
-import { type SectionPlace, sectionsOf } from '../binary/sections.ts'
+import { type SectionRange, sectionsOf } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
-import { readApart } from './join-data.ts'
+import { readDisjointSegments } from './join-data.ts'
 import { SECTION } from './model.ts'
 
 const PAGE_BYTES = 65_536
@@ -15,8 +15,8 @@ const VARIABLE = [0x7f, 1, 0x41]
 
 /** A stack that lies above the program's data and grows down towards it. */
 interface ExposedStack {
-  readonly memory: SectionPlace
-  readonly globals: SectionPlace
+  readonly memory: SectionRange
+  readonly globals: SectionRange
   readonly globalCount: number
   /** Offset of the global after the stack pointer. */
   readonly otherGlobals: number
@@ -60,13 +60,13 @@ function exposedStackOf(program: Uint8Array): ExposedStack | undefined {
     sections.find(({ id }) => id === wanted),
   )
   if (!places.every((place) => place !== undefined)) return undefined
-  const [memory, globals, code, data] = places as [SectionPlace, SectionPlace, SectionPlace, SectionPlace]
+  const [memory, globals, code, data] = places as [SectionRange, SectionRange, SectionRange, SectionRange]
 
   const reader = new ByteReader(program, globals.start, globals.end)
   const globalCount = reader.u32()
   if (VARIABLE.some((byte) => reader.u8() !== byte)) return undefined
   const top = reader.s32()
-  const last = readApart(program, data).at(-1)
+  const last = readDisjointSegments(program, data).at(-1)
   if (last === undefined || last.to > top) return undefined
   if (!PROLOGUE.test(Buffer.from(program.subarray(code.start, code.end)).toString('latin1'))) return undefined
   return { memory, globals, globalCount, otherGlobals: reader.pos, gap: top - last.to }

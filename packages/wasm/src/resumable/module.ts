@@ -59,7 +59,7 @@ export function resumableModule(module: Module, admission: Admission, sliceFuel:
     stepBody(runtime, {
       sliceFuel,
       memoryBytes,
-      run: plan.entryStandIn as number,
+      run: plan.entryWrapper as number,
       popFrame: firstHelper + HELPER.popFrame,
       dispatch: firstHelper + HELPER.dispatch,
       stateWords: plan.stateWordsGlobal as number,

@@ -5,10 +5,10 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { isRefusal } from '../errors.ts'
 import { instrument } from '../pass.ts'
-import type { PassAnswer, PassTask } from './messages.ts'
+import type { PassReply, PassTask } from './messages.ts'
 
 const { bytes, options } = workerData as PassTask
-let answer: PassAnswer
+let answer: PassReply
 const handOver: ArrayBuffer[] = []
 try {
   const instrumented = instrument(bytes, options)

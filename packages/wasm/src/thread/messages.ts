@@ -8,7 +8,7 @@ export interface PassTask {
 }
 
 /** The worker's reply. Errors lose their class between threads, so an admission error is sent as its fields. */
-export type PassAnswer =
+export type PassReply =
   | { readonly kind: 'instrumented'; readonly instrumented: Instrumented }
   | {
       readonly kind: 'refused'

@@ -12,9 +12,9 @@ export interface BodyContext {
   /** Null without a data count section. */
   readonly dataSegments: number | null
   /** Maps an imported function's index to that of its wrapper. Empty if nothing is wrapped. */
-  readonly standIns: ReadonlyMap<number, number>
+  readonly wrappers: ReadonlyMap<number, number>
   /** Index of the wrapper for memory.grow, or null. */
-  readonly growStandIn: number | null
+  readonly growWrapper: number | null
   /** Whether segments and the table may change: not in a task that is checkpointed between steps. */
   readonly tables: 'constant' | 'mutable'
   /** Whether operands may be saved at calls and loops. Those NaNs must be canonical, so that all engines save the same bytes. */

@@ -159,7 +159,7 @@ function callDirect(body: Body, offset: number): void {
   const type = context.types[context.functions[index] ?? -1]
   if (type === undefined) refuse('wasm/invalid', offset, `call of function ${index}, which does not exist,`)
   body.charge(C.call)
-  const standIn = context.standIns.get(index)
+  const standIn = context.wrappers.get(index)
   if (standIn !== undefined) body.tape.add(offset, EDIT.call, reader.pos - offset, standIn)
   applyCall(body, type, offset)
 }

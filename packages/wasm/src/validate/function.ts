@@ -135,10 +135,10 @@ function memorySize(body: Body, opcode: number, offset: number): void {
   }
   operands.pop(I32, offset)
   operands.push(I32)
-  if (context.growStandIn !== null) {
+  if (context.growWrapper !== null) {
     body.charge(C.call)
     body.noteCall()
-    body.tape.add(offset, EDIT.call, reader.pos - offset, context.growStandIn)
+    body.tape.add(offset, EDIT.call, reader.pos - offset, context.growWrapper)
     return
   }
   body.charge(C.memoryGrow)

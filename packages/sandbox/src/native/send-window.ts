@@ -1,7 +1,7 @@
 import { CHUNK_BYTES, WINDOW_BYTES } from './warden-frames.ts'
 
 /** Credit-based flow control for bytes sent to a runner. A control frame never waits behind more than one window. */
-export class TaskWindow {
+export class SendWindow {
   readonly #write: (chunk: Uint8Array) => void
   readonly #waiting: Uint8Array[] = []
   #room = WINDOW_BYTES

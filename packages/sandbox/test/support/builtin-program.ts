@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs'
 
 /** Performs the command given as input. */
 export async function run(input: Uint8Array): Promise<Uint8Array> {
-  const [wish, path = ''] = Buffer.from(input).toString().split(' ')
-  if (wish === 'throw') throw new Error('thrown')
-  if (wish === 'read') return readFileSync(path)
+  const [command, path = ''] = Buffer.from(input).toString().split(' ')
+  if (command === 'throw') throw new Error('thrown')
+  if (command === 'read') return readFileSync(path)
   const filled: Buffer[] = []
-  while (wish === 'fill') {
+  while (command === 'fill') {
     filled.push(Buffer.alloc(16 * 1024 * 1024, 1))
     await new Promise((resolve) => setTimeout(resolve, 5))
   }
-  if (wish === 'wait') await new Promise((resolve) => setTimeout(resolve, 60_000))
+  if (command === 'wait') await new Promise((resolve) => setTimeout(resolve, 60_000))
   return input
 }

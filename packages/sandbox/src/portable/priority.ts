@@ -3,7 +3,7 @@ import { setPriority } from 'node:os'
 import type { Milliseconds, Timers } from '@askee/core'
 
 /** Retry delay. Linux allows unprivileged users one change of session priority every 100 ms, system-wide. */
-const AGAIN: Milliseconds = 110
+const RETRY_DELAY: Milliseconds = 110
 const ATTEMPTS = 50
 
 /**
@@ -12,7 +12,7 @@ const ATTEMPTS = 50
  *
  * @param niceness 1 to 19
  */
-export function giveWay(timers: Timers, pid: number, niceness: number): void {
+export function lowerPriority(timers: Timers, pid: number, niceness: number): void {
   try {
     // Threads that are created later inherit it; a runner creates them all after its exec.
     setPriority(pid, niceness)
@@ -27,6 +27,6 @@ function beNiceSession(timers: Timers, pid: number, niceness: number, attempts: 
     writeFileSync(`/proc/${pid}/autogroup`, String(niceness))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EAGAIN' && attempts > 0)
-      timers.after(AGAIN, () => beNiceSession(timers, pid, niceness, attempts - 1))
+      timers.after(RETRY_DELAY, () => beNiceSession(timers, pid, niceness, attempts - 1))
   }
 }

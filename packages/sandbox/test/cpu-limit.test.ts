@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { type ChooseExecutorInit, chooseExecutor, holdsProcessorShare, locateNative } from '../src/index.ts'
+import { type ChooseExecutorInit, chooseExecutor, enforcesCpuLimit, locateNative } from '../src/index.ts'
 import { components } from './quiet-logger.ts'
 
 async function isHeldBy(init: ChooseExecutorInit): Promise<boolean> {
   const executor = chooseExecutor(components, init)
   await executor.start()
-  const holds = holdsProcessorShare(executor.describe())
+  const holds = enforcesCpuLimit(executor.describe())
   await executor.stop()
   return holds
 }
@@ -27,11 +27,11 @@ describe('enforcesCpuLimit', () => {
   it('GOV-7 considers only active layers', () => {
     const layer = (name: string, state: 'enforced' | 'missing') => ({ name, state, detail: '' })
     const base = { name: 'x', engine: 'v8', engineVersion: '0', tier: 'process', layers: [] } as const
-    expect(holdsProcessorShare(base)).toBe(false)
+    expect(enforcesCpuLimit(base)).toBe(false)
     const report = [layer('cgroup-cpu', 'missing'), layer('seccomp', 'enforced')]
-    expect(holdsProcessorShare({ ...base, report })).toBe(false)
+    expect(enforcesCpuLimit({ ...base, report })).toBe(false)
     for (const name of ['cgroup-cpu', 'duty-cycle', 'cpu-rate']) {
-      expect(holdsProcessorShare({ ...base, report: [layer(name, 'enforced')] })).toBe(true)
+      expect(enforcesCpuLimit({ ...base, report: [layer(name, 'enforced')] })).toBe(true)
     }
   })
 })

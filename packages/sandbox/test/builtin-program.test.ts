@@ -1,32 +1,35 @@
 import { utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { type ExecutionOutcome, type OwnProgramLimits, runOwnProgram } from '../src/index.ts'
+import { type BuiltinProgramLimits, type ExecutionOutcome, runBuiltinProgram } from '../src/index.ts'
 import { components } from './quiet-logger.ts'
 
 const MIB = 1024 * 1024
 const FOLDER = new URL('./support/', import.meta.url)
 /** Timeout. Like any task, the program gets little CPU time on a busy machine. */
-const PATIENCE = 120_000
+const TIMEOUT = 120_000
 
-/** Runs support/own-program.ts with a command and returns the outcome. */
-async function outcomeOf(wish: string, limits: Partial<OwnProgramLimits> = {}): Promise<ExecutionOutcome> {
-  const program = { module: new URL('own-program.ts', FOLDER).href, reads: [FOLDER.pathname], writes: [] }
-  const usual = { outputBytes: 1000, wallTime: PATIENCE, cpuPercent: 100, processBytes: 256 * MIB }
-  return (await runOwnProgram(components, program, utf8(wish), { ...usual, ...limits })).outcome
+/** Runs support/builtin-program.ts with a command and returns the outcome. */
+async function outcomeOf(
+  command: string,
+  limits: Partial<BuiltinProgramLimits> = {},
+): Promise<ExecutionOutcome> {
+  const program = { module: new URL('builtin-program.ts', FOLDER).href, reads: [FOLDER.pathname], writes: [] }
+  const usual = { outputBytes: 1000, wallTime: TIMEOUT, cpuPercent: 100, processBytes: 256 * MIB }
+  return (await runBuiltinProgram(components, program, utf8(command), { ...usual, ...limits })).outcome
 }
 
-describe('runOwnProgram', () => {
+describe('runBuiltinProgram', () => {
   it(
     'CMP-7 returns the output, reports exceptions as faults, and denies access to other files',
     async () => {
       const [returned, thrown, secret] = await Promise.all(
-        ['echo', 'throw', 'read /etc/hostname'].map((wish) => outcomeOf(wish)),
+        ['echo', 'throw', 'read /etc/hostname'].map((command) => outcomeOf(command)),
       )
       expect(returned?.kind === 'completed' && Buffer.from(returned.result.output).toString()).toBe('echo')
       expect(thrown).toMatchObject({ kind: 'fault', message: 'Error: thrown' })
       expect(secret).toMatchObject({ kind: 'fault', message: expect.stringContaining('restricted') })
     },
-    PATIENCE,
+    TIMEOUT,
   )
 
   it(
@@ -35,6 +38,6 @@ describe('runOwnProgram', () => {
       const [large, long] = await Promise.all([outcomeOf('fill'), outcomeOf('wait', { wallTime: 300 })])
       expect([large, long]).toMatchObject([{ code: 'fault/host-memory' }, { code: 'fault/wall-time' }])
     },
-    PATIENCE,
+    TIMEOUT,
   )
 })

@@ -20,7 +20,7 @@ const ON_V8 =
  * Runs each task on the engine that is expected to finish it sooner: V8 for large modules and long tasks, otherwise wasmtime, which
  * starts faster. It describes itself as wasmtime, and uses that for requests that ask for the described engine.
  */
-export class SoonestExecutor implements Executor {
+export class FastestEngineExecutor implements Executor {
   readonly #wasmtime: Executor
   readonly #startV8: () => Promise<Executor | null>
   /** CPU time of the last task of each module. Callers keep one copy of a module for all its tasks. */

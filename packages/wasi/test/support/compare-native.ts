@@ -2,7 +2,7 @@ import { utf8 } from '@askee/core'
 import { instrument } from '@askee/wasm'
 import { runInV8 } from '@askee/wasm/testing'
 import { expect } from 'vitest'
-import { describeInput, type ProgramOutput, prepareTask, readOutput } from '../../src/index.ts'
+import { encodeProgramInput, type ProgramOutput, prepareTask, readOutput } from '../../src/index.ts'
 import { compileBoth, runNative } from '../programs/compile.ts'
 
 const MEMORY = 256 * 1_048_576
@@ -20,13 +20,13 @@ function shown({ stdout, stderr, files, exitCode }: ProgramOutput): unknown {
 }
 
 /** Runs a program natively and as a task and compares the output. Skips with a message if its compiler is missing. */
-export async function expectSameAsAtHome(source: string, args: readonly string[]): Promise<void> {
+export async function expectSameAsNative(source: string, args: readonly string[]): Promise<void> {
   const programs = compileBoth(source)
   if (programs === undefined) return console.warn(`${source}: no compiler here`)
   const stdin = utf8('To be, or not to be:\nthat is the question\r\n'.repeat(50))
   const { module } = await prepareTask(programs.wasi, { memoryBytes: MEMORY, input: 'described' })
   const { bytes } = instrument(module, { maxMemoryBytes: MEMORY })
-  const input = describeInput({
+  const input = encodeProgramInput({
     args: ['program', ...args],
     env: ENV,
     stdin,

@@ -5,7 +5,7 @@ const FEATURES = { bulk_memory: true, simd: true, mutable_globals: true, multi_v
 const INSTRUCTION = /^\s+([a-z][a-z0-9_]*(?:\.[a-z0-9_]+)*)/gm
 
 /** Instruction statistics of modules, from an independent disassembler. */
-export class Census {
+export class InstructionStats {
   readonly #modules: { bytes: number; instructions: number }[] = []
   /** Number of modules that contain each instruction. */
   readonly #holders = new Map<string, number>()

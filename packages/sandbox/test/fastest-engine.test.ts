@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { FastestEngineExecutor } from '../src/fastest-engine.ts'
 import {
   createNativeExecutor,
   createPortableExecutor,
@@ -6,8 +7,7 @@ import {
   type Executor,
   locateNative,
 } from '../src/index.ts'
-import { SoonestExecutor } from '../src/soonest.ts'
-import { outcomeOf, type RequestChanges, runTask, told } from '../src/testing/index.ts'
+import { formatOutcome, outcomeOf, type RequestChanges, runTask } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { hurryHeld } from './support/hurry.ts'
 
@@ -29,7 +29,7 @@ describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
     },
   }
   const create = () =>
-    new SoonestExecutor(createNativeExecutor(components, { binaries: binaries as never }), async () => {
+    new FastestEngineExecutor(createNativeExecutor(components, { binaries: binaries as never }), async () => {
       if (isV8Here) await v8.start()
       return isV8Here ? v8 : null
     })
@@ -44,7 +44,7 @@ describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
   /** Whether V8 ran the task. */
   async function isOnV8(module: Uint8Array, changes: RequestChanges = {}, on: Executor = executor) {
     onV8 = 0
-    expect(told(await outcomeOf(on, module, changes))).toMatch(/^00000000 null \d+$/)
+    expect(formatOutcome(await outcomeOf(on, module, changes))).toMatch(/^00000000 null \d+$/)
     return onV8 === 1
   }
 

@@ -1,16 +1,16 @@
 import type { Milliseconds } from '@askee/core'
 
 /** State of the CPU throttle: the remaining CPU time, and whether tasks are paused until it is replenished. */
-export interface Pace {
+export interface ThrottleState {
   /** Remaining CPU time. Negative if the tasks have used too much. */
   readonly credit: Milliseconds
   readonly stands: boolean
 }
 
 /** Maximum credit, which bounds bursts. */
-const MOST: Milliseconds = 100
+const MAX_CREDIT: Milliseconds = 100
 
-export const FRESH_PACE: Pace = { credit: 0, stands: false }
+export const INITIAL_THROTTLE: ThrottleState = { credit: 0, stands: false }
 
 /**
  * Advances the CPU throttle, a token bucket over measured CPU time. Excess use in one period is repaid in the following
@@ -22,12 +22,12 @@ export const FRESH_PACE: Pace = { credit: 0, stands: false }
  *
  * @param processors average number of cores that they may use; may be fractional
  */
-export function nextPace(
-  { credit }: Pace,
+export function nextThrottleState(
+  { credit }: ThrottleState,
   elapsed: Milliseconds,
   spent: Milliseconds,
   processors: number,
-): Pace {
-  const left = Math.min(MOST * processors, credit + elapsed * processors - spent)
+): ThrottleState {
+  const left = Math.min(MAX_CREDIT * processors, credit + elapsed * processors - spent)
   return { credit: left, stands: left <= 0 }
 }

@@ -10,16 +10,16 @@ import { expectConfiguration } from '../hello.ts'
 import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
-import { freezeWithOthers } from '../task-process.ts'
+import { registerWithFreezer } from '../task-process.ts'
 import { WarmRunners } from '../warm-runners.ts'
 import { basicPolicy, type PolicyInit, policyOf } from './policy.ts'
-import { ProgramStarter, type StartProgram, startHere } from './program-starter.ts'
+import { ProgramStarter, type StartProgram, startDirectly } from './program-starter.ts'
 import type { WardenReport } from './warden-frames.ts'
 import type { WardenProcess } from './warden-process.ts'
 import { expectTier, startWarden } from './warden-start.ts'
 
 /** Options common to all executors that run under a warden. */
-export interface HeldExecutorInit {
+export interface WardenExecutorInit {
   /** Minimum containment tier; `start` fails below it. Default `process`. `describe()` reports the actual tier. */
   readonly tier?: ContainmentTier
   /** Parent cgroup (v2) for tasks. Default: the cgroup of this process. */
@@ -37,7 +37,7 @@ export interface HeldExecutorInit {
 }
 
 /** An engine that runs under the warden. */
-export interface HeldEngine {
+export interface SandboxedEngine {
   /** Name of the executor. */
   readonly name: string
   readonly engine: EngineDescription['engine']
@@ -69,20 +69,20 @@ interface Started {
  * Runs each task in an engine under its own warden (native-sandbox/). The tier is the one reported at start-up, and a
  * task that would get a weaker tier is not run.
  */
-export class HeldExecutor implements Executor {
+export class WardenExecutor implements Executor {
   readonly #components: TaskExecutionComponents
   readonly #warden: string
-  readonly #engine: HeldEngine
-  readonly #init: HeldExecutorInit
-  readonly #start: StartProgram = process.platform === 'linux' ? new ProgramStarter().start : startHere
+  readonly #engine: SandboxedEngine
+  readonly #init: WardenExecutorInit
+  readonly #start: StartProgram = process.platform === 'linux' ? new ProgramStarter().start : startDirectly
   #started: Started | null = null
 
   /** @param warden path of the warden binary */
   constructor(
     components: TaskExecutionComponents,
     warden: string,
-    engine: HeldEngine,
-    init: HeldExecutorInit,
+    engine: SandboxedEngine,
+    init: WardenExecutorInit,
   ) {
     this.#components = components
     this.#warden = warden
@@ -160,7 +160,7 @@ export class HeldExecutor implements Executor {
     const { process, ready } = startWarden(this.#components.timers, {
       // Start it directly, because it may need to move its parent, the agent, into a separate cgroup. Later processes
       // inherit that.
-      start: startHere,
+      start: startDirectly,
       warden: this.#warden,
       // Request less than one core, so that the report also covers the CPU limit.
       policy: `${basicPolicy(this.#policyInit('process', lines))}\ncpu-percent 50`,
@@ -201,9 +201,9 @@ export class HeldExecutor implements Executor {
         series === undefined ? undefined : warm.next({ series, module, limits, policy }, resumeFrom),
       serve: (warden, request, policy) => {
         this.#engine.used(hello, request)
-        freezeWithOthers(freezer, warden, 'warden')
+        registerWithFreezer(freezer, warden, 'warden')
         const { series, module, limits } = request
-        if (series === undefined || !warden.servesAgain) return warden
+        if (series === undefined || !warden.isReusable) return warden
         return warm.serve(warden, { series, module, limits, policy })
       },
     })

@@ -11,7 +11,7 @@ const NICENESS = 19
 const FUEL = 1n as Fuel
 
 /** A built-in function that needs too much time or memory to run in the agent's process. */
-export interface OwnProgram {
+export interface BuiltinProgram {
   /** Module that exports `run(input: Uint8Array): Promise<Uint8Array>`, as a URL. */
   readonly module: string
   /** Directories that the program may read. `writes` lists those that it may write. */
@@ -19,7 +19,7 @@ export interface OwnProgram {
   readonly writes: readonly string[]
 }
 
-export type OwnProgramLimits = Required<
+export type BuiltinProgramLimits = Required<
   Pick<ExecutionLimits, 'outputBytes' | 'wallTime' | 'cpuPercent' | 'processBytes'>
 >
 
@@ -29,11 +29,11 @@ export type OwnProgramLimits = Required<
  *
  * @throws AskeeError `sandbox/start`
  */
-export async function runOwnProgram(
+export async function runBuiltinProgram(
   components: TaskExecutionComponents,
-  { module, reads, writes }: OwnProgram,
+  { module, reads, writes }: BuiltinProgram,
   input: Uint8Array,
-  limits: OwnProgramLimits,
+  limits: BuiltinProgramLimits,
 ): Promise<Execution> {
   const { timers } = components
   const flags = [

@@ -1,0 +1,19 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
+/** @deprecated Use {@link createSandboxedV8Executor}. */
+export { createSandboxedV8Executor as createHeldV8Executor } from './v8/executor.ts'
+/** @deprecated Use {@link SandboxedV8ExecutorInit}. */
+export type { SandboxedV8ExecutorInit as HeldV8ExecutorInit } from './v8/executor.ts'
+/** @deprecated Use {@link enforcesCpuLimit}. */
+export { enforcesCpuLimit as holdsProcessorShare } from './cpu-limit.ts'
+/** @deprecated Use {@link INITIAL_THROTTLE}. */
+export { INITIAL_THROTTLE as FRESH_PACE } from './throttle.ts'
+/** @deprecated Use {@link nextThrottleState}. */
+export { nextThrottleState as nextPace } from './throttle.ts'
+/** @deprecated Use {@link ThrottleState}. */
+export type { ThrottleState as Pace } from './throttle.ts'
+/** @deprecated Use {@link BuiltinProgram}. */
+export type { BuiltinProgram as OwnProgram } from './portable/builtin-program.ts'
+/** @deprecated Use {@link BuiltinProgramLimits}. */
+export type { BuiltinProgramLimits as OwnProgramLimits } from './portable/builtin-program.ts'
+/** @deprecated Use {@link runBuiltinProgram}. */
+export { runBuiltinProgram as runOwnProgram } from './portable/builtin-program.ts'
