@@ -1,5 +1,5 @@
-//! The main thread's stack. On Linux the warden's limit says how large it is; elsewhere the program itself does.
-//! The engine lets a task use half of it at most.
+//! Sets the main thread's stack size. On Linux the warden's rlimit sets it; elsewhere the binary
+//! does. The engine lets a task use at most half of it.
 
 use std::env::var;
 

@@ -1,4 +1,4 @@
-//! Compiles one module for somebody else: MODULE in, COMPILED or FAULT out.
+//! Compile mode: reads one MODULE frame and replies with COMPILED or FAULT.
 
 use crate::fault::{Fault, FaultCode};
 use crate::frames::{self, COMPILED, MODULE};
@@ -14,7 +14,7 @@ pub fn serve() -> i32 {
 
 fn compile() -> Result<Vec<u8>, Fault> {
     let engine = engine::create().map_err(|text| Fault::new(FaultCode::Engine, text))?;
-    // Compiling needs memory and the two pipes: the last filter fits it too.
+    // Compiling needs only memory and the two pipes, so the final seccomp filter applies here too.
     seal::for_compiling().map_err(|text| Fault::new(FaultCode::Engine, text))?;
     let (_, module) = frames::read(&[MODULE])?;
     engine.precompile_module(&module).map_err(|error| Fault::new(FaultCode::Module, format!("{error:#}")))

@@ -1,6 +1,7 @@
-//! What the runner is told while a task runs: how much time went by, and whether to stop between two steps.
+//! Signals to a running task: timer ticks, and requests to stop between two steps.
 //!
-//! Under a warden this is a page of memory that only the warden can write: no call, no clock. Alone, two threads do it.
+//! Under a warden they come from a shared page that only the warden can write, so no system call or
+//! clock is needed. Without a warden, two threads provide them.
 
 use std::io::Read;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -16,7 +17,7 @@ pub struct Control {
 }
 
 impl Control {
-    /// The warden's page, at descriptor 3.
+    /// Maps the warden's control page from descriptor 3.
     #[cfg(any(target_os = "linux", target_os = "macos"))]
     pub fn of_warden() -> Result<Self, String> {
         use std::ffi::{c_int, c_void};
@@ -33,12 +34,13 @@ impl Control {
                 offset: i64,
             ) -> *mut c_void;
         }
-        // SAFETY: a new mapping for reading; shared, so that the warden's writes show.
+        // SAFETY: creates a new read-only mapping. It is shared, so the warden's writes are
+        // visible.
         let page = unsafe { mmap(std::ptr::null_mut(), 4096, 1, 1, PLACE, 0) };
         if page as isize == -1 {
             return Err(format!("the control page: {}", std::io::Error::last_os_error()));
         }
-        // SAFETY: the warden gave it to us; nobody else uses it.
+        // SAFETY: the warden passed this descriptor, and nothing else uses it.
         drop(unsafe { File::from_raw_fd(PLACE) });
         let page = page.cast::<u32>();
         // SAFETY: mapped until the process ends, aligned, and only ever loaded from.
@@ -46,7 +48,7 @@ impl Control {
         Ok(Self { ticks, suspend, last_tick: 0, is_asked: false })
     }
 
-    /// The warden's page, behind the handle whose number is the second argument.
+    /// Maps the warden's control page from the handle given as the second argument.
     #[cfg(target_os = "windows")]
     pub fn of_warden() -> Result<Self, String> {
         use std::ffi::c_void;
@@ -63,7 +65,7 @@ impl Control {
         if page.is_null() {
             return Err(format!("the control page: {}", std::io::Error::last_os_error()));
         }
-        // SAFETY: the warden gave it to us; nobody else uses it.
+        // SAFETY: the warden passed this handle, and nothing else uses it.
         drop(unsafe { OwnedHandle::from_raw_handle(mapping) });
         let page = page.cast::<u32>();
         // SAFETY: mapped until the process ends, aligned, and only ever loaded from.
@@ -71,7 +73,7 @@ impl Control {
         Ok(Self { ticks, suspend, last_tick: 0, is_asked: false })
     }
 
-    /// From here on standard input belongs to a thread: anything on it is SUSPEND, its end is ours.
+    /// Hands stdin to a thread: any input means SUSPEND, and end of file ends the process.
     pub fn of_threads() -> Self {
         static TICKS: AtomicU32 = AtomicU32::new(0);
         static SUSPEND: AtomicU32 = AtomicU32::new(0);
@@ -91,7 +93,7 @@ impl Control {
         Self { ticks: &TICKS, suspend: &SUSPEND, last_tick: 0, is_asked: false }
     }
 
-    /// Whether a tenth of a second went by since the last time this was true.
+    /// Whether 100 ms have passed since this last returned true.
     pub fn is_time(&mut self) -> bool {
         let tick = self.ticks.load(Ordering::Relaxed);
         let is_time = tick != self.last_tick;

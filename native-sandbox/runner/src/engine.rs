@@ -1,13 +1,15 @@
-//! How wasmtime is set up: what admission lets through, nothing more, and nothing that depends on time.
+//! The wasmtime configuration: only the features that admission allows, and nothing that depends on
+//! time.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use wasmtime::{Config, Engine, OptLevel, Strategy};
 
-/// Native stack for a task. The accounting of packages/wasm lets it use a fraction; beyond it is a fault of the engine.
+/// Native stack size for a task. The stack budget of packages/wasm allows only a fraction of it, so
+/// an overflow is an engine fault.
 const STACK_BYTES: usize = 8 * 1024 * 1024;
 const GIB: u64 = 1024 * 1024 * 1024;
 
-/// @throws when this processor cannot run wasmtime's code
+/// Creates the engine. Fails if this CPU cannot run wasmtime's code.
 pub fn create() -> Result<Engine, String> {
     let mut config = Config::new();
     config
@@ -26,13 +28,14 @@ pub fn create() -> Result<Engine, String> {
         .wasm_extended_const(false)
         .wasm_custom_page_sizes(false)
         .wasm_wide_arithmetic(false)
-        // Fuel is injected by the pass; interruption is the operating system's.
+        // The pass injects fuel metering, and the operating system handles interruption.
         .consume_fuel(false)
         .epoch_interruption(false)
         .max_wasm_stack(STACK_BYTES)
-        // A trap is a hardware fault whose handler ends in rt_sigreturn, which the last filter allows.
+        // A trap is a hardware fault whose handler ends in rt_sigreturn, which the final seccomp
+        // filter allows.
         .signals_based_traps(true)
-        // On macOS by signals as well: no Mach port and no second thread for them.
+        // Use signals on macOS too, which avoids a Mach port and an extra thread.
         .macos_use_mach_ports(false)
         // The whole of 32-bit addressing is reserved, not committed: no bounds checks, no moving when memory grows.
         .memory_reservation(4 * GIB)
@@ -40,12 +43,13 @@ pub fn create() -> Result<Engine, String> {
         // Copy-on-write images would need memfd_create.
         .memory_init_cow(false)
         .native_unwind_info(false)
-        // Tells a division's overflow from a conversion's.
+        // Needed to distinguish division overflow from conversion overflow.
         .generate_address_map(true);
     Engine::new(&config).map_err(|error| format!("{error:#}"))
 }
 
-/// Payload of HELLO: protocol version, then engine, version, and a hash of all that makes compiled code differ.
+/// Payload of HELLO: protocol version, engine name and version, and a hash of all settings that
+/// affect compiled code.
 pub fn hello(engine: &Engine) -> Vec<u8> {
     let mut hasher = DefaultHasher::new();
     engine.precompile_compatibility_hash().hash(&mut hasher);

@@ -1,4 +1,4 @@
-//! Tasks of one module, one after the other: loaded, started, and their ends told.
+//! Loads one module, runs its tasks one after another, and reports their outcomes.
 
 use crate::control::Control;
 use crate::fault::{Fault, FaultCode};
@@ -11,7 +11,7 @@ use crate::{Mode, engine, seal};
 use std::io::{Read, stdin};
 use wasmtime::{Engine, Instance, Memory, Module, Store, Trap, TypedFunc};
 
-/// Value of `askee_stack` after a growth of memory that this machine refused.
+/// Value of `askee_stack` after the host failed a `memory.grow`.
 const HOST_SHORTAGE: i32 = i32::MIN;
 
 enum Entry {
@@ -29,13 +29,13 @@ struct Loaded {
     entry: Entry,
 }
 
-/// How an instance came out: a trap in an active segment is an answer, and there is no instance then.
+/// Outcome of instantiation. A trap in an active segment is a task result, and leaves no instance.
 enum Start {
     Loaded(Box<Loaded>),
     Trapped(TrapCode),
 }
 
-/// What a task ended with.
+/// How a task ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Ending {
     Result,
@@ -46,7 +46,7 @@ pub fn serve(mode: Mode) -> i32 {
     if let Err(fault) = serve_one(mode) {
         fault.send();
     }
-    // Nothing is left to do, and threads of the direct mode may wait for ever.
+    // Exit directly, because the threads of direct mode may block forever.
     seal::end(0)
 }
 
@@ -66,7 +66,8 @@ fn serve_one(mode: Mode) -> Result<(), Fault> {
     let module = match mode {
         Mode::Confined => {
             let (_, compiled) = frames::read(&[COMPILED])?;
-            // SAFETY: the warden hands over only what its own compiling child made, or carries the agent's MAC.
+            // SAFETY: the warden passes only code that its own compiler child produced or that
+            // carries the agent's MAC.
             let module = unsafe { Module::deserialize(&engine, &compiled) };
             Some(module.map_err(|error| failed(format!("{error:#}")))?)
         }
@@ -86,7 +87,7 @@ fn serve_one(mode: Mode) -> Result<(), Fault> {
     }
     loop {
         let (_, input) = frames::read(&[INPUT])?;
-        // Memory, tables and globals of the task before went with its instance.
+        // The previous task's memory, tables and globals were dropped with its instance.
         let start = match first.take() {
             Some(start) => start,
             None => load_module(&engine, &module, &task)?,
@@ -106,7 +107,7 @@ fn serve_one(mode: Mode) -> Result<(), Fault> {
                 control = loaded.store.into_data().control;
             }
         }
-        // Alone, standard input belongs to a thread by now.
+        // Without a warden, a thread owns stdin by now.
         if mode == Mode::Direct {
             return Ok(());
         }
@@ -133,7 +134,8 @@ fn load_module(engine: &Engine, module: &Module, task: &Task) -> Result<Start, F
             let code = traps::code_of(&error, &task.module);
             return code.map(Start::Trapped).ok_or_else(|| Fault::new(FaultCode::Engine, format!("{error:#}")));
         }
-        // Its imports are right and it was compiled: what is left is that something could not be allocated.
+        // The module compiled and its imports are valid, so the only remaining cause is a failed
+        // allocation.
         Err(error) => return Err(Fault::memory(format!("{error:#}"))),
     };
     let memory = instance.get_memory(&mut store, "memory").ok_or_else(|| wrong("expected a memory".to_owned()))?;
@@ -181,7 +183,7 @@ fn stop_at_of(go: Vec<u8>) -> Option<u64> {
 fn run(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>, mode: Mode) -> Result<Ending, Fault> {
     let ended = loop {
         match drive(loaded, task, stop_at) {
-            // Without a warden, standard input belongs to a thread by now.
+            // Without a warden, a thread owns stdin by now.
             Ok(Stop::Due) if mode == Mode::Confined => stop_at = stop_at_of(frames::read(&[GO])?.1),
             Ok(Stop::Due | Stop::Suspended) => return Ok(Ending::Checkpoint),
             Ok(Stop::MemoryLimit) => {
@@ -222,7 +224,8 @@ fn drive(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>) -> Result<S
             return Ok(Stop::MemoryLimit);
         }
         host::progress(&mut loaded.store);
-        // Like SUSPEND it counts once: a state that is too large is not tried again at every step.
+        // Like SUSPEND, `stop_at` applies once, so that an oversized state is not retried at every
+        // step.
         let is_due = stop_at.take_if(|fuel| host::fuel_used(&mut loaded.store) >= *fuel).is_some();
         let control = loaded.store.data_mut().control.as_mut();
         let is_suspended = control.is_some_and(Control::is_suspended);
@@ -234,7 +237,7 @@ fn drive(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>) -> Result<S
     }
 }
 
-/// What the counters say goes before what the engine says.
+/// Returns the trap code. The fuel and stack counters take precedence over the engine's error.
 fn end_code(loaded: &mut Loaded, error: Option<wasmtime::Error>, module: &[u8]) -> Result<u8, Fault> {
     let stack = loaded.counters.stack.get(&mut loaded.store).i32().unwrap_or(0);
     if stack == HOST_SHORTAGE {

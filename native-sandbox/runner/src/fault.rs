@@ -1,4 +1,4 @@
-//! Why this machine could not do the work. Never an answer of the task.
+//! Faults: reasons why this machine could not run a task. A fault is never a task result.
 
 use crate::frames::{self, FAULT};
 

@@ -13,17 +13,17 @@ pub const PROGRESS: u8 = 7;
 pub const LOG: u8 = 8;
 pub const RESULT: u8 = 9;
 pub const FAULT: u8 = 10;
-/// Of the warden: a compiled module.
+/// From the warden: a compiled module.
 pub const COMPILED: u8 = 32;
-/// To the warden: the last filter is on.
+/// To the warden: the final seccomp filter is installed.
 pub const READY: u8 = 33;
-/// Of the warden: a module to compile.
+/// From the warden: a module to compile.
 pub const MODULE: u8 = 34;
 
 pub const MAX_CHECKPOINT_BYTES: usize = 4095 * MIB;
 const MIB: usize = 1024 * 1024;
 const START: [u8; 3] = [0x41, 0x4b, 1];
-/// Exit code for a parent that does not keep to the rules.
+/// Exit code used when the parent violates the protocol.
 const BROKEN_RULE: i32 = 2;
 
 fn cap(kind: u8) -> usize {
@@ -68,7 +68,7 @@ pub fn read_payload(length: usize) -> Result<Vec<u8>, Fault> {
     }
 }
 
-/// Writes one frame. Ends the process when nobody reads.
+/// Writes one frame. Ends the process if the pipe is closed.
 pub fn write(kind: u8, parts: &[&[u8]]) {
     let length: usize = parts.iter().map(|part| part.len()).sum();
     begin(kind, length);

@@ -1,4 +1,4 @@
-//! The four functions a task may import, and what they keep.
+//! The four host functions that a task may import, and their state.
 
 use crate::control::Control;
 use crate::frames::{self, LOG, PROGRESS};
@@ -6,10 +6,10 @@ use crate::traps::TrapCode;
 use wasmtime::{AsContext, AsContextMut, Caller, Extern, Func, Global, Memory, Module, Store, Val};
 
 const MOST_LOG_LINE: usize = 4096;
-/// What a shorter line counts for, so that empty lines are no flood.
+/// Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines.
 const LEAST_LOG_CHARGE: usize = 16;
 
-/// The task's own fault, raised by a host function.
+/// A trap that a host function raises because of the task's own behavior.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HostTrap(pub TrapCode);
 
@@ -25,7 +25,7 @@ impl std::error::Error for HostTrap {}
 #[derive(Clone, Copy)]
 pub struct Counters {
     pub fuel: Global,
-    /// Of a resumable task: the fuel beyond the current slice.
+    /// In a resumable task, the fuel beyond the current slice.
     pub reserve: Option<Global>,
     pub stack: Global,
 }
@@ -57,7 +57,7 @@ pub fn fuel_used(store: &mut impl AsContextMut<Data = Host>) -> u64 {
     u64::try_from(used.clamp(0, i128::from(host))).unwrap_or(0)
 }
 
-/// Says PROGRESS when it is time. Processor time and memory are for the warden to tell.
+/// Sends PROGRESS if it is due. The warden reports CPU time and memory.
 pub fn progress(store: &mut impl AsContextMut<Data = Host>) {
     let mut context = store.as_context_mut();
     if context.data_mut().control.as_mut().is_some_and(Control::is_time) {
@@ -86,7 +86,8 @@ fn trap(code: TrapCode) -> wasmtime::Error {
     HostTrap(code).into()
 }
 
-/// The bytes a task names, and the host beside them. Both numbers are unsigned; their sum may pass 2^32.
+/// Returns a range of the task's memory and the host state. Both numbers are unsigned, and their
+/// sum may exceed 2^32.
 fn range<'a>(
     caller: &'a mut Caller<'_, Host>,
     pointer: u32,
@@ -124,7 +125,7 @@ fn output_write(mut caller: Caller<'_, Host>, pointer: u32, length: u32) -> Resu
     if host.output.len() + source.len() > host.output_limit {
         return Err(trap(TrapCode::OutputTooLarge));
     }
-    // Not a trap: this machine's shortage is no answer of the task.
+    // A failed allocation on the host is a fault, not a trap.
     host.output.try_reserve(source.len())?;
     host.output.extend_from_slice(source);
     progress(&mut caller);

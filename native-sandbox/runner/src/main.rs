@@ -1,7 +1,7 @@
-//! One task in wasmtime. Speaks FRAMES.md on standard input and output, and nothing else.
+//! Runs tasks in wasmtime, using only the protocol of FRAMES.md on stdin and stdout.
 //!
-//! Started by the warden as `confined` (run a module that was compiled elsewhere) or `compile` (compile one module);
-//! without an argument it does both by itself, held by nothing but the process it is in.
+//! The warden starts it as `confined` (run a precompiled module) or `compile` (compile one module).
+//! Without an argument it does both, with no containment other than its own process.
 
 mod compile;
 mod control;
@@ -22,7 +22,7 @@ use std::process::exit;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mode {
-    /// Under a warden: the module comes compiled, the last filter is put on.
+    /// Under a warden: the module arrives compiled, and the final seccomp filter is installed.
     Confined,
     Direct,
 }
@@ -33,12 +33,12 @@ fn main() {
     match arguments.as_slice() {
         [] => exit(execute::serve(Mode::Direct)),
         ["confined"] => exit(execute::serve(Mode::Confined)),
-        // Not the library's exit: it makes calls that the last filter answers with death, in the system's log too.
+        // Avoid libc's exit: the final seccomp filter would kill its system calls and log them.
         ["compile"] => seal::end(compile::serve()),
         // The number of the control page's handle.
         #[cfg(target_os = "windows")]
         ["confined", _] => exit(execute::serve(Mode::Confined)),
-        // Seconds of processor time.
+        // The CPU time limit in seconds.
         #[cfg(target_os = "macos")]
         ["compile", _] => seal::end(compile::serve()),
         _ => exit(2),

@@ -1,4 +1,5 @@
-//! The state of a stepwise task between two steps, as FRAMES.md writes it: the same bytes as the portable runner's.
+//! Saves and restores a stepwise task's state in the format of FRAMES.md, byte for byte as the
+//! portable runner does.
 
 use crate::fault::{Fault, FaultCode};
 use crate::frames::{self, CHECKPOINT, MAX_CHECKPOINT_BYTES};
@@ -9,9 +10,9 @@ use wasmtime::{Global, Instance, Memory, Store, TypedFunc};
 const PAGE_BYTES: usize = 65_536;
 const BLOCK_BYTES: usize = 4096;
 
-/// The globals of a stepwise task, as the words that the pass makes of them, bit for bit.
+/// Access to a stepwise task's globals, as the 64-bit words that the determinism pass exposes.
 pub struct Words {
-    /// How many the task has at its start, and the global that says how many it has now.
+    /// The number of words when the task starts. The current number is in an exported global.
     minimum: u32,
     count: Global,
     get: TypedFunc<u32, u64>,
@@ -19,7 +20,7 @@ pub struct Words {
 }
 
 impl Words {
-    /// `None` for a module that the pass gave no such functions: it cannot be checkpointed.
+    /// Returns `None` if the module has no state accessors and so cannot be checkpointed.
     pub fn find(store: &mut Store<Host>, instance: &Instance, minimum: u32) -> Option<Self> {
         let count = instance.get_global(&mut *store, "askee_state_words")?;
         let get = instance.get_typed_func(&mut *store, "askee_state_get").ok()?;
@@ -28,7 +29,7 @@ impl Words {
     }
 }
 
-/// Fuel used, and the words.
+/// Encodes the fuel used and the state words.
 fn encode_scalars(store: &mut Store<Host>, words: &Words) -> Result<Vec<u8>, wasmtime::Error> {
     let mut out = host::fuel_used(store).to_le_bytes().to_vec();
     let count = words.count.get(&mut *store).i32().unwrap_or(0) as u32;
@@ -56,7 +57,7 @@ fn find_runs(memory: &[u8]) -> Vec<(usize, usize)> {
     runs
 }
 
-/// Sends CHECKPOINT; false, and nothing sent, when the state is over the cap.
+/// Sends CHECKPOINT. Returns false and sends nothing if the state exceeds the size limit.
 pub fn write(store: &mut Store<Host>, words: &Words, memory: Memory) -> Result<bool, wasmtime::Error> {
     let start = encode_scalars(store, words)?;
     let output = &store.data().output;

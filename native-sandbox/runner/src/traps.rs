@@ -1,4 +1,4 @@
-//! How wasmtime's traps are called in docs/determinism.md.
+//! Maps wasmtime's traps to the trap codes of docs/determinism.md.
 
 use crate::host::HostTrap;
 use wasmtime::{Trap, WasmBacktrace};
@@ -22,9 +22,10 @@ pub enum TrapCode {
 /// `i32.div_s` to `i32.rem_u` and the same for 64 bits.
 const DIVISIONS: [u8; 4] = [0x6d, 0x6e, 0x7f, 0x80];
 
-/// The trap that `error` is, or `None` when it is none of the task's doing (stack of the engine, its own failures).
+/// Returns the trap code for `error`, or `None` if the task did not cause it (native stack overflow
+/// or engine failure).
 ///
-/// @param module the bytes that were compiled: at the trap's offset stands the instruction
+/// `module` is the compiled bytes, in which the trapping instruction is looked up by offset.
 pub fn code_of(error: &wasmtime::Error, module: &[u8]) -> Option<TrapCode> {
     if let Some(HostTrap(code)) = error.downcast_ref::<HostTrap>() {
         return Some(*code);
@@ -36,7 +37,8 @@ pub fn code_of(error: &wasmtime::Error, module: &[u8]) -> Option<TrapCode> {
         Trap::IndirectCallToNull | Trap::BadSignature => Some(TrapCode::IndirectCallMismatch),
         Trap::IntegerDivisionByZero => Some(TrapCode::DivideByZero),
         Trap::BadConversionToInteger => Some(TrapCode::InvalidConversion),
-        // wasmtime calls a float too large for an integer by the same name as the least integer divided by −1.
+        // wasmtime reports both an out-of-range float conversion and `MIN / -1` as integer
+        // overflow.
         Trap::IntegerOverflow => {
             let offset = error.downcast_ref::<WasmBacktrace>()?.frames().first()?.module_offset()?;
             let is_division = DIVISIONS.contains(module.get(offset)?);

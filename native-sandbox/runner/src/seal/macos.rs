@@ -1,13 +1,14 @@
-//! Into the sandbox, before a byte of anybody is read: no file, network, process or service, and limits of one's own.
+//! Enters the macOS sandbox before reading untrusted input. It denies files, network, processes and
+//! services, and sets resource limits.
 
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::io::Error;
 use std::ptr::null_mut;
 
-/// Descriptors from the warden, beside the standard three and the control page.
+/// Descriptors passed by the warden, in addition to the standard three and the control page.
 const LIFELINE_PLACE: c_int = 4;
 const STATUS_PLACE: c_int = 5;
-/// Nothing is allowed: what is left is what needs no permission, memory and the descriptors that are open.
+/// Denies everything. Memory and open descriptors need no permission, so they remain usable.
 const PROFILE: &CStr = c"(version 1)\n(deny default)";
 
 /// `RLIMIT_…`
@@ -27,26 +28,29 @@ unsafe extern "C" {
     fn _exit(code: c_int) -> !;
 }
 
-/// The engine is there (it asks the system for the processor's features), the control page is mapped, nothing was read.
+/// Call this after creating the engine (which queries CPU features) and mapping the control page,
+/// but before reading any input.
 pub fn into_sandbox() -> Result<(), String> {
     hold_the_lifeline();
     let mut why = null_mut();
-    // SAFETY: a text, and a place for another that is only read when the call says so.
+    // SAFETY: a valid C string, and an out-pointer that is read only if the call fails.
     if unsafe { sandbox_init(PROFILE.as_ptr(), 0, &raw mut why) } != 0 {
         let text = if why.is_null() {
             "unknown".into()
         } else {
-            // SAFETY: a text that the call made; it is never freed, because we end.
+            // SAFETY: a C string that the call allocated. It is never freed, because the process
+            // exits.
             unsafe { CStr::from_ptr(why) }.to_string_lossy()
         };
         return Err(format!("sandbox_init: {text}"));
     }
-    // Only now: making the sandbox loads a library.
+    // Set the limits only now, because entering the sandbox loads a library.
     for resource in [FSIZE, CORE, MEMLOCK, NPROC, NOFILE] {
         limit(resource, 0)?;
     }
-    // The warden waits for this byte, and asks the kernel whether it is true.
-    // SAFETY: one byte to an open pipe, which is closed then and used by nobody else.
+    // The warden waits for this byte and then verifies the sandbox with the kernel.
+    //
+    // SAFETY: writes one byte to an open pipe that nothing else uses, then closes it.
     let written = unsafe {
         let written = write(STATUS_PLACE, [1u8].as_ptr().cast(), 1);
         close(STATUS_PLACE);
@@ -55,7 +59,7 @@ pub fn into_sandbox() -> Result<(), String> {
     if written == 1 { Ok(()) } else { Err("the warden is gone".to_owned()) }
 }
 
-/// What could be given up was given up before anything was read.
+/// Nothing to do: all privileges were dropped before any input was read.
 pub fn for_task() -> Result<(), String> {
     Ok(())
 }
@@ -73,11 +77,13 @@ fn limit(resource: c_int, value: u64) -> Result<(), String> {
     if result == 0 { Ok(()) } else { Err(format!("limit {resource}: {}", Error::last_os_error())) }
 }
 
-/// There is no signal for a parent's death: a thread waits for the end of a pipe whose other end only the warden has.
+/// macOS has no parent death signal, so a thread waits for EOF on a pipe whose other end only the
+/// warden holds.
 fn hold_the_lifeline() {
     std::thread::spawn(|| {
         let mut byte = 0u8;
-        // SAFETY: room for one byte. Nothing is ever written: it returns at the end, or with an error, which is as bad.
+        // SAFETY: the buffer holds one byte. Nothing is ever written to the pipe, so the read
+        // returns only on EOF or an error, and both are fatal.
         unsafe {
             read(LIFELINE_PLACE, (&raw mut byte).cast(), 1);
             _exit(0)

@@ -1,4 +1,4 @@
-//! What a runner gives up by itself where there is no seccomp.
+//! Privileges that the runner drops by itself on systems without seccomp.
 
 #[cfg(target_os = "macos")]
 mod macos;
@@ -10,7 +10,7 @@ mod windows;
 #[cfg(target_os = "windows")]
 pub use windows::*;
 
-/// Nothing runs a destructor, and no thread is waited for.
+/// Exits without running destructors or waiting for threads.
 pub fn end(code: i32) -> ! {
     std::process::exit(code)
 }

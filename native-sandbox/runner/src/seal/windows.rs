@@ -1,5 +1,6 @@
-//! Dynamic code: what was compiled is mapped; from here on no page becomes executable, and none that is can be written.
-//! Everything else was taken by the warden before the first instruction.
+//! Forbids dynamic code once the compiled module is mapped: no page can become executable, and no
+//! executable page can be written. The warden applies all other restrictions before the process
+//! starts.
 
 use std::ffi::c_void;
 
@@ -14,7 +15,8 @@ unsafe extern "system" {
     fn GetProcessMitigationPolicy(process: *mut c_void, policy: u32, buffer: *mut u32, length: usize) -> i32;
 }
 
-/// The code of a task is made executable when its module is loaded, which is over by now. The warden looks whether this holds.
+/// Call this after the module is loaded, which makes its code executable. The warden verifies the
+/// policy.
 pub fn for_task() -> Result<(), String> {
     prohibit_dynamic_code()
 }
@@ -26,10 +28,10 @@ pub fn for_compiling() -> Result<(), String> {
 
 fn prohibit_dynamic_code() -> Result<(), String> {
     let wanted = PROHIBIT_DYNAMIC_CODE;
-    // SAFETY: the four bytes of this policy. There is no way back from it.
+    // SAFETY: passes the four bytes that this policy takes. The change is irreversible.
     let is_set = unsafe { SetProcessMitigationPolicy(DYNAMIC_CODE_POLICY, &raw const wanted, size_of::<u32>()) };
     let mut seen = 0u32;
-    // SAFETY: this process, and a place for four bytes.
+    // SAFETY: the current process, and a four-byte output buffer.
     let is_seen = unsafe {
         GetProcessMitigationPolicy(GetCurrentProcess(), DYNAMIC_CODE_POLICY, &raw mut seen, size_of::<u32>())
     };
