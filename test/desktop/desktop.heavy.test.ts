@@ -11,7 +11,7 @@ import { DesktopMachine } from './machine.ts'
 import { AppPage } from './page.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
-/** Screenshots go there when it is named. */
+/** Directory for screenshots, if set. */
 const PICTURES = process.env.ASKEE_SCREENSHOTS
 const PORT = 20_000 + (process.pid % 10_000)
 const PURPOSE = 'Finding prime numbers for a school'
@@ -51,7 +51,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     if (PICTURES !== undefined) machine.screenshot(join(PICTURES, `${name}.png`))
   }
 
-  it('DSK-1 DSK-2 is installed, opens an invitation, is granted, works, pauses, revokes, and outlives its window', async () => {
+  it('DSK-1 DSK-2 installs, accepts an invitation, computes, pauses, revokes, and keeps running without its window', async () => {
     for (const file of packages) cpSync(file, join(machine.shared, file.split('/').at(-1) as string))
     await until('the desktop', async () => {
       try {
@@ -85,7 +85,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
       minReputation: 0,
     })
 
-    // As a browser does it, on a machine where Askee was never started.
+    // Open the link as a browser would, on a machine where Askee has never run.
     const begun = performance.now()
     machine.start(...APP, `--remote-debugging-port=${PORT}`, link)
     const page = new AppPage(PORT)
@@ -96,7 +96,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     )
     picture('consent')
     expect(await client.consents()).toEqual([])
-    // It takes no press in the first second.
+    // The button ignores clicks for the first second.
     await until('the consent', async () => {
       await page.press('Agree')
       return (await client.consents()).length === 1
@@ -126,7 +126,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     await until('the sentence', async () => (await page.text()).includes('Prime School'))
     picture('working')
 
-    // Pause ▸ 15 minutes, by the keys that a menu knows.
+    // Select Pause ▸ 15 minutes with the keyboard.
     await machine.choose('Down', 'Right')
     picture('tray')
     machine.run('xdotool', 'key', 'Return')
@@ -149,18 +149,18 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     )
     await new Promise((resolve) => setTimeout(resolve, 2000))
     picture('ended')
-    // Start it again is the first thing to choose.
+    // "Start it again" is the first menu item.
     await machine.choose('Down', 'Return')
     await state('unused')
-    // The agent has another port now, and the open window is led there.
+    // The agent now has another port, and the open window is redirected to it.
     await until('the window at the new agent', async () => /Nobody may use/.test(await page.text()))
 
-    // The window closes; icon and agent stay.
+    // Closing the window leaves the tray icon and the agent running.
     await page.evaluate('window.close()')
     await until('the window is gone', async () => (await page.evaluate('1')) === undefined)
     expect((await client.state()).state).toBe('unused')
 
-    // Quit is the last but one; the agent lives on.
+    // Quit is the second item from the bottom. The agent keeps running.
     await machine.choose('Up', 'Up', 'Return')
     await until('the app is gone', async () => {
       try {

@@ -15,7 +15,11 @@ const WHEEL = {
 }
 const CACHE = fileURLToPath(new URL('../../node_modules/.cache/askee/electron-9', import.meta.url))
 
-/** The folder of an Electron: the one that `ASKEE_ELECTRON` names, or the one for tests. @throws Error when none can be had */
+/**
+ * Returns the Electron directory: `ASKEE_ELECTRON` if set, or else the test build.
+ *
+ * @throws Error if neither is available
+ */
 export function electronForTests(): string {
   const own = findElectron()
   if (own !== undefined) return join(own, '..')
@@ -62,7 +66,7 @@ const PROGRAMS = [
   'python3',
 ]
 
-/** Why there can be no desktop for tests here; undefined when there can. */
+/** Returns why desktop tests cannot run here, or undefined if they can. */
 export function desktopIsMissing(): string | undefined {
   if (process.getuid?.() !== 0) return 'only root can make a copy of the machine to install on'
   const missing = PROGRAMS.filter((name) => spawnSync('which', [name], { stdio: 'ignore' }).status !== 0)

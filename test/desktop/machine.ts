@@ -7,12 +7,12 @@ import { fileURLToPath } from 'node:url'
 const SCRIPT = fileURLToPath(new URL('machine.sh', import.meta.url))
 const DISPLAY = `:${100 + (process.pid % 800)}`
 
-/** Its processes end with it. */
+/** Namespace flags that make the machine's processes exit with it. */
 const ALONE = ['--mount', '--pid', '--fork', '--kill-child']
 
-/** A copy of this machine with a desktop and a tray, to install on and to click in. */
+/** An isolated copy of this machine with a desktop and a tray, for installing and operating the app. */
 export class DesktopMachine {
-  /** Seen on both sides under the same path; its folder `home` is the person's there. */
+  /** A directory with the same path inside and outside. Its `home` subdirectory is the user's home inside. */
   readonly shared = mkdtempSync(join(tmpdir(), 'askee-desktop-'))
   readonly #child: ChildProcess
 
@@ -23,7 +23,7 @@ export class DesktopMachine {
     })
   }
 
-  /** Runs a command there to its end. @throws Error with what it printed when it fails */
+  /** Runs a command inside and waits for it. @throws Error with its output if it fails */
   run(...command: readonly string[]): string {
     return execFileSync('nsenter', this.#inside(command), {
       encoding: 'utf8',
@@ -31,7 +31,7 @@ export class DesktopMachine {
     })
   }
 
-  /** Starts a command there. */
+  /** Starts a command inside. */
   start(...command: readonly string[]): ChildProcess {
     return spawn('nsenter', this.#inside(command), {
       stdio: ['ignore', 'inherit', 'inherit'],
@@ -39,9 +39,9 @@ export class DesktopMachine {
     })
   }
 
-  /** Opens the menu of the only icon in the tray and chooses by keys. */
+  /** Opens the menu of the only tray icon and selects an item with the given keys. */
   async choose(...keys: readonly string[]): Promise<void> {
-    // The app shows a change of state a moment after the agent has it, and a new menu closes an open one.
+    // The app updates its menu shortly after the agent's state changes, and that closes an open menu.
     await settle(2000)
     this.#x('mousemove', '12', '16', 'click', '3')
     await settle()
@@ -79,7 +79,7 @@ export class DesktopMachine {
   }
 }
 
-/** A menu draws before it takes the next key. */
+/** Waits for a menu to draw, since it ignores keys until then. */
 function settle(milliseconds = 400): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, milliseconds))
 }

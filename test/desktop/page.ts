@@ -1,4 +1,6 @@
-/** The page in the app's window, by Chromium's own protocol: current drivers do not speak to one that is five years old. */
+/**
+ * Drives the app's page over the Chrome DevTools Protocol, because current drivers do not support this old Electron.
+ */
 export class AppPage {
   readonly #port: number
 
@@ -6,7 +8,7 @@ export class AppPage {
     this.#port = port
   }
 
-  /** The value of an expression there; undefined while there is no page. */
+  /** Evaluates an expression in the page. Returns undefined while there is no page. */
   async evaluate(expression: string): Promise<unknown> {
     const pages = await fetch(`http://127.0.0.1:${this.#port}/json`).then(
       (answer) => answer.json() as Promise<{ type: string; webSocketDebuggerUrl: string }[]>,
@@ -17,7 +19,7 @@ export class AppPage {
     const socket = new WebSocket(page.webSocketDebuggerUrl)
     try {
       return await new Promise((resolve) => {
-        // It was there a moment ago.
+        // The page has just closed.
         socket.onerror = () => resolve(undefined)
         socket.onclose = () => resolve(undefined)
         socket.onopen = () =>

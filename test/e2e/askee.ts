@@ -13,8 +13,9 @@ export interface Ended {
 }
 
 /**
- * Runs the askee command to its end, as a person's shell would.
- * @param environment added to this process's
+ * Runs the askee command in a new process and waits for it to exit.
+ *
+ * @param environment variables added to those of this process
  */
 export function askee(
   args: readonly string[],
@@ -29,8 +30,9 @@ export function askee(
 const idle = new Set<ChildProcess>()
 
 /**
- * Runs the askee command in a process that stays for the next one: a tenth of the processor time. A file runs a command by
- * `askee` once, which also shows that it loads and ends by itself, and always what ends its process, as `askee agent` does.
+ * Runs the askee command in a reusable process, which takes a tenth of the CPU time. Each test file should still use
+ * `askee` once, to show that the command loads and exits, and always for commands that end their process, such as
+ * `askee agent`.
  */
 export async function askeeAgain(
   args: readonly string[],
@@ -50,7 +52,7 @@ function startWarm(): ChildProcess {
   return child.once('exit', () => idle.delete(child))
 }
 
-/** What the process of `warm.ts` writes of one command, and its exit code. */
+/** Reads one command's output and exit code from a `warm.ts` process. */
 async function untilDone(stream: Readable): Promise<{ text: string; code: number }> {
   const chunks: Buffer[] = []
   for await (const [chunk] of on(stream, 'data', { close: ['close'] })) {
@@ -62,7 +64,7 @@ async function untilDone(stream: Readable): Promise<{ text: string; code: number
   throw new Error(`the process ended in a command: ${Buffer.concat(chunks)}`)
 }
 
-/** Runs the askee command in a terminal's way, and presses Ctrl-C there as soon as it says `when`: every process gets that. */
+/** Runs the askee command and, once it prints `when`, sends Ctrl-C to its whole process group as a terminal would. */
 export function interrupted(args: readonly string[], when: string): Promise<Ended> {
   const stdio = ['ignore', 'pipe', 'pipe'] as const
   const child = spawn(process.execPath, [MAIN, ...args], { stdio: [...stdio], detached: true })
@@ -74,7 +76,8 @@ export function interrupted(args: readonly string[], when: string): Promise<Ende
 
 /**
  * Starts the askee command and leaves it running.
- * @param main the program, where it is not this checkout's
+ *
+ * @param main path of the program; default: this checkout's
  */
 export function startAskee(args: readonly string[], main = MAIN): ChildProcess {
   return spawn(process.execPath, [main, ...args], { stdio: ['pipe', 'pipe', 'inherit'] })

@@ -9,7 +9,7 @@ import { grant, type HostedAgent, TestMesh } from './mesh.ts'
 const mesh = new TestMesh()
 const DATA = ['--data', join(mesh.directory, 'worker')]
 let worker: HostedAgent
-/** Of the worker's one consent. */
+/** The id of the worker's only consent. */
 let consent: string
 beforeAll(async () => {
   const requester = await mesh.host('requester')
@@ -20,7 +20,7 @@ beforeAll(async () => {
 afterAll(() => mesh.stop())
 
 describe('askee audit', () => {
-  it('AUD-1 shows, verifies and proves what was done, by command', async () => {
+  it('AUD-1 shows, verifies and proves audit events', async () => {
     const audit = (...args: string[]) => askeeAgain(['audit', ...args, ...DATA])
     const json = async (...args: string[]) => JSON.parse((await audit(...args, '--json')).stdout)
 
@@ -44,7 +44,7 @@ describe('askee audit', () => {
     expect(verified).toMatchObject({ code: 0, stdout: expect.stringContaining('nothing was changed') })
   })
 
-  it('AUD-2 checks rules, purges, holds and erases, by command', async () => {
+  it('AUD-2 checks compliance, purges, places legal holds and erases', async () => {
     const audit = (...args: string[]) => askeeAgain(['audit', ...args, ...DATA, '--json'])
     const json = async (...args: string[]) => JSON.parse((await audit(...args)).stdout)
 
@@ -79,14 +79,14 @@ describe('askee audit', () => {
     expect((await askee(['audit', 'verify-export', proof])).stdout).toMatch(
       /^erased +the contents of \d+ entries/m,
     )
-    // HIPAA lets nobody ask for that within six years.
+    // HIPAA forbids this for six years.
     const early = await audit('compliance', '--profile', 'hipaa')
     expect(early.code).toBe(1)
     expect(JSON.parse(early.stdout).profiles[0].findings[0].code).toBe('compliance/gone-too-early')
     expect(await json('verify')).toMatchObject({ findings: [], contents: { erased: erased.contents } })
   })
 
-  it('AUD-3 exports to a file that is verified without an agent', async () => {
+  it('AUD-3 exports a file that can be verified without an agent', async () => {
     await grant(worker, worker)
     const file = join(mesh.directory, 'log.askee')
     const make = () =>
@@ -98,7 +98,7 @@ describe('askee audit', () => {
 
     const verify = (...args: string[]) => askeeAgain(['audit', 'verify-export', file, ...args])
     const verified = JSON.parse((await verify('--node', worker.node, '--json', '--entries')).stdout)
-    // The first was the proof of the erasure.
+    // The first export was the proof of erasure.
     expect(verified).toMatchObject({ valid: true, node: worker.node, number: 2, digest: made.digest })
     expect(verified.entries.map(({ action }: { action: string }) => action)).toContain('consent.granted')
     expect((await verify()).stdout).toContain('nothing was changed')

@@ -18,7 +18,7 @@ function built(name: string): string {
   return fileURLToPath(new URL(`../../packages/workloads/build/${name}.wasm`, import.meta.url))
 }
 
-it('CMP-7 askee submit --check takes the answer of a single volunteer, and says that it was checked', async () => {
+it('CMP-7 askee submit --check accepts the result of a single volunteer and reports it as checked', async () => {
   const input = join(mesh.directory, 'number.bin')
   const bytes = Buffer.alloc(8)
   bytes.writeBigUInt64LE(NUMBER)
@@ -36,7 +36,7 @@ it('CMP-7 askee submit --check takes the answer of a single volunteer, and says 
   expect((await askeeAgain(['results', id, ...at])).stdout).toMatch(/^ *0 +checked /m)
 })
 
-it('CMP-7 askee run --check writes what the checker found right', async () => {
+it('CMP-7 askee run --check writes the results that the checker accepted', async () => {
   const input = join(mesh.directory, 'number.bin')
   const at = ['--data', join(mesh.directory, 'requester')]
   const work = ['--purpose', PURPOSE, '--kind', 'scientific-compute', '--wall-seconds', '60']

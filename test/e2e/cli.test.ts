@@ -12,7 +12,7 @@ const directory = mkdtempSync(join(tmpdir(), 'askee-cli-'))
 let modules: Modules
 let requester: HostedAgent
 let workers: HostedAgent[]
-/** One of them, which is a process. */
+/** The one agent that runs as a separate process. */
 let killable: RunningAgent
 
 beforeAll(async () => {
@@ -28,7 +28,7 @@ afterAll(async () => {
 })
 
 describe('the askee command', () => {
-  it('CLI-1 checks and instruments modules, and names offence and byte of a refusal', async () => {
+  it('CLI-1 checks and instruments modules, and reports the violation and offset of a rejection', async () => {
     expect(await askee(['wasm', 'check', modules.path('echo')])).toMatchObject({ code: 0 })
     const out = join(directory, 'out.wasm')
     expect(await askeeAgain(['wasm', 'instrument', modules.path('echo'), out])).toMatchObject({ code: 0 })
@@ -39,14 +39,14 @@ describe('the askee command', () => {
     expect(refused.code).toBe(1)
     expect(JSON.parse(refused.stdout).error.code).toBe('wasm/malformed')
     expect(refused.stderr).toMatch(/at byte \d+/)
-    // A module without our imports and exports is nothing to a node, and fine for the pass alone.
+    // A module without the task interface is rejected as a task, but can still be instrumented.
     const plain = modules.file('plain.wasm', new Uint8Array([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0]))
     expect(await askeeAgain(['wasm', 'check', plain])).toMatchObject({ code: 1 })
     expect(await askeeAgain(['wasm', 'check', '--no-abi', plain])).toMatchObject({ code: 0 })
     expect(await askeeAgain(['wasm', 'instrument', '--no-abi', plain, out])).toMatchObject({ code: 0 })
   })
 
-  it('CLI-1 says by its exit code what went wrong', async () => {
+  it('CLI-1 uses a distinct exit code for each kind of failure', async () => {
     expect((await askee(['nonsense'])).code).toBe(2)
     expect((await askeeAgain(['simulate', '--nodes', 'many'])).code).toBe(2)
     expect((await askeeAgain(['simulate', '--faulty', '9'])).code).toBe(2)
@@ -54,7 +54,7 @@ describe('the askee command', () => {
     expect((await askeeAgain(['--help'])).code).toBe(0)
   })
 
-  it('CON-3 grants only to a reader: the hash of the very terms, or nothing', async () => {
+  it('CON-3 grants a consent only when given the hash of its exact terms', async () => {
     const worker = workers[1] as HostedAgent
     const args = (purpose: string): string[] => [
       'consent',
@@ -89,7 +89,7 @@ describe('the askee command', () => {
     expect(await worker.client.consents()).toMatchObject([{ requester: requester.node, live: true }])
   })
 
-  it('CLI-1 submits to a running agent and shows results that can be trusted', async () => {
+  it('CLI-1 submits a campaign to a running agent and shows its verified results', async () => {
     await Promise.all(workers.map((worker) => grant(worker, requester)))
     const control = join(mesh.directory, 'requester', 'control.sock')
     const input = modules.file('input', new TextEncoder().encode('hello'))
@@ -137,7 +137,7 @@ describe('the askee command', () => {
       (await askeeAgain(['status', '--data', join(mesh.directory, 'a'), '--json'])).stdout,
     )
     expect(Object.keys(worker.worker.credit)).toEqual([requester.node])
-    // The same for people: what is allowed here, and what was asked of others.
+    // The human-readable status shows the same: consents granted here and work requested from others.
     const volunteer = (await askee(['status', '--data', join(mesh.directory, 'a')])).stdout
     expect(volunteer).toMatch(/^consents {2}1 live, 0 over$/m)
     expect(volunteer).toMatch(new RegExp(`nothing runs for .*, "${PURPOSE}", until 2`))
@@ -149,7 +149,7 @@ describe('the askee command', () => {
 })
 
 describe('the agent', () => {
-  it('NET-1 is ready with its default options, without a peer, and then rests', async () => {
+  it('NET-1 starts with default options and no peers, and then stays idle', async () => {
     const child = startAskee(['agent', '--data', join(mesh.directory, 'default'), '--lifeline', '--json'])
     try {
       const ready = await new Promise<string>((resolve) =>
@@ -166,7 +166,7 @@ describe('the agent', () => {
         await new Promise((resolve) => setTimeout(resolve, 1000))
         return (await cpu()) - before
       }
-      // Ticks of 10 ms: an agent that spins uses 100 of them. What it begins with may take a moment.
+      // CPU ticks are 10 ms, so a spinning agent uses 100 a second. Poll, because start-up work may take a moment.
       await expect.poll(inASecond, { timeout: 60_000 }).toBeLessThan(10)
     } finally {
       child.kill('SIGKILL')
@@ -175,7 +175,7 @@ describe('the agent', () => {
 })
 
 describe('the agent on disk', () => {
-  it('KEY-1 keeps keys, socket and data from other users', async () => {
+  it('KEY-1 makes keys, socket and data inaccessible to other users', async () => {
     const data = join(mesh.directory, 'c')
     const mode = (name: string): number => statSync(join(data, name)).mode & 0o077
     const names = [
@@ -191,7 +191,7 @@ describe('the agent on disk', () => {
     expect(names.map(mode)).toEqual(names.map(() => 0))
   })
 
-  it('CLI-1 STO-2 refuses a second agent on the same data, takes over from a dead one, and names what is damaged', async () => {
+  it('CLI-1 STO-2 refuses a second agent on the same data, takes over from a dead one, and reports corrupt data', async () => {
     const data = join(mesh.directory, 'c')
     const refusal = async (): Promise<string> => {
       const { code, stdout } = await askee([

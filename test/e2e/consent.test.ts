@@ -20,7 +20,7 @@ afterAll(async () => {
 })
 
 describe('askee consent', () => {
-  it('CON-3 goes from a signed offer to a grant that was narrowed, renewed, suspended and revoked', async () => {
+  it('CON-3 grants a signed offer with narrower terms, then renews, suspends and revokes it', async () => {
     const data = ['--data', join(mesh.directory, 'worker')]
     const consent = (...args: string[]) => askeeAgain(['consent', ...args, ...data])
     const json = async (...args: string[]) => JSON.parse((await consent(...args, '--json')).stdout)
@@ -45,7 +45,7 @@ describe('askee consent', () => {
       expect(unasked.stderr).toContain(told)
     }
     const hash = /Hash of these terms: ([0-9a-f]{64})/.exec(unasked.stderr)?.[1] as string
-    // The same manifest with other choices is another text.
+    // Different choices for the same manifest give different terms, and so a different hash.
     expect((await consent('grant', '--manifest', file, '--accept-terms', hash)).code).toBe(5)
     const granting = await askee(['consent', ...narrowed, '--accept-terms', hash, ...data, '--json'])
     const granted = JSON.parse(granting.stdout)
@@ -94,7 +94,7 @@ describe('askee consent', () => {
     expect(worker.node).not.toBe(requester.node)
   })
 
-  it('CON-5 revokes in mid task: processes die, data goes, the requester knows, and a restart brings nothing back', async () => {
+  it('CON-5 revoking during a task kills it, deletes its data, notifies the requester and survives a restart', async () => {
     await grant(worker, requester)
     const module = await requester.client.putBlock(readFileSync(modules.path('endless')))
     const input = await requester.client.putBlock(new Uint8Array(40_000))

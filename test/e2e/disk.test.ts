@@ -12,15 +12,15 @@ const mesh = new TestMesh()
 afterEach(() => mesh.stop())
 
 /**
- * Nothing here waits for a time to pass, but on a loaded machine all of it waits for the processor: at load 25 on two cores four
- * agents took 83 s to start instead of 11, and tasks, of the idle class, get what everybody else leaves.
+ * Generous, because everything is slow on a loaded machine: at load 25 on two cores, four agents took 83 s to start
+ * instead of 11 s, and tasks run at idle priority.
  */
 const DEADLINE_MS = 900_000
-/** A campaign that fails must say so before the test ends. */
+/** Shorter than the test timeout, so that a failing campaign reports its own error. */
 const CAMPAIGN_MS = 600_000
 const PURPOSE = 'folding of the protein 1ubq'
 
-/** Every file below, with its bytes. */
+/** Reads all files under a directory, recursively. */
 function filesIn(directory: string): { path: string; bytes: Buffer }[] {
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -29,14 +29,14 @@ function filesIn(directory: string): { path: string; bytes: Buffer }[] {
 }
 
 /**
- * What `strings` would show: runs of at least 24 printable characters. Shorter ones stand in any ciphertext by chance; of 24 there
- * is one in 20 GB.
+ * Like `strings`: runs of at least 24 printable characters. Shorter runs occur by chance in ciphertext; one of 24
+ * occurs once in 20 GB.
  */
 function stringsIn(bytes: Buffer): string[] {
   return bytes.toString('latin1').match(/[\x20-\x7e]{24,}/g) ?? []
 }
 
-/** The id of a node and the port it listens on, as text and as they stand in messages and multiaddrs. */
+/** A node's id and listening port, as text and in the binary forms of messages and multiaddrs. */
 function tracesOf({ node, addresses }: RunningAgent): (string | Buffer)[] {
   return [
     node,
@@ -70,14 +70,14 @@ async function compute(requester: RunningAgent): Promise<{ outputs: Buffer[]; mo
 
 describe('the data directory', () => {
   it(
-    'STO-1 holds no purpose, name, program, result, key, peer or address in clear, while the agent runs and after it was killed',
+    'STO-1 contains no purpose, name, program, result, key, peer or address in plaintext, while running or after a kill',
     async () => {
       const requester = await mesh.start('requester')
       const worker = await mesh.start('a', requester.addresses)
       await grant(worker, requester, { purpose: PURPOSE })
       const { modules } = await compute(requester)
       const module = modules[0]!
-      // What was learned of peers is written a moment later.
+      // Peer records are written after a short delay.
       const nodes = ['requester', 'a']
       const hasPeers = (name: string) => existsSync(join(mesh.directory, name, 'peers', 'mesh.sealed'))
       await until('peers written', async () => nodes.every(hasPeers))
@@ -107,7 +107,7 @@ describe('the data directory', () => {
             ].map((clear) => `${file}: ${clear.slice(0, 40)}`)
           }),
         )
-      // No file gives way to another while all are read.
+      // Suspend the agents, so that no file is replaced during the scan.
       const wakes = [requester, worker].map((agent) => agent.sleep())
       expect(found()).toEqual([])
       for (const wake of wakes) wake()
@@ -115,7 +115,7 @@ describe('the data directory', () => {
       expect(found()).toEqual([])
       if ('warden' in locateNative())
         expect(readdirSync(join(mesh.directory, 'a', 'compiled'))).toHaveLength(1)
-      // The search finds what is there.
+      // Control: the search finds planted plaintext.
       const planted = `${PURPOSE}, and whatever else`
       writeFileSync(join(mesh.directory, 'a', 'planted'), `\0${planted}\0`)
       writeFileSync(join(mesh.directory, 'a', digest), '')
@@ -129,7 +129,7 @@ describe('the data directory', () => {
   )
 
   it(
-    'KEY-2 takes over the seeds of an earlier version, and leaves none in clear',
+    'KEY-2 migrates the key seeds of an earlier version and leaves none in plaintext',
     async () => {
       const identity = createIdentity(systemRandom)
       const keys = join(mesh.directory, 'old', 'keys')
@@ -146,7 +146,7 @@ describe('the data directory', () => {
   )
 
   it(
-    'KEY-2 opens behind a passphrase alone',
+    'KEY-2 can be protected by a passphrase alone',
     async () => {
       mkdirSync(mesh.directory, { recursive: true })
       const file = join(mesh.directory, 'passphrase')
@@ -177,7 +177,7 @@ describe('the data directory', () => {
   )
 
   it(
-    'STO-1 refuses a database of before, put back alone',
+    'STO-1 refuses a single database that was rolled back to an older copy',
     async () => {
       const startAndStop = async (): Promise<void> => (await mesh.host('back')).stop()
       await startAndStop()

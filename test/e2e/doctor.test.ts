@@ -31,7 +31,7 @@ afterEach(() => mesh.stop())
 afterAll(() => rmSync(directory, { recursive: true }))
 
 const NOBODY = join(directory, 'nobody')
-/** As on a machine where nothing native was built or installed. */
+/** Simulates a machine without native binaries. */
 const WITHOUT_NATIVE = { ASKEE_NATIVE_DIR: join(directory, 'nothing-here') }
 
 async function diagnose(
@@ -43,7 +43,7 @@ async function diagnose(
   return { code, diagnosis: JSON.parse(stdout) }
 }
 
-/** What is missing, and only that, has a remedy. */
+/** Asserts that exactly the missing layers have a remedy. */
 function expectRemedies({ executor, missing }: Diagnosis): void {
   const absent = executor?.report.filter(({ state }) => state === 'missing') ?? []
   expect(missing.map(({ name }) => name)).toEqual(absent.map(({ name }) => name))
@@ -51,7 +51,7 @@ function expectRemedies({ executor, missing }: Diagnosis): void {
 }
 
 describe('askee doctor', () => {
-  it('SBX-3 says without a native build that tasks run on the portable executor, why, and what would bring more', async () => {
+  it('SBX-3 without native binaries, reports the portable executor, the reason and the remedy', async () => {
     const { code, diagnosis } = await diagnose(['--data', NOBODY], WITHOUT_NATIVE)
     expect(code).toBe(0)
     const { version, platform, arch } = process
@@ -72,7 +72,7 @@ describe('askee doctor', () => {
     expect(remedies.get('kernel isolation')).toContain('build')
   })
 
-  it('CLI-1 says the same to people', async () => {
+  it('CLI-1 prints the same diagnosis in human-readable form', async () => {
     const { code, stdout } = await askee(['doctor', '--data', NOBODY], WITHOUT_NATIVE)
     expect(code).toBe(0)
     for (const line of [
@@ -103,7 +103,7 @@ describe('askee doctor', () => {
   })
 
   it.skipIf('missing' in locateNative())(
-    'SBX-3 tells with a native build every layer of the warden, and a remedy for each that is missing',
+    'SBX-3 with native binaries, lists every containment layer and a remedy for each missing one',
     async () => {
       const { code, diagnosis } = await diagnose(['--data', NOBODY, '--executor', 'native'])
       expect(code).toBe(0)
@@ -120,7 +120,7 @@ describe('askee doctor', () => {
     },
   )
 
-  it('CLI-1 tells of the running agent what it runs tasks on, not what a new one would', async () => {
+  it('CLI-1 reports the executor of the running agent, not the one that a new agent would choose', async () => {
     const agent = await mesh.host('node', [], { executor: 'portable' })
     const data = join(mesh.directory, 'node')
     const { code, diagnosis } = await diagnose(['--data', data])
@@ -134,7 +134,7 @@ describe('askee doctor', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'CLI-1 warns of a data directory that others can enter, and of none',
+    'CLI-1 warns about a data directory that is missing or accessible to other users',
     async () => {
       const open = join(directory, 'open')
       mkdirSync(open)
@@ -151,14 +151,14 @@ describe('askee doctor', () => {
     },
   )
 
-  it('CLI-1 names what is in the way of an agent, and nothing where nothing is', async () => {
+  it('CLI-1 reports the problems that would stop an agent from starting, and only those', async () => {
     const held = join(directory, 'held')
     const release = lockDirectory(held)
     const file = join(directory, 'no-folder')
     writeFileSync(file, '')
     const codes = async (data: string) =>
       (await diagnose(['--data', data], WITHOUT_NATIVE)).diagnosis.hindrances.map(({ code }) => code)
-    // Nobody answers, and somebody has it: an agent that hangs.
+    // A locked directory whose agent does not respond means that the agent hangs.
     expect(await codes(held)).toEqual(['store/in-use'])
     release()
     expect(await codes(held)).toEqual([])

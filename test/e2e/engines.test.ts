@@ -13,7 +13,7 @@ afterEach(() => mesh.stop())
 afterAll(() => modules.remove())
 
 describe('askee submit', () => {
-  it('CMP-3 CMP-5 asks the agent for two engines or any, and for strict or adaptive replication', async () => {
+  it('CMP-3 CMP-5 passes the engine diversity and replication options to the agent', async () => {
     const { client } = await mesh.host('requester', [], { executor: 'portable' })
     const submit = [
       'submit',
@@ -39,7 +39,7 @@ describe('askee submit', () => {
 })
 
 describe('askee campaigns', () => {
-  it('CLI-1 CMP-2 cancels a campaign by the beginning of its id, and it stays so after kill -9', async () => {
+  it('CLI-1 CMP-2 cancels a campaign by id prefix, and the cancellation survives kill -9', async () => {
     const { kill } = await mesh.start('requester', [], ['--executor', 'portable'])
     const at = ['--data', join(mesh.directory, 'requester')]
     const json = async (...args: string[]) => {
@@ -57,7 +57,7 @@ describe('askee campaigns', () => {
     const { client } = await mesh.host('requester', [], { executor: 'portable' })
     expect(await client.campaigns()).toMatchObject([{ id: said.campaign, state: 'cancelled', undecided: 1 }])
     expect((await client.status()).campaigns).toEqual({ running: [], over: 1 })
-    // Who waits for it is told, and a second time is no error; what is not there is one.
+    // Waiting commands are notified. Cancelling twice succeeds; cancelling an unknown campaign fails.
     const results = await askeeAgain(['results', start, ...at])
     expect(results.code).toBe(1)
     expect(results.stdout).toContain('cancelled: a wrong input')

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { compileModules } from './modules.ts'
 import { expectSound, FEW, PATIENCE, simulate } from './simulation.ts'
 
-/** Each faulty node has one fault, except where all are together. */
+/** Each faulty node has one fault, except in the test that combines them. */
 describe('askee simulate with faults', () => {
   it.each(['liar,copier', 'colluder'])(
-    'CMP-3 accepts nothing wrong from two nodes of seven that cheat as %s, and accuses them alone',
+    'CMP-3 accepts no wrong result when two of seven nodes cheat as %s, and accuses only them',
     async (faults) => {
       const { code, report } = await simulate('--nodes', '7', '--faulty', '2', '--faults', faults, ...FEW)
       expectSound(report)
@@ -18,7 +18,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-4 finishes although of seven nodes one crashes, one keeps silent and one is slow, and accuses nobody',
+    'CMP-4 finishes without accusations when, of seven nodes, one crashes, one is silent and one is slow',
     async () => {
       const failing = ['--nodes', '7', '--faulty', '3', '--faults', 'crasher,silent,slow']
       const { code, report } = await simulate(...failing, ...FEW)
@@ -30,7 +30,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-3 stands all faults together',
+    'CMP-3 tolerates all faults combined',
     async () => {
       const { code, report } = await simulate('--nodes', '7', '--faulty', '2', ...FEW)
       expectSound(report)
@@ -40,7 +40,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-5 accepts nothing wrong from a node that turns once it is trusted, and computes most tasks once',
+    'CMP-5 accepts no wrong result from a node that starts cheating once trusted, and computes most tasks once',
     async () => {
       const turning = ['--nodes', '7', '--faulty', '1', '--faults', 'turncoat', '--rounds', '20']
       const { code, report } = await simulate(...turning, '--assurance', 'adaptive', '--workload', 'primes')
@@ -53,7 +53,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-3 TRU-5 accepts nothing wrong from a node that lies and returns under new names',
+    'CMP-3 TRU-5 accepts no wrong result from a cheater that rejoins under new identities',
     async () => {
       const returning = ['--nodes', '6', '--faulty', '1', '--faults', 'returner', '--rounds', '40']
       const { code, report } = await simulate(...returning, '--assurance', 'adaptive', '--workload', 'primes')
@@ -65,7 +65,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-3 can fail: beyond the fault bound wrong results pass or nothing is decided',
+    'CMP-3 control: beyond the fault bound, wrong results pass or tasks stay undecided',
     async () => {
       const { code, report } = await simulate(
         '--nodes',

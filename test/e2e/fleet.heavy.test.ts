@@ -15,10 +15,12 @@ const MAIN = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.ur
 const COMPOSE = new URL('../../installers/fleet/compose.yaml', import.meta.url)
 const MACHINES = 5
 
-/** Below those that a system gives to whoever asks for any: nobody takes it until the service is there. */
+/** Below the ephemeral port range, so that nothing takes the port before the service starts. */
 const PORT = 20_000 + (process.pid % 10_000)
 
-/** There is no engine for containers here: the commands of the compose file run as plain processes, with folders for volumes. */
+/**
+ * No container engine is available, so the compose file's commands run as plain processes, with directories as volumes.
+ */
 describe('the services of installers/fleet/compose.yaml', () => {
   const { services } = parse(readFileSync(COMPOSE, 'utf8'), { merge: true }) as {
     services: Record<string, { command: string[] }>
@@ -85,14 +87,14 @@ describe('the services of installers/fleet/compose.yaml', () => {
     rmSync(directory, { recursive: true, force: true })
   })
 
-  it('OPS-1 end when their port is taken, so that whoever started them can do so again', async () => {
+  it('OPS-1 exit when their port is in use, so that a supervisor can restart them', async () => {
     const at = ['--listen', `127.0.0.1:${PORT}`]
     const { code, stderr } = await askee(['fleet', 'serve', path('service'), ...at, ...passphrase])
     expect(stderr).toContain('fleet/cannot-listen')
     expect(code).toBe(1)
   })
 
-  it('OPS-1 KEY-3 are a fleet of five that takes a policy and works, until the policy names nobody', async () => {
+  it('OPS-1 KEY-3 form a fleet of five that applies a policy and computes until the policy allows no requester', async () => {
     const relay = await agent('relay', 'relay')
     const researcher = await agent('relay', 'researcher')
     const machines = await Promise.all(
@@ -128,7 +130,7 @@ describe('the services of installers/fleet/compose.yaml', () => {
       machines.map(({ node }) => node).sort(),
     )
     expect((await machines[0]!.client.rules()).text).toContain('metered: work')
-    // Nobody is left to be let in by that code.
+    // The enrollment code has been used up.
     const stranger = await relay.client
       .joinFleet(readFileSync(path('code'), 'utf8').trim())
       .catch((error) => error)

@@ -13,7 +13,7 @@ if (missing !== undefined) process.stderr.write(`askee with a token: skipped, ${
 
 let mesh = new TestMesh()
 let removeToken = (): void => {}
-/** Options as a person gives them, with the PIN in a file. */
+/** Command-line options for the token, with the PIN in a file. */
 let token: string[] = []
 let wrongPin: string[] = []
 
@@ -26,7 +26,7 @@ const optionsWith = (name: string, pin: string): string[] => {
 }
 const json = async (...args: string[]) => JSON.parse((await askee([...args, '--json'])).stdout)
 
-/** No token in any slot, as when it is unplugged, until `work` ends. */
+/** Simulates an unplugged token while `work` runs. */
 async function unplugged<T>(work: () => Promise<T>): Promise<T> {
   const tokens = join(dirname(process.env.SOFTHSM2_CONF as string), 'tokens')
   renameSync(tokens, `${tokens}.away`)
@@ -57,7 +57,7 @@ afterEach(() => mesh.stop())
 
 describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHSM'})`, () => {
   it(
-    'KEY-2 keeps an agent behind a token: the same node again, and none with a wrong PIN or without the token',
+    'KEY-2 restarts as the same node with the token, and fails with a wrong PIN or no token',
     async () => {
       const first = await mesh.start('node', [], token)
       expect((await first.client.status()).deviceKey.provider).toBe('pkcs11')
@@ -74,7 +74,7 @@ describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHS
         json('agent', '--data', inMesh('node'), '--network', 'local', '--no-mdns', ...options)
       expect((await start(wrongPin)).error.code).toBe('keys/wrong-pin')
       expect((await unplugged(() => start(token))).error.code).toBe('keys/no-token')
-      // Another kind of device key opens nothing, and takes nothing over.
+      // Another kind of device key can neither open nor replace the keys.
       expect((await start([])).error.code).toBe('agent/keys-missing')
       expect((await mesh.start('node', [], token)).node).toBe(first.node)
     },
@@ -82,7 +82,7 @@ describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHS
   )
 
   it(
-    'KEY-3 issues and revokes certificates of nodes under a root in a token, as our verifier and openssl see it',
+    'KEY-3 issues and revokes node certificates under a root key in a token, verified by Askee and openssl',
     async () => {
       const node = await mesh.start('node')
       const house = inMesh('house')
@@ -91,7 +91,7 @@ describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHS
       expect(made).toEqual({ directory: house })
       const twice = await json('authority', 'init', house, '--name', 'Another', ...token)
       expect(twice.error.code).toBe('agent/authority-exists')
-      // Another folder takes no keys over that the token holds already.
+      // A second authority directory must not adopt keys that are already in the token.
       const second = inMesh('second-house')
       const over = await json('authority', 'init', second, '--name', 'Test House', ...token)
       expect(over.error.code).toBe('agent/authority-keys-held')
@@ -110,7 +110,7 @@ describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHS
       expect(hours).toBeGreaterThan(47)
       expect(hours).toBeLessThanOrEqual(48)
 
-      // Verified without the token, which stays where it is.
+      // Verification does not need the token.
       const verify = (...more: string[]) => unplugged(() => json('authority', 'verify', house, pem, ...more))
       expect(await verify()).toMatchObject({ node: node.node, serial: issued.serial })
       expect((await verify('--capability', 'operate')).error.code).toBe('certificate/capability')
@@ -132,7 +132,7 @@ describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHS
       expect((await verify()).error.code).toBe('certificate/revoked')
       if (hasOpenssl) expect(seenByOpenssl()).toContain('certificate revoked')
 
-      // The folder is lost: the token and what was published are enough to go on, where a person says so.
+      // If the directory is lost, the operator can explicitly recover it from the token and the published files.
       for (const name of ['root', 'intermediate', 'root-list', 'intermediate-list']) {
         cpSync(at(`${name}.pem`), join(second, `${name}.pem`))
       }
@@ -144,7 +144,7 @@ describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHS
       const again = await json('authority', 'verify', second, pem)
       expect(again.error.code).toBe('certificate/revoked')
 
-      // A new intermediate, whose key is made in the token too; the one before it is revoked.
+      // Renewal creates the new intermediate key in the token too, and revokes the old one.
       const renew = ['authority', 'renew-intermediate', second]
       expect((await json(...renew, ...wrongPin)).error.code).toBe('keys/wrong-pin')
       await json('keys', 'request', asked, ...want, '--data', inMesh('node'))

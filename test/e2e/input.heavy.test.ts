@@ -7,9 +7,9 @@ import { grant, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
 import { compileModules, type Modules } from './modules.ts'
 
 const TASKS = 4
-/** Nanoseconds of processor time that nothing but a task takes in this test. */
+/** CPU time in nanoseconds above which a process must be running a task. */
 const BUSY = 300_000_000n
-/** The person is away soon, and nothing else of this machine counts. */
+/** Rules under which the user soon counts as away, and no other signal matters. */
 const RULES = `away: full
 away after: 3 s
 processor: off
@@ -18,7 +18,7 @@ memory: off
 battery: off
 temperature: off
 metered: work`
-/** Far above what is measured (M-6): this machine may be busy with anything. */
+/** Far above the measured latency (M-6), because this machine may be busy. */
 const LONGEST_MS = 1000
 
 const natives = locateNative()
@@ -32,7 +32,7 @@ const ENGINES = [
   { where: 'in wasmtime under the warden', executor: 'native', isThere: !('missing' in natives) },
 ].filter(({ isThere }) => isThere)
 
-/** Processes of the tasks that an agent runs, once all of them compute. */
+/** Returns the pids of an agent's tasks once all of them are running. */
 async function busyTasks({ pid }: RunningAgent): Promise<number[]> {
   let busy: number[] = []
   await until(`${TASKS} busy tasks`, async () => {
@@ -42,7 +42,7 @@ async function busyTasks({ pid }: RunningAgent): Promise<number[]> {
   return busy
 }
 
-describe.skipIf(!isXvfbThere())('a person who touches the mouse (needs Xvfb)', () => {
+describe.skipIf(!isXvfbThere())('mouse input (needs Xvfb)', () => {
   const mesh = new TestMesh()
   let modules: Modules
   let display: TestDisplay
@@ -59,7 +59,7 @@ describe.skipIf(!isXvfbThere())('a person who touches the mouse (needs Xvfb)', (
     await mesh.stop()
   })
 
-  /** A volunteer that computes on this engine, and the processes of its tasks. */
+  /** Starts a volunteer that computes on this engine, and returns it with the pids of its tasks. */
   async function working({ executor }: (typeof ENGINES)[number]) {
     const requester = await mesh.start(`requester-${executor}`)
     const options = ['--slots', String(TASKS), '--executor', executor]
@@ -83,7 +83,7 @@ describe.skipIf(!isXvfbThere())('a person who touches the mouse (needs Xvfb)', (
     return { requester, volunteer, id, tasks: await busyTasks(volunteer) }
   }
 
-  it(`GOV-5 GOV-4 stops all tasks ${ENGINES.map(({ where }) => where).join(', ')} while the agents themselves stand still, once for many moves, until the person is away`, async () => {
+  it(`GOV-5 GOV-4 freezes all tasks ${ENGINES.map(({ where }) => where).join(', ')} even while the agents are suspended, once for many moves, until the user is away`, async () => {
     const all = await Promise.all(ENGINES.map(working))
     const tasks = all.flatMap((one) => one.tasks)
     const wake = all.map(({ volunteer }) => volunteer.sleep())

@@ -11,7 +11,7 @@ const run = promisify(execFile)
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 const PATIENCE = 900_000
 
-/** As in a shell outside of the checkout, whose own Node must not help. */
+/** The environment of a shell outside the checkout, so that the checkout's Node is not used. */
 const env = Object.fromEntries(
   Object.entries({
     ...process.env,
@@ -37,7 +37,7 @@ describe.skipIf(process.platform === 'win32').each([
   afterAll(() => rm(folder, { recursive: true, force: true }))
 
   it(
-    'CLI-1 computes with its own workloads, as tightly held as in the checkout',
+    'CLI-1 the installed package runs its workloads with the same containment as the checkout',
     async () => {
       const { stdout } = await askee('simulate', '--json', '--nodes', '3', '--workload', 'primes')
       expect(JSON.parse(stdout).workloads).toMatchObject([{ name: 'primes', wrongAccepted: 0, undecided: 0 }])
@@ -49,7 +49,7 @@ describe.skipIf(process.platform === 'win32').each([
   )
 
   it(
-    'CLI-1 is one process, which stops when it is told to',
+    'CLI-1 the installed agent is a single process that stops on request',
     async () => {
       const args = ['agent', '--data', join(folder, 'data'), '--network', 'local', '--no-mdns', '--json']
       const listen = ['--listen', '/ip4/127.0.0.1/tcp/0']
@@ -78,7 +78,7 @@ describe.skipIf(process.platform === 'win32').each([
   )
 })
 
-/** @returns the first, made at the same time as the second: other tests pack too */
+/** Packs twice concurrently, as happens when other tests pack too. @returns the first package */
 async function packTwice(folder: string): Promise<[string]> {
   const paths = ['askee.tgz', 'other.tgz'].map((name) => join(folder, name))
   const pack = (path: string) =>

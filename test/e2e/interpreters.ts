@@ -12,7 +12,10 @@ export interface Interpreters {
   remove(): void
 }
 
-/** Paths of interpreters that others compiled for WASI, or why they are not to be had here. Nothing of the package is run but these. */
+/**
+ * Returns the paths of third-party WASI builds of interpreters, or why they are unavailable. Nothing else in the
+ * package is run.
+ */
 export function fetchInterpreters(): Interpreters | string {
   const folder = mkdtempSync(join(tmpdir(), 'askee-interpreters-'))
   const remove = (): void => rmSync(folder, { recursive: true })

@@ -33,7 +33,7 @@ function activeOf(view: KeysView, use: string): KeysView['keys'][number] {
 
 describe('askee keys', () => {
   it(
-    'KEY-1 KEY-2 lists, says what a device key in a file protects from, rotates with the old key in grace, and has the same ring after kill -9',
+    'KEY-1 KEY-2 lists keys, explains the device key, rotates with a grace period, and keeps the key ring after kill -9',
     async () => {
       const { stdout } = await askee(['status', '--data', inMesh('node')])
       expect(stdout).toContain('software')
@@ -69,7 +69,7 @@ describe('askee keys', () => {
   )
 
   it(
-    'AUD-1 KEY-1 proves the log to who noted an audit key, from its last act on',
+    'AUD-1 KEY-1 proves the log to a verifier who pinned an audit key, from the last event of that key',
     async () => {
       const verify = (key: string) =>
         askee(['audit', 'verify', '--key', key, '--data', inMesh('node'), '--json'])
@@ -89,7 +89,7 @@ describe('askee keys', () => {
   )
 
   it(
-    'MSG-2 enters paranoid mode by command, is in it after kill -9, and leaves it by the word of the person alone',
+    'MSG-2 paranoid mode survives kill -9 and ends only on an explicit command',
     async () => {
       const before = activeOf(await node.client.keys(), 'sealing').kid
       expect((await keys('node', 'paranoid', 'enter')).code).toBe(2)
@@ -109,7 +109,7 @@ describe('askee keys', () => {
   )
 
   it(
-    'KEY-1 tells other nodes of an emergency at once: they refuse the old key and take the new one',
+    'KEY-1 announces an emergency rotation at once, so that peers reject the old key and accept the new one',
     async () => {
       await (await mesh.host('one')).stop()
       cpSync(inMesh('one'), inMesh('thief'), { recursive: true })
@@ -127,7 +127,7 @@ describe('askee keys', () => {
       expect(existsSync(inMesh(`one/keys/secrets/sealing.${old}.secret`))).toBe(false)
       for (const use of USES) expect(activeOf(after, use).kid).not.toBe(activeOf(after, 'signing').kid)
 
-      // Without asking: the news came by itself.
+      // The announcement is pushed; the peer does not ask for it.
       await until('told', async () => {
         const keys = await known()
         return USES.slice(0, 2).every((use, i) => keys[i]?.kid === activeOf(after, use).kid)
@@ -140,12 +140,12 @@ describe('askee keys', () => {
         content: { reason: 'a stolen laptop' },
       })
 
-      // Whoever holds the keys of before, and shows them in this node's name, is not believed.
+      // A node that presents the old keys under this identity is rejected.
       await one.kill()
       const thief = await mesh.host('thief', other.addresses)
       expect(thief.node).toBe(one.node)
       expect(activeOf(await thief.client.keys(), 'sealing').kid).toBe(old)
-      // The connection to the killed one may take a while to be known dead.
+      // The connection to the killed node may take a while to time out.
       await until('asked', () =>
         other.client.peerKeys(one.node, 'ask').then(
           () => true,
@@ -158,7 +158,7 @@ describe('askee keys', () => {
   )
 
   it(
-    'KEY-2 comes back from a backup as the same node that opens the same databases',
+    'KEY-2 restores from a backup as the same node, with access to the same databases',
     async () => {
       await grant(node, other)
       const held = await node.client.consents()
@@ -184,7 +184,7 @@ describe('askee keys', () => {
       expect(existsSync(inMesh('new/keys'))).toBe(false)
       expect(existsSync(inMesh('new/keys.restoring'))).toBe(false)
 
-      // Behind another kind of device key than before.
+      // Restore with a different kind of device key.
       const device = ['--device-key', 'passphrase', '--device-passphrase-file', secret]
       expect(await json('new', 'restore', file, ...behind, ...device)).toMatchObject({ node: node.node })
       const names = [
@@ -210,7 +210,7 @@ describe('askee keys', () => {
       const { entries } = await again.client.auditLog({ limit: 1000 })
       expect(entries.find(({ action }) => action === 'consent.granted')).toMatchObject({ state: 'readable' })
       expect((await again.client.verifyAudit()).findings).toEqual([])
-      // Its keys are new, and the peer takes them although the lost ones were good for a day.
+      // The restored node has new keys. The peer accepts them although the lost ones were valid for another day.
       const fresh = await again.client.keys()
       await until('taken', async () => {
         const known = await other.client.peerKeys(node.node, 'known')

@@ -6,7 +6,7 @@ import { programIn } from '../../packages/store/test/support/kill-rounds.ts'
 import { killWriters } from './killed/rounds.ts'
 
 const KILLS = Number(process.env.ASKEE_KILLS ?? 500)
-/** One after the other in each: as many at once as a small machine has processors. */
+/** Number of sequences that run in parallel: the core count of a small machine. */
 const SERIES = 2
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-killed-'))
@@ -16,7 +16,7 @@ beforeAll(async () => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-describe('kill -9 of who writes to the store and the audit log', { timeout: 3_600_000 }, () => {
+describe('kill -9 of a process that writes to the store and the audit log', { timeout: 3_600_000 }, () => {
   it(`STO-2 AUD-1 loses nothing acknowledged, and the log verifies, ${KILLS} times`, async () => {
     const series = await Promise.all(
       Array.from({ length: SERIES }, (_, i) =>

@@ -41,7 +41,7 @@ const submit = (folder: string, inputs: readonly string[]): string[] => [
 ]
 
 describe('large campaigns', () => {
-  it('CMP-9 an input larger than 16 MiB goes from its file to the task, and its result to the folder', async () => {
+  it('CMP-9 passes an input file larger than 16 MiB to the task and writes its result to the output folder', async () => {
     const content = Buffer.alloc(20 * MIB + 5, 1)
     content.write('last', content.length - 4)
     const folder = join(directory, 'one')
@@ -61,7 +61,7 @@ describe('large campaigns', () => {
     expect(await requester.client.campaigns()).toHaveLength(1)
   })
 
-  it('CMP-9 results are in the folder as they are accepted; the next command goes on from there', async () => {
+  it('CMP-9 writes results as they are accepted, and a second run resumes from there', async () => {
     const folder = join(directory, 'many')
     const inputs = Array.from({ length: 6 }, (_, i) => modules.file(`in ${i}`, Buffer.alloc(4 + i, i)))
     const first = startAskee(submit(folder, inputs))
@@ -78,7 +78,7 @@ describe('large campaigns', () => {
     const output = readFileSync(join(folder, '5.out')).toString('hex')
     expect(view.tasks.map(({ index }) => index)).toEqual([...inputs.keys()])
     expect(view.tasks[5]?.result.output === output).toBe(true)
-    // The released route gives the same.
+    // The route of earlier releases returns the same results.
     const whole = await requester.client.campaign(campaign!.id)
     expect(Buffer.from(whole.tasks[5]!.result!.output, 'base64').toString('hex') === output).toBe(true)
   })

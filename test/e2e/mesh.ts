@@ -15,15 +15,15 @@ export interface RunningAgent {
   readonly node: string
   readonly addresses: readonly string[]
   readonly client: ControlClient
-  /** kill -9: nothing is flushed, nobody is told. */
+  /** Sends SIGKILL: nothing is flushed and no peer is notified. */
   kill(): Promise<void>
-  /** As the service manager does it. */
+  /** Stops the agent gracefully, as a service manager would. */
   stop(): Promise<void>
-  /** The process stands still, as when a laptop is closed; the returned function wakes it. */
+  /** Suspends the process, as when a laptop sleeps. The returned function resumes it. */
   sleep(): () => void
 }
 
-/** An agent of which a test needs no process. */
+/** An agent that runs inside the test process. */
 export type HostedAgent = Pick<RunningAgent, 'node' | 'addresses' | 'client' | 'stop'>
 
 /** Real agents for one test, in one temporary folder. */
@@ -33,8 +33,8 @@ export class TestMesh {
   readonly #hosted = new Set<HostedAgent>()
 
   /**
-   * Starts an agent in this process: a fifth of the processor time, as its code is loaded and warm. Commands and browsers reach it as
-   * any other. Tests that kill agents, or look at their processes, use `start`.
+   * Starts an agent in this process, which takes a fifth of the CPU time of `start`. Commands and browsers can reach it
+   * as usual. Tests that kill agents or inspect their processes must use `start`.
    */
   async host(
     name: string,
@@ -71,14 +71,14 @@ export class TestMesh {
     return agent
   }
 
-  /** Starts an agent in this process that answers without work, the same as every other such agent. */
+  /** Starts an in-process agent that returns fake results without computing. All such agents return the same ones. */
   async hostLiar(name: string, bootstrap: readonly string[]): Promise<HostedAgent> {
     const { faultyExecutor } = await import('../../apps/cli/src/simulate/faults/executor.ts')
     const executor = (honest: Executor): Executor =>
       faultyExecutor(
         honest,
         { kinds: ['colluder'], seed: 1 },
-        // Only a liar without accomplices asks for its name.
+        // Only a cheater that does not collude needs its node id.
         () => '' as NodeId,
         { steal: async () => undefined },
         () => {},
@@ -91,7 +91,7 @@ export class TestMesh {
     bootstrap: readonly string[] = [],
     more: readonly string[] = [],
     main?: string,
-    /** One that becomes an agent later. */
+    /** The command to run; it must eventually start an agent. */
     command: readonly string[] = ['agent'],
   ): Promise<RunningAgent> {
     const options = [
@@ -103,7 +103,7 @@ export class TestMesh {
       '--network',
       'local',
       '--no-mdns',
-      // Whatever machine the test runs on.
+      // Fix the number of slots, so that tests do not depend on the machine.
       '--slots',
       '1',
       '--log-level',
@@ -117,7 +117,7 @@ export class TestMesh {
     const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
     for await (const line of createInterface({ input: child.stdout! })) {
       const ready = JSON.parse(line) as { node: string; addresses: string[]; socket?: string }
-      // Its error, as JSON. A client without a socket would speak to port 80 of this machine.
+      // Without a socket the line is a JSON error, and a client would connect to local port 80.
       if (ready.socket === undefined) throw new Error(`${name} did not start: ${line}`)
       const end = async (signal: NodeJS.Signals): Promise<void> => {
         this.#running.delete(agent)
@@ -153,7 +153,7 @@ export class TestMesh {
   }
 }
 
-/** What the consents of these tests name, and so their campaigns. */
+/** The purpose used in all consents and campaigns of these tests. */
 export const PURPOSE = 'end-to-end test'
 
 /** Lets a requester use a worker for an hour. */
@@ -178,7 +178,10 @@ export async function grant(
   await worker.client.grant({ ...terms, textDigest: textDigest(text) })
 }
 
-/** @param condition looked at every 50 ms, and more rarely where a look takes long, as a command does: it would keep busy what is awaited */
+/**
+ * Waits until `condition` is true. It polls every 50 ms, or less often if the check is slow (as a command is), so that
+ * polling does not starve the awaited work.
+ */
 export async function until(what: string, condition: () => Promise<boolean>, seconds = 240): Promise<void> {
   const giveUp = Date.now() + seconds * 1000
   for (;;) {
@@ -190,7 +193,7 @@ export async function until(what: string, condition: () => Promise<boolean>, sec
   }
 }
 
-/** How many primes there are below a hundred million, in parts. @returns id of the campaign */
+/** Submits a campaign that counts the primes below 100 million. @returns the campaign id */
 export async function submitPrimes(requester: HostedAgent): Promise<string> {
   const workload = WORKLOADS.get('primes')!
   const inputs = workload.plan('default').next().value as readonly Uint8Array[]

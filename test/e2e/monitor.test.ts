@@ -16,7 +16,7 @@ const lines = (events: ReturnType<typeof eventsOf>): string =>
     .map(({ agent, type, at }) => JSON.stringify({ type, source: agent, timestamp: at / 1000, data: {} }))
     .join('\n')
 
-/** Two usual days that end half an hour ago. */
+/** Creates a site with two days of normal activity that end half an hour ago. */
 function siteFolder(name: string): string {
   const folder = join(directory, name)
   mkdirSync(folder)
@@ -31,7 +31,7 @@ const attack = eventsOf('shop', now - 29 * MINUTE, now - 20 * MINUTE, () => ({
 }))
 
 describe('askee monitor watch', () => {
-  it('MON-4 says without an agent who behaves oddly and why, names what it cannot read, and reads on', async () => {
+  it('MON-4 reports anomalies with reasons without an agent, and reports and skips unreadable input', async () => {
     const folder = siteFolder('once')
     const watch = ['monitor', 'watch', folder, '--once', '--state', join(directory, 'once.json')]
     expect(await askee(watch)).toMatchObject({ code: 0, stdout: 'shop: as usual\n', stderr: '' })
@@ -51,7 +51,7 @@ describe('askee monitor watch', () => {
     })
   })
 
-  it('MON-4 tells at once while it watches, and remembers what it read when it is stopped', async () => {
+  it('MON-4 alerts immediately while watching, and keeps its state when stopped', async () => {
     const folder = siteFolder('watch')
     const watch = ['monitor', 'watch', folder, '--json', '--state', join(directory, 'watch.json')]
     const child = startAskee(watch)
@@ -68,7 +68,7 @@ describe('askee monitor watch', () => {
     expect(JSON.parse((await askeeAgain([...watch, '--once'])).stdout)).toMatchObject({ events: 0 })
   })
 
-  it('MON-4 says what is wrong with a folder or a state that it cannot use', async () => {
+  it('MON-4 explains why a folder or state file is unusable', async () => {
     const missing = await askeeAgain(['monitor', 'watch', join(directory, 'missing'), '--once'])
     expect([missing.code, missing.stderr]).toEqual([1, expect.stringContaining('does not exist')])
     writeFileSync(join(directory, 'bad.json'), '{}')

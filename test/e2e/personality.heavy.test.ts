@@ -35,7 +35,7 @@ async function work(requester: RunningAgent): Promise<void> {
 
 describe('askee personality', () => {
   it(
-    'PER-6 comes back on a new machine from three of five shares, and its partner knows it',
+    'PER-6 is restored on a new machine from three of five shares, and recognized by its partner',
     async () => {
       const friend = await mesh.start('friend')
       await friend.client.exchangeFragments({ setting: 'on' })
@@ -60,7 +60,7 @@ describe('askee personality', () => {
       const restore = (...picked: number[]) =>
         personality('restore', ...picked.flatMap((i) => ['--share', files[i]]), '--data', inMesh('again'))
       expect((await restore(0, 4)).error.code).toBe('keys/shares-too-few')
-      // Two at once would be one too many.
+      // Run the campaigns one at a time.
       await work(friend)
       await until('it is seen to act', async () => {
         const [, , behavior] = (await lost.client.personality()).fragments.own
@@ -83,7 +83,7 @@ describe('askee personality', () => {
         counts: { ...last.counts, returned: 1 },
       })
       expect((await friend.client.partners()).map(({ node }) => node)).toEqual([again.node])
-      // Its own memory of the friend, from the fragment that the friend kept.
+      // The node's history with this peer was restored from the fragment that the peer stored.
       expect((await again.client.partner(friend.node)).counts.asked).toBeGreaterThan(0)
       expect((await restore(0, 2, 4)).error.code).toBe('personality/in-use')
     },

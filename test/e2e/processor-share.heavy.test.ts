@@ -26,7 +26,7 @@ async function processorLine({ client, node }: RunningAgent): Promise<string | u
   return text.split('\n').find((line) => line.startsWith('Processor:'))
 }
 
-/** Nanoseconds that a process ran, and that it waited for a processor. */
+/** Nanoseconds that a process spent running and waiting on the run queue. */
 function timesOf(pid: number): { ran: number; waited: number } {
   const [ran = 0, waited = 0] = readFileSync(`/proc/${pid}/schedstat`, 'latin1').split(' ').map(Number)
   return { ran, waited }
@@ -36,13 +36,13 @@ function childrenNamed(parent: number, name: string): number {
   return Number(execFileSync('pgrep', ['--parent', String(parent), '--exact', name], { encoding: 'utf8' }))
 }
 
-describe.skipIf(process.platform !== 'linux')('the share of all processors that the rules allow', () => {
+describe.skipIf(process.platform !== 'linux')('the CPU limit set by the rules', () => {
   const TASKS = 2
   const MEASURED_MS = 10_000
   let modules: Modules
   beforeAll(async () => {
     modules = await compileModules(['endless'])
-    // Somebody may be there: the rules count.
+    // Rules apply only to a machine that is not marked as unattended.
     delete process.env.ASKEE_UNATTENDED
   })
   afterAll(() => {
@@ -51,9 +51,9 @@ describe.skipIf(process.platform !== 'linux')('the share of all processors that 
   })
 
   const engines = [{ executor: 'portable' }, { executor: 'v8' }]
-  // At once: most of the time they measure, and each may have a quarter.
+  // Run concurrently: the tests mostly wait, and each uses at most a quarter of the CPU.
   it.concurrent.each('missing' in locateNative() ? engines : [...engines, { executor: 'native' }])(
-    'GOV-7 GOV-3 GOV-6 CON-3 is 25 ± 2 % over ten seconds for tasks that want more, as the consent says, and less when others are served late, on the executor $executor',
+    'GOV-7 GOV-3 GOV-6 CON-3 holds busy tasks to 25 ± 2 % over ten seconds, and to less under scheduling pressure, on the executor $executor',
     async ({ executor }) => {
       const requester = await mesh.start(`requester-${executor}`)
       const options = ['--slots', String(TASKS), '--executor', executor]
@@ -88,7 +88,7 @@ describe.skipIf(process.platform !== 'linux')('the share of all processors that 
       const percent = (key: 'ran' | 'waited'): number =>
         tasks.reduce((sum, pid, i) => sum + timesOf(pid)[key] - (before[i]?.[key] ?? 0), 0) / (all / 100)
       expect(percent('ran')).toBeLessThan(27)
-      // Tasks give way to whoever else is busy here.
+      // Tasks yield to other load, so count their waiting time too.
       expect(percent('ran') + percent('waited')).toBeGreaterThan(23)
       const { worker, consents } = await volunteer.client.status()
       expect(worker.processor?.used).toBeGreaterThan(0)
@@ -98,7 +98,7 @@ describe.skipIf(process.platform !== 'linux')('the share of all processors that 
       ])
       expect(consents.live[0]?.use?.memoryBytes.used).toBeGreaterThan(1e6)
 
-      // What watches how late programs wake up is itself served late.
+      // Simulate scheduling pressure by delaying the process that measures wake-up latency.
       const freezer = childrenNamed(volunteer.pid, 'askee-freezer')
       const late = setInterval(() => {
         process.kill(freezer, 'SIGSTOP')

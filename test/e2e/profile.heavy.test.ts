@@ -7,7 +7,7 @@ const mesh = new TestMesh()
 afterEach(() => mesh.stop())
 
 describe('askee profile', () => {
-  it('PRO-1 GOV-2 says without an agent what this machine is, who would see the person, and how fast tasks run', async () => {
+  it('PRO-1 GOV-2 reports the hardware, the presence sensors and the task speed without an agent', async () => {
     const { code, stdout, stderr } = await askee(['profile', '--json', '--data', '/nowhere'], { DISPLAY: '' })
     expect([code, stderr]).toEqual([0, ''])
     const profile = JSON.parse(stdout)
@@ -19,13 +19,13 @@ describe('askee profile', () => {
     })
     const { signals, speed } = profile
     if (process.platform === 'linux') expect(signals.sources).toMatchObject([{ name: 'logind' }])
-    // A task of some 11 billion fuel: nothing computes it within a hundredth of a second, or needs a minute.
+    // The task uses about 11 billion fuel, which takes between 10 ms and a minute on any machine.
     expect(speed.fuelPerSecond * speed.seconds).toBeGreaterThan(9e9)
     expect(speed.seconds).toBeGreaterThan(0.01)
     expect(speed.seconds).toBeLessThan(60)
   })
 
-  it('PRO-1 CLI-1 tells people what the running agent sees, on the engine that it has', async () => {
+  it('PRO-1 CLI-1 prints the profile of the running agent, using its engine', async () => {
     await mesh.host('node', [], { executor: 'portable' })
     const { code, stdout } = await askee(['profile', '--data', join(mesh.directory, 'node')])
     expect(code).toBe(0)

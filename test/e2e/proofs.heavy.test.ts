@@ -21,7 +21,7 @@ beforeAll(async () => {
 }, 240_000)
 afterAll(() => mesh.stop())
 
-/** As a person does it: with the line that a message names. */
+/** Runs the install command that the message suggests, as a user would. */
 async function install(message: string): Promise<void> {
   const [, folder = '', name = ''] = /npm install --prefix (\S+) (o1js@[\d.]+)/.exec(message) ?? []
   await promisify(execFile)('npm', ['install', '--prefix', folder, name], { cwd: mesh.directory })
@@ -57,7 +57,7 @@ it(
       return askee(['trust', 'verify', file, '--data', join(mesh.directory, 'volunteer'), '--json'])
     }
     expect(JSON.parse((await verify(answer)).stdout)).toMatchObject({ number, node, campaign: id, task: 0 })
-    // For whom it is cannot be changed.
+    // The proof is bound to the node that made it.
     expect((await verify(answer.replace(node, 'thief'))).stdout).toContain('the proof does not hold')
   },
   PATIENCE,

@@ -7,8 +7,8 @@ const READER = fileURLToPath(new URL('../vectors/protocol/reader.go', import.met
 /** `crypto/hpke` came with Go 1.26. */
 const hasGo = Number(/go1\.(\d+)/.exec(String(spawnSync('go', ['version']).stdout))?.[1] ?? 0) >= 26
 
-describe('the vectors of the protocol', () => {
-  it.skipIf(!hasGo)('NET-6 are understood by a reader that shares no code with Askee (needs Go 1.26)', () => {
+describe('the protocol test vectors', () => {
+  it.skipIf(!hasGo)('NET-6 are decoded by an independent implementation (needs Go 1.26)', () => {
     const told = execFileSync('go', ['run', READER, FILE], { encoding: 'utf8' })
     expect(told).toMatch(/^\d{2,} checks$/m)
   })

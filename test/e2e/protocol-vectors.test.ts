@@ -4,13 +4,13 @@ import { describe, expect, it } from 'vitest'
 import * as messages from '../../packages/compute/src/protocol/messages.ts'
 import { FILE, vectors, write } from '../vectors/protocol/make.ts'
 
-describe('the vectors of the protocol', () => {
-  it('NET-6 are what this version says', async () => {
+describe('the protocol test vectors', () => {
+  it('NET-6 match what this version encodes', async () => {
     const kept = readFileSync(FILE, 'utf8')
     expect(write(await vectors(JSON.parse(kept).session))).toBe(kept)
   })
 
-  it('NET-6 stand beside a page that has every field of every message between requester and worker', () => {
+  it('NET-6 come with documentation of every field of every message between requester and worker', () => {
     const page = readFileSync(new URL('../../docs/protocol.md', import.meta.url), 'utf8')
     const [, fields = ''] = page.split('### Fields of requests')
     const requests = {
@@ -33,7 +33,7 @@ describe('the vectors of the protocol', () => {
     for (const [name, schema] of Object.entries(requests)) {
       const protocol = PROTOCOLS[name as keyof typeof PROTOCOLS].replace('/askee/', '')
       const row = fields.split('\n').find((line) => line.startsWith(`| \`${protocol}\` |`)) ?? ''
-      // The second form of an offer is told by what it adds.
+      // The second offer format is documented only by the fields that it adds.
       const told = name === 'featuredOffer' ? ['v', 'features'] : Object.keys(schema.shape)
       expect([protocol, told.filter((field) => !row.includes(`\`${field}\``))]).toEqual([protocol, []])
     }

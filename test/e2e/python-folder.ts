@@ -11,7 +11,7 @@ import { grant, PURPOSE, TestMesh, until } from './mesh.ts'
 export const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 export const PACKAGE = join(ROOT, 'packages/python')
 
-/** Why Python cannot ask volunteers here, or null. */
+/** Returns why the Python tests cannot run here, or null. */
 export function missingForPython(): string | null {
   try {
     execFileSync('python3', ['-c', 'import sys, venv, ensurepip; assert sys.version_info >= (3, 9)'], {
@@ -23,7 +23,10 @@ export function missingForPython(): string | null {
   return compileBoth('words.c') === undefined ? 'no clang for wasm32-wasi' : null
 }
 
-/** A researcher's folder: Python with nothing but the package `askee`, a task in C, an agent, and three volunteers who agreed. */
+/**
+ * A researcher's setup: a Python environment with only the `askee` package, a task in C, an agent, and three consenting
+ * volunteers.
+ */
 export class PythonFolder {
   readonly #mesh = new TestMesh()
 
@@ -31,12 +34,14 @@ export class PythonFolder {
     return join(this.#mesh.directory, name)
   }
 
-  /** @param by `pip` installs the package as people do; `copy` puts it where pip would, in a thirtieth of the processor time */
+  /**
+   * @param by `pip` installs the package normally; `copy` copies it to the same place in a thirtieth of the CPU time
+   */
   async start(by: 'pip' | 'copy' = 'copy'): Promise<void> {
     const at = (name: string): string => this.at(name)
     if (by === 'pip') {
       execFileSync('python3', ['-m', 'venv', at('venv')])
-      // Building leaves files beside the sources.
+      // Build from a copy, because building leaves files next to the sources.
       cpSync(PACKAGE, at('packages/python'), { recursive: true })
       const install = ['install', '--quiet', './packages/python']
       execFileSync(at('venv/bin/pip'), install, { cwd: at('.'), stdio: ['ignore', 'ignore', 'pipe'] })
@@ -60,7 +65,7 @@ export class PythonFolder {
     await requester.client.createInvitation({ purpose: PURPOSE, kinds: ['scientific-compute'] })
   }
 
-  /** Runs Python in the clean environment, where a person would: beside the folder of the task. */
+  /** Runs Python in the clean environment, next to the task's folder. */
   async python(code: string): Promise<Ended> {
     const env = { PATH: process.env.PATH, XDG_DATA_HOME: this.at('home') }
     const run = await ended(spawn(this.at('venv/bin/python'), ['-c', code], { cwd: this.at('.'), env }))

@@ -13,7 +13,7 @@ describe.skipIf(reason !== null)(`askee for Python${reason === null ? '' : `: ${
   beforeAll(() => folder.start(), 600_000)
   afterAll(() => folder.stop())
 
-  it('CMP-9 runs the lines of its README word by word, in an environment with nothing but the package', async () => {
+  it('CMP-9 runs the README example verbatim in an environment with only the package', async () => {
     const readme = readFileSync(join(PACKAGE, 'README.md'), 'utf8')
     const { stdout } = await python(/```python\n(.*?)```/s.exec(readme)?.[1] ?? '')
     expect(stdout.trimEnd().split('\n').sort()).toEqual([
@@ -23,7 +23,7 @@ describe.skipIf(reason !== null)(`askee for Python${reason === null ? '' : `: ${
     ])
   })
 
-  it('CMP-9 gives arguments and files to a program, and what it writes and why it fails to Python', async () => {
+  it('CMP-9 passes arguments and files to a program, and returns its output and errors', async () => {
     const programs = compileBoth('words.c')!
     writeFileSync(at('words.wasm'), programs.wasi)
     const text = 'To be, or not to be: größer\n'.repeat(4000)
@@ -51,7 +51,7 @@ except askee.TaskFailed as error:
     ])
   })
 
-  it('CMP-9 goes on after an interruption where the loop was left, and can cancel', async () => {
+  it('CMP-9 resumes an interrupted result loop, and can cancel a campaign', async () => {
     const { stdout, stderr } = await python(`
 import askee, logging, signal, threading
 results = askee.map("my-task/task.wasm", [f"{i} {i}" for i in range(6)])
@@ -78,7 +78,7 @@ print(*(result.error for result in waiting))
     ])
   })
 
-  it('CLI-1 says in words what is in the way', async () => {
+  it('CLI-1 raises readable errors', async () => {
     writeFileSync(at('component.wasm'), Uint8Array.of(0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0))
     const { stdout } = await python(`
 import askee

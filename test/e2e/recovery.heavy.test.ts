@@ -30,7 +30,7 @@ describe('askee recovery', () => {
   }, DEADLINE_MS)
 
   it(
-    'REC-2 tries the way back on a copy, reports it in the log, and raises an alarm when there is none',
+    'REC-2 tests a restore on a copy, logs the outcome, and raises an alarm if it fails',
     async () => {
       await recovery('use', disk, ...own)
       const good = { problem: null, drill: { at: expect.any(Number), problem: null } }
@@ -58,7 +58,7 @@ describe('askee recovery', () => {
       expect(refused.error.message).toContain(`askee recovery keep-for ${lost.node}`)
       await recovery('keep-for', lost.node, '--storage-gb', '1', '--data', inMesh('worker'))
       await recovery('use', address, ...own)
-      // What was damaged was sent again.
+      // The corrupt backup was uploaded again.
       const both = [disk, address].map((place) => ({ place, ...good }))
       expect(await recovery('drill', ...own)).toMatchObject({ places: both, alarms: [] })
     },
@@ -66,7 +66,7 @@ describe('askee recovery', () => {
   )
 
   it(
-    'REC-1 CMP-2 ends a campaign right after its node was killed and its disk removed, and lives on one machine',
+    'REC-1 CMP-2 finishes a campaign after its node and disk are lost, and keeps only one instance active',
     async () => {
       const { key } = await recovery('key', ...own)
       writeFileSync(inMesh('paper'), `${key}\n`)
@@ -80,7 +80,7 @@ describe('askee recovery', () => {
       const restore = ['restore', address, '--key-file', inMesh('paper'), '--data', inMesh('new')]
       expect((await recovery(...restore)).error.code).toBe('recovery/alive')
       await lost.kill()
-      // Somebody finds the old disk later.
+      // The old disk turns up later.
       renameSync(inMesh('lost'), inMesh('found'))
       rmSync(disk, { recursive: true })
 
@@ -97,17 +97,18 @@ describe('askee recovery', () => {
       const count = tasks.reduce((sum, { result }) => sum + Number(atob(result!.output)), 0)
       expect(count).toBe(5_761_455)
       for (const { index, result } of before) expect(tasks[index]?.result).toEqual(result)
-      // Nothing was taken twice: each result is credited once.
+      // Each result is accepted and credited only once.
       const agreed = tasks.reduce((sum, { result }) => sum + BigInt(result!.fuel), 0n)
       expect(BigInt(credit[worker.node]!)).toBe(agreed)
       const [consent] = await back.client.consents()
       expect(consent).toMatchObject({ phase: 'suspended' })
       const { stdout } = await askee(['status', '--data', inMesh('new')])
       expect(stdout).toContain(`askee consent resume --data ${inMesh('new')} ${consent!.id.slice(0, 8)}`)
-      // Who saw its longer log heard that a new one begins: nothing is held, and nobody has to accept it.
+      // Witnesses of the old, longer log were notified of the new one, so nothing is suspended and no approval is
+      // needed.
       await until('witnesses of the new log', async () => (await back.client.status()).audit.state === 'good')
       expect((await back.client.status()).audit.alarms).toEqual([])
-      // By itself, from the new machine; the disk that is gone is named.
+      // The new machine backs up automatically and reports the missing disk.
       await until('backed up again', async () => {
         const { places } = await back.client.recovery()
         return places.some(({ place, last }) => place === address && last !== null)

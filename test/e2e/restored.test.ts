@@ -11,7 +11,7 @@ const DEADLINE_MS = 300_000
 
 describe('askee data accept-restored', () => {
   it(
-    'STO-1 CON-5 asks, and then lets an agent start on consents of before, none of them open',
+    'STO-1 CON-5 after confirmation, lets an agent start on restored data with no consent active',
     async () => {
       const requester = await mesh.host('requester')
       const first = await mesh.host('back')
@@ -36,7 +36,7 @@ describe('askee data accept-restored', () => {
       })
       const third = await mesh.host('back')
       expect(await third.client.consents()).toMatchObject([{ phase: 'suspended', live: false }])
-      // Its checkpoints spoke of newer consents: a new log says that they end here.
+      // The old log's checkpoints refer to newer consents, so a new log is started.
       expect((await third.client.status()).audit).toMatchObject({
         alarms: [],
         began: { reason: 'its owner restored older databases' },
@@ -44,7 +44,7 @@ describe('askee data accept-restored', () => {
       const { entries } = await third.client.auditLog({ limit: 1000 })
       const own = entries.find(({ action }) => action === 'state.accepted')
       expect(own).toMatchObject({ content: { reason: 'a new disk', found: 'consents.db older' } })
-      // An agent has the directory.
+      // The command fails while an agent is using the directory.
       expect(JSON.parse((await askeeAgain([...accept, '--yes'])).stdout).error.code).toBe('store/in-use')
     },
     DEADLINE_MS,

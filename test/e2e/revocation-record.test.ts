@@ -18,12 +18,12 @@ afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-/** One that hears all and passes nothing on. */
+/** A node that receives all gossip and forwards none. */
 const SILENT = new Map(
   [...TOPICS].map(([topic, rules]) => [topic, { ...rules, validate: () => 'ignore' as const }]),
 )
 
-/** A node of the real mesh on this machine with everything that hears of revocations. */
+/** Starts a real libp2p node on this machine with the revocation services. */
 async function node(bootstrap: readonly string[] = [], init: Partial<Libp2pMeshInit> = {}) {
   const identity = createIdentity(systemRandom)
   const parts = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
@@ -41,7 +41,7 @@ async function node(bootstrap: readonly string[] = [], init: Partial<Libp2pMeshI
   )
   const { registry, database } = testRegistry(identity.id)
   const book = createRevocationBook({ database, clock: systemClock })
-  /** Records that others confirmed to hold. */
+  /** Records that other nodes confirmed storing. */
   const recorded = new Set<string>()
   const putRecord: Mesh['putRecord'] = async (record, options) => {
     const { acknowledged } = await mesh.putRecord(record, options)
@@ -87,7 +87,7 @@ describe('a revocation over the real mesh', () => {
     const names = [`consent-revocation/${revoked.id}`, 'consent-status/list']
     await expect.poll(() => [...volunteer.recorded].sort()).toEqual(names)
     await volunteer.stop()
-    // Nobody says it any more: what is left of it is in the DHT.
+    // Stop the gossip, so that the revocation remains only in the DHT.
     for (const { exchange } of holders) await exchange.stop()
 
     const late = await node(address())
@@ -99,13 +99,13 @@ describe('a revocation over the real mesh', () => {
         interval: 200,
       })
       .toBe(volunteer.id)
-    // The first look may come before its answer; the answer is kept.
+    // The first check may return before the DHT lookup does; the lookup's result is cached.
     await expect.poll(() => verdict(revoked.token)).toBe('consent/revoked')
     expect(await verdict(kept.token)).toBe('good')
   })
 
-  it('CON-5 RTE-3 is heard although one on the way keeps everything back', async () => {
-    // Nobody looks for others, or is found in the DHT: whom they are told of is all they are connected to.
+  it('CON-5 RTE-3 is delivered although a node on the path drops all messages', async () => {
+    // Disable discovery, so that nodes connect only to their bootstrap peers.
     const alone = { minimumPeers: 0, dht: 'client' } as const
     const silent = await node([], { ...alone, topics: SILENT })
     const honest = await node([], alone)

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
 import { askee } from './askee.ts'
 
-it('CON-5 askee simulate --scenario revoke shows what a revocation leaves, and what the looks saw before', async () => {
+it('CON-5 askee simulate --scenario revoke reports what exists before and after a revocation', async () => {
   const args = ['simulate', '--scenario', 'revoke', '--nodes', '2', '--rounds', '3', '--json']
   const { stdout, stderr } = await askee(args)
   expect(stdout.trim().split('\n'), stderr).toHaveLength(1)
   const report = JSON.parse(stdout)
-  // How long it takes is for a quiet machine to show; that it is measured is shown here.
+  // Check only that the latency is measured; its value needs a quiet machine.
   expect(report).toMatchObject({ scenario: 'revoke', nodes: 2, rounds: 3, recorded: 3, accused: 0 })
   expect(report).toMatchObject({ leftFiles: 0, leftTraces: 0, control: { nodesAccepting: 3 } })
   expect(report.control.files).toBeGreaterThan(0)

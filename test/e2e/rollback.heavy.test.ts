@@ -18,7 +18,9 @@ const audit = (name: string, ...args: string[]) => askee(['audit', ...args, '--d
 const acts = async (agent: RunningAgent, about: string) =>
   (await agent.client.auditLog({ about, limit: 1000 })).entries
 
-/** Until other nodes have cosigned all that was done before. Each look is an act, and costs them something too. */
+/**
+ * Waits until other nodes have cosigned all earlier events. Each poll adds an audit event that they must cosign too.
+ */
 async function witnessed(agent: RunningAgent, by: number): Promise<void> {
   await until('connected', async () => (await agent.client.status()).peers.length >= by)
   await until('cosigned', async () => {
@@ -34,16 +36,16 @@ async function alarmOf(events: AsyncGenerator<EventView>): Promise<EventView | u
   return undefined
 }
 
-describe('a node that is put back to an older state', () => {
+describe('a node that is rolled back to an older state', () => {
   it(
-    'STO-1 is found when all its files are older together: named, held, told, and taken up again by its owner alone',
+    'STO-1 is detected even if all files are rolled back together, and stays suspended until its owner accepts it',
     async () => {
       const one = await mesh.start('one')
       const two = await mesh.start('two', one.addresses)
       const both = [...one.addresses, ...two.addresses]
       const before = await mesh.start('node', both)
       await grant(before, one)
-      // What strangers do with their logs does not grow this one's.
+      // The log activity of unknown peers does not add events to this log.
       await grant(one, before)
       await witnessed(before, 2)
       await before.stop()
@@ -55,10 +57,10 @@ describe('a node that is put back to an older state', () => {
       await witnessed(after, 2)
       await after.stop()
 
-      // Every file at once, the keys and the file of generations too: each fits the others.
+      // Restore all files, including the keys and the generations file, so that they are consistent.
       rmSync(inMesh('node'), { recursive: true })
       cpSync(inMesh('copy'), inMesh('node'), { recursive: true })
-      // It would find its peers by itself, and with them at once what they know.
+      // Remove the peer store; otherwise the node would reconnect and detect the rollback at once.
       rmSync(inMesh('node/peers'), { recursive: true })
       const node = await mesh.start('node')
       expect((await node.client.status()).audit.alarms).toEqual([])
@@ -76,8 +78,8 @@ describe('a node that is put back to an older state', () => {
       const { verdict, alarms } = JSON.parse(verified.stdout)
       expect([verdict, alarms[0]]).toEqual(['changed', held.alarms[0]])
       expect((await acts(node, 'audit-log')).at(-1)).toMatchObject({ action: 'audit.alarm' })
-      // The consent that was revoked is live again in the old copy until the mesh tells of it; nothing is done under it, nor is
-      // another one given.
+      // In the old copy the revoked consent is active until the revocation arrives from the mesh. No work runs under
+      // it, and no new consent can be granted.
       expect((await node.client.consents())[0]?.id).toBe(consent?.id)
       await expect(grant(node, two)).rejects.toMatchObject({ code: held.alarms[0]?.code })
 
@@ -89,7 +91,7 @@ describe('a node that is put back to an older state', () => {
       const accepted = await audit('node', 'accept', '--reason', 'a copy was put back', '--json')
       const { audit: anew, suspended } = JSON.parse(accepted.stdout)
       expect(anew).toMatchObject({ alarms: [], began: { reason: 'a copy was put back' } })
-      // Suspended, where the mesh has not told yet that it was revoked.
+      // The consent is suspended unless its revocation has already arrived.
       expect([[], [consent?.id]]).toContainEqual(suspended)
       const [back] = await again.client.consents()
       expect(back).toMatchObject({ live: false, phase: expect.stringMatching(/^(suspended|revoked)$/) })
@@ -106,10 +108,10 @@ describe('a node that is put back to an older state', () => {
   )
 
   it(
-    'AUD-1 begins its log anew when only its keys came back, and says so: no silence, and no alarm for ever',
+    'AUD-1 starts and announces a new log when only its keys were restored, without a permanent alarm',
     async () => {
       const peer = await mesh.start('peer')
-      // Nothing is wrong, and nobody else says so: that is no OK.
+      // A log without errors but also without witnesses is not reported as OK.
       expect((await peer.client.status()).audit).toMatchObject({ state: 'unwitnessed', cosigned: null })
       const alone = await audit('peer', 'verify')
       expect(alone).toMatchObject({ code: 4, stdout: expect.stringContaining('NOT CONFIRMED') })

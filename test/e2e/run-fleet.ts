@@ -14,7 +14,7 @@ export const TEXTS: Readonly<Record<string, string>> = {
   'größe.txt': '',
 }
 
-/** A researcher who uses `askee run` on a folder of texts, and volunteers who agreed to it. */
+/** A researcher who uses `askee run` on a folder of texts, and consenting volunteers. */
 export class RunFleet {
   readonly folder = mkdtempSync(join(tmpdir(), 'askee-run-test-'))
   readonly requester: HostedAgent
@@ -27,7 +27,7 @@ export class RunFleet {
     for (const [name, text] of Object.entries(TEXTS)) writeFileSync(join(this.folder, 'texts', name), text)
   }
 
-  /** @param liars all give the same false answers */
+  /** @param liars number of cheating nodes, which all return the same wrong results */
   static async start(honest: number, liars: number): Promise<RunFleet> {
     const mesh = new TestMesh()
     const requester = await mesh.host('requester', [], { executor: 'portable' })
@@ -42,15 +42,16 @@ export class RunFleet {
     return new RunFleet(mesh, requester)
   }
 
-  /** `askee run` with the words that a person types after it. */
+  /** Runs `askee run` with these arguments. */
   run(...words: readonly string[]): Promise<Ended> {
     const from = ['--data', join(this.#mesh.directory, 'requester'), '--purpose', PURPOSE]
     return askee(['run', ...from, ...words])
   }
 
   /**
-   * Runs a program of packages/wasi/test/programs with each text, and holds what it writes against what it writes here.
-   * @returns the words that ran it, or undefined where its compiler is missing
+   * Runs a program from packages/wasi/test/programs on each text, and compares its output with a native run.
+   *
+   * @returns the arguments used, or undefined if its compiler is missing
    */
   async compareWithNative(
     source: string,

@@ -12,7 +12,7 @@ import { PATIENCE, RunFleet, TEXTS } from './run-fleet.ts'
 
 const SCRIPT = fileURLToPath(new URL('../../packages/wasi/test/programs/words.py', import.meta.url))
 
-describe('askee run on seven nodes, two of which conspire', () => {
+describe('askee run on seven nodes, two of which collude', () => {
   let fleet: RunFleet
   beforeAll(async () => {
     fleet = await RunFleet.start(5, 2)
@@ -20,14 +20,14 @@ describe('askee run on seven nodes, two of which conspire', () => {
   afterAll(() => fleet?.stop(), PATIENCE)
 
   it.for(['words.c', 'words.cpp', 'words.rs', 'web.go'])(
-    'CMP-9 CMP-3 gives what %s gives at home, byte for byte',
+    'CMP-9 CMP-3 gives the same bytes as a local run of %s',
     async (source, { skip }) => {
       if ((await fleet.compareWithNative(source, '--f', '2')) === undefined)
         skip(`no compiler for ${source} here`)
     },
   )
 
-  it('CMP-9 CMP-3 gives what a script in Python gives at home, byte for byte', async ({ skip }) => {
+  it('CMP-9 CMP-3 gives the same bytes as a local run of a Python script', async ({ skip }) => {
     const interpreters = fetchInterpreters()
     if (typeof interpreters === 'string') return skip(interpreters)
     const [out, texts] = [join(fleet.folder, 'out of Python'), join(fleet.folder, 'texts')]
@@ -42,7 +42,7 @@ describe('askee run on seven nodes, two of which conspire', () => {
   })
 })
 
-it('WSM-6 SBX-1 a program with a web client finds itself, and nobody outside', async ({ skip }) => {
+it('WSM-6 SBX-1 a program with an HTTP client can reach itself but no other host', async ({ skip }) => {
   const programs = compileBoth('web.go')
   if (programs === undefined) return skip('no compiler for Go here')
   let asked = 0

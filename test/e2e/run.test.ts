@@ -12,7 +12,7 @@ afterAll(() => fleet?.stop(), PATIENCE)
 
 describe('askee run', () => {
   it(
-    'CMP-9 gives what a program gives at home, byte for byte, though a node lies',
+    'CMP-9 gives the same bytes as a local run despite a cheating node',
     async ({ skip }) => {
       const words = await fleet.compareWithNative('words.c')
       if (words === undefined) return skip('no compiler for C here')

@@ -4,9 +4,9 @@ import { expectSound, PATIENCE, simulate } from './simulation.ts'
 
 describe('askee simulate', () => {
   it(
-    'SIM-1 CMP-3 computes every workload on real agents, reaches the known answers, and accuses the liar alone',
+    'SIM-1 CMP-3 computes every workload correctly on real agents, and accuses only the cheater',
     async () => {
-      // Two honest ones are enough to outvote one, and each node more compiles every program.
+      // Two honest nodes outvote one cheater, and each extra node would compile every program again.
       const { code, report } = await simulate('--nodes', '3', '--faulty', '1', '--faults', 'liar')
       expectSound(report)
       expect(code).toBe(0)
@@ -14,7 +14,7 @@ describe('askee simulate', () => {
       expect(report).toMatchObject({ nodes: 3, faulty: 1, f: 1 })
       expect(report.accused).toHaveLength(1)
       for (const { name, replicasPerTask } of report.workloads) {
-        // f + 1 equal answers decide; one where its checker does.
+        // f + 1 matching results decide a task, or one result if the workload has a checker.
         expect(replicasPerTask, name).toBeGreaterThanOrEqual(name === 'factors' ? 1 : 2)
       }
       expect(report.tasksPerSecond).toBeGreaterThan(0)
@@ -24,7 +24,7 @@ describe('askee simulate', () => {
   )
 })
 
-describe('askee simulate with a module of one’s own', () => {
+describe('askee simulate with a custom module', () => {
   let modules: Modules
   beforeAll(async () => {
     modules = await compileModules(['traps', 'endless', 'flood', 'hungry', 'echo'])
@@ -32,7 +32,7 @@ describe('askee simulate with a module of one’s own', () => {
   afterAll(() => modules.remove())
 
   it(
-    'WSM-1 SIM-1 decides traps, endless loops, floods and hunger for memory equally on all replicas, and gives one result an input, in order',
+    'WSM-1 SIM-1 all replicas agree on traps, endless loops, output floods and memory growth, with results in input order',
     async () => {
       const names = ['traps', 'endless', 'flood', 'hungry', 'echo']
       const inputs = ['one', 'two'].map((text) => modules.file(text, new TextEncoder().encode(text)))
@@ -45,7 +45,7 @@ describe('askee simulate with a module of one’s own', () => {
       )
       expect(code).toBe(0)
       expect(report.workloads.map(({ name }) => name)).toEqual(names.map(modules.path))
-      // Three decide a task: the first result does not wait for the fourth.
+      // Three nodes decide a task, so the first result does not wait for the fourth node.
       expect(stderr).toMatch(/computing on 3 nodes.*[1-9]\d* of \d+ tasks accepted.*computing on 4 nodes/s)
       const [traps, endless, flood, hungry, echo] = report.workloads.map((workload) => {
         expect(workload).toMatchObject({ expected: null, actual: null, undecided: 0, wrongAccepted: 0 })

@@ -4,9 +4,9 @@ import { compileModules, type Modules } from './modules.ts'
 import { expectSound, PATIENCE, simulate } from './simulation.ts'
 
 it(
-  'SIM-1 CMP-3 computes on real agents, reaches the known answer, and accuses the liar alone',
+  'SIM-1 CMP-3 computes the known answer on real agents, and accuses only the cheater',
   async () => {
-    // Two honest ones are enough to outvote one.
+    // Two honest nodes outvote one cheater.
     const lying = ['--nodes', '3', '--faulty', '1', '--faults', 'liar']
     const { code, report } = await simulate(...lying, '--workload', 'primes')
     expectSound(report)
@@ -20,7 +20,7 @@ it(
 )
 
 it(
-  'SIM-1 CLI-1 says after a Ctrl-C that there is no verdict, and not that an agent is missing',
+  'SIM-1 CLI-1 after Ctrl-C, reports that there is no verdict instead of a missing agent',
   async () => {
     const { code, stderr } = await interrupted(['simulate', '--nodes', '2'], 'starting')
     expect(stderr).toContain('askee: simulate/interrupted: interrupted; there is no verdict')
@@ -29,7 +29,7 @@ it(
   PATIENCE,
 )
 
-it('GOV-3 askee simulate --scenario day takes a person through a day, and ends with 0 when the hours agree', async () => {
+it('GOV-3 askee simulate --scenario day simulates a day of use, and exits with 0 if the hours match', async () => {
   const { code, stdout } = await askee(['simulate', '--scenario', 'day', '--seed', '7', '--json'])
   const { computedHours, expectedHours, intervals } = JSON.parse(stdout)
   expect([code, computedHours]).toEqual([0, expect.closeTo(expectedHours, 1)])
@@ -41,7 +41,7 @@ it('GOV-3 askee simulate --scenario day takes a person through a day, and ends w
   })
 })
 
-describe('askee simulate with a module of one’s own', () => {
+describe('askee simulate with a custom module', () => {
   let modules: Modules
   beforeAll(async () => {
     modules = await compileModules(['greedy', 'echo'])
@@ -49,7 +49,7 @@ describe('askee simulate with a module of one’s own', () => {
   afterAll(() => modules.remove())
 
   it(
-    'CMP-3 starts no diverse simulation where there is one engine alone, and says which is missing',
+    'CMP-3 refuses a diverse simulation if only one engine is available, and names the missing one',
     async () => {
       const nowhere = { ASKEE_NATIVE_DIR: modules.path('echo') }
       const { code, stdout, stderr } = await askee(['simulate', '--json', '--engines', 'diverse'], nowhere)
@@ -64,7 +64,7 @@ describe('askee simulate with a module of one’s own', () => {
   )
 
   it(
-    'WSM-2 ends with the code of the refusal before anything is started',
+    'WSM-2 exits with the admission error code before starting any agent',
     async () => {
       for (const [file, code] of [
         [modules.path('greedy'), 'wasm/memory-limit'],

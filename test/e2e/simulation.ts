@@ -1,7 +1,7 @@
 import { expect } from 'vitest'
 import { askee } from './askee.ts'
 
-/** What the tests read of the report; the whole shape is checked in the first of them. */
+/** The report fields that the tests read. The first test checks the complete shape. */
 export interface Report {
   nodes: number
   faulty: number
@@ -30,7 +30,7 @@ export interface Report {
   wallSeconds: number
 }
 
-/** Runs `askee simulate` to its report. */
+/** Runs `askee simulate` and returns its report. */
 export async function simulate(
   ...args: string[]
 ): Promise<{ code: number | null; report: Report; stderr: string }> {
@@ -39,12 +39,12 @@ export async function simulate(
   return { code, report: JSON.parse(stdout), stderr }
 }
 
-/** Only a simulation that hangs takes that long, also on a busy machine. */
+/** Timeout that only a hung simulation reaches, even on a busy machine. */
 export const PATIENCE = 600_000
 /** Options for the two workloads that are quick and unlike each other. */
 export const FEW = ['--workload', 'primes', '--workload', 'word-histogram']
 
-/** Every task accepted, every answer right, nobody accused who was honest. */
+/** Asserts that every task was accepted, every answer is correct, and no honest node was accused. */
 export function expectSound(report: Report): void {
   for (const w of report.workloads) {
     expect(w).toMatchObject({ accepted: w.tasks, wrongAccepted: 0, undecided: 0, actual: w.expected })

@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import { ended } from './askee.ts'
 import { missingForPython, PythonFolder, ROOT } from './python-folder.ts'
 
-/** For one test of the documentation, from PyPI. */
+/** The PyPI package that is used to test the documented example. */
 const SNAKEMAKE = 'snakemake==9.27.1'
 const folder = new PythonFolder()
 const at = (name: string): string => folder.at(name)
@@ -13,10 +13,10 @@ const reason = missingForPython()
 afterAll(() => folder.stop())
 
 it.skipIf(reason !== null)(
-  `CMP-9 is a rule of Snakemake, as the documentation writes it${reason === null ? '' : `: ${reason}`}`,
+  `CMP-9 the documented Snakemake rule works${reason === null ? '' : `: ${reason}`}`,
   async ({ skip }) => {
     await folder.start('pip')
-    // Compiling all of it would take longer than running a part.
+    // Skip byte-compiling: it would take longer than the test, which uses only a part.
     const install = ['install', '--quiet', '--no-compile', SNAKEMAKE]
     try {
       execFileSync(at('venv/bin/pip'), install, { stdio: 'pipe' })

@@ -19,12 +19,12 @@ let worker: RunningAgent
 let first: RunningAgent
 const disks = [inMesh('disk'), inMesh('other-disk')] as const
 
-/** Resolves when it took over. */
+/** Starts a standby, and resolves when it has taken over. */
 const standby = (name: string): Promise<RunningAgent> =>
   mesh.start(name, worker.addresses, [], undefined, [
     'recovery',
     'standby',
-    // The third it finds by itself.
+    // The standby discovers the third backup target by itself.
     disks[1],
     worker.addresses[0] as string,
     '--key-file',
@@ -41,14 +41,14 @@ beforeAll(async () => {
   const places = [...disks, worker.addresses[0] as string]
   for (const place of places) await recovery('use', place, ...own)
   writeFileSync(inMesh('paper'), (await recovery('key', ...own)).key)
-  // Within it an agent starts, also on a busy machine, and tells most of the places.
+  // The lease is long enough for an agent to start on a busy machine and reach a majority of the backup targets.
   expect(await recovery('appoint', '--minutes', '0.3', ...own)).toMatchObject({
     standby: { places, leaseMs: 18_000 },
   })
 }, DEADLINE_MS)
 
 it(
-  'REC-1 has a standby end the campaign of a node that was killed, and then another one when that machine slept too long',
+  'REC-1 a standby finishes the campaign of a killed node, and a second one takes over when the first sleeps too long',
   async () => {
     const id = await submitPrimes(first)
     await until('some accepted', async () => {
@@ -58,7 +58,7 @@ it(
     await recovery('backup', '--data', inMesh('first'))
     const takingOver = standby('second')
     await until('it is seen', async () => (await first.client.recovery()).standby?.seen !== null)
-    // One place of three may be lost with the machine.
+    // One of the three backup targets may be lost with the machine.
     rmSync(disks[0], { recursive: true })
     await first.kill()
     const second = await takingOver

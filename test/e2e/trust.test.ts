@@ -15,7 +15,7 @@ let liar: HostedAgent
 const at = ['--data', join(mesh.directory, 'requester')]
 const trust = (...args: string[]) => askeeAgain(['trust', ...args, ...at])
 
-describe('whom a requester trusts', () => {
+describe('trust in volunteers', () => {
   beforeAll(async () => {
     modules = await compileModules(['echo'])
     requester = await mesh.host('requester')
@@ -43,7 +43,7 @@ describe('whom a requester trusts', () => {
     await modules?.remove()
   })
 
-  it('TRU-2 askee trust says who gave a wrong result, to what, and what follows', async () => {
+  it('TRU-2 askee trust shows which node gave a wrong result, for which task, and the consequences', async () => {
     const list = await askee(['trust', 'list', ...at])
     expect(list.stdout).toMatch(new RegExp(`${liar.node} +quarantined`))
     expect(list.stdout.match(/ trusted /g)).toHaveLength(2)
@@ -57,7 +57,7 @@ describe('whom a requester trusts', () => {
   })
 
   it.skipIf(!isChromiumHere)(
-    'DSH-1 TRU-2 the window shows it, and the reason (needs Chromium at /usr/bin/chromium)',
+    'DSH-1 TRU-2 the window shows the distrusted node and the reason (needs Chromium at /usr/bin/chromium)',
     async () => {
       if (PICTURES !== undefined) mkdirSync(PICTURES, { recursive: true })
       const browser = await openChromium()

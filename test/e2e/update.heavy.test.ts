@@ -15,7 +15,7 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 const PATIENCE_MS = 600_000
 const missing = releasedIsMissing()
 
-/** Tasks for half a minute or so, each with a known answer. */
+/** Submits about 30 seconds of tasks, each with a known answer. */
 async function submit(requester: RunningAgent, times: number): Promise<string> {
   const workload = WORKLOADS.get('primes')!
   const inputs = workload.plan('default').next().value as readonly Uint8Array[]
@@ -46,7 +46,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     const update = async (name: string) =>
       JSON.parse((await askee('update', '--json', '--data', join(home, name))).stdout)
 
-    /** This version under another number, with a change, published for everybody who has it. */
+    /** Publishes a modified copy of this version under another version number. */
     async function publish(
       version: string,
       change: (folder: string) => void = () => undefined,
@@ -79,7 +79,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       await run('tar', ['-xzf', file, '-C', home])
       mkdirSync(modules, { recursive: true })
       cpSync(join(home, 'package'), join(modules, 'askee'), { recursive: true })
-      // As npm does it, without fetching what is here.
+      // Install as npm would, but reuse the local dependencies.
       const dependencies = /^node-\w+-\w+$|^@napi-rs$/
       for (const name of readdirSync(join(ROOT, 'node_modules')).filter((one) => dependencies.test(one)))
         cpSync(join(ROOT, 'node_modules', name), join(modules, 'askee/node_modules', name), {
@@ -89,7 +89,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     afterAll(() => mesh.stop())
 
     it(
-      'UPD-1 STO-2 goes on in the next version with a campaign under way, from data of the released one',
+      'UPD-1 STO-2 continues a running campaign in the next version, starting from data of the released one',
       async () => {
         const released = openReleased()
         const before = await mesh.start('requester', [], [], released.main)
@@ -124,7 +124,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     )
 
     it(
-      'UPD-1 leaves the version before whole when an installation is killed, and at one click in the window is not misled by its remains',
+      'UPD-1 keeps the old version intact if an installation is killed, and a retry from the window ignores the leftovers',
       async () => {
         await publish('0.2.1')
         const agent = await mesh.start('killed', [], ['--control', join(home, 'killed.sock')], program)
@@ -149,14 +149,14 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         await agent.client.installUpdate()
         const version = () => agent.client.status().then((status) => status.version, String)
         await until('installed', async () => (await version()) === '0.2.1')
-        // The agent writes for its own user alone; the program is for all.
+        // The agent's files are private to its user, but the installed program must be readable by all.
         expect(statSync(join(modules, 'askee')).mode & 0o777).toBe(0o755)
       },
       PATIENCE_MS,
     )
 
     it(
-      'UPD-1 says that an agent of another installation is to be updated there, and leaves nothing for a later start',
+      'UPD-1 refuses to update an agent of another installation, and stages nothing for a later start',
       async () => {
         const agent = await mesh.start('foreign')
         const { version } = await agent.client.status()
@@ -171,7 +171,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     )
 
     it(
-      'UPD-1 stays with the version before when the next one cannot open the data, and says why',
+      'UPD-1 keeps the old version and reports why if the new one cannot open the data',
       async () => {
         const agent = await mesh.start('careful', [], [], program)
         const { version } = await agent.client.status()

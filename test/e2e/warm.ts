@@ -17,7 +17,7 @@ process.on('message', async ({ args, env }: { args: readonly string[]; env: Node
   process.env = env
   process.argv.splice(2, process.argv.length, ...args)
   process.exitCode = 0
-  // The main module alone is evaluated anew; what it imports is there.
+  // Only the main module is evaluated again; its imports stay cached.
   await import(`${program}?${++runs}`)
   for (const stream of [process.stdout, process.stderr]) stream.write(`\0${process.exitCode}\0`)
 })

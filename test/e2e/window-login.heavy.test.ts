@@ -6,7 +6,10 @@ import { isChromiumHere, openChromium } from './browser/chromium.ts'
 import { windowOf } from './browser/window.ts'
 import { type HostedAgent, TestMesh } from './mesh.ts'
 
-/** What a program serves that wants to stay: a page that takes what is stored, and a worker that answers for the agent later. */
+/**
+ * What a malicious server on the port serves: a page that steals stored data, and a service worker that impersonates
+ * the agent later.
+ */
 const FILES: Readonly<Record<string, readonly [type: string, content: string]>> = {
   '/': ['text/html', '<h1>other program</h1><script src="/take.js"></script>'],
   '/take.js': [
@@ -26,7 +29,7 @@ const others: Server[] = []
 let browser: Browser
 let agent: HostedAgent
 
-/** As after an update or a crash: the same node, at another port. */
+/** Restarts the same node on another port, as after an update or a crash. */
 async function startAgain(): Promise<void> {
   agent = await mesh.host('agent')
 }
@@ -35,7 +38,7 @@ const portOf = (page: Page): number => Number(new URL(page.url()).port)
 const isGoodAt = async (port: number, token: string): Promise<boolean> =>
   (await fetch(`http://127.0.0.1:${port}/v1/status`, { headers: { authorization: `Bearer ${token}` } })).ok
 
-/** Another program at the agent's port. */
+/** Starts another server on the agent's former port. */
 async function take(
   port: number,
   answer: (request: IncomingMessage, response: ServerResponse) => unknown,
@@ -66,7 +69,7 @@ describe.skipIf(!isChromiumHere)('a window whose port is taken (needs Chromium a
     await mesh.stop()
   })
 
-  it('DSH-2 leaves nothing of worth to a program that takes the port, when the window is loaded again there', async () => {
+  it('DSH-2 exposes no usable credential to a program that takes the port, even after a reload', async () => {
     const page = await windowOf(agent, browser)
     const port = portOf(page)
     await agent.stop()
@@ -85,14 +88,14 @@ describe.skipIf(!isChromiumHere)('a window whose port is taken (needs Chromium a
     await startAgain()
     const { url } = await agent.client.openWindow()
     expect(await isGoodAt(Number(new URL(url).port), token)).toBe(false)
-    // Its worker answers at the old port still. A window that is opened now is the agent's.
+    // The service worker still controls the old port, but a newly opened window reaches the real agent.
     await page.reload()
     expect(await page.textContent('h1')).toBe('worker')
     await page.goto(url)
     await page.waitForSelector('h1:has-text("Nobody may use this computer")')
   })
 
-  it('DSH-2 tells no secret to a program that takes the port, and passes by it to the agent', async () => {
+  it('DSH-2 sends no secret to a program that takes the port, and reconnects to the real agent', async () => {
     const page = await windowOf(agent, browser, 'settings')
     const port = portOf(page)
     await agent.stop()
@@ -110,7 +113,7 @@ describe.skipIf(!isChromiumHere)('a window whose port is taken (needs Chromium a
     await page.waitForSelector('text=another program answers')
     await startAgain()
     agentPort = Number(new URL((await agent.client.openWindow()).url).port)
-    // It follows the agent's proof, and stays at its screen.
+    // The window moves to the port on which the agent authenticated itself, and keeps its screen.
     await page.waitForURL(`http://127.0.0.1:${agentPort}/#settings`)
     await page.waitForSelector('.screen[data-screen="settings"] h1')
     await leave(other)

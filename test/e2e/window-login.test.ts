@@ -10,24 +10,24 @@ const mesh = new TestMesh()
 let browser: Browser
 let agent: HostedAgent
 
-/** As after an update or a crash: the same node, at another port. */
+/** Restarts the same node on another port, as after an update or a crash. */
 async function startAgain(): Promise<void> {
   agent = await mesh.host('agent')
 }
 
 const portOf = (page: Page): number => Number(new URL(page.url()).port)
 
-/** A window looks for its agent every 3 seconds: this one every tenth of a second. */
+/** Shortens the window's reconnect interval from 3 s to 100 ms. */
 const hurry = (page: Page): Promise<unknown> =>
   page.evaluate('{ const wait = setTimeout; window.setTimeout = (act, ms) => wait(act, ms / 30) }')
 
-describe.skipIf(!isChromiumHere)('a window whose agent is away (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumHere)('a window whose agent is down (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
     browser = await openChromium()
     await startAgain()
   })
   afterEach(async () => {
-    // Open windows go on looking for their agent.
+    // Open windows would keep trying to reconnect.
     await Promise.all(browser.contexts().map((context) => context.close()))
   })
   afterAll(async () => {
@@ -35,7 +35,7 @@ describe.skipIf(!isChromiumHere)('a window whose agent is away (needs Chromium a
     await mesh.stop()
   })
 
-  it('DSH-1 DSH-2 says that its agent is gone, and finds it again from each of two tabs, one of them a copy of the other', async () => {
+  it('DSH-1 DSH-2 reports the lost agent, and reconnects from both a tab and its duplicate', async () => {
     const first = await windowOf(agent, browser)
     const copy = await browser.newPage({ locale: 'en' })
     const stored = await first.evaluate(() => sessionStorage.getItem('askee.session'))
@@ -44,7 +44,7 @@ describe.skipIf(!isChromiumHere)('a window whose agent is away (needs Chromium a
     )
     await copy.goto(first.url())
     await copy.waitForSelector('h1:has-text("Nobody may use this computer")')
-    // Loaded again while the agent is there, it is logged in as before.
+    // A reload while the agent is running keeps the session.
     await first.reload()
     await first.waitForSelector('h1:has-text("Nobody may use this computer")')
     const port = portOf(first)
@@ -59,18 +59,18 @@ describe.skipIf(!isChromiumHere)('a window whose agent is away (needs Chromium a
     }
   })
 
-  it('DSH-2 says how to open the window again when it was loaded while the agent was away', async () => {
+  it('DSH-2 explains how to reopen the window after a reload while the agent was down', async () => {
     const page = await windowOf(agent, browser)
     await agent.stop()
     await page.reload().catch(() => undefined)
     await startAgain()
-    // Chromium loads a page again by itself once somebody answers.
+    // Chromium reloads a failed page by itself once the server responds.
     await page.reload().catch(() => undefined)
     await page.waitForSelector('h1:has-text("This window is not connected.")')
     expect(await page.textContent('main')).toContain('askee ui')
   })
 
-  it('DIS-4 shows the invitation that the command for the window was given', async () => {
+  it('DIS-4 shows the invitation passed to the command that opens the window', async () => {
     const { link } = await agent.client.createInvitation({
       purpose: 'Count owls.',
       kinds: ['data-processing'],
@@ -81,7 +81,7 @@ describe.skipIf(!isChromiumHere)('a window whose agent is away (needs Chromium a
     await page.waitForSelector('text=Count owls.')
   })
 
-  it('DSH-1 says that the person stopped Askee, and how to start it again', async () => {
+  it('DSH-1 reports that the user stopped Askee, and how to start it again', async () => {
     const page = await windowOf(agent, browser, 'settings')
     await hurry(page)
     await page.click('text=Stop the agent')

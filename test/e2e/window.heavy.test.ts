@@ -8,7 +8,7 @@ const mesh = new TestMesh()
 let browser: Browser
 let agent: HostedAgent
 
-describe.skipIf(!isChromiumHere)('the window, at length (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumHere)('the window, slow tests (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
     agent = await mesh.host('agent')
     browser = await openChromium()
@@ -18,14 +18,14 @@ describe.skipIf(!isChromiumHere)('the window, at length (needs Chromium at /usr/
     await mesh.stop()
   })
 
-  it('DSH-1 hinders nobody on any screen in the dark and on a phone', async () => {
+  it('DSH-1 has no accessibility violations on any screen in dark mode and on a phone', async () => {
     const look = { colorScheme: 'dark', viewport: { width: 390, height: 800 } }
     const page = await windowOf(agent, browser, 'now', look)
     expect(await hindrancesOnScreens(page, '-dark-small')).toEqual([])
     await page.close()
   })
 
-  it('DSH-1 asks nothing and draws nothing while nobody can see it', async () => {
+  it('DSH-1 makes no requests and does not render while hidden', async () => {
     const page = await windowOf(agent, browser)
     const asked: string[] = []
     page.on('request', (request) => asked.push(request.url()))
@@ -33,7 +33,7 @@ describe.skipIf(!isChromiumHere)('the window, at length (needs Chromium at /usr/
       page.evaluate(`Object.defineProperty(document, 'hidden', { configurable: true, value: ${state === 'hidden'} })
         document.dispatchEvent(new Event('visibilitychange'))`)
     await see('hidden')
-    // What was begun before is still asked.
+    // Requests that started earlier may still complete.
     const askedInASecond = async (): Promise<number> => {
       asked.length = 0
       await page.waitForTimeout(1000)
@@ -41,18 +41,18 @@ describe.skipIf(!isChromiumHere)('the window, at length (needs Chromium at /usr/
     }
     await expect.poll(askedInASecond).toBe(0)
     await grant(agent, agent)
-    // The news would have been there by then: another window has it.
+    // A second window shows that the event has been delivered by now.
     const other = await windowOf(agent, browser)
     await other.waitForSelector('h1:has-text("Your computer waits")')
     expect([asked, await page.textContent('main h1')]).toEqual([[], 'Nobody may use this computer.'])
     await see('visible')
     await page.waitForSelector('h1:has-text("Your computer waits")')
     await agent.client.revokeAll('a test')
-    // Seen without a touch: the agent told it.
+    // The page updates without interaction, because the agent pushed the event.
     await page.waitForSelector('h1:has-text("Nobody may use this computer")')
   })
 
-  it('DSH-1 says that its agent is gone after kill -9, and goes on when it is back', async () => {
+  it('DSH-1 reports the lost agent after kill -9, and recovers when it restarts', async () => {
     const other = await mesh.start('other')
     const page = await windowOf(other, browser)
     await other.kill()
@@ -62,7 +62,7 @@ describe.skipIf(!isChromiumHere)('the window, at length (needs Chromium at /usr/
   })
 
   it('SIM-1 starts real agents, shows answers as they arrive, and finds the liar', async () => {
-    // As `askee agent`: it is the command that gives an agent its simulator.
+    // Use a real `askee agent` process, because only that command provides the simulator.
     const page = await windowOf(await mesh.start('simulating'), browser, 'simulation')
     await page.click('button:text-is("Start")')
     await page.waitForSelector('.votes tbody tr', { timeout: 300_000 })

@@ -13,12 +13,12 @@ function parse(...args: readonly string[]): string {
 }
 
 describe('the AppArmor profile', () => {
-  it.skipIf(isMissing)('SBX-1 is one that the real parser takes, without loading it', () => {
+  it.skipIf(isMissing)('SBX-1 is accepted by apparmor_parser in a dry run', () => {
     expect(() => parse('--skip-kernel-load', '--skip-cache', '--warn=all')).not.toThrow()
     expect(parse('--names').trim().split('\n').sort()).toEqual(['askee-runner', 'askee-v8', 'askee-warden'])
   })
 
-  it('SBX-1 gives no network, no way around file permissions, and runners nothing but what is in their roots', () => {
+  it('SBX-1 allows no network, no bypass of file permissions, and no runner access outside its root', () => {
     const rules = readFileSync(PROFILE, 'utf8').replaceAll(/^\s*#.*$/gm, '')
     expect(rules).not.toMatch(/\b(network|unix|dbus|change_profile)\b|\bcapability\s*,|dac_|net_|sys_module/)
     expect(rules).not.toMatch(/\b(complain|unconfined_restrictions)\b|\s[rwm]*[uU]x\b/)
@@ -28,7 +28,7 @@ describe('the AppArmor profile', () => {
   })
 })
 
-/** The first words of the rules of a profile; up to an alternative, of a path that has one. */
+/** Returns the first word of each rule in a profile. A path is cut at its first alternation. */
 function kindsOf(profile: string, rules: string): ReadonlySet<string> {
   const body = new RegExp(`^profile ${profile}[^{]*\\{([^]*?)\\n\\}`, 'm').exec(rules)?.[1] ?? ''
   const kinds = body.split('\n').map((line) => line.trim().split(/[ ({]/)[0] ?? '')

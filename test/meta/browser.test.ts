@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 
 const ENTRY = fileURLToPath(new URL('entry.ts', import.meta.url))
 
-/** The program that a bundler makes of `source` for a browser, and what it says of it. */
+/** Bundles `source` for a browser, and returns the bundle and the bundler's warnings. */
 async function bundleForBrowser(source: string): Promise<{ chunk: OutputChunk; warnings: string[] }> {
   const warnings: string[] = []
   const build = await rolldown({
@@ -24,8 +24,8 @@ async function bundleForBrowser(source: string): Promise<{ chunk: OutputChunk; w
   return { chunk: output[0], warnings }
 }
 
-describe('a browser', () => {
-  it('DSH-1 loads core and client: no node module, no logger', async () => {
+describe('a browser bundle', () => {
+  it('DSH-1 of core and client includes no Node module and no logger', async () => {
     const { chunk, warnings } = await bundleForBrowser(
       `export * as core from '@askee/core'\nexport * as client from '@askee/client'\n`,
     )
@@ -35,7 +35,7 @@ describe('a browser', () => {
     expect(chunk.moduleIds.some((id) => id.endsWith('packages/client/src/fetch.ts'))).toBe(true)
   })
 
-  it('DSH-1 would show a node module that comes in', async () => {
+  it('DSH-1 control: an imported Node module is detected', async () => {
     const { chunk, warnings } = await bundleForBrowser(
       `import { lstat } from 'node:fs/promises'\nconsole.log(lstat)\n`,
     )

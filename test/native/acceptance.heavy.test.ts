@@ -4,12 +4,12 @@ import { cargoTest, missingForWarden } from './cargo.ts'
 const missing = missingForWarden()
 if (missing !== null) console.warn(`warden and runner over their protocol: not run here: ${missing}`)
 
-/** The work is of the lowest priority: on a busy machine it waits. */
+/** Generous timeout, because tasks run at the lowest priority. */
 const PATIENCE = 1_800_000
 
-describe.skipIf(missing !== null)('warden and runner as they are built', () => {
+describe.skipIf(missing !== null)('the built warden and runner', () => {
   it(
-    'SBX-5 limits, traps, checkpoints, freezing and ends are as PROTOCOL.md says',
+    'SBX-5 limits, traps, checkpoints, freezing and termination follow PROTOCOL.md',
     async () => {
       const { status, passed, text } = await cargoTest(
         '-p',

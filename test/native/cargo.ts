@@ -1,4 +1,4 @@
-/** Runs the tests that the native workspace has itself. */
+/** Runs the Rust tests of the native workspace. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -11,16 +11,18 @@ const RUNNER = `target/release/askee-runner${process.platform === 'win32' ? '.ex
 const WARDEN = RUNNER.replace('runner', 'warden')
 const cargo = ['cargo', join(homedir(), '.cargo/bin/cargo')].find(answers)
 
-/** Lines are enough in a panic's trace, and nothing is built twice: a quarter less processor time. */
+/**
+ * Line tables are enough for backtraces, and incremental builds do not help here. This saves a quarter of the CPU time.
+ */
 const QUICK_BUILD = { CARGO_PROFILE_DEV_DEBUG: 'line-tables-only', CARGO_INCREMENTAL: '0' }
 
-/** Why `cargo test` cannot run here; null when it can. What was built also brought the crates. */
+/** Returns why `cargo test` cannot run here, or null. An earlier build has already fetched the crates. */
 export function missingForCargo(): string | null {
   if (cargo === undefined) return 'cargo is not installed'
   return existsSync(join(WORKSPACE, RUNNER)) ? null : 'not built: node scripts/build-native.ts'
 }
 
-/** The same for tests that start a warden and demand the tier contained. */
+/** Like {@link missingForCargo}, for tests that need a warden at the tier `contained`. */
 export function missingForWarden(): string | null {
   const missing = missingForCargo()
   if (missing !== null) return missing
@@ -33,13 +35,13 @@ export function missingForWarden(): string | null {
 export interface CargoEnd {
   readonly status: number | null
   readonly passed: number
-  /** All it wrote: what failed stands there. */
+  /** The complete output, including any failures. */
   readonly text: string
 }
 
 /**
- * `cargo test` in the profile without optimising, where neither wasmtime nor its compiler is among what is built. What a test
- * needs and cannot find fails it: of a test that passes nobody reads what it said.
+ * Runs `cargo test` in the unoptimized profile, without building wasmtime. A missing prerequisite fails a test, because
+ * a skip message in a passing test would go unread.
  */
 export async function cargoTest(...args: readonly string[]): Promise<CargoEnd> {
   const child = spawn(cargo ?? '', ['test', '--locked', '--offline', ...args], {

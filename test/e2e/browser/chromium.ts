@@ -5,9 +5,9 @@ import { type Browser, chromium, type Page } from 'playwright-core'
 const CHROMIUM = '/usr/bin/chromium'
 export const isChromiumHere = existsSync(CHROMIUM)
 
-/** Pages of the address bar's own, which each new window loads unseen: a second of processor time. */
+/** Address bar pages that each new window loads in the background, at a cost of one CPU second. */
 const ADDRESS_BAR = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup']
-/** What Playwright switches off. Chromium heeds the last list alone, so these have to be named again. */
+/** Features that Playwright disables. Chromium uses only the last such list, so they must be repeated. */
 const OF_PLAYWRIGHT = [
   'AimEnabled',
   'AvoidCorsURLLoaderRestartOnRedirect',
@@ -25,7 +25,7 @@ const OF_PLAYWRIGHT = [
   'ThirdPartyStoragePartitioning',
 ]
 
-/** Nothing but the page that it is sent to. */
+/** Flags that stop Chromium from loading anything but the requested page. */
 const QUIET = [
   `--disable-features=${[...ADDRESS_BAR, ...OF_PLAYWRIGHT]}`,
   '--no-sandbox',
@@ -38,8 +38,11 @@ const QUIET = [
 ]
 
 /**
- * @param film what its camera sees; without one it has none
- * @param program that starts it
+ * Launches Chromium.
+ *
+ * @param film video file for the fake camera; without it there is no camera
+ *
+ * @param program the browser executable
  */
 export function openChromium(film?: string, program = CHROMIUM): Promise<Browser> {
   const camera =
@@ -53,12 +56,12 @@ export function openChromium(film?: string, program = CHROMIUM): Promise<Browser
   return chromium.launch({ executablePath: program, args: [...QUIET, ...camera] })
 }
 
-/** Collects what a page must never say: errors of its own, and what its policy refused. */
+/** Collects the page's errors and content security policy violations. */
 export function complaintsOf(page: Page): string[] {
   const complaints: string[] = []
   page.on('pageerror', (error) => complaints.push(error.stack ?? error.message))
   page.on('console', (message) => {
-    // Of an agent that was ended on purpose.
+    // Ignore network errors, which come from agents that a test stopped on purpose.
     if (message.type() === 'error' && !message.text().includes('ERR_')) complaints.push(message.text())
   })
   return complaints
@@ -70,10 +73,10 @@ interface Axe {
   ): Promise<{ violations: { id: string; nodes: { html: string; failureSummary?: string }[] }[] }>
 }
 
-/** What hinders people on the page as it stands, by the rules of axe-core. */
+/** Returns the accessibility violations that axe-core finds on the page. */
 export async function hindrances(page: Page): Promise<string[]> {
   if (!(await page.evaluate(() => 'axe' in globalThis))) {
-    // By the debugger, not by the page, whose policy allows no foreign script.
+    // Inject through the debugger, because the content security policy blocks other scripts.
     const session = await page.context().newCDPSession(page)
     await session.send('Runtime.evaluate', { expression: axe.source })
     await session.detach()

@@ -4,21 +4,21 @@ import encodeQR from 'qr'
 const WIDTH = 640
 const HEIGHT = 480
 const FRAMES = 20
-/** White around the code, in modules. */
+/** Width of the quiet zone around the QR code, in modules. */
 const BORDER = 4
 const GREY = 128
 
 export interface Shot {
-  /** Pixels of one module. */
+  /** Size of one QR module in pixels. */
   readonly module: number
   readonly degrees: number
-  /** Largest deviation of a pixel, of 255. */
+  /** Maximum noise per pixel, out of 255. */
   readonly noise: number
 }
 
 /**
- * Writes what a camera sees that somebody holds a printed code in front of: an empty desk first, then the code, leaning back, turned and
- * under poor light. Uncompressed (YUV4MPEG2), as Chromium's fake camera plays it.
+ * Writes a video of a printed QR code: first an empty desk, then the code, tilted, rotated and poorly lit. The format
+ * is uncompressed YUV4MPEG2, which Chromium's fake camera plays.
  */
 export function filmCode(path: string, text: string, shot: Shot): void {
   const modules = encodeQR(text, 'raw', { border: BORDER })
@@ -37,7 +37,7 @@ export function filmCode(path: string, text: string, shot: Shot): void {
   closeSync(file)
 }
 
-/** Another one in each frame. */
+/** Adds different noise to each frame. */
 function withNoise(paper: Float64Array, deviation: number, frame: number): Uint8ClampedArray {
   const luma = new Uint8ClampedArray(paper.length)
   let seed = frame + 1
@@ -54,7 +54,7 @@ function lumaOf(modules: readonly (readonly boolean[])[], shot: Shot): Float64Ar
   const [cos, sin] = [Math.cos(angle), Math.sin(angle)]
   const half = modules.length / 2
   const shade = (x: number, y: number): number => {
-    // What leans back is smaller at its upper edge.
+    // Perspective: a sheet that leans back is narrower at the top.
     const lean = 1 + (y - HEIGHT / 2) / 2400
     const [dx, dy] = [(x - WIDTH / 2) / lean, (y - HEIGHT / 2) / lean]
     const column = Math.floor((dx * cos + dy * sin) / shot.module + half)
@@ -64,7 +64,7 @@ function lumaOf(modules: readonly (readonly boolean[])[], shot: Shot): Float64Ar
   }
   for (let y = 0; y < HEIGHT; y++) {
     for (let x = 0; x < WIDTH; x++) {
-      // A pixel of a camera sees what lies under all of it.
+      // A camera pixel averages the whole area that it covers.
       luma[y * WIDTH + x] =
         (shade(x, y) + shade(x + 0.5, y) + shade(x, y + 0.5) + shade(x + 0.5, y + 0.5)) / 4
     }

@@ -3,10 +3,10 @@ import type { Browser, Page } from 'playwright-core'
 import type { HostedAgent } from '../mesh.ts'
 import { complaintsOf, hindrances } from './chromium.ts'
 
-/** Where pictures are kept when somebody wants to look at them. */
+/** Directory for screenshots, if set. */
 export const PICTURES = process.env.ASKEE_PICTURES
 
-/** All that the page leads to. */
+/** All screens of the dashboard. */
 export const SCREENS = [
   'now',
   'why',
@@ -24,12 +24,12 @@ export const SCREENS = [
 ]
 
 const USUAL = { viewport: { width: 1100, height: 720 }, locale: 'en' }
-/** What a window shows that no test uses. */
+/** The URL at which unused windows are parked. */
 const NOTHING = '/icon.svg'
 const inUsualLook = new WeakSet<Page>()
 const pagesOf = (browser: Browser): Page[] => browser.contexts().flatMap((context) => context.pages())
 
-/** The window of an agent, logged in, at one of its screens. */
+/** Opens an agent's dashboard, logged in, at the given screen. */
 export async function windowOf(
   agent: Pick<HostedAgent, 'client'>,
   browser: Browser,
@@ -39,7 +39,7 @@ export async function windowOf(
   const left = pagesOf(browser).find((page) => inUsualLook.has(page) && page.url().endsWith(NOTHING))
   const page = (look === undefined && left) || (await browser.newPage({ ...USUAL, ...look }))
   if (look === undefined) inUsualLook.add(page)
-  // On a busy machine an agent that comes back was seen after 29 seconds.
+  // On a busy machine, reconnecting to a restarted agent has taken 29 seconds.
   page.setDefaultTimeout(60_000)
   const { url } = await agent.client.openWindow()
   await page.goto(`${url}&to=${encodeURIComponent(to)}`)
@@ -48,8 +48,8 @@ export async function windowOf(
 }
 
 /**
- * After a test, whose windows would go on listening and drawing. Those in the usual look are used again: Chromium takes a second of
- * processor time for a new one.
+ * Parks or closes a test's windows, so that they stop listening and drawing. Those with default settings are reused,
+ * because a new window costs one CPU second.
  */
 export async function leaveWindows(browser: Browser): Promise<void> {
   for (const page of pagesOf(browser)) {
@@ -67,7 +67,7 @@ export async function picture(page: Page, name: string): Promise<void> {
   if (PICTURES !== undefined) await page.screenshot({ path: join(PICTURES, `${name}.png`), fullPage: true })
 }
 
-/** Goes through all screens. @returns what hinders people there, and what the page complained of */
+/** Visits every screen. @returns accessibility violations and page errors */
 export async function hindrancesOnScreens(page: Page, look = ''): Promise<string[]> {
   const found = complaintsOf(page)
   for (const screen of SCREENS) {

@@ -9,17 +9,19 @@ import { openStoreAndLog } from './store-and-log.ts'
 export interface Killed {
   rows: number
   acts: number
-  /** Signed states of the log, each of which the log was held against after every later kill. */
+  /** Number of signed log checkpoints. The log was verified against each after every later kill. */
   notes: number
-  /** What was said and is not there, or is another, and what the log's verification found. */
+  /** Acknowledged writes that are missing or changed, and log verification errors. */
   readonly wrong: string[]
 }
 
-/** Rounds on one store: the log is verified whole after each, which takes the longer the longer it is. */
+/** Rounds per store. The whole log is verified after each round, which gets slower as it grows. */
 const ROUNDS_A_STORE = 50
 
 /**
- * Kills writers with -9, `rounds` times; after each all that was ever acknowledged must be there, and the log must verify.
+ * Kills a writer with SIGKILL `rounds` times. After each kill every acknowledged write must be present and the log must
+ * verify.
+ *
  * @param program the bundled writer
  */
 export async function killWriters(
@@ -50,7 +52,7 @@ async function killOneStore(
   const notes: string[] = []
   let next = 1
   for (let round = 0; round < rounds; round++) {
-    // Every fourth one dies while it opens.
+    // Every fourth writer is killed while it opens the store.
     const lines = round % 4 === 3 ? 1 : 2 + Math.floor(random() * 60)
     for (const line of await killedAfter(program, [directory, device, `${next}`], lines, random() * 15)) {
       const [kind, what = '', leaf = ''] = line.split(' ')

@@ -14,7 +14,7 @@ import { openWholeStore } from '../../../packages/store/test/support/whole-store
 const IDENTITY = identityFromSeed(new Uint8Array(32).fill(5))
 const SUBJECT_KEY = new Uint8Array(32).fill(6)
 
-/** All that the store keeps, and the log of acts beside it, as an agent has them: encrypted, with generations. */
+/** Opens the store and the audit log as an agent does: encrypted, with rollback protection. */
 export async function openStoreAndLog(directory: string, device: string) {
   const store = await openWholeStore(directory, device)
   const parts = { clock: systemClock, random: systemRandom }
@@ -24,7 +24,7 @@ export async function openStoreAndLog(directory: string, device: string) {
   return {
     store,
     log,
-    /** What a witness would keep of the log as it is now. */
+    /** Signs a checkpoint of the current log, as a witness would store it. */
     note: () => signCheckpoint(IDENTITY, { size: log.size(), root: log.root(), extensions: [] }),
     verify: (known: readonly string[]): Promise<Verification> =>
       verifyLog({ database, vault, origin: IDENTITY.id, timers: systemTimers }, known),

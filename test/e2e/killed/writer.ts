@@ -1,6 +1,6 @@
 /**
- * Writes to a store and its log until it is killed, and says on standard output what it was told is written: `row 7`, `field 3`,
- * `act 12 <leaf>`, and `note <checkpoint in base64>`. Arguments: folder of the store, file of the device key, first number.
+ * Writes to a store and its log until it is killed, printing each acknowledged write: `row 7`, `field 3`, `act 12
+ * <leaf>` or `note <checkpoint in base64>`. Arguments: store directory, device key file, first number.
  */
 import { writeSync } from 'node:fs'
 import { advance } from '@askee/store'
@@ -16,7 +16,7 @@ say('open')
 for (let i = Number(first); ; i++) {
   addRow(store, i)
   say(`row ${i}`)
-  // One alone, or several in one transaction.
+  // One to three audit events in one transaction.
   const acts = Array.from({ length: 1 + (i % 3) }, (_, more) =>
     log.append({
       action: 'task.accepted',
