@@ -9,7 +9,7 @@ use crate::task::Task;
 use crate::traps::{self, TrapCode};
 use crate::{Mode, engine, seal};
 use std::io::{Read, stdin};
-use wasmtime::{Engine, Instance, Memory, Module, Store, Trap, TypedFunc};
+use wasmtime::{Engine, Instance, Memory, Module, Store, StoreLimitsBuilder, Trap, TypedFunc};
 
 /// Value of `askee_stack` after the host failed a `memory.grow`.
 const HOST_SHORTAGE: i32 = i32::MIN;
@@ -125,8 +125,10 @@ fn load_module(engine: &Engine, module: &Module, task: &Task) -> Result<Start, F
         memory: None,
         counters: None,
         control: None,
+        limits: StoreLimitsBuilder::new().memory_size(task.memory_bytes as usize).build(),
     };
     let mut store = Store::new(engine, host);
+    store.limiter(|host| &mut host.limits);
     let imports = host::imports(&mut store, module).map_err(wrong)?;
     let instance = match Instance::new(&mut store, module, &imports) {
         Ok(instance) => instance,
@@ -182,16 +184,10 @@ fn stop_at_of(go: Vec<u8>) -> Option<u64> {
 
 fn run(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>, mode: Mode) -> Result<Ending, Fault> {
     let ended = loop {
-        match drive(loaded, task, stop_at) {
+        match drive(loaded, stop_at) {
             // Without a warden, a thread owns stdin by now.
             Ok(Stop::Due) if mode == Mode::Confined => stop_at = stop_at_of(frames::read(&[GO])?.1),
             Ok(Stop::Due | Stop::Suspended) => return Ok(Ending::Checkpoint),
-            Ok(Stop::MemoryLimit) => {
-                return Err(Fault::memory(format!(
-                    "the task needs more than {} bytes of memory",
-                    task.memory_bytes
-                )));
-            }
             Ok(Stop::Finished) => break None,
             Err(error) => break Some(error),
         }
@@ -208,10 +204,9 @@ enum Stop {
     /// A checkpoint has been sent, at the fuel that GO named or after SUSPEND.
     Due,
     Suspended,
-    MemoryLimit,
 }
 
-fn drive(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>) -> Result<Stop, wasmtime::Error> {
+fn drive(loaded: &mut Loaded, mut stop_at: Option<u64>) -> Result<Stop, wasmtime::Error> {
     let step = match &loaded.entry {
         Entry::Run(run) => return run.call(&mut loaded.store, ()).map(|()| Stop::Finished),
         Entry::Step(step) => step.clone(),
@@ -219,9 +214,6 @@ fn drive(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>) -> Result<S
     loop {
         if step.call(&mut loaded.store, ())? == 0 {
             return Ok(Stop::Finished);
-        }
-        if loaded.memory.data_size(&loaded.store) as u64 > task.memory_bytes {
-            return Ok(Stop::MemoryLimit);
         }
         host::progress(&mut loaded.store);
         // Like SUSPEND, `stop_at` applies once, so that an oversized state is not retried at every

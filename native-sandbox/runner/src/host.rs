@@ -3,7 +3,7 @@
 use crate::control::Control;
 use crate::frames::{self, LOG, PROGRESS};
 use crate::traps::TrapCode;
-use wasmtime::{AsContext, AsContextMut, Caller, Extern, Func, Global, Memory, Module, Store, Val};
+use wasmtime::{AsContext, AsContextMut, Caller, Extern, Func, Global, Memory, Module, Store, StoreLimits, Val};
 
 const MOST_LOG_LINE: usize = 4096;
 /// Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines.
@@ -47,6 +47,8 @@ pub struct Host {
     pub memory: Option<Memory>,
     pub counters: Option<Counters>,
     pub control: Option<Control>,
+    /// Growth of memory beyond these fails, which the pass turns into a fault of this node.
+    pub limits: StoreLimits,
 }
 
 /// Fuel used so far: never below 0, never over the limit, whatever the module did to its counter.

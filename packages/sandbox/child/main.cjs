@@ -4,6 +4,7 @@
  * FRAMES.md on stdout. CommonJS and not TypeScript because stripping types would add 50 ms to every start.
  */
 const fs = require('node:fs')
+const v8 = require('node:v8')
 const pipes = require('./pipes.cjs')
 const { createHost, trapOf } = require('./host.cjs')
 const { restoreState, writeState } = require('./state.cjs')
@@ -44,9 +45,10 @@ async function seal() {
 /** Reads the LOAD frame: the module and limits that all tasks of this process share. */
 function readLoad() {
   const load = pipes.read('load')
+  // Growth beyond this fails, which the pass turns into a fault of this node.
+  v8.setFlagsFromString(`--wasm-max-mem-pages=${load.readBigUInt64LE(8) / 65536n}`)
   return {
     fuel: load.readBigUInt64LE(0),
-    memoryBytes: Number(load.readBigUInt64LE(8)),
     outputBytes: load.readUInt32LE(16),
     logBytes: load.readUInt32LE(20),
     module: load.subarray(28),
@@ -127,9 +129,6 @@ async function drive(exports, run, task) {
   let nextPoll = performance.now() + POLL_PERIOD_MS
   for (;;) {
     if (exports.step() === 0) return false
-    if (exports.memory.buffer.byteLength > task.memoryBytes) {
-      throw new Fault(FAULTS.hostMemory, `the task needs more than ${task.memoryBytes} bytes of memory`)
-    }
     if (task.stopAt !== null && run.fuelUsed() >= task.stopAt) {
       // Like SUSPEND, `stopAt` applies once, so that an oversized state is not retried at every step.
       task.stopAt = null

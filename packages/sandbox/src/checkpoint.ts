@@ -10,6 +10,10 @@ const PAGE_BYTES = 65_536
 const BLOCK_BYTES = 4096
 const BLOCKS_PER_PAGE = PAGE_BYTES / BLOCK_BYTES
 const WORD_BYTES = 8
+const SEALING_STEP = 8 * 1024 * 1024
+
+/** Checkpoints that have never left this process. A task continues from one every minute, and need not hash it again. */
+const sealedHere = new WeakMap<Checkpoint, { readonly module: Uint8Array; readonly input: Uint8Array }>()
 
 /** Limits that a saved state must satisfy to be resumed. */
 export interface StateBounds {
@@ -24,11 +28,42 @@ export interface StateBounds {
 
 /** Wraps a runner's state in a checkpoint that binds it to the module and input. See FRAMES.md. */
 export function sealCheckpoint(module: Uint8Array, input: Uint8Array, state: Uint8Array): Checkpoint {
-  const end = HEADER_BYTES + state.byteLength
-  const checkpoint = new Uint8Array(end + DIGEST_BYTES)
+  const steps = sealing(module, input, state)
+  for (;;) {
+    const { done, value } = steps.next()
+    if (done) return value
+  }
+}
+
+/** The same, but it awaits `pause` regularly: a state of gigabytes would block the event loop for seconds. */
+export async function sealInSteps(
+  module: Uint8Array,
+  input: Uint8Array,
+  state: Uint8Array,
+  pause: () => Promise<void>,
+): Promise<Checkpoint> {
+  const steps = sealing(module, input, state)
+  for (;;) {
+    const { done, value } = steps.next()
+    if (done) {
+      sealedHere.set(value, { module, input })
+      return value
+    }
+    await pause()
+  }
+}
+
+function* sealing(module: Uint8Array, input: Uint8Array, state: Uint8Array): Generator<void, Checkpoint> {
+  const checkpoint = new Uint8Array(HEADER_BYTES + state.byteLength + DIGEST_BYTES)
   checkpoint.set([...MAGIC, VERSION, 0, ...sha256(module), ...sha256(input)])
-  checkpoint.set(state, HEADER_BYTES)
-  checkpoint.set(sha256(checkpoint.subarray(0, end)), end)
+  const hash = createHash('sha256').update(checkpoint.subarray(0, HEADER_BYTES))
+  for (let at = 0; at < state.byteLength; at += SEALING_STEP) {
+    if (at > 0) yield
+    const part = state.subarray(at, at + SEALING_STEP)
+    checkpoint.set(part, HEADER_BYTES + at)
+    hash.update(part)
+  }
+  checkpoint.set(hash.digest(), HEADER_BYTES + state.byteLength)
   return checkpoint
 }
 
@@ -43,6 +78,14 @@ export function openCheckpoint(
   input: Uint8Array,
   bounds: StateBounds,
 ): Uint8Array {
+  const origin = sealedHere.get(checkpoint)
+  if (origin?.module !== module || origin.input !== input) checkEnvelope(checkpoint, module, input)
+  const state = checkpoint.subarray(HEADER_BYTES, -DIGEST_BYTES)
+  checkState(state, bounds)
+  return state
+}
+
+function checkEnvelope(checkpoint: Checkpoint, module: Uint8Array, input: Uint8Array): void {
   const end = checkpoint.byteLength - DIGEST_BYTES
   if (end < HEADER_BYTES) throw bad(`expected at least ${HEADER_BYTES + DIGEST_BYTES} bytes`)
   const content = checkpoint.subarray(0, end)
@@ -52,9 +95,6 @@ export function openCheckpoint(
   if (view.getUint16(8, true) !== VERSION) throw bad(`expected version ${VERSION}`)
   if (!same(content.subarray(10, 42), sha256(module))) throw bad('it belongs to another module')
   if (!same(content.subarray(42, 74), sha256(input))) throw bad('it belongs to another input')
-  const state = content.subarray(HEADER_BYTES)
-  checkState(state, bounds)
-  return state
 }
 
 /** Returns the state of a checkpoint that this machine created, without validating it. */

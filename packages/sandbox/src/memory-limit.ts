@@ -1,4 +1,4 @@
-import type { ExecutionLimits, ExecutionRequest } from './executor.ts'
+import { type ExecutionLimits, type ExecutionRequest, MIN_PROCESS_BYTES } from './executor.ts'
 
 const MIB = 1024 * 1024
 /** Requests whose limits differ by less than this share spare and warm processes. */
@@ -13,9 +13,10 @@ export function engineAllowance(module: Uint8Array): number {
   return Math.min(MAX_ALLOWANCE, roundUp(BASE_ALLOWANCE + ALLOWANCE_GROWTH * module.byteLength))
 }
 
-/** The size that a task's linear memory may reach on this node. The runner checks it, so that a task cannot take the allowance. */
+/** The size that a task's linear memory may reach on this node. The engine enforces it, so that a task cannot take the allowance. */
 export function linearMemoryLimit({ memoryBytes, processBytes = memoryBytes }: ExecutionLimits): number {
-  return Math.min(memoryBytes, processBytes)
+  // The limit applies to the memory of saved frames too, so it is never lower than a process needs anyway.
+  return Math.max(MIN_PROCESS_BYTES, Math.min(memoryBytes, processBytes))
 }
 
 /**

@@ -1,6 +1,6 @@
 import { AskeeError, type Clock, errorText, type Fuel, type Logger, type Timers } from '@askee/core'
 import type { Freezer } from '@askee/freezer'
-import { checkState, sealCheckpoint, stateFuel } from './checkpoint.ts'
+import { checkState, sealInSteps, stateFuel } from './checkpoint.ts'
 import type { Execution, ExecutionOutcome, ExecutionRequest, FaultCode, UsageReport } from './executor.ts'
 import type { Frame } from './frames.ts'
 import { cappedLog } from './log-lines.ts'
@@ -56,6 +56,7 @@ export class TaskExecution implements Execution {
   /** The current freeze, or null while the task is running. */
   #freezing: Promise<void> | null = null
   #isSuspending = false
+  #isSealing = false
   #frames = 0
   #lastProgress: number
   #self: SelfReport = { cpuMilliseconds: 0, peakMemoryBytes: 0 }
@@ -75,6 +76,7 @@ export class TaskExecution implements Execution {
       limit: request.limits.wallTime,
       // Where the system does not report CPU time, the time during which the task was not frozen stands in for it.
       used: async () => (await this.#process.usage())?.cpuTime ?? this.#stopwatch.running(),
+      isFrozen: () => this.#freezing !== null,
       onExceeded: (message) => this.#fault('fault/wall-time', message),
     })
     this.#lastProgress = components.clock.monotonic()
@@ -108,7 +110,6 @@ export class TaskExecution implements Execution {
     if (this.#decided) return
     if (this.#freezing === null) {
       this.#freezing = this.#process.freeze()
-      this.#timeLimit.stop()
       this.#stopwatch.pause()
     }
     await this.#freezing
@@ -118,7 +119,6 @@ export class TaskExecution implements Execution {
     if (this.#freezing === null || this.#decided) return
     this.#freezing = null
     this.#stopwatch.resume()
-    this.#timeLimit.start()
     await this.#process.thaw()
   }
 
@@ -131,7 +131,7 @@ export class TaskExecution implements Execution {
     if (this.#init.shape.entry !== 'step') {
       throw new AskeeError('sandbox/not-stepwise', 'expected a module with step(), this one has run()')
     }
-    if (this.#decided || this.#isSuspending) return
+    if (this.#decided || this.#isSuspending || this.#isSealing) return
     this.#isSuspending = true
     this.#process.send('suspend')
   }
@@ -147,7 +147,7 @@ export class TaskExecution implements Execution {
   }
 
   #onFrame(frame: Frame): void {
-    if (this.#decided) return
+    if (this.#decided || this.#isSealing) return
     this.#frames += 1
     const seconds = (this.#stopwatch.running() + this.#stopwatch.frozen()) / 1000
     if (this.#frames > FRAMES_AT_ONCE + FRAMES_PER_SECOND * seconds) {
@@ -184,13 +184,21 @@ export class TaskExecution implements Execution {
     } catch (error) {
       throw new AskeeError('sandbox/frame', errorText(error))
     }
-    const checkpoint = sealCheckpoint(request.module, request.input, state)
-    this.#process.stoppedAt?.(checkpoint)
-    this.#decide({ kind: 'checkpointed', checkpoint, fuel: stateFuel(state) as Fuel })
+    // The runner may exit now, which is no longer a fault.
+    this.#isSealing = true
+    this.#timeLimit.stop()
+    const pause = () => this.#components.timers.sleep(0)
+    sealInSteps(request.module, request.input, state, pause).then(
+      (checkpoint) => {
+        this.#process.stoppedAt?.(checkpoint)
+        this.#decide({ kind: 'checkpointed', checkpoint, fuel: stateFuel(state) as Fuel })
+      },
+      (error) => this.#decide({ kind: 'fault', code: 'fault/host-memory', message: errorText(error) }),
+    )
   }
 
   #fault(code: FaultCode, message: string): void {
-    if (this.#decided) return
+    if (this.#decided || this.#isSealing) return
     this.#components.logger.warn({ code, message, pid: this.#process.pid }, 'a task failed on this node')
     this.#decide({ kind: 'fault', code, message })
   }

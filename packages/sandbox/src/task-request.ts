@@ -1,6 +1,7 @@
 import { AskeeError, type Fuel } from '@askee/core'
 import { openCheckpoint, type StateBounds } from './checkpoint.ts'
 import { type ExecutionLimits, type ExecutionRequest, type FaultCode, MIN_PROCESS_BYTES } from './executor.ts'
+import { linearMemoryLimit } from './memory-limit.ts'
 import { MAX_INPUT_BYTES, MAX_MODULE_BYTES, MAX_OUTPUT_BYTES } from './messages.ts'
 import { type ModuleShape, readModuleShape } from './module-shape.ts'
 
@@ -35,6 +36,12 @@ export function prepareTask(request: ExecutionRequest): PreparedTask | { code: F
     if (shape.maximumMemoryBytes > limits.memoryBytes) {
       const text = `expected a memory of at most ${limits.memoryBytes} bytes, declared ${shape.maximumMemoryBytes}`
       throw new AskeeError('sandbox/module', text)
+    }
+    if (shape.minimumMemoryBytes > linearMemoryLimit(limits)) {
+      return {
+        code: 'fault/host-memory',
+        message: `the task starts with ${shape.minimumMemoryBytes} bytes of memory`,
+      }
     }
     const bounds = { ...shape, fuel: limits.fuel, outputBytes: limits.outputBytes }
     if (resumeFrom === undefined) return { shape, bounds, state: null }

@@ -1,6 +1,7 @@
 import type { Milliseconds, Timers } from '@askee/core'
 
 const MIN_POLL: Milliseconds = 10
+const MIN_FROZEN_POLL: Milliseconds = 1000
 const MAX_POLL: Milliseconds = 10_000
 /** A runner that hangs uses no CPU time, so it would never reach its limit. Even the lowest priority gets some between polls. */
 const MAX_IDLE_POLLS = 30
@@ -9,10 +10,14 @@ export interface TimeLimitInit {
   readonly limit: Milliseconds
   /** CPU time of the task so far. */
   used(): Promise<Milliseconds>
+  isFrozen(): boolean
   onExceeded(message: string): void
 }
 
-/** Enforces a task's limit of CPU time by polling, no earlier than the limit could have been reached. */
+/**
+ * Enforces a task's limit of CPU time by polling, no earlier than the limit could have been reached. Polling continues
+ * while the task is frozen: the governor throttles by freezing several times a second, and a timer that restarted at each thaw would never fire.
+ */
 export class TimeLimit {
   readonly #timers: Timers
   readonly #init: TimeLimitInit
@@ -26,9 +31,11 @@ export class TimeLimit {
   }
 
   start(): void {
-    this.stop()
     let isStopped = false
-    const delay = Math.min(MAX_POLL, Math.max(MIN_POLL, this.#init.limit - this.#used))
+    const delay = Math.min(
+      MAX_POLL,
+      Math.max(this.#init.isFrozen() ? MIN_FROZEN_POLL : MIN_POLL, this.#init.limit - this.#used),
+    )
     const cancelTimer = this.#timers.after(delay, async () => {
       const used = await this.#init.used()
       if (!isStopped) this.#check(used)
@@ -39,14 +46,13 @@ export class TimeLimit {
     }
   }
 
-  /** Stops polling. Called when the task is frozen or has ended. */
   stop(): void {
     this.#cancel()
   }
 
   #check(used: Milliseconds): void {
-    const { limit, onExceeded } = this.#init
-    this.#idlePolls = used > this.#used ? 0 : this.#idlePolls + 1
+    const { limit, isFrozen, onExceeded } = this.#init
+    this.#idlePolls = used > this.#used || isFrozen() ? 0 : this.#idlePolls + 1
     this.#used = used
     if (used >= limit) onExceeded(`expected an end within ${limit} ms of CPU time`)
     else if (this.#idlePolls >= MAX_IDLE_POLLS) onExceeded('the task neither ends nor uses CPU time')

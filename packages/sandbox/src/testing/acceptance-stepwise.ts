@@ -103,8 +103,10 @@ export function describeStepwise(executor: Executor): void {
   })
 
   it('GOV-7 ends a task whose memory grows beyond processBytes as a fault of this node', async () => {
-    const grow = '(drop (memory.grow (i32.const 100))) (i32.lt_u (memory.size) (i32.const 1200))'
-    const module = await task({ pages: [1, 2048], body: `(func (export "step") (result i32) ${grow})` })
+    const module = await task({
+      pages: [1, 2048],
+      body: '(func (export "run") (drop (memory.grow (i32.const 1200))))',
+    })
     const within = async (mebibytes: number) => {
       const limits = { memoryBytes: 2048 * 65_536, processBytes: mebibytes * 2 ** 20 }
       return formatOutcome(await outcomeOf(executor, module, { limits }))
