@@ -62,6 +62,11 @@ describe('a task with run, converted for checkpoints', () => {
     expect(ending(module, 10_000_000n, 1000)).toEqual(expected)
   })
 
+  it('WSM-7 resumes at the entry of a long function that neither loops nor calls', () => {
+    const module = task([], [i32(0), i32(0), repeat(500, [i32(3), ADD]), 0x36, 2, 0])
+    expect(ending(module, 10_000n, 100)).toEqual(ending(module, 10_000n))
+  })
+
   it('WSM-7 returns from each step after about one slice, and saves only live locals', () => {
     const unused = new Array<number>(100).fill(t.i64)
     const countdown = [i32(1_000_000), set(0), LOOP, EMPTY, get(0), i32(1), SUB, tee(0), BR_IF, 0, END]

@@ -7,14 +7,15 @@ import type { BodyContext } from '../validate/body-context.ts'
 import { validateBody } from '../validate/function.ts'
 import { addedBody } from './added-functions.ts'
 import { emitFunction } from './function.ts'
+import { frameBytes } from './layout.ts'
 import { type Plan, resultBlockType } from './plan.ts'
 
 /** Where a function's body lies in the output, without its length. */
 export interface MeteredFunction {
   readonly start: number
   readonly end: number
-  /** Whether it contains a loop or calls a function of the task. Only such a function can run for long. */
-  readonly loopsOrCalls: boolean
+  /** Whether it can contain a yield point or a call. */
+  readonly mayUnwind: boolean
   /** The local that caches the fuel counter, or −1. */
   readonly fuelLocal: number
 }
@@ -33,12 +34,13 @@ export function meterFunctions(module: Module, plan: Plan, code: ByteWriter): Me
     validateBody(body, type, start, end)
     one.clear()
     const fuelLocal = emitFunction(one, body, plan.counters, blockType(type))
-    const loopsOrCalls = body.calls || body.tape.loopParent.length > 0
-    return { ...appendBody(code, one.view(), start), loopsOrCalls, fuelLocal }
+    // A function whose frame is accounted, because it calls or is large, has a yield point at its entry.
+    const mayUnwind = frameBytes(body) > 0 || body.tape.loopParent.length > 0
+    return { ...appendBody(code, one.view(), start), mayUnwind, fuelLocal }
   })
   const added = plan.functions.map((one) => ({
     ...appendBody(code, addedBody(one, plan, module), module.bytes.byteLength),
-    loopsOrCalls: one.kind === 'entry',
+    mayUnwind: one.kind === 'entry',
     fuelLocal: -1,
   }))
   return [...own, ...added]

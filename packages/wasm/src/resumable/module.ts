@@ -131,7 +131,7 @@ function convertFunctions(module: Module, plan: Plan, runtime: Runtime, voidType
     globals: [...module.globals, ...plan.globals.map((global) => ({ ...global, imported: false }))],
   })
   const context = {
-    mayUnwind: (index: number) => metered[index - module.importedFunctions]?.loopsOrCalls === true,
+    mayUnwind: (index: number) => metered[index - module.importedFunctions]?.mayUnwind === true,
     yieldMarker: functions.length - 1,
   }
   let totalWork = 0
@@ -148,9 +148,9 @@ function convertFunctions(module: Module, plan: Plan, runtime: Runtime, voidType
   let copies = 0
   let slots = 0
   metered.forEach((meteredFunction, index) => {
-    const { start, end, loopsOrCalls, fuelLocal } = meteredFunction
+    const { start, end, mayUnwind, fuelLocal } = meteredFunction
     const offset = module.bodies[index]?.start ?? 0
-    if (!loopsOrCalls) {
+    if (!mayUnwind) {
       appendBody(code, bytes.subarray(start, end), offset)
       return
     }
