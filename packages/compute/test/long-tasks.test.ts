@@ -108,6 +108,37 @@ describe('the lease of a long task', () => {
     expect(effects).toContainEqual(expect.objectContaining({ lease: second.lease, outcome: 'cancelled' }))
     expect(driver.task().leases).toEqual([first.lease])
   })
+
+  it('CMP-4 keeps a replacement that has done much, whatever progress the returning node claims', () => {
+    const driver = new Driver(['a'], { f: 0 })
+    const [first] = driver.assign() as [Lease]
+    driver.arrive('b')
+    driver.advance(first, 7 * HOUR)
+    driver.lose(first, 'silent')
+    driver.sweep(10 * MINUTE)
+    const [second] = driver.assign() as [Lease]
+    driver.advance(second, HOUR)
+    driver.feed({ type: 'returned', node: first.node, leases: [first.lease] })
+    expect(driver.task().leases).toEqual([first.lease, second.lease])
+  })
+
+  it('CMP-4 gets one backup replica on an idle node after four times the time limit', () => {
+    const driver = new Driver(['slow'], { f: 0, wallTime: MINUTE })
+    driver.advance(driver.assign()[0] as Lease, 50)
+    driver.arrive('b')
+    driver.arrive('c')
+    driver.sweep(4 * MINUTE)
+    expect(driver.assign()).toEqual([])
+    driver.sweep(1)
+    const backups = driver.assign()
+    expect(backups).toHaveLength(1)
+    driver.sweep(1)
+    expect(driver.assign()).toEqual([])
+    driver.advance(backups[0] as Lease, MINUTE)
+    driver.vote(backups, () => 'x')
+    expect(driver.task().outcome?.kind).toBe('accepted')
+    expect(driver.state.nodes['slow' as NodeId]?.strikes).toBe(0)
+  })
 })
 
 describe('a campaign that expires only when it stalls', () => {
@@ -206,6 +237,15 @@ describe('votes on checkpoints', () => {
     expect(report(1, 'right')).toBeUndefined()
     expect(report(0, 'right', { fuel: 99n })).toBeUndefined()
     expect(report(0, 'right', { cpuTime: 1e9 })).toEqual({ index: 'right', fuel: 10n, cpuTime: 5 })
+  })
+
+  it('CMP-7 need two nodes in a campaign with a checker, even with f = 0', () => {
+    const { state } = new Driver([], { f: 0, check: 'checker' as Digest })
+    const votes = new CheckpointVotes()
+    const checkpoint = { index: 'x' as Digest, fuel: 10n, cpuTime: 5 }
+    const report = (node: string) =>
+      votes.add(state, { task: 0, node, engine: null } as LeaseRecord, checkpoint, 0)
+    expect([report('a'), report('b')]).toEqual([undefined, checkpoint])
   })
 
   it('CMP-3 need two engines in a diverse campaign', () => {

@@ -51,7 +51,9 @@ export class CheckpointVotes {
         ? []
         : votes.filter(({ fuel, index }) => fuel === report.fuel && index === report.index),
     )
-    if (equal.length <= state.config.f || !meetsEnginePolicy(state.config, equal)) return undefined
+    // A checker catches the wrong result of a forged checkpoint, but would blame the honest node that resumed from it.
+    const quorum = Math.max(state.config.f + 1, state.config.check === undefined ? 1 : 2)
+    if (equal.length < quorum || !meetsEnginePolicy(state.config, equal)) return undefined
     if (this.#downloads.has(task) || now < (this.#busyUntil.get(node) ?? now)) return undefined
     this.#downloads.set(task, now)
     this.#busyUntil.set(node, Number.POSITIVE_INFINITY)

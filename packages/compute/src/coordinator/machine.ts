@@ -212,7 +212,7 @@ function returned(ctx: Context, event: CoordinatorEvent & { type: 'returned' }):
     delete node.paused
     ctx.changes.add(`node/${event.node}`)
     const task = ctx.state.tasks[lease.task]
-    if (task !== undefined) cancelSurplus(ctx, task)
+    if (task !== undefined) cancelSurplus(ctx, task, lease)
     evaluateTask(ctx, lease.task)
   }
 }

@@ -7,6 +7,8 @@ import { leasesByStage, missingReplicas } from './votes.ts'
 
 /** The smallest CPU share of a consent is 1 %, so CPU time takes at most this multiple on the clock. */
 const MAX_THROTTLING = 100
+/** A replacement with more CPU time than this is not cancelled in favor of a returning node. */
+const MAX_DISCARDED_TIME: Milliseconds = 600_000
 
 /**
  * Records a replica's progress, which renews its lease and the campaign. Renewals end at twice the task's time limit, which leaves
@@ -54,8 +56,11 @@ export function recordCheckpoint(
   }
 }
 
-/** Cancels the least advanced replicas of a long task that has more than it needs, after an absent one has returned. */
-export function cancelSurplus(ctx: Context, task: TaskRecord): void {
+/**
+ * Cancels the least advanced replicas of a long task that has more than it needs, after an absent one has returned.
+ * The returning node's progress is unverified, so it displaces only replicas that have done little.
+ */
+export function cancelSurplus(ctx: Context, task: TaskRecord, returned: LeaseRecord): void {
   const { state } = ctx
   const { live, away } = leasesByStage(state, task)
   const surplus = -missingReplicas(state, task) - away.filter(({ awaitedUntil }) => awaitedUntil).length
@@ -63,7 +68,10 @@ export function cancelSurplus(ctx: Context, task: TaskRecord): void {
   // An older node reports no progress and may be nearly done.
   if (!live.every(({ node }) => state.nodes[node]?.features?.includes('long-tasks'))) return
   const slowestFirst = live.toSorted((a, b) => Number(fuelOf(a) - fuelOf(b)) || b.issued - a.issued)
-  for (const lease of slowestFirst.slice(0, surplus)) settleLease(ctx, lease, 'cancelled')
+  for (const lease of slowestFirst.slice(0, surplus)) {
+    if (lease === returned || (lease.progress?.spent ?? 0) <= MAX_DISCARDED_TIME)
+      settleLease(ctx, lease, 'cancelled')
+  }
 }
 
 /** The state of a task's most advanced replica, or of its checkpoint; undefined before the first report. */

@@ -2,9 +2,15 @@ import type { Context } from './context.ts'
 import { evaluateTask, markUndecidable } from './decision.ts'
 import { describeFailure, failureOf, hasFailed } from './failures.ts'
 import { loseLease } from './leases.ts'
+import { anyNode, canTakeTaskNow, isAvailable } from './pool.ts'
 import { isExpired, renewCampaign } from './progress.ts'
+import { requireQuorum } from './provisional.ts'
 import { trackStuckTask, trackUnassignedTasks } from './shortage.ts'
 import { expireCampaign } from './termination.ts'
+import { leasesByStage, missingReplicas } from './votes.ts'
+
+/** A replica counts as slow once its lease is older than this multiple of the task's time limit. */
+const SLOW_FACTOR = 4
 
 /** Applies time-based transitions: the deadline, reveal timeouts, stragglers and tasks without an eligible node. */
 export function sweep(ctx: Context): void {
@@ -18,6 +24,7 @@ export function sweep(ctx: Context): void {
   stopAwaiting(ctx)
   for (const key of Object.keys(state.active)) {
     const index = Number(key)
+    backUpSlowReplicas(ctx, index)
     evaluateTask(ctx, index)
     const task = state.tasks[index]
     if (task?.outcome !== null || task.single !== undefined) continue
@@ -26,6 +33,32 @@ export function sweep(ctx: Context): void {
     if (failure !== undefined) markUndecidable(ctx, index, describeFailure(failure))
   }
   trackUnassignedTasks(ctx)
+}
+
+/**
+ * Adds a replica to a task whose running replicas are all slow, if a node is idle. Progress reports renew a lease and
+ * cannot be verified, so one node could otherwise hold a task for months. The slow replicas continue without blame.
+ */
+function backUpSlowReplicas(ctx: Context, index: number): void {
+  const { state, now } = ctx
+  const { f, policy, wallTime } = state.config
+  const task = state.tasks[index]
+  // One replica more would make the task undecidable.
+  if (task?.outcome !== null || task.wanted >= policy.voteFactor * (2 * f + 1)) return
+  const { live } = leasesByStage(state, task)
+  const areSlow = live.every(({ issued, progress }) => progress && now - issued > SLOW_FACTOR * wallTime)
+  if (live.length === 0 || !areSlow || missingReplicas(state, task) > 0) return
+  const hasIdleNode = anyNode(
+    ctx,
+    (node) =>
+      node.inFlight < node.slots &&
+      isAvailable(state, node, now) &&
+      canTakeTaskNow(state, task, node.id, now),
+  )
+  if (!hasIdleNode) return
+  task.wanted++
+  if (task.single !== undefined) requireQuorum(ctx, index, task)
+  ctx.changes.add(`task/${index}`)
 }
 
 /** Absent replicas that did not return in time are replaced. They still count if they return before the decision. */

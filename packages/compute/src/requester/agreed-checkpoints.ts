@@ -176,6 +176,8 @@ export class AgreedCheckpoints {
     const signal = AbortSignal.any([campaign.abort.signal, timeout.signal])
     const pinned = this.#create(0)
     const fetch = async (digest: Digest, maxBytes: number): Promise<Uint8Array> => {
+      // With f = 0 no honest node vouches for the index, and the mesh reads the local store first.
+      if (campaign.state.config.f === 0 && node !== mesh.self) await this.#assertNotPrivate(digest)
       // The mesh verifies each block against its digest.
       const bytes = await mesh.getBlock(digest, { providers: [node], maxBytes, signal, keep: false })
       if (!pinned.pins.has(digest)) pinned.pins.set(digest, await putPinned(blocks, bytes))
@@ -208,6 +210,19 @@ export class AgreedCheckpoints {
       cancelTimeout()
       this.#release(pinned)
     }
+  }
+
+  /**
+   * Rejects a local block that belongs to no checkpoint, such as another campaign's input: it would be served to the
+   * next replica. Chunks of other tasks' checkpoints are allowed, because tasks often have identical memory regions.
+   */
+  async #assertNotPrivate(digest: Digest): Promise<void> {
+    if (!(await this.#components.blocks.has(digest))) return
+    if (this.#all.values().some(({ pins }) => pins.has(digest))) return
+    throw new AskeeError(
+      'compute/checkpoint',
+      'the checkpoint names a local block that is not part of a checkpoint',
+    )
   }
 
   #create(bytes: number): Pinned {

@@ -58,7 +58,9 @@ export class LegacyCheckpoints {
       if (campaign === undefined || lease?.node !== from) {
         throw new AskeeError('compute/no-lease', 'the node has no such lease')
       }
-      if (goesOnElsewhere(campaign.signed.manifest)) void this.#download(campaign, lease, message.saved)
+      // With a checker, the honest node that resumes from a forged checkpoint would be blamed.
+      if (goesOnElsewhere(campaign.signed.manifest) && campaign.state.config.check === undefined)
+        void this.#download(campaign, lease, message.saved)
       return encode({})
     })
     return () => {
@@ -96,6 +98,8 @@ export class LegacyCheckpoints {
   async #download(campaign: Campaign, { id, node, task }: LeaseRecord, saved: SavedProgress): Promise<void> {
     const { mesh, blocks, clock, loop, logger } = this.#components
     try {
+      // The mesh reads the local store first, so a node could name a private block and have it served to the next one.
+      if (node !== mesh.self && (await blocks.has(saved.checkpoint))) return
       const { signal } = campaign.abort
       const options = { providers: [node], maxBytes: MAX_CHECKPOINT_BYTES, signal }
       await mesh.getBlock(saved.checkpoint, options)

@@ -48,7 +48,14 @@ export async function checkModule({
     throw new AskeeError('compute/spec', text)
   }
   const options = { abi: 'askee', maxMemoryBytes: resources.memoryBytes } as const
-  return (await instrumentInThread(module, options)).admission
+  const { admission } = await instrumentInThread(module, options)
+  // Current nodes would run it with the guard's memory and released ones with the campaign's, and get different results.
+  const guarded = guardedMemoryBytes(module) ?? 0
+  if (guarded > resources.memoryBytes) {
+    const text = `the module was prepared for ${guarded} bytes of memory, but the campaign allows ${resources.memoryBytes}: raise the memory limit or prepare the module again`
+    throw new AskeeError('compute/spec', text)
+  }
+  return admission
 }
 
 /**

@@ -1,0 +1,17 @@
+import type { Fuel } from '@askee/core'
+import { ModuleBuilder } from '@askee/wasm/testing'
+import { expect, it } from 'vitest'
+import { checkModule } from '../src/requester/submit.ts'
+
+it("CMP-3 rejects a module whose memory guard exceeds the campaign's memory limit", async () => {
+  const builder = new ModuleBuilder().memory(1, 16).exportMemory()
+  const run = builder.func([], [], [], [])
+  const module = builder.exportFunction('run', run).exportFunction('memory_guard_32', run).bytes()
+  const check = (pages: number) =>
+    checkModule({
+      module,
+      resources: { fuel: 1n as Fuel, memoryBytes: pages * 65_536, outputBytes: 1, wallTime: 1 },
+    })
+  await expect(check(31)).rejects.toMatchObject({ code: 'compute/spec' })
+  await expect(check(32)).resolves.toMatchObject({ memory: { max: 16 } })
+})
