@@ -117,7 +117,7 @@ export async function startAgent(
  * @param copy a copy of the data directory of `init`, which older versions cannot open afterwards
  * @throws AskeeError as `startAgent`
  */
-export async function tryData(init: AgentInit, copy: string): Promise<void> {
+export async function checkDataCompatibility(init: AgentInit, copy: string): Promise<void> {
   // The keychain entry is named after the original directory. No socket is opened, so its path must not hit the length limit.
   const paths = { ...agentPaths(copy, 'control.sock'), directory: init.dataDirectory }
   const opened: Closable[] = []

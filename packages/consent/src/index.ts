@@ -16,17 +16,17 @@ export {
   verifyConsentManifest,
 } from './life/manifest.ts'
 export { CONSENT_MIGRATIONS } from './life/migrations.ts'
-export {
-  type ConsentEntry,
-  type ConsentRegistry,
-  type ConsentRegistryInit,
-  type ConsentReview,
-  createConsentRegistry,
-  type OwnRevocation,
-  type RegistryComponents,
+export type {
+  ConsentEntry,
+  ConsentRegistry,
+  ConsentRegistryInit,
+  ConsentReview,
+  OwnRevocation,
+  RegistryComponents,
 } from './life/registry.ts'
 export type { ConsentAction, ConsentEffect, ConsentPhase, ConsentState } from './life/state.ts'
 export { agreedDigest, textDigest } from './life/text.ts'
+export { createConsentRegistry } from './life/volunteer-registry.ts'
 export {
   createRevocationExchange,
   type ExchangeComponents,

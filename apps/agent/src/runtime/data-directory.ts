@@ -3,7 +3,7 @@ import { chmod, mkdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError, errorCode, fileError } from '@askee/core'
 import { lockDirectory } from '@askee/store'
-import { waiting } from '../features/recovery/backup-state.ts'
+import { waitingForLeaseError } from '../features/recovery/backup-state.ts'
 
 /**
  * Creates the data directory, or restricts an existing one to its owner. Anyone with write access could replace the socket or
@@ -40,7 +40,8 @@ export function lockDataDirectory(path: string): () => void {
   try {
     return lockDirectory(path)
   } catch (error) {
-    if (errorCode(error) === 'store/in-use' && existsSync(join(path, 'unsure'))) throw waiting(path)
+    if (errorCode(error) === 'store/in-use' && existsSync(join(path, 'unsure')))
+      throw waitingForLeaseError(path)
     throw error
   }
 }

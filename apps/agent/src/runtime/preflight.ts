@@ -8,7 +8,7 @@ import { agentPaths } from './paths.ts'
 const MIN_FREE_BYTES = 100e6
 
 /** A problem that prevents an agent from starting or working. The text includes the remedy. */
-export interface Hindrance {
+export interface PreflightProblem {
   readonly code: string
   readonly text: string
 }
@@ -17,10 +17,10 @@ export interface Hindrance {
  * Checks whether an agent could start and work in a data directory, without changing it.
  * @param agent whether an agent answers there. If none does, a hung one may still hold the lock
  */
-export function findHindrances(
+export function runPreflightChecks(
   init: { readonly dataDirectory: string; readonly controlSocket?: string },
   agent: 'answers' | 'none',
-): Hindrance[] {
+): PreflightProblem[] {
   const { dataDirectory, controlSocket } = init
   const existing = nearestExisting(resolve(dataDirectory))
   const checks = [
@@ -42,7 +42,7 @@ export function findHindrances(
   return found.filter(({ code }, i) => found.findIndex((other) => other.code === code) === i)
 }
 
-function runCheck(check: () => void): Hindrance[] {
+function runCheck(check: () => void): PreflightProblem[] {
   try {
     check()
     return []

@@ -128,7 +128,7 @@ async function runAgent(options: RunOptions): Promise<void> {
   process.umask(0o077)
   const lifeline = options.lifeline === true ? process.stdin : undefined
   const stopping = stopSignal(lifeline)
-  const { DEFAULT_INIT, hasPublicAddress, startAgent, tryData } = await import('@askee/agent')
+  const { DEFAULT_INIT, hasPublicAddress, startAgent, checkDataCompatibility } = await import('@askee/agent')
   const init: AgentInit = {
     ...DEFAULT_INIT,
     dataDirectory: options.data,
@@ -150,7 +150,7 @@ async function runAgent(options: RunOptions): Promise<void> {
     ...updaterOf(process.argv[1]),
   }
   if (options.try !== undefined) {
-    await tryData(init, options.try)
+    await checkDataCompatibility(init, options.try)
     process.exit()
   }
   let agent: Agent

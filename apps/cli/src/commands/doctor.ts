@@ -1,6 +1,6 @@
 import { constants } from 'node:fs'
 import { access, stat } from 'node:fs/promises'
-import type { Hindrance } from '@askee/agent'
+import type { PreflightProblem } from '@askee/agent'
 import type { StatusView } from '@askee/client'
 import {
   errorCode,
@@ -41,7 +41,7 @@ interface Diagnosis {
   readonly dataDirectory: { readonly path: string; readonly state: string }
   readonly agent: { readonly node: string; readonly peers: number } | null
   /** Problems that keep an agent from starting or working here, each with a remedy. */
-  readonly hindrances: readonly Hindrance[]
+  readonly hindrances: readonly PreflightProblem[]
 }
 
 interface EngineStatus {
@@ -77,8 +77,8 @@ export function doctorCommand(): Command {
 }
 
 async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
-  const { findHindrances } = await import('@askee/agent')
-  let refusal: Hindrance | undefined
+  const { runPreflightChecks } = await import('@askee/agent')
+  let refusal: PreflightProblem | undefined
   const status = await controlClient(options)
     .status()
     .catch((error: unknown) => {
@@ -89,7 +89,7 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
     })
   const { data: dataDirectory, control } = options
   const location = { dataDirectory, ...(control === undefined ? {} : { controlSocket: control }) }
-  const found = findHindrances(location, status === null ? 'none' : 'answers')
+  const found = runPreflightChecks(location, status === null ? 'none' : 'answers')
   const probed = status === null ? await probe(options.executor) : status.executor
   const executor = typeof probed === 'string' ? null : probed
   const missing = (executor?.report ?? []).filter((layer) => layer.state === 'missing')

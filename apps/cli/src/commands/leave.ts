@@ -148,8 +148,12 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
       },
     }
   }
-  const { agentPaths, DEFAULT_INIT, startAgent, waiting } = await import('@askee/agent')
-  const wait = limitStandbyWait(agentPaths(options.data).unsure, waiting(options.data).message, printNote)
+  const { agentPaths, DEFAULT_INIT, startAgent, waitingForLeaseError } = await import('@askee/agent')
+  const wait = limitStandbyWait(
+    agentPaths(options.data).unsure,
+    waitingForLeaseError(options.data).message,
+    printNote,
+  )
   try {
     const init = {
       ...DEFAULT_INIT,

@@ -1,26 +1,10 @@
-import type { SignalsView, StatusView } from '@askee/client'
 import { errorCode, errorText, silentLogger, systemClock, systemTimers } from '@askee/core'
-import type { Hardware } from '@askee/profile'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { printable, printData, printJson } from '../terminal/output.ts'
 import { type AgentOptions, agentOptions } from './consent/options.ts'
 import { controlClient, executorOption } from './options.ts'
-import { profileLines } from './profile/lines.ts'
-import type { Speed } from './profile/speed.ts'
-
-/** What `askee profile --json` prints. */
-export interface Profile {
-  readonly hardware: Hardware
-  /** As the running agent sees them; else as one would that is started from here. */
-  readonly signals: SignalsView
-  /** What runs tasks here, and how strongly they are held; null when nothing does. */
-  readonly executor: Pick<StatusView['executor'], 'name' | 'engine' | 'engineVersion' | 'tier'> | null
-  readonly speed: Speed | null
-  /** Why there is no executor, or no speed. */
-  readonly problem: string | null
-  readonly agent: 'running' | 'not-running'
-}
+import { type Profile, profileLines } from './profile/lines.ts'
 
 /** `askee profile`: what this machine is, and what Askee sees of it. */
 export function profileCommand(): Command {

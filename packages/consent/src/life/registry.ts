@@ -9,7 +9,6 @@ import type { ConsentHistory } from './history.ts'
 import type { ConsentManifest } from './manifest.ts'
 import type { ConsentPhase } from './state.ts'
 import type { CpuEnforcement, DomainConfirmation } from './text.ts'
-import { VolunteerRegistry } from './volunteer-registry.ts'
 
 export interface RegistryComponents {
   /** Migrated with `CONSENT_MIGRATIONS`. */
@@ -143,12 +142,4 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
   /** The signed status list of this node's consents. @param key the node's status key; without it the owner signs */
   statusList(key?: Identity): string
   readonly statusUri: string
-}
-
-/** Opens the registry; tokens are verified again whenever they are loaded. */
-export function createConsentRegistry(
-  components: RegistryComponents,
-  init: ConsentRegistryInit,
-): ConsentRegistry {
-  return new VolunteerRegistry(components, init)
 }

@@ -25,7 +25,7 @@ import type { CpuEnforcement, DomainConfirmation } from './text.ts'
 import { UseCounter } from './use-counter.ts'
 
 /** The registry's implementation: it combines granting, ending and the gate over one set of consents. */
-export class VolunteerRegistry implements ConsentRegistry {
+class VolunteerRegistry implements ConsentRegistry {
   readonly history: ConsentHistory
   readonly statusUri: string
   readonly #clock: Clock
@@ -191,4 +191,12 @@ export class VolunteerRegistry implements ConsentRegistry {
   statusList(key?: Identity): string {
     return this.#status.signed(this.#consents.all(), key)
   }
+}
+
+/** Opens the registry; tokens are verified again whenever they are loaded. */
+export function createConsentRegistry(
+  components: RegistryComponents,
+  init: ConsentRegistryInit,
+): ConsentRegistry {
+  return new VolunteerRegistry(components, init)
 }

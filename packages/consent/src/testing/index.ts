@@ -3,7 +3,8 @@ import { type Clock, type NodeId, type Random, silentLogger, systemClock, system
 import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
 import { CONSENT_MIGRATIONS } from '../life/migrations.ts'
-import { type ConsentEntry, type ConsentRegistry, createConsentRegistry } from '../life/registry.ts'
+import type { ConsentEntry, ConsentRegistry } from '../life/registry.ts'
+import { createConsentRegistry } from '../life/volunteer-registry.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { createTableAuditSink } from './table-audit-sink.ts'
 

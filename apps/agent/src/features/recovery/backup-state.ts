@@ -48,7 +48,7 @@ export function initialTargetState(place: string, since: Timestamp): TargetState
 }
 
 /** The error of an agent that is waiting to learn whether its standby has taken over. */
-export function waiting(directory: string): AskeeError {
+export function waitingForLeaseError(directory: string): AskeeError {
   return new AskeeError(
     'agent/waits',
     `A standby is appointed: this machine waits until it is sure that the standby did not take over. That takes a few minutes and needs access to the backup places. If no standby runs: askee recovery dismiss --alone --data ${shellWord(directory)}`,

@@ -20,7 +20,7 @@ import {
   type Terms,
 } from '@askee/recovery'
 import type { AgentContext } from '../../runtime/context.ts'
-import { backupStateFile, superseded, waiting } from './backup-state.ts'
+import { backupStateFile, superseded, waitingForLeaseError } from './backup-state.ts'
 import { awake, bootId, type LeaseState, leaseFile } from './lease-file.ts'
 import { RECOVERY_KEY } from './recovery-key.ts'
 import { type OpenTargets, openTargets, placeOf } from './targets.ts'
@@ -243,7 +243,7 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
     try {
       return await readAppointment()
     } catch (error) {
-      logger.error({ error: errorText(error) }, waiting(paths.directory).message)
+      logger.error({ error: errorText(error) }, waitingForLeaseError(paths.directory).message)
     }
     const found = await waitUnlessOverridden(async (ended) => {
       for (;;) {
@@ -266,7 +266,10 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
   ): Promise<Milliseconds> => {
     const stored = readBackupState()
     const sealing = await sealingOf()
-    logger.warn({ minutes: Math.ceil((2.6 * appointment.lease) / 60_000) }, waiting(paths.directory).message)
+    logger.warn(
+      { minutes: Math.ceil((2.6 * appointment.lease) / 60_000) },
+      waitingForLeaseError(paths.directory).message,
+    )
     const until = await waitUnlessOverridden(async (ended) => {
       try {
         const contest = { appointment, places, sealing, awake, timers, signal: ended }

@@ -1,10 +1,22 @@
-import { createMonitor, type FileDamage, type FileState, readFolder } from '@askee/behavior/monitor'
+import {
+  createMonitor,
+  type FileDamage,
+  type FileState,
+  readFolder,
+  type Weights,
+} from '@askee/behavior/monitor'
 import { errorCode, errorText, systemClock, systemTimers } from '@askee/core'
 import { count } from '../../terminal/count.ts'
 import { printable, printData, printJson, printNote, stdoutFailed } from '../../terminal/output.ts'
 import { damageLines, type SourceReport, sourceLines, sourceReport } from './report.ts'
 import { defaultStatePath, readState, writeState } from './state.ts'
-import type { WatchOptions } from './watch.ts'
+
+export interface WatchOptions {
+  once?: boolean
+  json?: boolean
+  state?: string
+  weights?: Weights
+}
 
 /** The result of reading the folder once. */
 interface Poll {

@@ -1,12 +1,6 @@
 import type { Weights } from '@askee/behavior/monitor'
 import { Command, InvalidArgumentError } from 'commander'
-
-export interface WatchOptions {
-  once?: boolean
-  json?: boolean
-  state?: string
-  weights?: Weights
-}
+import type { WatchOptions } from './poll.ts'
 
 /** `askee monitor watch`: follows a folder of telemetry and reports anomalous sources. */
 export function watchCommand(): Command {

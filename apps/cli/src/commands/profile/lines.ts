@@ -1,7 +1,21 @@
-import type { SignalsView } from '@askee/client'
+import type { SignalsView, StatusView } from '@askee/client'
 import type { Timestamp } from '@askee/core'
+import type { Hardware } from '@askee/profile'
 import { count } from '../../terminal/count.ts'
-import type { Profile } from '../profile.ts'
+import type { Speed } from './speed.ts'
+
+/** What `askee profile --json` prints. */
+export interface Profile {
+  readonly hardware: Hardware
+  /** As the running agent sees them; else as one would that is started from here. */
+  readonly signals: SignalsView
+  /** What runs tasks here, and how strongly they are held; null when nothing does. */
+  readonly executor: Pick<StatusView['executor'], 'name' | 'engine' | 'engineVersion' | 'tier'> | null
+  readonly speed: Speed | null
+  /** Why there is no executor, or no speed. */
+  readonly problem: string | null
+  readonly agent: 'running' | 'not-running'
+}
 
 const UNKNOWN = 'not known'
 

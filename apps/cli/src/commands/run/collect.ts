@@ -2,7 +2,7 @@ import { buffer } from 'node:stream/consumers'
 import type { ControlClient, ResultView } from '@askee/client'
 import { digestOf, errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
-import type { RunOptions } from './index.ts'
+import type { RunOptions } from './options.ts'
 import { type Ending, endingOf, failureOf, unlessAccepted, writeEnding } from './outputs.ts'
 import type { RunRecord } from './record.ts'
 

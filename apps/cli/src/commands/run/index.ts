@@ -1,19 +1,19 @@
 import { INVITATION_LIMITS } from '@askee/consent/terms'
 import { errorText } from '@askee/core'
-import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { asTyped } from '../../terminal/hints.ts'
 import { printable, printNote } from '../../terminal/output.ts'
-import { assuranceOf, type CampaignOptions, campaignOptions } from '../campaign-options.ts'
+import { assuranceOf, campaignOptions } from '../campaign-options.ts'
 import { readModule } from '../files.ts'
 import { assertInvited, type InvitedWork, invitedWork } from '../invited-work.ts'
 import { type Allowance, FIXED_ALLOWANCE, FIXED_DEFAULTS, limitsOf, MAX_MEMORY_MB, MIB } from '../limits.ts'
 import { controlClient, executorOption, repeated } from '../options.ts'
 import { limitsFor, readChecker } from '../send-campaign.ts'
 import { prepareModule } from '../task-module.ts'
-import { commonFiles, findInputs, type InputOptions, type Invocation } from './inputs.ts'
+import { commonFiles, findInputs, type Invocation } from './inputs.ts'
 import { type RunPlan, runOnMesh } from './mesh.ts'
+import type { RunOptions } from './options.ts'
 
 const HOUR_MS = 3_600_000
 /** What a new invitation asks for. */
@@ -23,14 +23,6 @@ const USUAL_ALLOWANCE: Allowance = {
 }
 /** Agents of earlier versions accept this deadline for every kind of work. */
 const LEGACY_DEADLINE_MINUTES = 480
-
-export interface RunOptions extends CampaignOptions, InputOptions {
-  readonly placeholder: string
-  /** Nonzero exit codes that count as success. */
-  readonly okExit?: readonly number[]
-  readonly local?: boolean
-  readonly executor: ExecutorPolicy
-}
 
 /** `askee run`: runs an unmodified WASI program on the machines of volunteers. */
 export function runCommand(): Command {

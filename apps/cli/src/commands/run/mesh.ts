@@ -17,7 +17,7 @@ import {
 } from '../send-campaign.ts'
 import { waitReporting } from '../waiting.ts'
 import { Collector } from './collect.ts'
-import type { RunOptions } from './index.ts'
+import type { RunOptions } from './options.ts'
 import type { InputFile, Invocation } from './inputs.ts'
 import { changeOf, hasOutput, markFailed, markSucceeded, okExitLines, unlessAccepted } from './outputs.ts'
 import { type Entry, RunRecord } from './record.ts'
