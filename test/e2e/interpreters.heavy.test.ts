@@ -25,7 +25,7 @@ it('WSM-1 QuickJS gives the same output for the same fuel on wasmtime and on V8'
     }
     const onV8 = await run('portable')
     expect(onV8.stdout).toMatch(/,100\n$/)
-    // Standard error ends in the fuel.
+    // Standard error ends with the fuel used.
     expect(onV8.stderr).toMatch(/: \d{7,} units of fuel$/m)
     expect(await run('native')).toEqual(onV8)
   } finally {
@@ -33,7 +33,7 @@ it('WSM-1 QuickJS gives the same output for the same fuel on wasmtime and on V8'
   }
 })
 
-/** What a scientist has: a script, and a database that SQLite made. */
+/** Typical research inputs: a script and an SQLite database. */
 const SCRIPTS = {
   python: `import sqlite3, statistics, sys
 def depth(n): return n and 1 + depth(n - 1)
@@ -45,7 +45,7 @@ console.log(JSON.stringify([Object.groupBy(words, (word) => word), 0.1 + 0.2, Ma
 } as const
 
 it(
-  'CMP-9 runs Python with SQLite, and JavaScript, as they run at home, though a node lies',
+  'CMP-9 runs Python with SQLite, and JavaScript, with the same output as locally despite a cheating node',
   async ({ skip }) => {
     const interpreters = fetchInterpreters()
     if (typeof interpreters === 'string') return skip(interpreters)

@@ -24,8 +24,8 @@ const at = (name: string, ...args: string[]) => askeeAgain([...args, '--data', p
 const PURPOSE = 'counting "reefs", no more'
 
 describe('askee invite and askee join', () => {
-  it('DIS-4 CON-3 go from a picture of a code to a consent, and to work that names nothing twice', async () => {
-    // The volunteer knows nobody: the picture is all that it gets.
+  it('DIS-4 CON-3 turn a QR code image into a consent, whose details later submissions need not repeat', async () => {
+    // The volunteer knows no peers and gets only the image.
     const created = await askee([
       ...['invite', 'create', '--purpose', PURPOSE, '--kinds', 'data-processing', '--name', 'Reef Atlas'],
       ...['--png', path('code.png'), '--svg', path('code.svg'), '--json', '--data', path('requester')],
@@ -86,8 +86,8 @@ describe('askee invite and askee join', () => {
     expect(await reason()).not.toBe('work/uncovered')
   })
 
-  it('GOV-4 CLI-1 a pause ends work at once, says so, and outlives the agent; finish lets it end', async () => {
-    // Whoever agreed before would take the work.
+  it('GOV-4 CLI-1 pause stops work at once, shows in the status and survives a restart; finish lets tasks complete', async () => {
+    // Stop the earlier volunteer, which would otherwise take the work.
     await volunteer.stop()
     const killable: RunningAgent = await mesh.start('other')
     volunteer = killable
@@ -139,7 +139,7 @@ describe('askee invite and askee join', () => {
     expect(await volunteer.client.finish()).toMatchObject({ state: 'finishing', running: [{ consent: id }] })
   })
 
-  it('DIS-4 CLI-1 say what is wrong with an invitation, and the way on', async () => {
+  it('DIS-4 CLI-1 explain what is wrong with an invitation and what to do next', async () => {
     const { link, code } = await requester.client.createInvitation({
       purpose: PURPOSE,
       kinds: ['data-processing'],

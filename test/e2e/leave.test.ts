@@ -24,9 +24,9 @@ describe('leaving', () => {
     await (await mesh.host('idle')).stop()
   })
 
-  it('CON-5 DSK-2 ends all consents, tells their requesters, stops the agent and erases its data, and nothing else', async () => {
+  it('CON-5 DSK-2 revokes all consents, notifies their requesters, stops the agent and erases only its data', async () => {
     const worker = await mesh.host('worker', requester.addresses)
-    // Who cannot be reached is not told, and waited for ten seconds at most.
+    // Unreachable requesters are not notified, and delay leaving by at most ten seconds.
     await expect.poll(async () => (await worker.client.status()).peers).toHaveLength(1)
     await grant(worker, requester)
     const [consent] = await worker.client.consents()
@@ -44,7 +44,7 @@ describe('leaving', () => {
     })
   })
 
-  it('CON-5 does so too when the agent does not run', async () => {
+  it('CON-5 also revokes and erases when the agent is not running', async () => {
     const directory = copyOfIdle('left')
     const left = await askeeAgain(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
     expect(JSON.parse(left.stdout)).toEqual({ consents: 0, told: 0, left: [] })
@@ -70,7 +70,7 @@ describe('leaving', () => {
     expect(left).toMatchObject({ code: 6, stderr: expect.stringContaining('Nothing was ended or deleted') })
   })
 
-  it('CON-5 DSK-2 erases no data but those of the agent that it ended', async () => {
+  it('CON-5 DSK-2 erases only the data of the agent that it stopped', async () => {
     const args = ['leave', '--data', idle, '--control', join(mesh.directory, 'requester', 'control.sock')]
     const refused = await askeeAgain([...args, '--erase'])
     expect(existsSync(join(idle, 'keys'))).toBe(true)
@@ -78,11 +78,11 @@ describe('leaving', () => {
       code: 2,
       stderr: expect.stringContaining('Nothing was ended or deleted'),
     })
-    // It still runs.
+    // The other agent is still running.
     expect(await requester.client.consents()).toEqual([])
   })
 
-  it('CON-5 DSK-2 erases data with which no agent starts, and only when told to', async () => {
+  it('CON-5 DSK-2 erases data that no agent can open, but only on request', async () => {
     const directory = copyOfIdle('damaged')
     writeFileSync(join(directory, 'generations'), 'no number')
     const kept = await askeeAgain(['leave', '--data', directory, '--no-mdns'])
@@ -94,7 +94,7 @@ describe('leaving', () => {
   })
 
   it.runIf(isLinuxRoot)(
-    'DSK-2 the Debian package lets no other person into the terminal in which root removes it (needs root)',
+    'DSK-2 removing the Debian package gives no other user access to the terminal of root (needs root)',
     () => {
       const [home, programs] = [join(mesh.directory, 'home'), join(mesh.directory, 'programs')]
       mkdirSync(join(home, '.local/share/askee'), { recursive: true })
@@ -110,7 +110,7 @@ describe('leaving', () => {
         fileURLToPath(new URL('../../installers/linux/deb/askee.prerm', import.meta.url)),
         'utf8',
       )
-      // Without a question: it would be put to this machine's own database.
+      // Disable debconf, which would otherwise use this machine's real database.
       script('prerm', removal.replaceAll('/usr/share/debconf/confmodule', '/nowhere'))
       const env = { ...process.env, PATH: `${programs}:${process.env.PATH}` }
       execFileSync('script', ['-qec', `${programs}/prerm remove`, '/dev/null'], { env, stdio: 'ignore' })

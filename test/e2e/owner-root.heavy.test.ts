@@ -22,7 +22,7 @@ const given = (...files: string[]) => files.flatMap((file) => ['--share', file])
 
 describe('askee keys root', () => {
   it(
-    'KEY-1 voids a lost node with three shares of five through any other node, and a thief of its disk is refused',
+    'KEY-1 revokes a lost node through any other node with three of five shares, so that its stolen disk is refused',
     async () => {
       const friend = await mesh.start('friend')
       const lost = await mesh.start('lost', friend.addresses)
@@ -39,7 +39,7 @@ describe('askee keys root', () => {
       )
       expect(adopted?.content).toEqual({ root: made.root })
 
-      // The machine is gone, with all that was on it.
+      // The machine and all its data are lost.
       await lost.stop()
       const document = inMesh('void')
       const sign = (...shares: string[]) => root('void', document, ...given(...shares))
@@ -62,13 +62,13 @@ describe('askee keys root', () => {
         (await other.client.peerKeys(lost.node, 'known')).keys.map(({ code }) => code)
       await until('told', async () => (await refused()).every((code) => code === 'keys/identity-revoked'))
 
-      // A thief starts what was on the disk; its friends of before do not take it.
+      // A thief starts an agent from the stolen disk. The node's former peers reject it.
       const thief = await mesh.start('lost', [...friend.addresses, ...other.addresses])
       expect(thief.node).toBe(lost.node)
       const asked = await other.client.peerKeys(lost.node, 'ask').catch(() => undefined)
       expect(new Set(asked?.keys.map(({ code }) => code) ?? [])).not.toContain(null)
       expect(new Set(await refused())).toEqual(new Set(['keys/identity-revoked']))
-      // Who heard of it once knows it for good, also where nobody is left to tell.
+      // A node that has received the revocation stores it, so no other peer needs to repeat it.
       await friend.stop()
       await other.stop()
       const again = await mesh.start('other')
@@ -79,13 +79,13 @@ describe('askee keys root', () => {
   )
 
   it(
-    'KEY-1 puts a second node under the root, and takes no shares that do not go together',
+    'KEY-1 adds a second node under the root, and rejects mismatched shares',
     async () => {
       const [one, two] = [await mesh.start('one'), await mesh.start('two')]
       const first = await root('create', inMesh('a'), '--data', inMesh('one'))
       const twoOfTwo = ['--shares', '2', '--threshold', '2', '--data', inMesh('two')]
       expect((await root('create', ...twoOfTwo)).error.code).toBe('cli/usage')
-      // For paper: the shares come on no disk.
+      // With --print the shares are not written to disk.
       const another = await root('create', '--print', ...twoOfTwo)
       writeFileSync(inMesh('other-share'), another.shares[0])
       const [a, b, c] = first.files as [string, string, string]
@@ -101,7 +101,7 @@ describe('askee keys root', () => {
       const both = ['--adoption', inMesh('adopted')]
       expect((await sign(...both)).error.message).toContain('--node')
       expect(await sign(...both, '--node', two.node)).toMatchObject({ node: two.node })
-      // Without saying which, it is the one whose word the shares hold.
+      // By default the node that the shares name is revoked.
       rmSync(inMesh('void'))
       expect(await sign()).toMatchObject({ node: one.node })
     },
@@ -109,7 +109,7 @@ describe('askee keys root', () => {
   )
 
   it(
-    'KEY-1 names a share that is forged, where there are more than are needed',
+    'KEY-1 identifies a forged share when more shares than the threshold are given',
     async () => {
       const owner = createIdentity(systemRandom)
       const split = await createOwnerRoot({ total: 5, threshold: 3 }, systemRandom)

@@ -39,7 +39,7 @@ describe.skipIf(missing !== undefined)(
     })
 
     it(
-      'STO-2 CMP-2 left data that this version opens whole, and computes with it on both sides',
+      'STO-2 CMP-2 wrote data that this version opens intact, and interoperates as requester and volunteer',
       async () => {
         // Two equal answers decide a task.
         const names = ['a', 'b']
@@ -80,7 +80,7 @@ describe.skipIf(missing !== undefined)(
     )
 
     it(
-      'CMP-2 asks this version for work, and gets right results',
+      'CMP-2 gets correct results from volunteers that run this version',
       async () => {
         const requester = await mesh.start('old-requester', [], [], released.main)
         const workers = await Promise.all(['c', 'd'].map((name) => mesh.host(name, requester.addresses)))

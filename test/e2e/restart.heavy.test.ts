@@ -50,9 +50,9 @@ async function accepted(requester: RunningAgent, id: string) {
 
 describe('a mesh of real agents', () => {
   let requester: RunningAgent
-  /** With a consent for the requester. */
+  /** Workers that have a consent for the requester. */
   let workers: RunningAgent[]
-  /** Without one, and with one that allows too little memory. */
+  /** One node without a consent, and one whose consent allows too little memory. */
   let others: RunningAgent[]
   /** A campaign with f = 0. */
   let unreplicated = ''
@@ -70,7 +70,7 @@ describe('a mesh of real agents', () => {
   }, DEADLINE_MS)
 
   it(
-    'CON-1 CMP-6 gives work only to nodes whose consent covers it, and they still know what they earned after kill -9',
+    'CON-1 CMP-6 gives work only to nodes whose consent covers it, and their credit survives kill -9',
     async () => {
       const all = [...workers, ...others].length
       await until('all peers', async () => (await requester.client.status()).peers.length === all)
@@ -101,7 +101,7 @@ describe('a mesh of real agents', () => {
   )
 
   it(
-    'CMP-2 goes on after kill -9 of the requester, and repeats and loses nothing accepted',
+    'CMP-2 continues after kill -9 of the requester without losing or repeating accepted results',
     async () => {
       const { id, tasks } = await submitPrimes(requester)
 
@@ -148,7 +148,7 @@ describe('a mesh of real agents', () => {
   it(
     'CMP-4 finishes when the only volunteer restarts in the middle',
     async () => {
-      // Whoever asked before has other volunteers; for this one only the second works.
+      // The first requester has other volunteers; this one has only `worker`.
       const [alone, worker] = others as [RunningAgent, RunningAgent]
       await grant(worker, alone)
       const { id, tasks } = await submitPrimes(alone, { f: 0 })
@@ -164,7 +164,7 @@ describe('a mesh of real agents', () => {
   )
 
   it.skipIf(missing !== null)(
-    'SPC-1 CMP-2 did all this as specified, the requester with what its journal has',
+    'SPC-1 CMP-2 produced traces that conform to the specification, including the journal of the requester',
     async () => {
       const isSingle = (of: string): boolean => of.startsWith(`${unreplicated}/`)
       for (const f of [0, 1]) {
@@ -185,7 +185,7 @@ describe('a mesh of real agents', () => {
   )
 })
 
-/** A count as the primes task writes it: decimal digits. */
+/** Parses the decimal count that the primes task writes. */
 function countIn(base64: string): number {
   return Number(Buffer.from(base64, 'base64').toString())
 }

@@ -8,9 +8,9 @@ import { type HostedAgent, TestMesh } from './mesh.ts'
 import { compileModules, type Modules } from './modules.ts'
 
 const PURPOSE = 'Count whales in recordings of the "North Sea".'
-/** Nobody's words close the quotation marks around them. */
+/** A requester's text must not be able to close the quotation marks around it. */
 const SHOWN = PURPOSE.replaceAll('"', "'")
-/** The second is no text. */
+/** The second input is not valid text. */
 const INPUTS = [Buffer.from('whale, größer\n'), Buffer.from([0xff, 0xfe, 0x00])]
 
 const mesh = new TestMesh()
@@ -21,7 +21,7 @@ let volunteer: HostedAgent
 
 const heading = (page: Page): Promise<string | null> => page.textContent('main h1')
 
-/** What the page saves when that button is pressed. */
+/** Clicks the button and returns the resulting download. */
 async function savedBy(page: Page, button: string): Promise<{ download: Download; path: string }> {
   const [download] = await Promise.all([page.waitForEvent('download'), page.click(button)])
   const path = join(mesh.directory, download.suggestedFilename())
@@ -29,7 +29,7 @@ async function savedBy(page: Page, button: string): Promise<{ download: Download
   return { download, path }
 }
 
-/** A file from the desktop, as the system's own drag and drop brings it. */
+/** Drops a file on the page, as native drag and drop would. */
 async function dropFile(page: Page, path: string): Promise<void> {
   const box = await (await page.waitForSelector('.drop')).boundingBox()
   if (box === null) throw new Error('there is no place to drop it')
@@ -42,7 +42,7 @@ async function dropFile(page: Page, path: string): Promise<void> {
   await session.detach()
 }
 
-describe.skipIf(!isChromiumHere)('the window of who asks (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumHere)('the window of a requester (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
     if (PICTURES !== undefined) mkdirSync(PICTURES, { recursive: true })
     modules = await compileModules(['echo'])
@@ -95,7 +95,7 @@ describe.skipIf(!isChromiumHere)('the window of who asks (needs Chromium at /usr
     expect(complaints).toEqual([])
   })
 
-  it('DSH-1 shows a campaign, saves its results, and tells the volunteer what it gave', async () => {
+  it('DSH-1 shows a campaign, saves its results, and shows the volunteer its contribution', async () => {
     const block = (bytes: Uint8Array) => requester.client.putBlock(bytes)
     const { id } = await requester.client.submit({
       purpose: PURPOSE,

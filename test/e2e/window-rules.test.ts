@@ -13,7 +13,7 @@ let volunteer: HostedAgent
 
 const heading = (page: Page): Promise<string | null> => page.textContent('main h1')
 
-/** Puts what an agent says after days, or beside a person, in the place of what this one can say. */
+/** Overrides an API response, to simulate an agent that has run for days or has a user present. */
 async function answer(page: Page, path: string, change: (real: object) => object): Promise<void> {
   await page.route(`**/v1/${path}`, async (route) => {
     const response = await route.fetch()
@@ -33,7 +33,7 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
     await mesh.stop()
   })
 
-  it('GOV-3 sets hours by mouse and keyboard, names what fights, and says what last week would have been', async () => {
+  it('GOV-3 sets hours by mouse and keyboard, reports conflicting rules, and previews their effect on last week', async () => {
     await volunteer.client.setRules({ text: 'temperature: 80 °C' })
     const page = await windowOf(volunteer, browser)
     const complaints = complaintsOf(page)
@@ -79,7 +79,7 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
     expect(complaints).toEqual([])
   })
 
-  it('GOV-3 shows rules of a file as they are, in German and on a phone, and discards what is not wanted', async () => {
+  it('GOV-3 shows rules from a file unchanged, in German and on a phone, and can discard edits', async () => {
     await volunteer.client.setRules({ text: 'Mo-Fr: 22:30-6:15\naway: 33 %\nbattery: 45 %' })
     const small = { locale: 'de-DE', viewport: { width: 390, height: 800 } }
     const page = await windowOf(volunteer, browser, 'rules/battery', small)
@@ -109,7 +109,7 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
     await picture(page, 'rules-german-small')
   })
 
-  it('GOV-4 says why it does not work and when it will, and lets it run anyway', async () => {
+  it('GOV-4 explains why it is not computing and when it will, and offers to run anyway', async () => {
     await grant(volunteer, volunteer)
     const begin = new Date(Date.now() + 3 * HOUR).getHours()
     await volunteer.client.setRules({ text: `daily: ${begin}:00-${(begin + 2) % 24}:00` })
@@ -130,7 +130,7 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
   it.each([
     ['en', undefined],
     ['de', { locale: 'de-DE', colorScheme: 'dark', viewport: { width: 390, height: 800 } }],
-  ])('GOV-4 tells every reason with its measure, and the last 24 hours: %s', async (language, look) => {
+  ])('GOV-4 shows every reason with its measurement, and the last 24 hours: %s', async (language, look) => {
     const now = Date.now()
     const reason = { source: 'rules', since: now - 72 * MINUTE, until: now + 8 * MINUTE, action: 'freeze' }
     const reasons = [

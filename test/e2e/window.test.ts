@@ -13,7 +13,7 @@ import { compileModules, type Modules } from './modules.ts'
 
 const MINUTE = 60_000
 const PURPOSE = 'Count corals in 40,000 underwater photos.'
-/** Markup in a requester's words is text. */
+/** Markup in a requester's text must be shown literally. */
 const NAME = 'Reef <b>Atlas</b>'
 /** A picture of one white pixel. */
 const WHITE = Buffer.from(
@@ -67,7 +67,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     await modules?.remove()
   })
 
-  it('DIS-4 CON-3 scans a code with the camera, shows what is asked, grants it, works, and ends it at one click', async () => {
+  it('DIS-4 CON-3 scans a QR code, shows the terms, grants the consent, computes, and revokes with one click', async () => {
     const invitation = await requester.client.createInvitation({
       purpose: PURPOSE,
       kinds: ['scientific-compute'],
@@ -183,7 +183,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     expect(await alert.isVisible()).toBe(true)
   })
 
-  it('CON-6 shows what is new against a consent that stands, and grants nothing of it by itself', async () => {
+  it('CON-6 shows what an invitation adds to an existing consent, and grants nothing automatically', async () => {
     const ask = { purpose: PURPOSE, kinds: ['scientific-compute' as const] }
     const first = await agreeTo(ask)
     const wider = await requester.client.createInvitation({ ...ask, ramMbMax: 4096 })
@@ -207,7 +207,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     await volunteer.client.revokeAll('a test')
   })
 
-  it('CON-3 takes no click for an invitation that was meant for the one before it', async () => {
+  it('CON-3 ignores a click that was aimed at the previous invitation', async () => {
     const ask = (purpose: string) =>
       requester.client.createInvitation({ purpose, kinds: ['scientific-compute'] })
     const [read, other] = [await ask('Count whales.'), await ask('Count coins.')]
@@ -230,7 +230,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     await volunteer.client.revokeAll('a test')
   })
 
-  it('CON-3 grants no more than stands on the screen, however soon after a choice it is pressed', async () => {
+  it('CON-3 grants no more than the screen shows, even right after a choice is changed', async () => {
     const { link } = await requester.client.createInvitation({
       purpose: PURPOSE,
       kinds: ['scientific-compute'],
@@ -281,7 +281,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     await picture(page, 'join-german')
   })
 
-  it('DSH-1 hinders nobody on any screen', async () => {
+  it('DSH-1 has no accessibility violations on any screen', async () => {
     const page = await windowOf(requester, browser)
     expect(await hindrancesOnScreens(page)).toEqual([])
     await page.setViewportSize({ width: 1100, height: 400 })

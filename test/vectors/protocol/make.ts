@@ -1,6 +1,7 @@
 /**
- * Makes `vectors.json` with the product's own code, from fixed keys: `node test/vectors/protocol/make.ts`. Sealing draws a key of its own each
- * time, so the two envelopes of the session are kept from the file that is there; `--new-envelopes` makes them anew.
+ * Generates `vectors.json` from fixed keys with the product's own code: `node test/vectors/protocol/make.ts`. Sealing
+ * uses a random key, so the session's two envelopes are copied from the existing file unless `--new-envelopes` is
+ * given.
  */
 import { createPrivateKey, createPublicKey } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -56,7 +57,7 @@ export interface Envelopes {
   readonly accept: string
 }
 
-/** Hello of the worker, who opens the session, and the requester's answer. */
+/** Creates the worker's opening hello and the requester's reply. */
 async function makeEnvelopes(): Promise<Envelopes> {
   const keyOf = async (node: NodeId) => {
     const seed = node === WORKER.id ? SEALING.worker : SEALING.requester
@@ -82,7 +83,7 @@ async function makeEnvelopes(): Promise<Envelopes> {
   return { hello: hex(hello), accept: hex(accept) }
 }
 
-/** An X25519 share whose private key is known, for vectors alone. */
+/** An X25519 key share with a known private key, for test vectors only. */
 function shareOf(seed: Uint8Array): EphemeralKeys {
   const key = Buffer.concat([Buffer.from('302e020100300506032b656e04220420', 'hex'), seed])
   const privateKey = createPrivateKey({ key, format: 'der', type: 'pkcs8' })
@@ -126,7 +127,7 @@ async function session({ hello, accept }: Envelopes) {
   } as const
   const header = encodeFrameHeader(fields, content.byteLength + 16)
   const sealed = sealLayers(keys[0], seq, header, content)
-  // The other side reads what this one wrote.
+  // Check that the other side can decrypt it.
   openLayers(keys[0], seq, header, Buffer.concat(sealed))
   return {
     initiatorSealingSeed: hex(SEALING.worker),
@@ -281,7 +282,7 @@ function mesh() {
   }
 }
 
-/** A message as one partner writes it who opened the session, and the secret by which it says that it does. */
+/** A message from the partner that opened the session, with the secret that authenticates it. */
 function behavior() {
   const [sessionSecret, pairSecret] = [fill(14), fill(15)]
   const place = { kind: 1, seq: 300, ts: NOW, checkpoint: false } as const
