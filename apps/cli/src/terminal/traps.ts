@@ -29,8 +29,8 @@ function meaningsOf(context: FailureContext): Record<TrapCode, string> {
         : `it exceeded the output limit. Allow more with --output-kb ${MAX_OUTPUT_KB}.`,
     'stack-overflow':
       'its call stack grew too deep. --deep-stack allows eight times the depth, and askee run always does. If that is not enough, use a loop.',
-    unreachable: `it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? ' (--memory-mb).' : `. ${memoryAdvice(context)}`}`,
-    'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608.`,
+    unreachable: `it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? ' (--memory-mb).' : `. Its standard error usually says which. Only if it ran out of memory: ${memoryAdvice(context)}`}`,
+    'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608. It may also have run out of memory without checking: ${memoryAdvice(context)}`,
     'table-out-of-bounds': `it called a function that does not exist. ${CRASHED}`,
     'indirect-call-mismatch': `it called a function of the wrong type through a pointer. ${CRASHED}`,
     'divide-by-zero': `it divided an integer by zero. ${CRASHED}`,

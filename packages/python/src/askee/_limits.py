@@ -92,7 +92,7 @@ class Limits:
         if trap == "stack-overflow":
             return "stack overflow: its calls were nested too deeply"
         if trap == "unreachable":
-            return f"it aborted: a failed check, abort, a panic, or no memory left. {self._memory_advice()}"
+            return f"it aborted: a failed check, abort, a panic, or no memory left. Only if it ran out of memory: {self._memory_advice()}"
         return f"the program crashed ({trap})"
 
     def advice(self, cause: str) -> str:

@@ -224,7 +224,10 @@ class MeshRun {
     const counts = [
       `${ended.length - undecided - failed.length - changed} of ${count(ended.length, 'result')}${where}`,
     ]
-    if (failed.length > 0) counts.push(`${failed.length} failed${where && ' (see NAME.err and NAME.failed)'}`)
+    if (failed.length > 0)
+      counts.push(
+        `${failed.length} failed${where && ' (see NAME.failed, and NAME.err if there was error output)'}`,
+      )
     if (changed > 0) counts.push(`${changed} changed (delete NAME.out, and the same command restores it)`)
     if (undecided > 0) counts.push('the same command retries the others')
     printNote(counts.join('; '))
