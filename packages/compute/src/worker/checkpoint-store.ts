@@ -25,9 +25,15 @@ export class CheckpointStore {
 
   /**
    * @param form `whole` for a requester that downloads checkpoints as one block
+   * @param isReferenced whether a saved task still needs a block, which is then never deleted on release
    * @throws AskeeError `consent/*`, `blocks/full`, or an I/O error; the partial checkpoint is then deleted
    */
-  async write(permit: Permit, checkpoint: Checkpoint, form: 'chunks' | 'whole'): Promise<StoredCheckpoint> {
+  async write(
+    permit: Permit,
+    checkpoint: Checkpoint,
+    form: 'chunks' | 'whole',
+    isReferenced: (digest: Digest) => boolean,
+  ): Promise<StoredCheckpoint> {
     const turn = new TurnLimit(this.#components)
     const digests: Digest[] = []
     const put = async (bytes: Uint8Array): Promise<Digest> => {
@@ -38,7 +44,9 @@ export class CheckpointStore {
     }
     let holders = 1
     const release: StoredCheckpoint['release'] = (blocks) => {
-      if (--holders === 0) for (const digest of digests) this.#unpin(permit.consent, digest, blocks)
+      if (--holders !== 0) return
+      for (const digest of digests)
+        this.#unpin(permit.consent, digest, isReferenced(digest) ? 'keep' : blocks)
     }
     try {
       const chunks: Chunk[] = []

@@ -56,6 +56,8 @@ export async function execute(
   const run = async (): Promise<TaskResult & { isResumed: boolean }> => {
     const { outcome, spent, isResumed } = await new TaskRun(components, task).run(onStart)
     const result = resultOf(outcome)
+    // Unpin the checkpoint, so that it can be evicted if the output needs its space.
+    components.saved.detach(lease)
     if (!isProven(manifest)) return { ...result, isResumed }
     return { ...(await proven(components, task, result, manifest.resources.wallTime - spent)), isResumed }
   }
@@ -99,6 +101,9 @@ export async function prepareReplay(
   const { signal } = held.abort
   const permit: Permit = { consent: lease.consent, campaign, manifest }
   const module = await components.modules.get(permit, signal)
+  // A verifier runs the module without the conversion to `step`, so it could never reproduce the converted states.
+  if (module.entry === 'run')
+    throw new AskeeError('wasm/missing-export', 'only a module with step has a trace')
   const input = await inputOf(components.gated, permit, data)
   return {
     module: manifest.module,

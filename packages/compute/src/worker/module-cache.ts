@@ -1,5 +1,5 @@
 import { type Digest, digestOf, type Logger } from '@askee/core'
-import { instrumentInThread } from '@askee/wasm'
+import { instrumentInThread, surveyModule } from '@askee/wasm'
 import { Budget } from '../budget.ts'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
@@ -12,6 +12,8 @@ export interface InstrumentedModule {
   readonly digest: Digest
   /** The limit of its linear memory. */
   readonly memoryBytes: number
+  /** The entry point of the original module. Instrumentation may have converted `run` to `step`. */
+  readonly entry: 'run' | 'step'
 }
 
 /** Number of modules instrumented concurrently. Each may need a thread and a lot of memory. */
@@ -50,7 +52,7 @@ export class ModuleCache {
     const { module, resources } = permit.manifest
     // Instrumentation lowers the declared memory to the campaign's limit, so the limit is part of the key.
     const key = `${permit.consent}/${module}/${resources.memoryBytes}`
-    return this.#cache.get(key, signal, (wanted) => this.#make(permit, wanted))
+    return this.#cache.get(key, signal, (wanted) => this.#load(permit, wanted))
   }
 
   /** Empties the cache. Tasks that are waiting for a module still get it. */
@@ -58,7 +60,7 @@ export class ModuleCache {
     this.#cache.clear()
   }
 
-  async #make(permit: Permit, signal: AbortSignal): Promise<InstrumentedModule> {
+  async #load(permit: Permit, signal: AbortSignal): Promise<InstrumentedModule> {
     const { module, resources } = permit.manifest
     const fetched = await this.#gated.fetch(permit, module, { maxBytes: MAX_MODULE_BYTES, signal })
     // A guarded module's manifest may state less, for older nodes. The consent bounds the process either way.
@@ -69,6 +71,7 @@ export class ModuleCache {
     const { bytes, withoutCheckpoints: reason } = await this.#passes.use(1, pass, signal)
     if (reason !== undefined)
       this.#logger?.warn({ module, reason }, 'tasks of this module have no checkpoints')
-    return { bytes, digest: digestOf(bytes), memoryBytes }
+    const entry = surveyModule(fetched).exports.includes('run') ? 'run' : 'step'
+    return { bytes, digest: digestOf(bytes), memoryBytes, entry }
   }
 }

@@ -80,6 +80,8 @@ type Task = Pick<WorkerLease, 'campaign' | 'task'>
 export class SavedTasks {
   readonly #components: SavedTasksComponents
   readonly #entries = new Map<string, Entry>()
+  /** How often the entries name each block. Tasks of one module share chunks, whether or not they are pinned. */
+  readonly #references = new Map<Digest, number>()
   /** The run of each task that may still write a checkpoint. */
   readonly #runs = new Map<string, Promise<unknown>>()
 
@@ -130,7 +132,7 @@ export class SavedTasks {
     const { id, task, consent } = lease
     let stored: StoredCheckpoint | undefined
     try {
-      stored = await store.write(permit, checkpoint, form)
+      stored = await store.write(permit, checkpoint, form, (digest) => this.#references.has(digest))
       const left = Math.max(MIN_LEASE_LEFT, Math.floor(lease.expires - clock.now()))
       const about = { lease: id, task, consent, manifest: signed.bytes, input, bytes, left }
       const record = { ...about, ...progress, checkpoint: stored.index, index: encodeIndex(stored.chunks) }
@@ -147,9 +149,9 @@ export class SavedTasks {
     }
   }
 
-  /** Fuel used at the task's local checkpoint, if it has one. */
-  fuelOf(task: Task): Fuel | undefined {
-    return this.#entries.get(keyOf(task))?.record.fuel
+  /** Fuel and CPU time used at the task's local checkpoint; zero if it has none. */
+  positionOf(task: Task): Pick<TaskSnapshot, 'fuel' | 'spent'> {
+    return this.#entries.get(keyOf(task))?.record ?? { fuel: 0n as Fuel, spent: 0 }
   }
 
   /** The task's local checkpoint. One that is damaged or partly evicted is deleted instead. */
@@ -213,21 +215,33 @@ export class SavedTasks {
   clear(): void {
     for (const { stored } of this.#entries.values()) stored?.release('keep')
     this.#entries.clear()
+    this.#references.clear()
   }
 
   #replace(key: string, next: Entry | undefined): void {
     const previous = this.#entries.get(key)
     if (next === undefined) this.#entries.delete(key)
-    else this.#entries.set(key, next)
+    else {
+      this.#countReferences(next.record, 1)
+      this.#entries.set(key, next)
+    }
     if (previous === undefined) return
     const { record, stored } = previous
+    this.#countReferences(record, -1)
     if (record.lease !== next?.record.lease) this.#write((ledger) => ledger.forgetTask(record.lease))
     if (stored !== null) stored.release('delete')
     else {
-      const chunks = record.index === undefined ? [] : decodeIndex(record.index)
-      for (const digest of [record.checkpoint, ...chunks.map((chunk) => chunk.digest)]) {
-        this.#components.gated.discard(record.consent, digest)
+      for (const digest of blocksOf(record)) {
+        if (!this.#references.has(digest)) this.#components.gated.discard(record.consent, digest)
       }
+    }
+  }
+
+  #countReferences(record: SavedTask, change: 1 | -1): void {
+    for (const digest of blocksOf(record)) {
+      const count = (this.#references.get(digest) ?? 0) + change
+      if (count > 0) this.#references.set(digest, count)
+      else this.#references.delete(digest)
     }
   }
 
@@ -243,6 +257,10 @@ export class SavedTasks {
       )
     }
   }
+}
+
+function blocksOf({ checkpoint, index }: SavedTask): Digest[] {
+  return [checkpoint, ...(index === undefined ? [] : decodeIndex(index).map(({ digest }) => digest))]
 }
 
 function keyOf({ campaign, task }: { readonly campaign: CampaignId; readonly task: number }): string {

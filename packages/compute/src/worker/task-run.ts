@@ -23,7 +23,7 @@ export interface TaskRunComponents extends CheckpointPolicy {
   readonly progressPeriod: Milliseconds
 }
 
-export interface RunnableTask extends Omit<InstrumentedModule, 'digest'> {
+export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memoryBytes'> {
   /** The key of its compiled code on disk; null if none is stored. */
   readonly digest: InstrumentedModule['digest'] | null
   readonly permit: Permit
@@ -46,6 +46,10 @@ const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
 const MIN_REPORTED: Milliseconds = 1000
 /** How long an interrupted task may take to deliver its checkpoint before it is killed. */
 const SUSPEND_TIMEOUT: Milliseconds = 20_000
+/** CPU time that an interrupted task may use to finish its step, and to write each GiB of its memory. */
+const SUSPEND_CPU_TIME: Milliseconds = 1000
+const SUSPEND_CPU_TIME_PER_GIB: Milliseconds = 2000
+const SUSPEND_POLL_PERIOD: Milliseconds = 100
 
 /** Runs the task of one lease to its end: resumes it from the best checkpoint, saves it regularly, and reports its progress. */
 export class TaskRun {
@@ -108,9 +112,13 @@ export class TaskRun {
       const limit = Math.min(maxBytes, 2 * memoryBytes + 64 * 1024 ** 2)
       return exchange.download(permit, remote, { maxBytes: limit, signal: data.abort.signal })
     }
-    const isRemoteAhead = remote !== null && 'fuel' in remote && remote.fuel > (saved.fuelOf(lease) ?? 0n)
-    if (isRemoteAhead) return (await download()) ?? saved.load(permit, lease)
-    return (await saved.load(permit, lease)) ?? download()
+    const { fuel, spent } = saved.positionOf(lease)
+    const isRemoteAhead = remote !== null && 'fuel' in remote && remote.fuel > fuel
+    if (!isRemoteAhead) return (await saved.load(permit, lease)) ?? download()
+    const downloaded = await download()
+    if (downloaded === undefined) return saved.load(permit, lease)
+    // The time that this machine has already spent still counts against its limit.
+    return { ...downloaded, spent, inherited: Math.max(0, remote.cpuTime - spent) }
   }
 
   /** Runs one process of the task, until the task ends or the next checkpoint is due. */
@@ -124,8 +132,10 @@ export class TaskRun {
     const last = from && { fuel: from.fuel, bytes: from.checkpoint.byteLength }
     const { stopAt, period } = nextCheckpoint(this.#components, last)
     this.#fuel = from?.fuel ?? (0n as Fuel)
+    // A stop cannot be cancelled later, so before the first checkpoint it assumes the largest size. The poll knows the real one.
+    const expectedBytes = last?.bytes ?? Math.min(this.#task.memoryBytes, limits.processBytes)
     const execution = await startTask(gated, this.#task, left, {
-      ...(stopAt < permit.manifest.resources.fuel && { stopAt }),
+      ...(stopAt < permit.manifest.resources.fuel && hasMemoryToSave(expectedBytes) && { stopAt }),
       ...(from && { resumeFrom: from.checkpoint }),
       onProgress: ({ fuel }) => {
         this.#fuel = fuel
@@ -136,11 +146,11 @@ export class TaskRun {
     data.ends = clock.now() + left
     onStart()
     const poll = async (): Promise<void> => {
-      const { cpuTime } = await execution.usage()
+      const { cpuTime, peakMemoryBytes } = await execution.usage()
       const current = gated.limitsOf(permit)
       // Limits that the owner has lowered meanwhile apply from the next process on.
       const isNarrowed = current.cpuTime < limits.cpuTime || current.processBytes < limits.processBytes
-      if (cpuTime >= period || isNarrowed) {
+      if ((cpuTime >= period && hasMemoryToSave(peakMemoryBytes)) || isNarrowed) {
         if (!(await requestCheckpoint(execution)) && isNarrowed)
           await execution.kill('the consent was narrowed')
       }
@@ -225,8 +235,14 @@ export async function supervise(
   const suspend = async (): Promise<void> => {
     void execution.outcome.then(timers.after(SUSPEND_TIMEOUT, kill))
     const { cpuTime, peakMemoryBytes } = await execution.usage()
-    // A checkpoint is a copy of the task's memory, and lack of memory may be why the task is stopped.
-    const isWorthSaving = cpuTime >= MIN_UNSAVED && 2 * peakMemoryBytes < process.availableMemory()
+    // A task with very long steps must not keep computing while the owner uses the machine.
+    const maxCpuTime = cpuTime + SUSPEND_CPU_TIME + (SUSPEND_CPU_TIME_PER_GIB * peakMemoryBytes) / 1024 ** 3
+    const poll = async (): Promise<void> => {
+      if ((await execution.usage()).cpuTime > maxCpuTime && killed === null) kill()
+    }
+    void execution.outcome.then(timers.every(SUSPEND_POLL_PERIOD, () => void poll().catch(() => undefined)))
+    // Lack of memory may be why the task is stopped.
+    const isWorthSaving = cpuTime >= MIN_UNSAVED && hasMemoryToSave(peakMemoryBytes)
     if (!isWorthSaving || !(await requestCheckpoint(execution))) kill()
   }
   const onAbort = (): void => {
@@ -251,6 +267,11 @@ export async function supervise(
     throw new AskeeError('consent/suspended', 'the task must pause now, and this system cannot freeze it')
   }
   return { outcome, spent: (await countRest()).cpuTime }
+}
+
+/** Whether the machine has memory for the two copies that saving a task of this size needs. */
+function hasMemoryToSave(bytes: number): boolean {
+  return 2 * bytes < process.availableMemory()
 }
 
 /** Asks for a checkpoint after the current step. False for a module that has none. */

@@ -1,0 +1,203 @@
+import { type Digest, digestOf, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
+import { decorate, seededRandom, VirtualTime } from '@askee/core/testing'
+import type { Execution, ExecutionOutcome, Executor } from '@askee/sandbox'
+import { ModuleBuilder } from '@askee/wasm/testing'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { guardedMemoryBytes } from '../src/protocol/memory-guard.ts'
+import { CheckpointStore } from '../src/worker/checkpoint-store.ts'
+import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
+import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
+import { prepareReplay } from '../src/worker/execution.ts'
+import { ModuleCache } from '../src/worker/module-cache.ts'
+import { SavedTasks } from '../src/worker/saved-tasks.ts'
+import { supervise, TaskRun } from '../src/worker/task-run.ts'
+import { Cluster, campaignOf, PERMISSIONS } from './support/cluster.ts'
+import { EMPTY_MODULE } from './support/function-executor.ts'
+import { STEP_FUEL, STEP_TIME, SteppingExecutor } from './support/stepping-executor.ts'
+
+const MIB = 1024 ** 2
+const RESOURCES = { fuel: 1_000_000n as Fuel, memoryBytes: 65_536, outputBytes: 4 * MIB, wallTime: 100_000 }
+
+afterEach(() => void vi.restoreAllMocks())
+
+describe('modules in disputes', () => {
+  it('CMP-8 ignores the memory guard of a module with step, which a verifier replays with the manifest limit', () => {
+    const guarded = (entry: string): Uint8Array => {
+      const builder = new ModuleBuilder().memory(1, 100).exportMemory()
+      const func = builder.func([], [], [], [])
+      return builder.exportFunction(entry, func).exportFunction('memory_guard_100', func).bytes()
+    }
+    expect(guardedMemoryBytes(guarded('run'))).toBe(100 * 65_536)
+    expect(guardedMemoryBytes(guarded('step'))).toBeUndefined()
+  })
+
+  it('CMP-8 refuses to replay a module that was converted from run to step', async () => {
+    const gated = { fetch: async () => EMPTY_MODULE }
+    const modules = new ModuleCache(gated as never, { modules: 1, moduleBytes: MIB })
+    const data = { signed: { manifest: { resources: RESOURCES } }, abort: new AbortController() }
+    await expect(
+      prepareReplay({ gated, modules } as never, {} as never, data as never, null),
+    ).rejects.toMatchObject({ code: 'wasm/missing-export' })
+  })
+})
+
+describe('checkpoints that share chunks', () => {
+  it.each(['pinned', 'unpinned'])(
+    'WSM-5 deleting a checkpoint that is %s keeps the chunks of another saved task',
+    async (state) => {
+      const disk = new Map<Digest, Uint8Array>()
+      const gated = {
+        async keep(_permit: unknown, _lease: unknown, bytes: Uint8Array) {
+          disk.set(digestOf(bytes), bytes)
+          return () => {}
+        },
+        discard: (_consent: string, digest: Digest) => disk.delete(digest),
+        kept: async (_permit: unknown, digest: Digest) => disk.get(digest),
+        check: () => {},
+      }
+      const parts = { gated: gated as never, clock: systemClock, timers: systemTimers, logger: silentLogger }
+      const saved = new SavedTasks({ ...parts, store: new CheckpointStore(parts), ledger: () => null })
+      const permit = { consent: 'c' } as never
+      const lease = (task: number) => ({ id: `l${task}`, campaign: 'x', task, consent: 'c' }) as never
+      const snapshot = { checkpoint: seededRandom(1).bytes(64), fuel: 1n as Fuel, spent: 1, inherited: null }
+      for (const task of [0, 1])
+        await saved.save(permit, lease(task), { signed: {} } as never, snapshot, 'chunks')
+      saved.detach(lease(1))
+      if (state === 'unpinned') saved.detach(lease(0))
+      saved.forget(lease(0))
+      expect(await saved.load(permit, lease(1))).toEqual(snapshot)
+      saved.forget(lease(1))
+      expect(disk.size).toBe(0)
+    },
+  )
+})
+
+describe('a task run', () => {
+  const supervision = (time: VirtualTime) => ({
+    clock: time,
+    timers: time,
+    throttle: new CpuThrottle({ clock: time, timers: time }),
+    cpuTimeTracker: new CpuTimeTracker({ timers: time, logger: silentLogger }),
+  })
+
+  /** Starts a task with one checkpoint due every 10 steps, or after 12 steps of CPU time. */
+  function start(
+    executor: Executor,
+    time: VirtualTime,
+    { localSpent = 0, remote = null as object | null } = {},
+  ) {
+    const downloaded = { checkpoint: new Uint8Array(), fuel: 0n, spent: 0, inherited: 50_000 }
+    const reports: { cpuTime: number }[] = []
+    const components = {
+      ...supervision(time),
+      checkpointFuel: 10n * STEP_FUEL,
+      checkpointPeriod: 12 * STEP_TIME,
+      progressPeriod: 5000,
+      gated: {
+        limitsOf: () => ({ cpuTime: RESOURCES.wallTime, processBytes: MIB }),
+        run: (_permit: unknown, _digest: unknown, request: never) => executor.execute(request),
+      },
+      saved: {
+        positionOf: () => ({ fuel: 0n, spent: localSpent }),
+        load: async () => undefined,
+        save: async () => undefined,
+        attach: () => {},
+      },
+      exchange: {
+        download: async () => downloaded,
+        report: async (_permit: unknown, report: { cpuTime: number }) => reports.push(report),
+        formOf: () => 'chunks',
+        withdraw: () => {},
+      },
+    }
+    const data = { saved: remote, abort: new AbortController(), suspension: null }
+    const task = { permit: { manifest: { resources: RESOURCES } }, lease: {}, data, memoryBytes: 65_536 }
+    return { reports, ended: new TaskRun(components as never, task as never).run(() => {}) }
+  }
+
+  it.each([
+    { availableMemory: 1024 * MIB, starts: [0, 10, 20, 30] },
+    { availableMemory: 0, starts: [0] },
+  ])(
+    'WSM-5 makes scheduled checkpoints only if memory allows: $availableMemory bytes free',
+    async ({ availableMemory, starts }) => {
+      vi.spyOn(process, 'availableMemory').mockReturnValue(availableMemory)
+      const time = new VirtualTime()
+      const executor = new SteppingExecutor(35, { allowed: 15 })
+      const { ended } = start(executor, time)
+      await expect.poll(() => executor.step).toBe(15)
+      await time.advance(2000)
+      executor.advanceTo(35)
+      await ended
+      expect(executor.starts).toEqual(starts)
+    },
+  )
+
+  it('CON-2 keeps counting its own CPU time after resuming from a newer agreed checkpoint', async () => {
+    const executor = new SteppingExecutor(5)
+    const remote = { fuel: 1n, cpuTime: 50_000 }
+    const { ended, reports } = start(executor, new VirtualTime(), { localSpent: 30_000, remote })
+    expect(await ended).toMatchObject({ spent: 35_000, isResumed: true })
+    expect(executor.requests[0]?.limits.wallTime).toBe(70_000)
+    expect(reports).toMatchObject([{ cpuTime: 55_000 }])
+  })
+
+  it.each([
+    { peakMemoryBytes: 0, allowance: 1000 },
+    { peakMemoryBytes: 1024 * MIB, allowance: 3000 },
+  ])(
+    'GOV-4 kills a suspended task of $peakMemoryBytes bytes that computes $allowance ms without a checkpoint',
+    async ({ peakMemoryBytes, allowance }) => {
+      vi.spyOn(process, 'availableMemory').mockReturnValue(4096 * MIB)
+      const time = new VirtualTime()
+      const { promise: outcome, resolve } = Promise.withResolvers<ExecutionOutcome>()
+      const kill = vi.fn(async (reason: string) => resolve({ kind: 'killed', reason }))
+      let cpuTime = 5000
+      const usage = async () => ({ cpuTime, peakMemoryBytes })
+      const execution = { outcome, kill, usage, checkpoint: async () => {} }
+      const data = { abort: new AbortController(), suspension: new AbortController() }
+      const ended = supervise(supervision(time) as never, { lease: {}, data } as never, execution as never)
+      data.abort.abort()
+      cpuTime += allowance
+      await time.advance(5000)
+      expect(kill).not.toHaveBeenCalled()
+      cpuTime += 1
+      await time.advance(500)
+      expect(kill).toHaveBeenCalledOnce()
+      await ended
+    },
+  )
+})
+
+describe('a nearly full disk limit', () => {
+  let cluster: Cluster
+  beforeEach(() => {
+    cluster = new Cluster()
+  })
+  afterEach(() => cluster.stop())
+
+  it('CON-2 evicts the checkpoint of a finished task to store its output', async () => {
+    const stepping = new SteppingExecutor(15)
+    const output = new Uint8Array(RESOURCES.outputBytes)
+    const executor = decorate<Executor>(stepping, {
+      async execute(request): Promise<Execution> {
+        const execution = await stepping.execute(request)
+        const outcome = execution.outcome.then((ended) =>
+          ended.kind === 'completed' ? { ...ended, result: { ...ended.result, output } } : ended,
+        )
+        return { ...execution, outcome }
+      },
+    })
+    // Enough for the checkpoint of 3 MiB or for the output of 4 MiB, but not for both.
+    const resources = { ...PERMISSIONS.resources, storageGbMax: 0.0055, bandwidthMbpsMax: 100_000 }
+    const requester = await cluster.requester()
+    await cluster.volunteer(undefined, {
+      executor,
+      init: { checkpointFuel: 10n * STEP_FUEL },
+      permissions: { ...PERMISSIONS, resources },
+    })
+    await requester.submit(campaignOf(1, { f: 0, limits: 'ceilings', resources: RESOURCES }))
+    await expect.poll(() => requester.list()[0]?.accepted).toBe(1)
+    expect(stepping.starts).toEqual([0, 10])
+  })
+})
