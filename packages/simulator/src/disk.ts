@@ -1,14 +1,14 @@
 import type { CoordinatorEffect, RecordKey, StateRecord } from '@askee/compute/machines'
-import type { Chance } from './chance.ts'
+import type { SeededRandom } from './random.ts'
 
-/** A group commit: what it writes, and what is done when the disk has it. */
+/** A group commit: the records to write, and the effects to execute once they are durable. */
 export interface Commit {
   readonly records: readonly StateRecord[]
   readonly effects: readonly CoordinatorEffect[]
 }
 
-/** A journal of which a killed process finds each commit whole or not at all. */
-export class Disk {
+/** A simulated journal whose commits are atomic, even if the process is killed. */
+export class SimulatedDisk {
   readonly #records = new Map<RecordKey, StateRecord>()
   #under: Commit | null = null
 
@@ -20,7 +20,7 @@ export class Disk {
     this.#under = commit
   }
 
-  /** @returns what may be carried out now; nothing when the process was killed meanwhile */
+  /** Completes a commit and returns its effects, or none if the process was killed meanwhile. */
   end(commit: Commit): readonly CoordinatorEffect[] {
     if (commit !== this.#under) return []
     this.#under = null
@@ -28,9 +28,9 @@ export class Disk {
     return commit.effects
   }
 
-  /** Half of the commits under way are torn, and count for nothing. Of the others nothing was carried out. */
-  crash(chance: Chance): void {
-    if (this.#under !== null && chance.below(2) === 0) this.#keep(this.#under)
+  /** Simulates a kill. A commit in progress is lost half of the time, and its effects are never executed. */
+  crash(random: SeededRandom): void {
+    if (this.#under !== null && random.below(2) === 0) this.#keep(this.#under)
     this.#under = null
   }
 

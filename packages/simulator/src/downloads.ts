@@ -13,7 +13,7 @@ export class Downloads {
   readonly #votes = new CheckpointVotes()
   readonly #running = new Map<LeaseId, { readonly lease: LeaseRecord; readonly agreed: ReportedCheckpoint }>()
 
-  /** @returns whether a download from this lease begins */
+  /** Records a reported checkpoint, and returns whether a download from this lease starts. */
   report(
     state: CoordinatorState,
     lease: LeaseRecord,
@@ -25,7 +25,7 @@ export class Downloads {
     return agreed !== undefined
   }
 
-  /** Ends a download. @returns the event for the coordinator, to be fed if it succeeded */
+  /** Ends a download, and returns the event that the coordinator gets if it succeeded. */
   end(
     id: LeaseId,
     now: Milliseconds,

@@ -1,7 +1,7 @@
 /**
- * Floor 8: the product's machines on a virtual clock, network, disk and entropy. Consent, governor, worker, coordinator and the rules
- * of trust are the real ones. Not simulated: libp2p, cryptography of connections, WebAssembly. The same seed gives the same run.
+ * Runs the real consent, governor, worker, coordinator and trust state machines on a virtual clock, network and disk
+ * (layer 8). libp2p, transport encryption and WebAssembly are not simulated. The same seed gives the same run.
  */
-export { FAULT_KINDS, type FaultKind } from './faults.ts'
+export { FAULT_KINDS, type FaultKind } from './fault-kinds.ts'
 export type { MeshInit } from './mesh.ts'
 export { type MeshReport, simulateMesh } from './simulate.ts'

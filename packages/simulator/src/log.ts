@@ -1,28 +1,28 @@
 import { createHash } from 'node:crypto'
-import { HAPPENING, type Letter, type Place } from './world.ts'
+import { type Envelope, EVENT_KINDS, type NodeIndex } from './world.ts'
 
-/** Bytes of one event: its time, what it was, and to whom. */
+/** Size of one log entry: time, event kind and node. */
 const ENTRY = 13
 const ENTRIES = 4096
-/** Events that are told when a promise is broken. */
-const TOLD = 24
-const NAMES = Object.keys(HAPPENING)
+/** Number of recent events shown when an invariant is violated. */
+const RECENT_EVENTS = 24
+const NAMES = Object.keys(EVENT_KINDS)
 
-/** The digest over all events of a run, and the last of them in words. */
+/** Hashes all events of a run, and keeps the most recent ones for error messages. */
 export class EventLog {
   readonly #hash = createHash('sha256')
   readonly #buffer = Buffer.alloc(ENTRY * ENTRIES)
-  readonly #details: unknown[] = new Array(TOLD)
+  readonly #details: unknown[] = new Array(RECENT_EVENTS)
   #used = 0
   count = 0
 
-  add(at: number, kind: number, place: Place, detail: unknown): void {
+  add(at: number, kind: number, nodeIndex: NodeIndex, detail: unknown): void {
     if (this.#used === this.#buffer.length) this.#flush()
     this.#buffer.writeDoubleLE(at, this.#used)
     this.#buffer.writeUInt8(kind, this.#used + 8)
-    this.#buffer.writeInt32LE(place, this.#used + 9)
+    this.#buffer.writeInt32LE(nodeIndex, this.#used + 9)
     this.#used += ENTRY
-    this.#details[this.count++ % TOLD] = [at, kind, place, detail]
+    this.#details[this.count++ % RECENT_EVENTS] = [at, kind, nodeIndex, detail]
   }
 
   digest(): string {
@@ -30,12 +30,17 @@ export class EventLog {
     return this.#hash.copy().digest('hex')
   }
 
-  /** The last events, the newest last. */
+  /** The most recent events as text, oldest first. */
   last(): string[] {
-    const begin = Math.max(0, this.count - TOLD)
+    const begin = Math.max(0, this.count - RECENT_EVENTS)
     return Array.from({ length: this.count - begin }, (_, i) => {
-      const [at, kind, place, detail] = this.#details[(begin + i) % TOLD] as [number, number, Place, unknown]
-      return `${(at / 1000).toFixed(3)} s  n${place} ${NAMES[kind]}${describe(kind, detail)}`
+      const [at, kind, nodeIndex, detail] = this.#details[(begin + i) % RECENT_EVENTS] as [
+        number,
+        number,
+        NodeIndex,
+        unknown,
+      ]
+      return `${(at / 1000).toFixed(3)} s  n${nodeIndex} ${NAMES[kind]}${describe(kind, detail)}`
     })
   }
 
@@ -46,7 +51,7 @@ export class EventLog {
 }
 
 function describe(kind: number, detail: unknown): string {
-  if (kind !== HAPPENING.arrived && kind !== HAPPENING.returned) return ''
-  const { from, message } = detail as Letter
+  if (kind !== EVENT_KINDS.arrived && kind !== EVENT_KINDS.returned) return ''
+  const { from, message } = detail as Envelope
   return ` from n${from}: ${JSON.stringify(message, (_, value) => (typeof value === 'bigint' ? `${value}` : value))}`
 }

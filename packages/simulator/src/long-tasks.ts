@@ -1,6 +1,6 @@
 import type { CampaignId, Milliseconds } from '@askee/core'
 
-/** Tasks of hours in place of the usual ones of minutes. */
+/** Options for tasks that take hours instead of the default minutes. */
 export interface LongTasksInit {
   /** CPU time of each task on a machine of median speed. */
   readonly cpuTime: Milliseconds
@@ -14,12 +14,12 @@ export const FUEL_RATE = 1e7
 export const CPU_SHARE = 0.5
 /** Every checkpoint has this size and is transferred whole, as if all of its memory had changed. */
 export const CHECKPOINT_BYTES = 64 * 1024 ** 2
-/** CPU time to write one and to start the next process. */
+/** CPU time to write a checkpoint and start the next process. */
 export const CHECKPOINT_COST: Milliseconds = 1000
-/** The time that one takes at a default invitation's 10 Mbit/s. */
+/** Time to transfer a checkpoint at a default invitation's 10 Mbit/s. */
 export const TRANSFER_TIME: Milliseconds = CHECKPOINT_BYTES / 1250
 
-/** A stretch of a task that one machine computed. */
+/** A fuel range of a task that one machine computed. */
 interface Stretch {
   readonly from: number
   readonly to: number
@@ -31,7 +31,7 @@ export class DonatedTime {
   readonly #stretches = new Map<string, Stretch[]>()
   #overhead: Milliseconds = 0
 
-  /** A machine computed the task from one amount of fuel to another. */
+  /** Records that a machine computed a fuel range of a task. */
   computed(campaign: CampaignId, task: number, stretch: Stretch): void {
     const key = `${campaign}/${task}`
     const stretches = this.#stretches.get(key) ?? []

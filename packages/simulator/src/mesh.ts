@@ -1,82 +1,85 @@
 import type { Milliseconds } from '@askee/core'
-import { Chance } from './chance.ts'
-import { Circle } from './circle.ts'
-import type { FaultKind } from './faults.ts'
+import type { FaultKind } from './fault-kinds.ts'
+import { gossipTime } from './gossip.ts'
+import { InvariantChecker } from './invariant-checker.ts'
 import { EventLog } from './log.ts'
 import type { LongTasksInit } from './long-tasks.ts'
 import { Network } from './network.ts'
-import { spread } from './rumour.ts'
-import { Watch } from './watch.ts'
+import { SeededRandom } from './random.ts'
+import { RequesterGroup } from './requester-group.ts'
 
 export interface MeshInit {
-  /** Volunteers; there is one requester more for each `CIRCLE` of them. */
+  /** Number of volunteers. Each group of 20 has a requester in addition. */
   readonly nodes: number
-  /** Of them, those that misbehave, and how. */
+  /** The number of faulty volunteers, and their kinds of fault. */
   readonly faulty: number
   readonly faults: readonly FaultKind[]
   readonly f: number
   readonly assurance: 'strict' | 'adaptive'
   readonly seed: number
-  /** Virtual time until everything heals. */
+  /** Virtual time until fault injection stops. */
   readonly span: Milliseconds
   /** Default: tasks take about two minutes. */
   readonly longTasks?: LongTasksInit
 }
 
-/** Volunteers that agreed to help the same requester. */
-const CIRCLE = 20
-/** One requester in so many keeps a journal, and is killed now and then. */
+/** Number of volunteers per requester. */
+const GROUP_SIZE = 20
+/** One in this many requesters keeps a journal and is killed at random. */
 const KILLED_ONE_IN = 8
 const SEEDS = 2 ** 32
-/** A campaign has a task for each volunteer and so much time of the run, so that several end; and no more than are done in an hour or two. */
+/**
+ * A campaign has one task per volunteer for each such period of the run, so that several campaigns finish. The cap
+ * keeps a campaign within an hour or two.
+ */
 const CAMPAIGN: Milliseconds = 1_200_000
-const MOST_TASKS = 10
+const MAX_TASKS_EACH = 10
 
-/** All nodes of a simulation, and what lies between them. */
+/** All nodes of a simulation and the network between them. */
 export class VirtualMesh {
-  readonly watch: Watch
+  readonly checker: InvariantChecker
   readonly log = new EventLog()
-  readonly circles: readonly Circle[]
+  readonly groups: readonly RequesterGroup[]
   readonly #network: Network
-  readonly #chance: Chance
+  readonly #random: SeededRandom
 
-  constructor({ nodes, faulty, faults, f, assurance, seed, span: heals, longTasks }: MeshInit) {
-    const chance = new Chance(seed)
-    this.watch = new Watch(f, assurance, 0.75 * heals)
-    this.#chance = chance
-    this.#network = new Network(chance, heals)
-    const surroundings = { watch: this.watch, log: this.log, network: this.#network, longTasks }
-    const isFaulty = drawn(faulty, nodes, chance)
+  constructor({ nodes, faulty, faults, f, assurance, seed, span: faultsEnd, longTasks }: MeshInit) {
+    const random = new SeededRandom(seed)
+    this.checker = new InvariantChecker(f, assurance, 0.75 * faultsEnd)
+    this.#random = random
+    this.#network = new Network(random, faultsEnd)
+    const shared = { checker: this.checker, log: this.log, network: this.#network, longTasks }
+    const isFaulty = drawn(faulty, nodes, random)
     let given = 0
     const conducts = Array.from(isFaulty, (is) =>
       is === 1 ? (faults[given++ % faults.length] ?? null) : null,
     )
-    const tasksEach = longTasks ? 1 : Math.min(MOST_TASKS, Math.ceil(heals / CAMPAIGN))
-    const revolt = heals * (0.4 + 0.2 * chance.unit())
-    this.circles = Array.from({ length: Math.ceil(nodes / CIRCLE) }, (_, i) => {
+    const tasksEach = longTasks ? 1 : Math.min(MAX_TASKS_EACH, Math.ceil(faultsEnd / CAMPAIGN))
+    const massRevocationAt = faultsEnd * (0.4 + 0.2 * random.unit())
+    this.groups = Array.from({ length: Math.ceil(nodes / GROUP_SIZE) }, (_, i) => {
       const journal = i % KILLED_ONE_IN === 0 ? 'kept' : 'none'
-      return new Circle(surroundings, {
-        first: i * (CIRCLE + 1),
-        faults: conducts.slice(i * CIRCLE, (i + 1) * CIRCLE),
-        seed: chance.below(SEEDS),
-        ...{ f, assurance, tasksEach, journal, heals, revolt },
+      return new RequesterGroup(shared, {
+        first: i * (GROUP_SIZE + 1),
+        faults: conducts.slice(i * GROUP_SIZE, (i + 1) * GROUP_SIZE),
+        seed: random.below(SEEDS),
+        ...{ f, assurance, tasksEach, journal, faultsEnd, massRevocationAt },
       })
     })
   }
 
-  /** How long a revocation takes from one node to all that are on, if it is gossiped now. */
+  /** How long a revocation gossiped now takes to reach all online nodes. */
   spread(now: Milliseconds): Milliseconds {
-    const present = this.circles.flatMap(({ volunteers }) => volunteers.filter(({ isOn }) => isOn))
+    const present = this.groups.flatMap(({ volunteers }) => volunteers.filter(({ isOn }) => isOn))
     const regions = Uint8Array.from(present, ({ region }) => region)
-    return regions.length === 0 ? 0 : spread(regions, this.#network, this.#chance, now)
+    return regions.length === 0 ? 0 : gossipTime(regions, this.#network, this.#random, now)
   }
 }
 
-/** Which of `total` are among the `count` that chance names. */
-function drawn(count: number, total: number, chance: Chance): Uint8Array {
+/** Selects `count` of `total` indexes at random, and marks them with 1. */
+function drawn(count: number, total: number, random: SeededRandom): Uint8Array {
   const isDrawn = new Uint8Array(total).fill(1, 0, count)
   for (let i = total - 1; i > 0; i--) {
-    const j = chance.below(i + 1)
+    const j = random.below(i + 1)
     const held = isDrawn[i] as number
     isDrawn[i] = isDrawn[j] as number
     isDrawn[j] = held

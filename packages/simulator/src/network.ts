@@ -1,10 +1,10 @@
 import type { Milliseconds } from '@askee/core'
-import type { Chance } from './chance.ts'
+import type { SeededRandom } from './random.ts'
 
 interface Region {
-  /** Of all nodes. */
+  /** The fraction of all nodes in this region. */
   readonly share: number
-  /** Hours that its clocks are ahead of UTC. */
+  /** UTC offset in hours. */
   readonly zone: number
 }
 
@@ -17,7 +17,9 @@ export const REGIONS: readonly Region[] = [
   { share: 0.05, zone: 2 },
 ]
 
-/** One way between two regions, in milliseconds: half of usual round trips between their large cities, and the last mile. */
+/**
+ * One-way latency between regions in milliseconds: half a typical round trip between large cities, plus the last mile.
+ */
 const LATENCY: readonly (readonly Milliseconds[])[] = [
   [18, 55, 95, 105, 75],
   [55, 25, 85, 75, 120],
@@ -25,16 +27,16 @@ const LATENCY: readonly (readonly Milliseconds[])[] = [
   [105, 75, 160, 25, 170],
   [75, 120, 130, 170, 35],
 ]
-/** Each message takes so much longer, on average: one may overtake another. */
+/** Mean extra delay per message, which can reorder messages. */
 const JITTER: Milliseconds = 12
-/** A line that breaks, and a question that is asked again although it arrived. */
-const LOST = 0.003
-const DOUBLED = 0.003
-/** Between two partitions, and how long one lasts, on average. */
+/** Probabilities that a message is lost or duplicated. */
+const LOSS_RATE = 0.003
+const DUPLICATION_RATE = 0.003
+/** Mean interval between network partitions, and their mean duration. */
 const PARTITION_EVERY: Milliseconds = 720_000
 const PARTITION: Milliseconds = 180_000
 
-/** For some time nothing from one region reaches another. */
+/** A period in which no message from one region reaches another. */
 interface Cut {
   readonly from: number
   readonly to: number
@@ -42,41 +44,45 @@ interface Cut {
   readonly ends: Milliseconds
 }
 
-/** Who can reach whom, and how quickly: the same for all nodes. */
+/** Models latency, loss, duplication and partitions between regions. */
 export class Network {
-  /** From then on every message arrives, once. */
-  readonly #heals: Milliseconds
+  /** From this time on, every message arrives exactly once. */
+  readonly #faultsEnd: Milliseconds
   readonly #cuts: Cut[] = []
 
-  constructor(chance: Chance, heals: Milliseconds) {
-    this.#heals = heals
-    for (let begins = chance.wait(PARTITION_EVERY); begins < heals; begins += chance.wait(PARTITION_EVERY)) {
-      const [from, to] = [chance.below(REGIONS.length), chance.below(REGIONS.length)]
-      const ends = Math.min(heals, begins + chance.wait(PARTITION))
+  constructor(random: SeededRandom, faultsEnd: Milliseconds) {
+    this.#faultsEnd = faultsEnd
+    for (
+      let begins = random.wait(PARTITION_EVERY);
+      begins < faultsEnd;
+      begins += random.wait(PARTITION_EVERY)
+    ) {
+      const [from, to] = [random.below(REGIONS.length), random.below(REGIONS.length)]
+      const ends = Math.min(faultsEnd, begins + random.wait(PARTITION))
       this.#cuts.push({ from, to, begins, ends })
-      // The others are deaf in one direction only.
-      if (chance.below(2) === 0) this.#cuts.push({ from: to, to: from, begins, ends })
+      // Half of the partitions are symmetric, and the others one-way.
+      if (random.below(2) === 0) this.#cuts.push({ from: to, to: from, begins, ends })
       begins = ends
     }
   }
 
-  /** Until a message arrives; null when it never does. */
-  delay(from: number, to: number, now: Milliseconds, chance: Chance): Milliseconds | null {
-    if (now < this.#heals) {
+  /** The delivery delay of a message, or null if it is lost. */
+  delay(from: number, to: number, now: Milliseconds, random: SeededRandom): Milliseconds | null {
+    if (now < this.#faultsEnd) {
       for (const cut of this.#cuts)
         if (cut.from === from && cut.to === to && now >= cut.begins && now < cut.ends) return null
-      if (chance.happens(LOST)) return null
+      if (random.happens(LOSS_RATE)) return null
     }
-    return (LATENCY[from]?.[to] ?? 0) + chance.wait(JITTER)
+    return (LATENCY[from]?.[to] ?? 0) + random.wait(JITTER)
   }
 
-  isDoubled(now: Milliseconds, chance: Chance): boolean {
-    return now < this.#heals && chance.happens(DOUBLED)
+  isDuplicated(now: Milliseconds, random: SeededRandom): boolean {
+    return now < this.#faultsEnd && random.happens(DUPLICATION_RATE)
   }
 }
 
-export function drawRegion(chance: Chance): number {
-  let left = chance.unit()
+export function drawRegion(random: SeededRandom): number {
+  let left = random.unit()
   return Math.max(
     0,
     REGIONS.findIndex(({ share }) => {

@@ -1,12 +1,15 @@
-/** Requests and answers of one node, on average. */
+/** The average request and response traffic of one node. */
 export interface NodeTraffic {
   readonly messages: number
   readonly bytes: number
-  /** Of all nodes together, for each task. */
+  /** Total bytes of all nodes, divided by the number of tasks. */
   readonly bytesPerTask: number
 }
 
-/** @param sent by all nodes together */
+/**
+ * Averages the traffic over nodes and tasks.
+ * @param sent the totals of all nodes
+ */
 export function trafficOf(
   sent: { readonly messages: number; readonly bytes: number },
   nodes: number,

@@ -1,17 +1,17 @@
-/** Children of a place in the heap: four are next to each other in memory, and the heap is half as high as with two. */
+/** Children per heap node. Four are adjacent in memory and halve the height of a binary heap. */
 const CHILDREN = 4
 const FIRST_CAPACITY = 64
 
 /**
- * What is to happen, by time; what comes at the same time in the order in which it was put in. A heap in typed arrays: an event
- * without a detail takes 29 bytes and no object.
+ * A priority queue of events, ordered by time and then by insertion. It is a heap in typed arrays, so an event without
+ * a detail takes 29 bytes and no object.
  */
 export class EventQueue {
-  /** By place in the heap. */
+  /** Indexed by heap position. */
   #at = new Float64Array(FIRST_CAPACITY)
   #order = new Float64Array(FIRST_CAPACITY)
   #slot = new Int32Array(FIRST_CAPACITY)
-  /** By slot, which an event keeps. */
+  /** Indexed by slot, which does not change while an event is queued. */
   #kind = new Uint8Array(FIRST_CAPACITY)
   #subject = new Int32Array(FIRST_CAPACITY)
   readonly #detail: unknown[] = []
@@ -19,7 +19,7 @@ export class EventQueue {
   #size = 0
   #count = 0
 
-  /** The event that `next` took out. */
+  /** The event that `next` last removed. */
   at = 0
   kind = 0
   subject = 0
@@ -38,7 +38,7 @@ export class EventQueue {
     this.#rise(this.#size++, at, this.#count++, slot)
   }
 
-  /** Takes out the next event that is due by then. */
+  /** Removes the next event that is due by `until`. Returns false if there is none. */
   next(until: number): boolean {
     if (this.#size === 0 || (this.#at[0] as number) > until) return false
     const slot = this.#slot[0] as number
@@ -54,8 +54,8 @@ export class EventQueue {
     return true
   }
 
-  #rise(place: number, at: number, order: number, slot: number): void {
-    let here = place
+  #rise(position: number, at: number, order: number, slot: number): void {
+    let here = position
     while (here > 0) {
       const parent = (here - 1) >> 2
       if (!this.#isBefore(at, order, parent)) break
@@ -82,19 +82,19 @@ export class EventQueue {
     this.#put(here, at, order, slot)
   }
 
-  #isBefore(at: number, order: number, place: number): boolean {
-    const other = this.#at[place] as number
-    return at < other || (at === other && order < (this.#order[place] as number))
+  #isBefore(at: number, order: number, position: number): boolean {
+    const other = this.#at[position] as number
+    return at < other || (at === other && order < (this.#order[position] as number))
   }
 
   #move(from: number, to: number): void {
     this.#put(to, this.#at[from] as number, this.#order[from] as number, this.#slot[from] as number)
   }
 
-  #put(place: number, at: number, order: number, slot: number): void {
-    this.#at[place] = at
-    this.#order[place] = order
-    this.#slot[place] = slot
+  #put(position: number, at: number, order: number, slot: number): void {
+    this.#at[position] = at
+    this.#order[position] = order
+    this.#slot[position] = slot
   }
 
   #grow(): void {

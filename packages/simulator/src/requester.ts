@@ -25,64 +25,64 @@ import {
 } from '@askee/compute/machines'
 import type { CampaignId, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { type CampaignRoutes, createRoutes } from '@askee/routing'
-import { type Commit, Disk } from './disk.ts'
+import { type Commit, SimulatedDisk } from './disk.ts'
 import { Downloads } from './downloads.ts'
-import { Ledger } from './ledger.ts'
+import type { InvariantChecker } from './invariant-checker.ts'
 import { TRANSFER_TIME } from './long-tasks.ts'
-import { Outgoing } from './outgoing.ts'
-import type { Watch } from './watch.ts'
-import { HEARTBEAT, timeLimit } from './workplace.ts'
+import { MessageBatch } from './message-batch.ts'
+import { HEARTBEAT, timeLimit } from './simulated-worker.ts'
+import { TrustTable } from './trust-table.ts'
 import {
-  BEGIN,
-  HAPPENING,
-  type Happening,
-  type Letter,
+  type Envelope,
+  EVENT_KINDS,
+  type EventKind,
   type Message,
-  type Place,
+  type NodeIndex,
+  START_TIME,
   type World,
 } from './world.ts'
 
 const { policy, retryFor } = resolveRequesterInit({ journal: '' })
-/** What comes within this time is decided together: the product waits 5 ms. A task takes minutes. */
+/** Events within this time are processed as a batch. The real requester waits 5 ms, but tasks here take minutes. */
 const TURN: Milliseconds = 250
-/** Five heartbeats, as in the product. */
+/** Five heartbeats, as in the real requester. */
 const SILENCE: Milliseconds = 5 * HEARTBEAT
-/** Between two looks at what time alone changes. */
+/** Interval between checks for timeouts. */
 const SWEEP: Milliseconds = 10_000
-/** One look in so many announces the campaign again. */
+/** The campaign is announced again after this many sweeps. */
 const ANNOUNCE_EVERY = 30
-/** What a group commit takes. */
+/** Mean duration of a group commit. */
 const DISK: Milliseconds = 8
-/** A process that was killed is back after this, at least. */
+/** Minimum time until a killed process restarts. */
 const RESTART: Milliseconds = 5000
 const LONGEST_CAMPAIGN: Milliseconds = 48 * 3_600_000
 
 type Timeless = CoordinatorEvent extends infer E ? (E extends unknown ? Omit<E, 'now'> : never) : never
 
 export interface RequesterInit {
-  readonly place: Place
+  readonly nodeIndex: NodeIndex
   readonly region: number
-  /** The places of those who agreed to help it. */
-  readonly volunteers: readonly Place[]
+  /** Indexes of the volunteers that consented to help this requester. */
+  readonly volunteers: readonly NodeIndex[]
   readonly f: number
   readonly assurance: 'strict' | 'adaptive'
-  /** Tasks of a campaign for each of them. */
+  /** Number of tasks per volunteer in each campaign. */
   readonly tasksEach: number
-  /** Whether its process is killed now and then: only then is there a journal. */
+  /** Whether the requester keeps a journal. Only such requesters are killed. */
   readonly journal: 'kept' | 'none'
 }
 
-/** A researcher's node that always has another campaign: the product's coordinator, routes and rules of trust. */
+/** A requester that runs one campaign after another, with the real coordinator, routing and trust rules. */
 export class Requester {
   readonly region: number
-  readonly place: Place
+  readonly nodeIndex: NodeIndex
   readonly #init: RequesterInit
   readonly #world: World
-  readonly #watch: Watch
-  readonly #ledger = new Ledger()
+  readonly #checker: InvariantChecker
+  readonly #trust = new TrustTable()
   readonly #routes = createRoutes((node) => ({
-    trust: this.#ledger.reputation(node, this.#now()),
-    anomaly: this.#ledger.trusted.has(node) ? 0 : 1,
+    trust: this.#trust.reputation(node, this.#now()),
+    anomaly: this.#trust.trusted.has(node) ? 0 : 1,
   }))
   readonly #revoked = new Set<string>()
   #campaigns = 0
@@ -92,68 +92,68 @@ export class Requester {
   #downloads = new Downloads()
   #pending: CoordinatorEvent[] = []
   #isTurnDue = false
-  readonly #disk = new Disk()
+  readonly #disk = new SimulatedDisk()
   #isUp = true
   #sweeps = 0
 
-  constructor(world: World, watch: Watch, init: RequesterInit) {
+  constructor(world: World, checker: InvariantChecker, init: RequesterInit) {
     this.#world = world
-    this.#watch = watch
+    this.#checker = checker
     this.#init = init
     this.region = init.region
-    this.place = init.place
+    this.nodeIndex = init.nodeIndex
   }
 
   begin(): void {
     this.#open()
-    this.#world.later(this.#world.chance.unit() * SWEEP, HAPPENING.sweep, this.#init.place)
+    this.#world.schedule(this.#world.random.unit() * SWEEP, EVENT_KINDS.sweep, this.#init.nodeIndex)
   }
 
   get isOn(): boolean {
     return this.#isUp
   }
 
-  /** Whether all is decided that was begun. */
+  /** Whether the current campaign has ended. */
   get isDone(): boolean {
     return this.#state.phase !== 'running'
   }
 
-  /** What is undecided, in words. */
+  /** Describes the undecided tasks, for error messages. */
   describe(): string {
     const { open, retry, nodes, config } = this.#state
     const ready = Object.values(nodes).filter(({ present, accused }) => present && !accused).length
     return `${config.campaign}: ${open} of ${config.count} tasks undecided, ${retry.length} of them without enough nodes; ${ready} nodes are there`
   }
 
-  happened(what: Happening, detail: unknown): void {
-    if (what === HAPPENING.crash) this.#restart()
+  handleEvent(what: EventKind, detail: unknown): void {
+    if (what === EVENT_KINDS.crash) this.#restart()
     else if (!this.#isUp) return
-    else if (what === HAPPENING.turn) this.#turn()
-    else if (what === HAPPENING.written) this.#written(detail as Commit)
-    else if (what === HAPPENING.sweep) this.#sweep()
-    else if (what === HAPPENING.downloaded) {
-      const { from, message } = detail as Letter & { message: { type: 'progress' } }
-      this.#tell(from, { type: 'fetch', campaign: message.campaign, lease: message.lease })
+    else if (what === EVENT_KINDS.turn) this.#turn()
+    else if (what === EVENT_KINDS.written) this.#written(detail as Commit)
+    else if (what === EVENT_KINDS.sweep) this.#sweep()
+    else if (what === EVENT_KINDS.downloaded) {
+      const { from, message } = detail as Envelope & { message: { type: 'progress' } }
+      this.#send(from, { type: 'fetch', campaign: message.campaign, lease: message.lease })
     }
   }
 
-  receive(letter: Letter): void {
-    const { message, from } = letter
+  receive(envelope: Envelope): void {
+    const { message, from } = envelope
     const node = `n${from}` as NodeId
     if (message.type === 'hello') this.#announce(from)
     else if (message.type === 'closed') {
       this.#feed({ type: 'departed', node, reason: 'disconnected' })
-    } else if (message.type === 'revoked') this.#hear(message.tokens, node)
+    } else if (message.type === 'revoked') this.#revoke(message.tokens, node)
     else if ('campaign' in message && message.campaign !== this.#state.config.campaign) {
       if (message.type === 'heartbeat' || message.type === 'frozen')
-        this.#world.answer(letter, { type: 'drop', leases: message.leases })
+        this.#world.answer(envelope, { type: 'drop', leases: message.leases })
       else if (message.type === 'commit')
-        this.#world.answer(letter, { type: 'drop', leases: [message.lease] })
-    } else this.#heed(letter, node)
+        this.#world.answer(envelope, { type: 'drop', leases: [message.lease] })
+    } else this.#handleCampaignMessage(envelope, node)
   }
 
-  /** A request of its own got no answer. */
-  returned({ message, to, since }: Letter): void {
+  /** Handles a request of this node that got no response. */
+  returned({ message, to, since }: Envelope): void {
     const node = `n${to}` as NodeId
     const { campaign } = this.#state.config
     if (!('campaign' in message) || message.campaign !== campaign) return
@@ -164,25 +164,25 @@ export class Requester {
     } else if (message.type === 'fetch') this.#downloads.end(message.lease, this.#world.now)
     else if (message.type === 'reveal') {
       const isThere = isInContact(this.#liveness, node, this.#world.now)
-      if (waited < (isThere ? policy.revealTimeout : retryFor)) this.#tell(to, message, since)
+      if (waited < (isThere ? policy.revealTimeout : retryFor)) this.#send(to, message, since)
       else {
         const reason = isThere ? 'withheld' : 'mesh/unreachable'
         this.#feed({ type: 'lost', losses: message.leases.map((lease) => ({ lease, node, reason })) })
       }
     } else if (message.type === 'settle') {
-      if (waited < retryFor) this.#tell(to, message, since)
+      if (waited < retryFor) this.#send(to, message, since)
       else this.#feed({ type: 'settled', leases: message.settlements.map(({ lease }) => lease) })
     }
   }
 
-  /** The process is killed. What was on its way to the disk is there whole or not at all. */
+  /** Kills the process. A commit in progress is either complete or lost. */
   crash(): void {
     if (!this.#isUp) return
-    const { chance } = this.#world
+    const { random } = this.#world
     this.#isUp = false
-    this.#disk.crash(chance)
+    this.#disk.crash(random)
     this.#pending = []
-    this.#world.later(RESTART + chance.wait(RESTART), HAPPENING.crash, this.#init.place)
+    this.#world.schedule(RESTART + random.wait(RESTART), EVENT_KINDS.crash, this.#init.nodeIndex)
   }
 
   #restart(): void {
@@ -190,7 +190,7 @@ export class Requester {
     this.#isTurnDue = false
     const config = this.#state.config
     this.#state = atOnce(restoreState(config, [this.#disk.records()]))
-    this.#watch.restored(this.#state)
+    this.#checker.restored(this.#state)
     this.#downloads = new Downloads()
     this.#liveness = initialLiveness(SILENCE)
     this.#campaignRoutes = this.#routes.open('scientific-compute')
@@ -201,18 +201,18 @@ export class Requester {
     }
     this.#feed({ type: 'resumed' })
     this.#announceAll()
-    this.#world.later(SWEEP, HAPPENING.sweep, this.#init.place)
+    this.#world.schedule(SWEEP, EVENT_KINDS.sweep, this.#init.nodeIndex)
   }
 
   #now(): Timestamp {
-    return Math.floor(BEGIN + this.#world.now)
+    return Math.floor(START_TIME + this.#world.now)
   }
 
-  /** The next campaign. */
+  /** Starts the next campaign. */
   #open(): void {
-    const { f, assurance, volunteers, tasksEach, place } = this.#init
+    const { f, assurance, volunteers, tasksEach, nodeIndex } = this.#init
     const config: CoordinatorConfig = {
-      campaign: `c${place}/${this.#campaigns++}` as CampaignId,
+      campaign: `c${nodeIndex}/${this.#campaigns++}` as CampaignId,
       f,
       count: tasksEach * volunteers.length,
       deadline: this.#now() + (this.#world.longTasks ? MAX_CAMPAIGN_DURATION : LONGEST_CAMPAIGN),
@@ -223,7 +223,7 @@ export class Requester {
       minReputation: 0,
       wallTime: timeLimit(this.#world),
       ...(assurance === 'adaptive' && {
-        adaptive: { secret: this.#world.chance.hex(), provisional: 1000 },
+        adaptive: { secret: this.#world.random.hex(), provisional: 1000 },
       }),
       policy,
     }
@@ -236,20 +236,20 @@ export class Requester {
   }
 
   #announceAll(): void {
-    for (const place of this.#init.volunteers) this.#announce(place)
+    for (const nodeIndex of this.#init.volunteers) this.#announce(nodeIndex)
   }
 
-  #announce(to: Place): void {
+  #announce(to: NodeIndex): void {
     const { campaign, deadline } = this.#state.config
-    if (this.#state.phase === 'running') this.#tell(to, { type: 'campaign', campaign, deadline })
+    if (this.#state.phase === 'running') this.#send(to, { type: 'campaign', campaign, deadline })
   }
 
-  #tell(to: Place, message: Message, since?: Milliseconds): void {
-    this.#world.send(this.#init.place, to, message, since)
+  #send(to: NodeIndex, message: Message, since?: Milliseconds): void {
+    this.#world.send(this.#init.nodeIndex, to, message, since)
   }
 
-  #hear(tokens: readonly string[], node: NodeId): void {
-    this.#watch.told(tokens, this.#world.now)
+  #revoke(tokens: readonly string[], node: NodeId): void {
+    this.#checker.revocationReceived(tokens, this.#world.now)
     for (const token of tokens) this.#revoked.add(token)
     const isOver = (consent: string): boolean => tokens.includes(consent)
     const reason = 'consent/revoked'
@@ -261,9 +261,9 @@ export class Requester {
     if (losses.length > 0) this.#feed({ type: 'lost', losses })
   }
 
-  /** What concerns the campaign that runs. */
-  #heed(letter: Letter, node: NodeId): void {
-    const { message } = letter
+  /** Handles a message about the current campaign. */
+  #handleCampaignMessage(envelope: Envelope, node: NodeId): void {
+    const { message } = envelope
     const { leases, unsettled } = this.#state
     switch (message.type) {
       case 'offer':
@@ -275,7 +275,7 @@ export class Requester {
       case 'commit': {
         const { lease, hash } = message
         this.#feed({ type: 'committed', node, document: node as never, commits: [{ lease, hash }] })
-        this.#world.answer(letter, null)
+        this.#world.answer(envelope, null)
         return
       }
       case 'failure':
@@ -294,7 +294,7 @@ export class Requester {
         const drop = message.leases.filter(
           (id) => leases.get(id)?.node !== node && unsettled[id]?.node !== node,
         )
-        if (drop.length > 0) this.#world.answer(letter, { type: 'drop', leases: drop })
+        if (drop.length > 0) this.#world.answer(envelope, { type: 'drop', leases: drop })
         return
       }
       case 'receipts':
@@ -306,7 +306,7 @@ export class Requester {
         }
         return
       case 'progress':
-        this.#progressed(letter, node, message)
+        this.#progressed(envelope, node, message)
         return
       case 'chunk': {
         const stored = this.#downloads.end(message.lease, this.#world.now)
@@ -321,7 +321,7 @@ export class Requester {
   }
 
   #progressed(
-    letter: Letter,
+    envelope: Envelope,
     node: NodeId,
     { lease: id, reached, isSaved }: Message & { type: 'progress' },
   ): void {
@@ -329,13 +329,13 @@ export class Requester {
     if (lease?.node !== node) return
     this.#feed({ type: 'advanced', node, lease: id, cpuTime: reached.cpuTime, fuel: `${reached.fuel}` })
     if (isSaved && this.#downloads.report(this.#state, lease, reached, this.#world.now)) {
-      this.#world.later(TRANSFER_TIME, HAPPENING.downloaded, this.#init.place, letter)
+      this.#world.schedule(TRANSFER_TIME, EVENT_KINDS.downloaded, this.#init.nodeIndex, envelope)
     }
   }
 
   #offered(node: NodeId, { consent, expires }: Message & { type: 'offer' }): void {
     const now = this.#now()
-    if (this.#revoked.has(consent) || expires <= now || !this.#ledger.mayWork(node, now)) return
+    if (this.#revoked.has(consent) || expires <= now || !this.#trust.mayWork(node, now)) return
     if (this.#state.nodes[node]?.accused) return
     contacted(this.#liveness, node, this.#world.now)
     const failures = this.#routes.met(node)
@@ -345,7 +345,7 @@ export class Requester {
       consent,
       consentExpires: expires,
       operator: node,
-      reputation: this.#ledger.reputation(node, now),
+      reputation: this.#trust.reputation(node, now),
       slots: 1,
       queue: 512,
       ...(this.#world.longTasks && { features: ['long-tasks'] as const }),
@@ -358,10 +358,10 @@ export class Requester {
     this.#pending.push({ ...event, now: this.#now() } as CoordinatorEvent)
     if (this.#isTurnDue || this.#disk.isWriting) return
     this.#isTurnDue = true
-    this.#world.later(TURN, HAPPENING.turn, this.#init.place)
+    this.#world.schedule(TURN, EVENT_KINDS.turn, this.#init.nodeIndex)
   }
 
-  /** As the product's loop: what gathered is stepped together, written, and carried out when the disk has it. */
+  /** Like the real requester's loop: applies the pending events, writes the changes, then executes the effects. */
   #turn(): void {
     this.#isTurnDue = false
     const events = this.#pending
@@ -376,36 +376,36 @@ export class Requester {
     }
     for (const event of events) apply(event)
     if (this.#state.phase === 'running') {
-      const { trusted, familiar, stopped } = this.#ledger
+      const { trusted, familiar, stopped } = this.#trust
       const route = this.#campaignRoutes.next()
-      const entropy = this.#world.chance.hex()
+      const entropy = this.#world.random.hex()
       apply({ type: 'assign', now: this.#now(), entropy, trusted, familiar, stopped, route })
     }
     learnFrom(this.#campaignRoutes, effects, this.#now())
     if (!isKept || changes.size === 0) {
-      this.#carryOut(effects)
+      this.#execute(effects)
       return
     }
     const commit: Commit = { records: recordsOf(this.#state, changes), effects }
     this.#disk.begin(commit)
-    this.#world.later(this.#world.chance.wait(DISK), HAPPENING.written, this.#init.place, commit)
+    this.#world.schedule(this.#world.random.wait(DISK), EVENT_KINDS.written, this.#init.nodeIndex, commit)
   }
 
   #written(commit: Commit): void {
-    this.#carryOut(this.#disk.end(commit))
+    this.#execute(this.#disk.end(commit))
     if (this.#pending.length === 0 || this.#isTurnDue) return
     this.#isTurnDue = true
-    this.#world.later(0, HAPPENING.turn, this.#init.place)
+    this.#world.schedule(0, EVENT_KINDS.turn, this.#init.nodeIndex)
   }
 
-  #carryOut(effects: readonly CoordinatorEffect[]): void {
+  #execute(effects: readonly CoordinatorEffect[]): void {
     const { now } = this.#world
     const { campaign, deadline } = this.#state.config
-    const outgoing = new Outgoing(campaign, deadline, this.#state.tasks)
+    const outgoing = new MessageBatch(campaign, deadline, this.#state.tasks)
     let isOver = false
     for (const effect of effects) {
       outgoing.add(effect)
-      this.#ledger.learn(effect, this.#now())
+      this.#trust.learn(effect, this.#now())
       if (effect.type === 'assign') {
         const { lease, node, expiresIn } = effect
         watch(this.#liveness, lease, node, now, now + expiresIn)
@@ -413,14 +413,14 @@ export class Requester {
         watch(this.#liveness, effect.lease, effect.node, now, Number.POSITIVE_INFINITY)
       else if (effect.type === 'renew') renew(this.#liveness, effect.lease, effect.by, now)
       else if (effect.type === 'unwatch') unwatch(this.#liveness, effect.lease)
-      else if (effect.type === 'accepted') this.#watch.accepted(campaign, effect.task, effect.output)
-      else if (effect.type === 'accused') this.#watch.accused(effect.accusation.node)
+      else if (effect.type === 'accepted') this.#checker.accepted(campaign, effect.task, effect.output)
+      else if (effect.type === 'accused') this.#checker.accused(effect.accusation.node)
       else if (effect.type === 'finished') isOver = true
     }
-    for (const [node, message] of outgoing.messages()) this.#tell(Number(node.slice(1)), message)
+    for (const [node, message] of outgoing.messages()) this.#send(Number(node.slice(1)), message)
     if (!isOver) return
-    this.#watch.ended(this.#state, now)
-    if (now < this.#world.heals) this.#open()
+    this.#checker.ended(this.#state, now)
+    if (now < this.#world.faultsEnd) this.#open()
   }
 
   #sweep(): void {
@@ -429,6 +429,6 @@ export class Requester {
     if (losses.length > 0) this.#feed({ type: 'lost', losses })
     this.#feed({ type: 'sweep' })
     if (++this.#sweeps % ANNOUNCE_EVERY === 0) this.#announceAll()
-    this.#world.later(SWEEP, HAPPENING.sweep, this.#init.place)
+    this.#world.schedule(SWEEP, EVENT_KINDS.sweep, this.#init.nodeIndex)
   }
 }

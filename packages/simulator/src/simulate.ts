@@ -3,11 +3,11 @@ import { AskeeError, type Milliseconds } from '@askee/core'
 import { type MeshInit, VirtualMesh } from './mesh.ts'
 import { type NodeTraffic, trafficOf } from './node-traffic.ts'
 
-/** After everything healed, what was begun must be decided within this. */
+/** After fault injection stops, all started campaigns must be decided within this time. */
 const RECOVERY: Milliseconds = 3 * 3_600_000
-/** When no region is cut off a revocation is known everywhere within this. */
+/** Without a partition, a revocation must reach every node within this time. */
 const KNOWN_WITHIN: Milliseconds = 30_000
-/** Each circle goes so far before the next one does. */
+/** Virtual time that each group advances before the next group runs. */
 const SLICE: Milliseconds = 60_000
 
 export interface MeshReport {
@@ -18,35 +18,37 @@ export interface MeshReport {
   readonly accepted: number
   readonly wrongAccepted: number
   readonly undecided: number
-  /** Tasks that machines began to compute, for each task. */
+  /** Started replicas per task. */
   readonly replicasPerTask: number
-  /** The same for campaigns that ended in the last quarter. */
+  /** Started replicas per task, in campaigns that ended in the last quarter of the run. */
   readonly replicasAtEnd: number
-  /** Those of them without an answer: their machines went, or were used or out of reach for too long. */
+  /**
+   * Replicas per task that produced no result, because their machines left or were in use or unreachable for too long.
+   */
   readonly lostPerTask: number
-  /** Faulty nodes that gave a wrong answer, and those of them that were found out. */
+  /** Number of nodes that returned a wrong result, and how many of them were caught. */
   readonly liars: number
   readonly liarsFound: number
-  /** Nodes that some campaign found wrong, and honest ones among them. */
+  /** Number of accused nodes, and how many of them are honest. */
   readonly accused: number
   readonly honestAccused: number
   readonly revocations: number
-  /** Milliseconds from a revocation until its requester knew, for half and for 99 % of them. */
+  /** Milliseconds from a revocation until its requester learned of it. */
   readonly revocationKnown: Quantiles
-  /** The same until every node that is on knew, followed once a minute. */
+  /** Milliseconds until a revocation reached every online node, sampled once a minute. */
   readonly revocationSpread: Quantiles
   readonly traffic: NodeTraffic
   /** With long tasks: the CPU time that volunteers gave, and the share of it that went into checkpoints or repeated work. */
   readonly donated?: { readonly hours: number; readonly lostPercent: number }
 }
 
-/** Milliseconds. */
+/** The median and 99th percentile, in milliseconds. */
 interface Quantiles {
   readonly p50: number
   readonly p99: number
 }
 
-/** How far a run is. */
+/** The progress of a run. */
 export interface MeshProgress {
   readonly now: Milliseconds
   readonly events: number
@@ -54,36 +56,36 @@ export interface MeshProgress {
 }
 
 /**
- * Runs the mesh until `span`, heals everything, and demands that all that was begun is decided.
- * @throws AskeeError `simulate/violated` with seed, time and the last events, when a promise is broken
+ * Runs the mesh with faults for `span`, then without faults until every started campaign is decided.
+ * @throws AskeeError `simulate/violated` with the seed, time and last events if an invariant is violated
  */
 export function simulateMesh(
   init: MeshInit,
-  tell: (progress: MeshProgress) => void = () => undefined,
+  onProgress: (progress: MeshProgress) => void = () => undefined,
 ): MeshReport {
   const mesh = new VirtualMesh(init)
-  const { watch, log, circles } = mesh
+  const { checker, log, groups } = mesh
   let now = 0
-  let running = circles
+  let running = groups
   const run = (until: Milliseconds): void => {
-    for (const circle of running) {
-      now = circle.now
-      circle.run(until)
-      tell({ now, events: log.count, accepted: watch.tally.accepted })
+    for (const group of running) {
+      now = group.now
+      group.run(until)
+      onProgress({ now, events: log.count, accepted: checker.counters.accepted })
     }
     now = until
   }
   try {
     while (now < init.span) {
       run(Math.min(init.span, now + SLICE))
-      watch.tally.spread.push(mesh.spread(now))
+      checker.counters.spread.push(mesh.spread(now))
     }
-    const latest = watch.tally.spread.at(-1) ?? 0
-    if (latest > KNOWN_WITHIN) watch.violated(`a revocation took ${latest} ms to be known everywhere`)
+    const latest = checker.counters.spread.at(-1) ?? 0
+    if (latest > KNOWN_WITHIN) checker.violated(`a revocation took ${latest} ms to be known everywhere`)
     while (running.length > 0) {
       running = running.filter(({ requester }) => !requester.isDone)
       if (now > init.span + (init.longTasks ? MAX_CAMPAIGN_DURATION : RECOVERY))
-        watch.violated(`faults have stopped, but there is no progress: ${running[0]?.requester.describe()}`)
+        checker.violated(`faults have stopped, but there is no progress: ${running[0]?.requester.describe()}`)
       run(now + SLICE)
     }
   } catch (error) {
@@ -92,7 +94,7 @@ export function simulateMesh(
     throw new AskeeError(error.code, `${error.message}\n${about}\n${log.last().join('\n')}`)
   }
   if (init.longTasks === undefined) return reportOf(mesh)
-  const { donated, lost } = watch.donatedTime.totals(
+  const { donated, lost } = checker.donatedTime.totals(
     init.assurance === 'strict' ? 2 * init.f + 1 : init.f + 1,
   )
   return {
@@ -101,10 +103,21 @@ export function simulateMesh(
   }
 }
 
-function reportOf({ watch, log, circles }: VirtualMesh): MeshReport {
-  const volunteers = circles.flatMap((circle) => circle.volunteers)
-  const { tally, accusedNodes, liars } = watch
-  const { tasks, accepted, wrongAccepted, undecided, replicas, lost, late, revocations, told, spread } = tally
+function reportOf({ checker, log, groups }: VirtualMesh): MeshReport {
+  const volunteers = groups.flatMap((group) => group.volunteers)
+  const { counters, accusedNodes, liars } = checker
+  const {
+    tasks,
+    accepted,
+    wrongAccepted,
+    undecided,
+    replicas,
+    lost,
+    late,
+    revocations,
+    revocationDelays,
+    spread,
+  } = counters
   const honest = volunteers.filter(({ fault, id }) => fault === null && accusedNodes.has(id))
   return {
     events: log.count,
@@ -121,9 +134,9 @@ function reportOf({ watch, log, circles }: VirtualMesh): MeshReport {
     accused: accusedNodes.size,
     honestAccused: honest.length,
     revocations,
-    revocationKnown: quantiles(told),
+    revocationKnown: quantiles(revocationDelays),
     revocationSpread: quantiles(spread),
-    traffic: trafficOf(tally, volunteers.length + circles.length, tasks),
+    traffic: trafficOf(counters, volunteers.length + groups.length, tasks),
   }
 }
 

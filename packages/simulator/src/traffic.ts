@@ -3,7 +3,7 @@ import type { Message } from './world.ts'
 
 type Type = Exclude<Message['type'], 'hello' | 'closed' | 'campaign' | 'fetch' | 'chunk'>
 
-/** What `askee simulate` sends with real agents: a signed manifest, and a consent's token. */
+/** A signed manifest and a consent token, with the sizes that real agents send in `askee simulate`. */
 const MANIFEST = new Uint8Array(558)
 const TOKEN = 'x'.repeat(1647)
 const NODE = 'x'.repeat(52)
@@ -18,7 +18,7 @@ function signed(document: object): Uint8Array {
   return encode({ body: encode(document), signer: NODE, signature: new Uint8Array(64) })
 }
 
-/** Bodies as `packages/compute/src/protocol/messages.ts` has them, with so many leases. */
+/** Sample bodies for a list of leases, in the format of `packages/compute/src/protocol/messages.ts`. */
 const BODIES: Readonly<Record<Type, (leases: readonly string[]) => object>> = {
   offer: () => ({
     v: 2,
@@ -79,7 +79,7 @@ const BODIES: Readonly<Record<Type, (leases: readonly string[]) => object>> = {
   revoked: () => ({ certificate: signed({ token: LEASE, at: FUEL }) }),
 }
 
-/** Of each type, the bytes of a body without leases, and what each of them adds. */
+/** For each message type, the size of a body without leases and the size that each lease adds. */
 const SIZES = new Map(
   Object.entries(BODIES).map(([type, bodyOf]) => {
     const [one, two] = [[LEASE], [LEASE, LEASE]].map((leases) => encode(bodyOf(leases)).byteLength)
@@ -88,8 +88,8 @@ const SIZES = new Map(
   }),
 )
 
-/** Bytes of its body; 0 for gossip, blocks, and what a connection alone signals. */
-export function bytesOf(message: Message): number {
+/** The size of a message's body. Zero for gossip, blocks and connection events. */
+export function messageBytes(message: Message): number {
   const size = SIZES.get(message.type)
   return size === undefined ? 0 : size.rest + size.each * leasesIn(message)
 }

@@ -2,26 +2,33 @@ import type { ConsentState } from '@askee/consent'
 import { type ConsentStep, closedBecause, isGiven, isOpen, step as stepConsent } from '@askee/consent/machine'
 import type { CampaignId, Digest, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { type GovernorEvent, initialGovernor, step as stepGovernor } from '@askee/governor'
-import type { FaultKind } from './faults.ts'
-import { LongRunner } from './long-runner.ts'
-import { absence, activity, agree, session, untilPerson, visit } from './people.ts'
-import type { Watch } from './watch.ts'
-import { type Owner, type Run, Workplace } from './workplace.ts'
+import type { FaultKind } from './fault-kinds.ts'
+import type { InvariantChecker } from './invariant-checker.ts'
+import { LongTaskRunner } from './long-task-runner.ts'
 import {
-  BEGIN,
-  HAPPENING,
-  type Happening,
-  type Letter,
+  activity,
+  grantConsent,
+  offlineDuration,
+  onlineDuration,
+  ownerActiveDuration,
+  timeUntilOwnerActive,
+} from './owner-model.ts'
+import { type Owner, type RunningTask, SimulatedWorker } from './simulated-worker.ts'
+import {
+  type Envelope,
+  EVENT_KINDS,
+  type EventKind,
   type Message,
-  type Place,
+  type NodeIndex,
+  START_TIME,
   type World,
 } from './world.ts'
 
-/** As in `packages/consent`: the mesh is told when the work is dead. */
-const TELL_AFTER: Milliseconds = 100
-/** After the end of a consent its person is asked for another one. */
-const ASKED_AGAIN: Milliseconds = 1_800_000
-/** A machine that crashed is back after this, at least. */
+/** As in `packages/consent`, a revocation is published after the work has been killed. */
+const PUBLISH_DELAY: Milliseconds = 100
+/** Time from the end of a consent until the volunteer grants a new one. */
+const REGRANT_DELAY: Milliseconds = 1_800_000
+/** Minimum time until a crashed machine is back. */
 const REBOOT: Milliseconds = 5000
 const USED = {
   code: 'rules/user-active',
@@ -30,59 +37,59 @@ const USED = {
   threshold: 3,
   action: 'freeze',
 } as const
-/** What ends at a time ends in the same tick of the clock. */
+/** Tolerance of one clock tick for a consent that expires. */
 const CLOCK_TICK: Milliseconds = 1
 const DAY: Milliseconds = 86_400_000
-/** As in `packages/network`: each connection is tried so often, and is dead without an answer. */
+/** As in `packages/network`, connections are pinged at this interval and closed after the timeout. */
 const PING_EVERY: Milliseconds = 20_000
 const PING_TIMEOUT: Milliseconds = 10_000
 /** Spread of the machines' speeds, and the share of shutdowns that are crashes. Both matter only to long tasks. */
 const SPEED_SPREAD = 0.3
 const CRASHES = 0.25
-const IDLE = initialGovernor(null, BEGIN)
+const IDLE = initialGovernor(null, START_TIME)
 
-/** What becomes of a consent. */
-type ConsentTurn = 'ends' | 'asked' | 'revoked' | { readonly told: readonly string[] }
+/** A scheduled change of a consent. */
+type ConsentChange = 'ends' | 'asked' | 'revoked' | { readonly told: readonly string[] }
 
 export interface VolunteerInit {
-  readonly place: Place
-  readonly requester: Place
+  readonly nodeIndex: NodeIndex
+  readonly requester: NodeIndex
   readonly region: number
-  /** Hours ahead of UTC; null for a machine without days and nights. */
+  /** UTC offset in hours; null for a machine without a daily cycle. */
   readonly zone: number | null
   readonly fault: FaultKind | null
-  /** What its clock is ahead. */
+  /** The offset of its clock. */
   readonly ahead: Milliseconds
 }
 
-/** A person who agreed to help one requester, and their machine: the product's consent, governor and worker. */
+/** A volunteer for one requester, with the real consent, governor and worker state machines. */
 export class Volunteer implements Owner {
   readonly id: NodeId
-  readonly longRunner: LongRunner | null
+  readonly longRunner: LongTaskRunner | null
   readonly #init: VolunteerInit
   readonly #world: World
-  readonly #watch: Watch
+  readonly #checker: InvariantChecker
   #consent: ConsentState
   #grants = 0
   #governor = IDLE
   /** Null until there is work. */
-  #work: Workplace | null = null
+  #work: SimulatedWorker | null = null
   #isOn = false
-  /** Counts each time that it is switched on or off. */
+  /** Incremented whenever the machine is switched on or off, to invalidate earlier timers. */
   #session = 0
-  /** When it fell asleep with its work in memory; null while it is awake, and when it was shut down. */
+  /** When the machine went to sleep with its work in memory; null while it is awake or shut down. */
   #asleepSince: Milliseconds | null = null
-  #unsent: Letter[] = []
+  #unsent: Envelope[] = []
 
-  constructor(world: World, watch: Watch, init: VolunteerInit) {
+  constructor(world: World, checker: InvariantChecker, init: VolunteerInit) {
     this.#world = world
-    this.#watch = watch
+    this.#checker = checker
     this.#init = init
-    this.id = `n${init.place}` as NodeId
+    this.id = `n${init.nodeIndex}` as NodeId
     this.#consent = this.#agreed()
-    const { longTasks, chance } = world
+    const { longTasks, random } = world
     this.longRunner = longTasks
-      ? new LongRunner(longTasks, watch.donatedTime, chance.around(1, SPEED_SPREAD))
+      ? new LongTaskRunner(longTasks, checker.donatedTime, random.logNormal(1, SPEED_SPREAD))
       : null
   }
 
@@ -90,8 +97,8 @@ export class Volunteer implements Owner {
     return this.#init.fault
   }
 
-  get place(): Place {
-    return this.#init.place
+  get nodeIndex(): NodeIndex {
+    return this.#init.nodeIndex
   }
 
   get region(): number {
@@ -107,7 +114,7 @@ export class Volunteer implements Owner {
   }
 
   now(): Timestamp {
-    return Math.floor(BEGIN + this.#world.now + this.#init.ahead)
+    return Math.floor(START_TIME + this.#world.now + this.#init.ahead)
   }
 
   openConsent(): { token: string; expires: Timestamp } | null {
@@ -126,136 +133,141 @@ export class Volunteer implements Owner {
   }
 
   computes(campaign: CampaignId, what: 'begun' | 'done'): void {
-    this.#watch.computes(campaign, what)
+    this.#checker.computes(campaign, what)
   }
 
   lied(campaign: CampaignId, answer: Digest): void {
-    this.#watch.lied(campaign, answer, this.id)
+    this.#checker.lied(campaign, answer, this.id)
   }
 
-  receive(letter: Letter): void {
-    this.#work ??= new Workplace(this.#world, this, this.#init.place, this.#init.requester)
-    this.#work.receive(letter)
+  receive(envelope: Envelope): void {
+    this.#work ??= new SimulatedWorker(this.#world, this, this.#init.nodeIndex, this.#init.requester)
+    this.#work.receive(envelope)
     this.#check()
   }
 
-  /** A request of its own got no answer. What a machine has to say when it is off it says when it is on again. */
-  returned(letter: Letter): void {
-    const { message, since } = letter
+  /** Handles a request that got no response. If the machine is off, the request may be resent once it is back. */
+  returned(envelope: Envelope): void {
+    const { message, since } = envelope
     if (!this.#isOn) {
-      if (message.type === 'revoked' || this.#asleepSince !== null) this.#unsent.push(letter)
-    } else if (message.type === 'hello' || message.type === 'revoked') this.#tell(message, since)
+      if (message.type === 'revoked' || this.#asleepSince !== null) this.#unsent.push(envelope)
+    } else if (message.type === 'hello' || message.type === 'revoked') this.#send(message, since)
     else if (message.type === 'commit' || message.type === 'failure') this.#work?.returned(message, since)
   }
 
-  happened(what: Happening, detail: unknown): void {
-    if (what === HAPPENING.switched) {
+  handleEvent(what: EventKind, detail: unknown): void {
+    if (what === EVENT_KINDS.switched) {
       if (detail === this.#session) this.#switch()
-    } else if (what === HAPPENING.consent) this.#consentTurns(detail as ConsentTurn)
-    else if (what === HAPPENING.missed) {
-      if (detail === this.#session) this.#tell({ type: 'closed' })
+    } else if (what === EVENT_KINDS.consent) this.#changeConsent(detail as ConsentChange)
+    else if (what === EVENT_KINDS.missed) {
+      if (detail === this.#session) this.#send({ type: 'closed' })
     } else if (!this.#isOn) return
-    else if (what === HAPPENING.computed) this.#work?.computed(detail as Run)
-    else if (what === HAPPENING.beat) this.#work?.beat(detail as object)
-    else if (what === HAPPENING.crash) {
-      if (this.#work?.isCurrent(detail as Run) === true) this.#goDown('crash')
-    } else if (what === HAPPENING.person && detail === this.#session) this.#personTurns()
+    else if (what === EVENT_KINDS.computed) this.#work?.computed(detail as RunningTask)
+    else if (what === EVENT_KINDS.beat) this.#work?.beat(detail as object)
+    else if (what === EVENT_KINDS.crash) {
+      if (this.#work?.isCurrent(detail as RunningTask) === true) this.#goDown('crash')
+    } else if (what === EVENT_KINDS.person && detail === this.#session) this.#toggleOwnerActivity()
     this.#check()
   }
 
   #switchOn(): void {
-    const { now, chance } = this.#world
+    const { now, random } = this.#world
     this.#isOn = true
     this.#session++
-    this.#later(session(chance), HAPPENING.switched)
-    this.#later(this.admitted === 'frozen' ? visit(chance) : untilPerson(chance), HAPPENING.person)
+    this.#schedule(onlineDuration(random), EVENT_KINDS.switched)
+    this.#schedule(
+      this.admitted === 'frozen' ? ownerActiveDuration(random) : timeUntilOwnerActive(random),
+      EVENT_KINDS.person,
+    )
     if (this.#asleepSince !== null) this.#work?.wake(now - this.#asleepSince)
     else if (this.longRunner !== null) {
-      this.#work = new Workplace(this.#world, this, this.#init.place, this.#init.requester)
+      this.#work = new SimulatedWorker(this.#world, this, this.#init.nodeIndex, this.#init.requester)
       this.#work.resume(this.longRunner.held())
     }
     this.#asleepSince = null
-    this.#tell({ type: 'hello' })
-    for (const letter of this.#unsent.splice(0)) this.returned(letter)
+    this.#send({ type: 'hello' })
+    for (const envelope of this.#unsent.splice(0)) this.returned(envelope)
   }
 
-  /** Whether its machine is on when the run begins depends on the hour. */
+  /** Starts the volunteer. Whether its machine is on depends on the local hour. */
   begin(): void {
-    const { chance } = this.#world
+    const { random } = this.#world
     const { zone } = this.#init
-    if (chance.happens(zone === null ? 0.5 : 0.7 * activity(0, zone))) this.#switchOn()
-    else this.#later(absence(chance, 0, zone), HAPPENING.switched)
+    if (random.happens(zone === null ? 0.5 : 0.7 * activity(0, zone))) this.#switchOn()
+    else this.#schedule(offlineDuration(random, 0, zone), EVENT_KINDS.switched)
   }
 
-  /** @param how whether its work stays in memory, or is lost */
+  /** @param how `sleep` keeps the work in memory; `stop` and `crash` lose it */
   #goDown(how: 'sleep' | 'stop' | 'crash'): void {
-    const { now, chance } = this.#world
+    const { now, random } = this.#world
     this.#isOn = false
     this.#session++
     if (how === 'sleep') {
       this.#work?.sleep()
       this.#asleepSince = now
-      // Nobody says goodbye who falls asleep.
-      this.#later(chance.unit() * PING_EVERY + PING_TIMEOUT, HAPPENING.missed)
+      // A sleeping machine does not close its connections, so they time out.
+      this.#schedule(random.unit() * PING_EVERY + PING_TIMEOUT, EVENT_KINDS.missed)
     } else {
       if (this.longRunner !== null)
-        this.#work?.shutDown(how === 'crash' || chance.happens(CRASHES) ? 'killed' : 'saved')
+        this.#work?.shutDown(how === 'crash' || random.happens(CRASHES) ? 'killed' : 'saved')
       this.#work = null
       this.#governor = IDLE
-      this.#tell({ type: 'closed' })
+      this.#send({ type: 'closed' })
     }
-    const away = how === 'crash' ? REBOOT + chance.wait(REBOOT) : absence(chance, now, this.#init.zone)
-    this.#later(away, HAPPENING.switched)
+    const away =
+      how === 'crash' ? REBOOT + random.wait(REBOOT) : offlineDuration(random, now, this.#init.zone)
+    this.#schedule(away, EVENT_KINDS.switched)
   }
 
-  /** The person withdraws the consent. */
+  /** Revokes the consent. */
   revoke(): void {
     if (!isGiven(this.#consent)) return
     const { tokens } = this.#consent.given
-    this.#enact(stepConsent(this.#consent, { type: 'Revoke', now: this.now() }))
-    this.#watch.revoked(tokens, this.#world.now)
-    this.#world.later(TELL_AFTER, HAPPENING.consent, this.#init.place, { told: tokens })
+    this.#applyConsentStep(stepConsent(this.#consent, { type: 'Revoke', now: this.now() }))
+    this.#checker.revoked(tokens, this.#world.now)
+    this.#world.schedule(PUBLISH_DELAY, EVENT_KINDS.consent, this.#init.nodeIndex, { told: tokens })
     this.#check()
   }
 
   #switch(): void {
     if (!this.#isOn) this.#switchOn()
-    else this.#goDown(this.#world.chance.below(2) === 0 ? 'sleep' : 'stop')
+    else this.#goDown(this.#world.random.below(2) === 0 ? 'sleep' : 'stop')
   }
 
-  #later(after: Milliseconds, what: Happening): void {
-    this.#world.later(after, what, this.#init.place, this.#session)
+  #schedule(after: Milliseconds, what: EventKind): void {
+    this.#world.schedule(after, what, this.#init.nodeIndex, this.#session)
   }
 
-  #tell(message: Message, since?: Milliseconds): void {
-    this.#world.send(this.#init.place, this.#init.requester, message, since)
+  #send(message: Message, since?: Milliseconds): void {
+    this.#world.send(this.#init.nodeIndex, this.#init.requester, message, since)
   }
 
   #agreed(): ConsentState {
-    const { chance } = this.#world
-    const consent = agree(chance, this.now(), `${this.id}/${this.#grants++}`)
+    const { random } = this.#world
+    const consent = grantConsent(random, this.now(), `${this.id}/${this.#grants++}`)
     const left = isGiven(consent) ? consent.given.expires - this.now() : 0
-    if (left < DAY) this.#world.later(left, HAPPENING.consent, this.#init.place, 'ends')
+    if (left < DAY) this.#world.schedule(left, EVENT_KINDS.consent, this.#init.nodeIndex, 'ends')
     return consent
   }
 
-  #consentTurns(turn: ConsentTurn): void {
-    if (turn === 'ends') this.#enact(stepConsent(this.#consent, { type: 'Expire', now: this.now() }))
+  #changeConsent(turn: ConsentChange): void {
+    if (turn === 'ends')
+      this.#applyConsentStep(stepConsent(this.#consent, { type: 'Expire', now: this.now() }))
     else if (turn === 'asked') {
       if (isGiven(this.#consent)) return
       this.#consent = this.#agreed()
-      if (this.#isOn) this.#tell({ type: 'hello' })
+      if (this.#isOn) this.#send({ type: 'hello' })
     } else if (turn === 'revoked') this.revoke()
-    else this.#tell({ type: 'revoked', tokens: turn.told })
+    else this.#send({ type: 'revoked', tokens: turn.told })
   }
 
-  #enact({ state, effects }: ConsentStep): void {
+  #applyConsentStep({ state, effects }: ConsentStep): void {
     this.#consent = state
     for (const effect of effects) {
       if (effect.type !== 'kill') continue
       this.#work?.kill(effect.tokens, effect.code)
       this.longRunner?.erase()
-      this.#world.later(ASKED_AGAIN, HAPPENING.consent, this.#init.place, 'asked')
+      this.#world.schedule(REGRANT_DELAY, EVENT_KINDS.consent, this.#init.nodeIndex, 'asked')
     }
   }
 
@@ -265,17 +277,17 @@ export class Volunteer implements Owner {
     for (const effect of effects) if (effect.type === 'admit') this.#work?.admit(effect.work)
   }
 
-  /** Who uses the machine, or has left it. */
-  #personTurns(): void {
-    const { chance } = this.#world
+  /** The owner starts or stops using the machine. */
+  #toggleOwnerActivity(): void {
+    const { random } = this.#world
     const isHere = this.admitted === 'frozen'
     this.#govern({ type: 'Report', now: this.now(), source: 'rules', reasons: isHere ? [] : [USED] })
-    this.#later(isHere ? untilPerson(chance) : visit(chance), HAPPENING.person)
+    this.#schedule(isHere ? timeUntilOwnerActive(random) : ownerActiveDuration(random), EVENT_KINDS.person)
   }
 
-  /** CON-1: whatever happened, no task runs without a live consent. */
+  /** CON-1: checks that no task runs without a live consent. */
   #check(): void {
     if (this.#work?.isRunning === true && !isOpen(this.#consent, this.now() - CLOCK_TICK))
-      this.#watch.violated(`a task runs at ${this.id} under a consent that is ${this.#consent.phase}`)
+      this.#checker.violated(`a task runs at ${this.id} under a consent that is ${this.#consent.phase}`)
   }
 }

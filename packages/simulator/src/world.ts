@@ -1,16 +1,16 @@
 import type { ReportedCheckpoint, Reveal } from '@askee/compute/machines'
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, Timestamp } from '@askee/core'
-import type { Chance } from './chance.ts'
 import type { LongTasksInit } from './long-tasks.ts'
+import type { SeededRandom } from './random.ts'
 
-/** A volunteer by its number; requesters follow after the last one. */
-export type Place = number
+/** The index of a node. A requester's index follows those of its volunteers. */
+export type NodeIndex = number
 
-/** What nodes tell each other: the requests of docs/protocol.md without signatures and encodings. */
+/** The requests of docs/protocol.md, without signatures and encodings. */
 export type Message =
-  /** A node is there again and connects to those whom it agreed to help. */
+  /** A volunteer came online and connected to its requester. */
   | { readonly type: 'hello' }
-  /** Its connections closed. */
+  /** A volunteer's connections closed. */
   | { readonly type: 'closed' }
   | { readonly type: 'campaign'; readonly campaign: CampaignId; readonly deadline: Timestamp }
   | {
@@ -79,59 +79,59 @@ export type Message =
   | { readonly type: 'settled'; readonly campaign: CampaignId; readonly leases: readonly LeaseId[] }
   | { readonly type: 'revoked'; readonly tokens: readonly string[] }
 
-/** A message on its way. */
-export interface Letter {
-  readonly from: Place
-  readonly to: Place
+/** A message in transit. */
+export interface Envelope {
+  readonly from: NodeIndex
+  readonly to: NodeIndex
   readonly message: Message
-  /** When it was sent first. */
+  /** When it was first sent. */
   readonly since: Milliseconds
-  /** What it answers: whoever asked that notices when the answer does not come. */
-  readonly question?: Letter
+  /** The request that this message responds to. Its sender is notified if the response is lost. */
+  readonly request?: Envelope
 }
 
-/** What a node of the simulation finds around it, in place of clock, timers, network and entropy. */
+/** The virtual clock, timers, network and randomness of a simulated node. */
 export interface World {
-  /** Since the start of the run. */
+  /** Time since the start of the run. */
   readonly now: Milliseconds
-  readonly chance: Chance
-  /** From then on nothing goes wrong but what people do, and no campaign begins. */
-  readonly heals: Milliseconds
-  /** Missing where tasks take minutes. */
+  readonly random: SeededRandom
+  /** From this time on, no faults are injected and no campaign starts. Owners still come and go. */
+  readonly faultsEnd: Milliseconds
+  /** Undefined unless long tasks are simulated. */
   readonly longTasks: LongTasksInit | undefined
-  /** Sends a request; when no answer can come, the sender gets it back. */
-  send(from: Place, to: Place, message: Message, since?: Milliseconds): void
-  /** Answers a request; null says no more than that it arrived. */
-  answer(question: Letter, message: Message | null): void
-  later(after: Milliseconds, event: Happening, place: Place, detail?: unknown): void
+  /** Sends a request. If no response can arrive, the request is returned to its sender. */
+  send(from: NodeIndex, to: NodeIndex, message: Message, since?: Milliseconds): void
+  /** Responds to a request. Null is a bare acknowledgement. */
+  answer(request: Envelope, message: Message | null): void
+  schedule(after: Milliseconds, event: EventKind, nodeIndex: NodeIndex, detail?: unknown): void
 }
 
-/** What can happen, as the log of events has it. */
-export const HAPPENING = {
-  /** A message is there. */
+/** The kinds of event, with the names and numbers that the event log uses. */
+export const EVENT_KINDS = {
+  /** A message is delivered. */
   arrived: 0,
-  /** A request comes back to its sender: there will be no answer. */
+  /** A request failed and is returned to its sender. */
   returned: 1,
-  // To the machine of a volunteer.
+  // Events of a volunteer's machine.
   switched: 2,
   person: 3,
   computed: 4,
   beat: 5,
   consent: 6,
-  // To a requester.
+  // Events of a requester.
   turn: 7,
   written: 8,
   sweep: 9,
   crash: 10,
-  // To somebody in a circle.
+  // Faults injected into a group.
   kill: 11,
   revocation: 12,
-  // To the machine of a volunteer that fell asleep: its connections are found dead.
+  // The connections of a sleeping volunteer time out.
   missed: 13,
-  // To a requester: all chunks of a checkpoint but the last have had time to arrive.
+  // A requester has had time to download all but the last chunk of a checkpoint.
   downloaded: 14,
 } as const
-export type Happening = (typeof HAPPENING)[keyof typeof HAPPENING]
+export type EventKind = (typeof EVENT_KINDS)[keyof typeof EVENT_KINDS]
 
-/** The wall clock when a run begins: noon in London. */
-export const BEGIN: Timestamp = Date.UTC(2026, 5, 1, 12)
+/** The wall-clock time at the start of a run: noon UTC. */
+export const START_TIME: Timestamp = Date.UTC(2026, 5, 1, 12)

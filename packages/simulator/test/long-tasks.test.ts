@@ -20,7 +20,7 @@ function simulate(f: number, longTasks: LongTasksInit) {
 
 describe('long tasks in a virtual mesh with churn', () => {
   it.for([0, 1])(
-    'SIM-2 WSM-5 of 8 hours finish with f = %i and lose less than 10 % of the donated time',
+    'SIM-2 WSM-5 finishes 8-hour tasks with f = %i and loses less than 10 % of the donated time',
     (f) => {
       const { tasks, accepted, honestAccused, donated } = simulate(f, {
         cpuTime: 8 * HOUR,
@@ -32,11 +32,11 @@ describe('long tasks in a virtual mesh with churn', () => {
     },
   )
 
-  it('SIM-2 lose much of it without checkpoints, even at 2 hours', () => {
+  it('SIM-2 loses over 20 % of the time without checkpoints, even with 2-hour tasks', () => {
     expect(simulate(0, { cpuTime: 2 * HOUR, checkpoints: 'off' }).donated?.lostPercent).toBeGreaterThan(20)
   })
 
-  it('SIM-2 count as lost what is computed more often than the campaign asks', () => {
+  it('SIM-2 counts work beyond the requested replicas as lost', () => {
     const time = new DonatedTime()
     time.computed('c' as CampaignId, 0, { from: 0, to: 60, cpuTime: 60 })
     time.computed('c' as CampaignId, 0, { from: 40, to: 100, cpuTime: 60 })

@@ -2,10 +2,10 @@ import type { CampaignId, Digest, NodeId } from '@askee/core'
 import { cases } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { type MeshInit, type MeshReport, simulateMesh } from '../src/index.ts'
-import { Watch } from '../src/watch.ts'
+import { InvariantChecker } from '../src/invariant-checker.ts'
 
 const MINUTE = 60_000
-/** Three requesters, one of which is killed now and then. */
+/** Three requesters, one of which is killed at random. */
 const MESH: MeshInit = {
   nodes: 60,
   faulty: 12,
@@ -24,7 +24,7 @@ describe('a virtual mesh', () => {
     return report
   }
 
-  it('SIM-2 accepts nothing wrong, and decides all when things go right again, whatever the seed', () => {
+  it('SIM-2 accepts no wrong result and decides every task once faults stop, for several seeds', () => {
     for (let seed = 1; seed <= cases(5, 12); seed++) {
       const { tasks, accepted, wrongAccepted, honestAccused, liars, liarsFound } = of(seed)
       expect({ seed, accepted, wrongAccepted, honestAccused }).toEqual({
@@ -38,12 +38,12 @@ describe('a virtual mesh', () => {
     }
   })
 
-  it('SIM-2 goes the same way for the same seed, and another way for another', () => {
+  it('SIM-2 gives the same run for the same seed, and a different run for another', () => {
     expect(simulateMesh({ ...MESH, seed: 1 })).toEqual(of(1))
     expect(of(2).eventLogHash).not.toBe(of(1).eventLogHash)
   })
 
-  it('SIM-2 counts wrong results of more than f nodes that lie together', () => {
+  it('SIM-2 counts the wrong results accepted when more than f nodes collude', () => {
     const { wrongAccepted, tasks, accepted } = simulateMesh({
       ...MESH,
       faulty: 30,
@@ -55,23 +55,23 @@ describe('a virtual mesh', () => {
   })
 })
 
-describe('the watch over a virtual mesh', () => {
+describe('the invariant checker', () => {
   const campaign = 'c' as CampaignId
   const [right, wrong] = ['7' as Digest, 'no' as Digest]
 
-  it('SIM-2 CMP-3 ends the run when f nodes were enough for a wrong result', () => {
-    const watch = new Watch(1, 'strict', 0)
-    watch.accepted(campaign, 7, right)
-    watch.lied(campaign, wrong, 'n1' as NodeId)
-    expect(() => watch.accepted(campaign, 8, wrong)).toThrow('1 nodes were enough')
-    watch.lied(campaign, wrong, 'n2' as NodeId)
-    watch.accepted(campaign, 8, wrong)
-    expect(watch.tally.wrongAccepted).toBe(2)
+  it('SIM-2 CMP-3 ends the run if at most f nodes got a wrong result accepted', () => {
+    const checker = new InvariantChecker(1, 'strict', 0)
+    checker.accepted(campaign, 7, right)
+    checker.lied(campaign, wrong, 'n1' as NodeId)
+    expect(() => checker.accepted(campaign, 8, wrong)).toThrow('1 nodes were enough')
+    checker.lied(campaign, wrong, 'n2' as NodeId)
+    checker.accepted(campaign, 8, wrong)
+    expect(checker.counters.wrongAccepted).toBe(2)
   })
 
-  it('SIM-2 ends the run when a result changes', () => {
-    const watch = new Watch(1, 'strict', 0)
-    watch.accepted(campaign, 7, right)
-    expect(() => watch.accepted(campaign, 7, '8' as Digest)).toThrow('has the result 8 after 7')
+  it('SIM-2 ends the run if an accepted result changes', () => {
+    const checker = new InvariantChecker(1, 'strict', 0)
+    checker.accepted(campaign, 7, right)
+    expect(() => checker.accepted(campaign, 7, '8' as Digest)).toThrow('has the result 8 after 7')
   })
 })

@@ -3,7 +3,7 @@ import type * as Consent from '@askee/consent/machine'
 import { describe, expect, it, vi } from 'vitest'
 import { type MeshInit, simulateMesh } from '../src/index.ts'
 
-/** The rule of the product that is broken. */
+/** The product rule that the current test breaks. */
 const broken = vi.hoisted(() => ({ rule: '' }))
 
 vi.mock('@askee/compute/machines', async (original) => {
@@ -36,11 +36,11 @@ const MESH: MeshInit = {
   span: 3_600_000,
 }
 
-describe('a mistake in the product ends a virtual run', () => {
+describe('a bug injected into the product fails a virtual run', () => {
   it.each([
-    ['votes', 'CMP-3 f equal answers are enough', /1 nodes were enough for a wrong result/],
-    ['kill', 'CON-5 a revoked task is not killed', /a task runs at n\d+ under a consent that is revoked/],
-    ['journal', 'CMP-2 results are not written down', /after a restart .* has lost the result/],
+    ['votes', 'CMP-3 accepting f equal results', /1 nodes were enough for a wrong result/],
+    ['kill', 'CON-5 not killing a revoked task', /a task runs at n\d+ under a consent that is revoked/],
+    ['journal', 'CMP-2 not journaling results', /after a restart .* has lost the result/],
   ])('SIM-2 %s: %s', (rule, _, violation) => {
     broken.rule = rule
     expect(() => simulateMesh(MESH)).toThrow(

@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { EventQueue } from '../src/queue.ts'
 
-describe('the queue of events', () => {
-  it('SIM-2 gives back by time, and at the same time in the order in which it was told', () => {
+describe('EventQueue', () => {
+  it('SIM-2 returns events by time, and simultaneous events in insertion order', () => {
     const times = fc.array(fc.integer({ min: 0, max: 50 }), { maxLength: 3000 })
     fc.assert(
       fc.property(times, fc.integer({ min: 0, max: 50 }), (all, middle) => {

@@ -26,7 +26,7 @@ interface Saved {
   isHeld: boolean
 }
 
-/** The stretch between two checkpoints that is being computed. */
+/** The part of a task between two checkpoints that is being computed. */
 interface Segment {
   readonly lease: WorkerLease
   readonly fuel: number
@@ -34,8 +34,8 @@ interface Segment {
   readonly target: number
 }
 
-/** One machine's work on long tasks, saved by the product's checkpoint policy. Its checkpoints outlive restarts. */
-export class LongRunner {
+/** One machine's work on long tasks, saved by the real checkpoint policy. Its checkpoints survive restarts. */
+export class LongTaskRunner {
   readonly #init: LongTasksInit
   readonly #donated: DonatedTime
   /** Fuel per millisecond of CPU time. */
@@ -63,7 +63,10 @@ export class LongRunner {
     return TRANSFER_TIME + this.#plan(lease, Number(offered.fuel), offered.cpuTime)
   }
 
-  /** The task reached a stop. @returns what to report and the time until the next stop, or null there if it is complete */
+  /**
+   * Advances the task to its next stop.
+   * @returns the progress report, and the time until the following stop, which is null if the task is complete
+   */
   advance(): { readonly report: ReportedCheckpoint; readonly next: Milliseconds | null } {
     const { lease, target } = this.#segment as Segment
     const cpuTime = this.#account(target)
@@ -77,8 +80,8 @@ export class LongRunner {
   }
 
   /**
-   * The task stops early, if one is running.
-   * @param left time that it still needed until its next stop
+   * Stops the running task early, if there is one.
+   * @param left the time remaining until its next stop
    */
   interrupt(left: Milliseconds, how: 'saved' | 'killed'): void {
     if (this.#segment === null) return
@@ -97,7 +100,7 @@ export class LongRunner {
     }
   }
 
-  /** The consent has ended. */
+  /** Deletes all checkpoints when the consent ends. */
   erase(): void {
     this.#saved.clear()
   }
@@ -123,7 +126,7 @@ export class LongRunner {
     return cpuTime + spent
   }
 
-  /** @returns the time that it takes */
+  /** Saves a checkpoint, and returns the time that this takes. */
   #save(lease: WorkerLease, fuel: number, cpuTime: Milliseconds): Milliseconds {
     if (this.#init.checkpoints === 'off') return 0
     this.#saved.set(keyOf(lease), { fuel, cpuTime, lease, isHeld: true })

@@ -3,20 +3,20 @@ import { seededRandom } from '@askee/core/testing'
 
 const WORDS = 2 ** 32
 
-/** All entropy of a run, from one seed. Who draws, and in which order, is part of the run. */
-export class Chance {
+/** The seeded source of all randomness in a run. The order of draws is part of the run's outcome. */
+export class SeededRandom {
   readonly #below: (bound: number) => number
 
   constructor(seed: number) {
     this.#below = seededRandom(seed).below
   }
 
-  /** A whole number in [0, bound). */
+  /** A uniform integer in [0, bound). */
   below(bound: number): number {
     return this.#below(bound)
   }
 
-  /** In [0, 1). */
+  /** A uniform number in [0, 1). */
   unit(): number {
     return this.#below(WORDS) / WORDS
   }
@@ -25,18 +25,18 @@ export class Chance {
     return this.#below(WORDS) < probability * WORDS
   }
 
-  /** Time until something that happens at random, once in `mean` on average. */
+  /** An exponentially distributed waiting time with this mean. */
   wait(mean: Milliseconds): Milliseconds {
     return -mean * Math.log(1 - this.unit())
   }
 
-  /** Mostly near the median, now and then many times as long: how people use computers, and what tasks take. */
-  around(median: Milliseconds, spread: number): Milliseconds {
+  /** A log-normally distributed duration, which models computer use and task run times. */
+  logNormal(median: Milliseconds, spread: number): Milliseconds {
     const normal = Math.sqrt(-2 * Math.log(1 - this.unit())) * Math.cos(2 * Math.PI * this.unit())
     return median * Math.exp(spread * normal)
   }
 
-  /** 128 bits in hexadecimal. */
+  /** 128 random bits in hexadecimal. */
   hex(): string {
     let text = ''
     for (let i = 0; i < 4; i++) text += this.#below(WORDS).toString(16).padStart(8, '0')

@@ -14,27 +14,27 @@ import {
   standingAt,
 } from '@askee/trust'
 
-interface Known {
+interface NodeRecord {
   standing: Standing
-  /** Of this standing, as it was when it was asked for first. */
+  /** The reputation, cached until the trust state changes. */
   reputation: number | null
   judged: number
   word: NodeId | null
 }
 
-/** Tasks that a node loses within this time are one misfortune. */
-const TOGETHER: Milliseconds = 1000
+/** Leases that a node loses within this time count as one failure. */
+const FAILURE_WINDOW: Milliseconds = 1000
 
-/** What one requester thinks of its volunteers: the rules of the trust book over a table in memory. */
-export class Ledger {
-  readonly #nodes = new Map<NodeId, Known>()
+/** One requester's trust in its volunteers: the real trust rules over an in-memory table. */
+export class TrustTable {
+  readonly #nodes = new Map<NodeId, NodeRecord>()
   readonly trusted = new Set<NodeId>()
   readonly familiar = new Set<NodeId>()
   readonly stopped = new Set<NodeId>()
-  #mishaps = { since: 0, nodes: new Set<NodeId>() }
+  #recentFailures = { since: 0, nodes: new Set<NodeId>() }
 
   reputation(node: NodeId, now: Timestamp): number {
-    const known = this.#known(node, now)
+    const known = this.#recordOf(node, now)
     known.reputation ??= reputationOf(known.standing.evidence)
     return known.reputation
   }
@@ -42,11 +42,11 @@ export class Ledger {
   mayWork(node: NodeId, now: Timestamp): boolean {
     const known = this.#nodes.get(node)
     if (known !== undefined && this.stopped.has(node))
-      this.#keep(node, known, standingAt(known.standing, now))
+      this.#update(node, known, standingAt(known.standing, now))
     return !this.stopped.has(node)
   }
 
-  /** What a campaign shows of its nodes. */
+  /** Updates trust from an effect of the coordinator. */
   learn(effect: CoordinatorEffect, now: Timestamp): void {
     if (effect.type === 'committed') this.#observe(effect.node, 'finished', now)
     else if (effect.type === 'judged' && effect.verdict === 'agreed') this.#observe(effect.node, 'right', now)
@@ -55,20 +55,21 @@ export class Ledger {
       if (mishap !== undefined && this.#isNew(effect.node, now)) this.#observe(effect.node, mishap, now)
     } else if (effect.type === 'accused') {
       const { node, offence, evidence } = effect.accusation
-      // Documents are named by who signed them.
+      // In the simulation, a signed document is represented by its signer's id.
       const judges = (evidence as readonly string[] as readonly NodeId[]).filter((judge) => judge !== node)
       this.#accuse(node, offence, judges, now)
     }
   }
 
   #isNew(node: NodeId, now: Timestamp): boolean {
-    if (now - this.#mishaps.since >= TOGETHER) this.#mishaps = { since: now, nodes: new Set() }
-    if (this.#mishaps.nodes.has(node)) return false
-    this.#mishaps.nodes.add(node)
+    if (now - this.#recentFailures.since >= FAILURE_WINDOW)
+      this.#recentFailures = { since: now, nodes: new Set() }
+    if (this.#recentFailures.nodes.has(node)) return false
+    this.#recentFailures.nodes.add(node)
     return true
   }
 
-  #known(node: NodeId, now: Timestamp): Known {
+  #recordOf(node: NodeId, now: Timestamp): NodeRecord {
     const known = this.#nodes.get(node) ?? {
       standing: newcomer(now),
       reputation: null,
@@ -80,9 +81,9 @@ export class Ledger {
   }
 
   #observe(node: NodeId, observation: Exclude<Observation, 'wrong'>, now: Timestamp): void {
-    const known = this.#known(node, now)
+    const known = this.#recordOf(node, now)
     if (observation === 'right') known.judged++
-    this.#keep(node, known, observed(known.standing, observation, now))
+    this.#update(node, known, observed(known.standing, observation, now))
   }
 
   #accuse(
@@ -91,30 +92,30 @@ export class Ledger {
     judges: readonly NodeId[],
     now: Timestamp,
   ): void {
-    const known = this.#known(node, now)
+    const known = this.#recordOf(node, now)
     known.judged++
     const before = { standing: standingAt(known.standing, now), word: known.word }
     const isStopping = (judge: NodeId): boolean => this.#stoppedBy(judge, now).length > 0
     const fault = { offence, judges, task: '' as TaskId }
     const { standing, word } = afterFault(before, fault, isStopping, now)
     known.word = word
-    this.#keep(node, known, standing)
+    this.#update(node, known, standing)
     if (mayWork(standing)) return
     for (const other of this.#stoppedBy(node, now)) {
-      const pardoned = this.#known(other, now)
+      const pardoned = this.#recordOf(other, now)
       pardoned.word = null
-      this.#keep(other, pardoned, onTrial(pardoned.standing, now))
+      this.#update(other, pardoned, onTrial(pardoned.standing, now))
     }
   }
 
   #stoppedBy(judge: NodeId, now: Timestamp): NodeId[] {
     return [...this.stopped].filter((node) => {
-      const { word, standing } = this.#known(node, now)
+      const { word, standing } = this.#recordOf(node, now)
       return word === judge && standingAt(standing, now).zone === 'quarantined'
     })
   }
 
-  #keep(node: NodeId, known: Known, standing: Standing): void {
+  #update(node: NodeId, known: NodeRecord, standing: Standing): void {
     known.standing = standing
     known.reputation = null
     const put = (set: Set<NodeId>, isIn: boolean): unknown => (isIn ? set.add(node) : set.delete(node))

@@ -11,8 +11,8 @@ interface Lanes {
   settle?: Writable<Of<'settle'>>
 }
 
-/** What one turn of a requester says to each node, together. */
-export class Outgoing {
+/** Batches the effects of one coordinator step into messages for each node. */
+export class MessageBatch {
   readonly #campaign: CampaignId
   readonly #deadline: Timestamp
   readonly #tasks: CoordinatorState['tasks']

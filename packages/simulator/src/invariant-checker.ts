@@ -1,33 +1,33 @@
 import type { CoordinatorState } from '@askee/compute/machines'
 import { AskeeError, type CampaignId, type Digest, type Milliseconds, type NodeId } from '@askee/core'
-import { rightAnswer } from './conduct.ts'
 import { DonatedTime } from './long-tasks.ts'
+import { correctResult } from './task-results.ts'
 
-/** What happened in a run, as far as a report tells it. */
-export interface Tally {
+/** The counters of a run, from which its report is built. */
+export interface RunCounters {
   tasks: number
   accepted: number
   wrongAccepted: number
   undecided: number
-  /** Tasks that machines began to compute. */
+  /** Number of replicas started. */
   replicas: number
-  /** Those without an answer: their machines went, or were used or out of reach for too long. */
+  /** Replicas that produced no result, because their machines left or were in use or unreachable for too long. */
   lost: number
   /** Tasks and replicas of campaigns that ended in the last quarter. */
   late: { tasks: number; replicas: number }
   revocations: number
-  /** From a revocation until its requester knows. */
-  readonly told: Milliseconds[]
-  /** Until all nodes that are on know one. */
+  /** For each revocation, the time until its requester learned of it. */
+  readonly revocationDelays: Milliseconds[]
+  /** Samples of the time that a revocation takes to reach all online nodes. */
   readonly spread: Milliseconds[]
-  /** Requests and answers, and the bytes in them. */
+  /** Number of requests and responses, and their total size. */
   messages: number
   bytes: number
 }
 
-/** Looks at everything that the nodes do and ends the run when a promise is broken. */
-export class Watch {
-  readonly tally: Tally = {
+/** Observes all nodes, collects statistics, and ends the run when an invariant is violated. */
+export class InvariantChecker {
+  readonly counters: RunCounters = {
     tasks: 0,
     accepted: 0,
     wrongAccepted: 0,
@@ -36,7 +36,7 @@ export class Watch {
     lost: 0,
     late: { tasks: 0, replicas: 0 },
     revocations: 0,
-    told: [],
+    revocationDelays: [],
     spread: [],
     messages: 0,
     bytes: 0,
@@ -47,14 +47,14 @@ export class Watch {
   readonly #f: number
   readonly #assurance: 'strict' | 'adaptive'
   readonly #lastQuarter: Milliseconds
-  /** Who gave each wrong answer of a campaign that runs. */
+  /** The nodes that returned each wrong result, per running campaign. */
   readonly #lies = new Map<CampaignId, Map<Digest, Set<NodeId>>>()
-  /** What was shown as results of a campaign that runs. */
+  /** The accepted results of each running campaign. */
   readonly #results = new Map<CampaignId, Map<number, Digest>>()
   readonly #revoked = new Map<string, Milliseconds>()
   readonly #computations = new Map<CampaignId, { begun: number; done: number }>()
 
-  /** @param f what the requesters were told to tolerate */
+  /** @param f the number of faulty nodes that requesters tolerate */
   constructor(f: number, assurance: 'strict' | 'adaptive', lastQuarter: Milliseconds) {
     this.#f = f
     this.#assurance = assurance
@@ -83,8 +83,8 @@ export class Watch {
     if (before !== undefined && before !== output)
       this.violated(`task ${task} of campaign ${campaign} has the result ${output} after ${before}`)
     results.set(task, output)
-    if (output === rightAnswer(task)) return
-    this.tally.wrongAccepted++
+    if (output === correctResult(task)) return
+    this.counters.wrongAccepted++
     const liars = this.#lies.get(campaign)?.get(output)?.size ?? 0
     if (this.#assurance === 'strict' && liars <= this.#f)
       this.violated(`${liars} nodes were enough for a wrong result of task ${task} in campaign ${campaign}`)
@@ -94,7 +94,7 @@ export class Watch {
     this.accusedNodes.add(node)
   }
 
-  /** What was shown stays so, whatever becomes of the process. */
+  /** Checks that accepted results survived a restart. */
   restored({ config, tasks }: CoordinatorState): void {
     for (const [task, output] of this.#results.get(config.campaign) ?? []) {
       const outcome = tasks[task]?.outcome
@@ -104,17 +104,17 @@ export class Watch {
   }
 
   ended({ config, tasks }: CoordinatorState, now: Milliseconds): void {
-    const { tally } = this
+    const { counters } = this
     const { begun, done } = this.#computations.get(config.campaign) ?? { begun: 0, done: 0 }
     const accepted = tasks.filter(({ outcome }) => outcome?.kind === 'accepted').length
-    tally.tasks += tasks.length
-    tally.accepted += accepted
-    tally.undecided += tasks.length - accepted
-    tally.replicas += begun
-    tally.lost += begun - done
+    counters.tasks += tasks.length
+    counters.accepted += accepted
+    counters.undecided += tasks.length - accepted
+    counters.replicas += begun
+    counters.lost += begun - done
     if (now >= this.#lastQuarter) {
-      tally.late.tasks += tasks.length
-      tally.late.replicas += begun
+      counters.late.tasks += tasks.length
+      counters.late.replicas += begun
     }
     this.#computations.delete(config.campaign)
     this.#lies.delete(config.campaign)
@@ -122,16 +122,16 @@ export class Watch {
   }
 
   revoked(tokens: readonly string[], now: Milliseconds): void {
-    this.tally.revocations++
+    this.counters.revocations++
     for (const token of tokens) this.#revoked.set(token, now)
   }
 
-  told(tokens: readonly string[], now: Milliseconds): void {
+  revocationReceived(tokens: readonly string[], now: Milliseconds): void {
     for (const token of tokens) {
       const since = this.#revoked.get(token)
       if (since === undefined) continue
       this.#revoked.delete(token)
-      this.tally.told.push(now - since)
+      this.counters.revocationDelays.push(now - since)
     }
   }
 }

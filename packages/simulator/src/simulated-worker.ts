@@ -26,75 +26,78 @@ import {
   utf8,
 } from '@askee/core'
 import type { GovernorState } from '@askee/governor'
-import { answerOf, isComputing, rightAnswer, timeFor } from './conduct.ts'
-import type { FaultKind } from './faults.ts'
-import type { LongRunner } from './long-runner.ts'
-import { HAPPENING, type Letter, type Message, type Place, type World } from './world.ts'
+import type { FaultKind } from './fault-kinds.ts'
+import type { LongTaskRunner } from './long-task-runner.ts'
+import { correctResult, isComputing, resultOf, taskDuration } from './task-results.ts'
+import { type Envelope, EVENT_KINDS, type Message, type NodeIndex, type World } from './world.ts'
 
 type Admitted = GovernorState['verdict']['admitted']
 
-/** Most that a task may take, as its campaign says. */
+/** The time limit that campaigns set for a task. */
 export function timeLimit({ longTasks }: World): Milliseconds {
   return longTasks === undefined ? 600_000 : 3 * longTasks.cpuTime
 }
-/** Five times the product's. It is news only where a machine fell silent. */
+/** Five times the real interval, to save events. Heartbeats matter only when a machine goes silent. */
 export const HEARTBEAT: Milliseconds = 5000
-/** Into a task, when a crasher's machine goes down. */
+/** Time into a task at which a crasher's machine goes down. */
 const CRASH_AFTER: Milliseconds = 40
 const FUEL = 1_000_000n as Fuel
 const MODULE = digestOf(utf8('module'))
 const { slots, queue, held, heldBytes, share, leaseSlack, retention, queueTimeout } = resolveWorkerInit({})
 const WORKER = { slots, queue, held, heldBytes, share, leaseSlack, retention, queueTimeout }
 
-/** A task that runs. */
-export interface Run {
+/** A running task. */
+export interface RunningTask {
   readonly lease: LeaseId
-  /** Infinite while it stands still. */
+  /** When the task finishes. Infinite while it is frozen. */
   ends: Milliseconds
-  /** What was left when it began to stand still; 0 while it does not. */
+  /** The remaining time while the task is frozen, otherwise 0. */
   left: Milliseconds
 }
 
-/** What the machine's owner allows. */
+/** The interface through which a worker reaches its volunteer's consent and governor. */
 export interface Owner {
   readonly id: NodeId
   readonly fault: FaultKind | null
-  /** Null where tasks take minutes. */
-  readonly longRunner: LongRunner | null
+  /** Null unless long tasks are simulated. */
+  readonly longRunner: LongTaskRunner | null
   now(): Timestamp
   readonly admitted: Admitted
-  /** The consent under which work may be done now. */
+  /** The live consent, or null if there is none. */
   openConsent(): { readonly token: string; readonly expires: Timestamp } | null
-  /** Null when the consent's door is open for what is cited, else why not. */
+  /** The error code with which the cited consent refuses work, or null if it allows it. */
   refusal(consent: string): string | null
-  /** A task began or ended. */
+  /** Reports that a task started or stopped. */
   runs(running: 0 | 1): void
-  /** A task began, or its answer is there. */
+  /** Reports that a replica started or produced its result. */
   computes(campaign: CampaignId, what: 'begun' | 'done'): void
-  /** A wrong answer was given. */
+  /** Reports a wrong result. */
   lied(campaign: CampaignId, answer: Digest): void
 }
 
-/** The product's worker on one machine. Its answers are numbers, and take the time that real ones would. */
-export class Workplace {
+/**
+ * The real worker state machine on one virtual machine. Tasks are not run: results are numbers that take a realistic
+ * time.
+ */
+export class SimulatedWorker {
   readonly #world: World
   readonly #owner: Owner
-  readonly #place: Place
-  readonly #requester: Place
+  readonly #nodeIndex: NodeIndex
+  readonly #requester: NodeIndex
   readonly #requesterId: NodeId
   #state: WorkerState = initialWorker(WORKER)
-  #run: Run | null = null
+  #run: RunningTask | null = null
   readonly #held = new Map<LeaseId, { readonly output: Digest; readonly claim: Digest }>()
   /** Checkpoints that came with assignments. */
   readonly #offered = new Map<LeaseId, ReportedCheckpoint>()
   #answers = 0
-  /** Names the next heartbeat; null when none is due. */
+  /** Identifies the next scheduled heartbeat; null if there is none. */
   #nextBeat: object | null = null
 
-  constructor(world: World, owner: Owner, place: Place, requester: Place) {
+  constructor(world: World, owner: Owner, nodeIndex: NodeIndex, requester: NodeIndex) {
     this.#world = world
     this.#owner = owner
-    this.#place = place
+    this.#nodeIndex = nodeIndex
     this.#requester = requester
     this.#requesterId = `n${requester}` as NodeId
   }
@@ -103,38 +106,38 @@ export class Workplace {
     return this.#run !== null
   }
 
-  receive(letter: Letter): void {
-    const { message } = letter
+  receive(envelope: Envelope): void {
+    const { message } = envelope
     const [now, from] = [this.#owner.now(), this.#requesterId]
     if (message.type === 'campaign') this.#announced(message)
-    else if (message.type === 'assign') this.#assigned(letter, message)
-    else if (message.type === 'fetch') this.#world.answer(letter, { ...message, type: 'chunk' })
-    else if (message.type === 'reveal') this.#reveal(letter, message)
+    else if (message.type === 'assign') this.#assigned(envelope, message)
+    else if (message.type === 'fetch') this.#world.answer(envelope, { ...message, type: 'chunk' })
+    else if (message.type === 'reveal') this.#reveal(envelope, message)
     else if (message.type === 'drop') this.#step({ type: 'dropped', now, from, leases: message.leases })
     else if (message.type === 'settle') {
       const { campaign, settlements } = message
       this.#step({ type: 'settled', now, from, campaign, settlements: [...settlements] })
       const leases = settlements.map(({ lease }) => lease)
-      this.#world.answer(letter, { type: 'settled', campaign, leases })
+      this.#world.answer(envelope, { type: 'settled', campaign, leases })
     }
   }
 
-  /** What was told of a lease did not arrive. */
+  /** Resends a commitment or failure report that did not arrive. */
   returned(message: Message & { type: 'commit' | 'failure' }, since: Milliseconds): void {
-    if (message.type === 'failure' || this.#held.has(message.lease)) this.#tell(message, since)
+    if (message.type === 'failure' || this.#held.has(message.lease)) this.#send(message, since)
   }
 
-  computed(run: Run): void {
-    // It ended, stands still, or stood still meanwhile.
+  computed(run: RunningTask): void {
+    // The task has ended, or a freeze has postponed its end.
     if (this.#run !== run || this.#world.now < run.ends) return
     const { lease } = run
     const { task, campaign } = this.#state.leases.get(lease) ?? {}
     if (task === undefined || campaign === undefined) return
     if (!this.#isComplete(run, campaign)) return
     const { fault, id } = this.#owner
-    const output = answerOf(fault, id, task, this.#answers++)
+    const output = resultOf(fault, id, task, this.#answers++)
     this.#owner.computes(campaign, 'done')
-    const input = rightAnswer(task)
+    const input = correctResult(task)
     if (output !== input) this.#owner.lied(campaign, output)
     const claim = claimDigest({ module: MODULE, input, output, trap: null, fuel: FUEL })
     this.#held.set(lease, { output, claim })
@@ -142,7 +145,7 @@ export class Workplace {
     this.#step({ type: 'computed', now: this.#owner.now(), lease, outputBytes: 8, fuel: FUEL })
   }
 
-  /** After a restart: takes up the leases that have a checkpoint. */
+  /** Resumes the leases that have a checkpoint, after a restart. */
   resume(leases: readonly WorkerLease[]): void {
     for (const { id: lease, campaign, consent, deadline, task } of leases) {
       const offered = [{ lease, task, expiresIn: timeLimit(this.#world) }]
@@ -158,21 +161,21 @@ export class Workplace {
   }
 
   /** A long task reports at each stop, and continues unless it has reached its end. */
-  #isComplete(run: Run, campaign: CampaignId): boolean {
+  #isComplete(run: RunningTask, campaign: CampaignId): boolean {
     const { longRunner, fault } = this.#owner
     if (longRunner === null || !isComputing(fault)) return true
     const { report: reached, next } = longRunner.advance()
     const isSaved = next !== null && this.#world.longTasks?.checkpoints === 'on'
-    this.#tell({ type: 'progress', campaign, lease: run.lease, reached, isSaved })
+    this.#send({ type: 'progress', campaign, lease: run.lease, reached, isSaved })
     if (next === null) return true
     run.ends = this.#world.now + next
-    this.#world.later(next, HAPPENING.computed, this.#place, run)
+    this.#world.schedule(next, EVENT_KINDS.computed, this.#nodeIndex, run)
     return false
   }
 
-  /** Says what is held, and ends what is over. */
+  /** Sends heartbeats and expires leases. */
   beat(beat: object): void {
-    // From before it slept.
+    // Ignore a heartbeat that was scheduled before the machine slept.
     if (beat !== this.#nextBeat) return
     this.#nextBeat = null
     const now = this.#owner.now()
@@ -181,8 +184,8 @@ export class Workplace {
     this.#step({ type: 'sweep', now })
     if (this.#owner.fault !== 'silent') {
       const frozen = isFrozen ? this.#run?.lease : undefined
-      this.#sayHeld('heartbeat', (lease) => lease !== frozen)
-      if (frozen !== undefined) this.#sayHeld('frozen', (lease) => lease === frozen)
+      this.#sendHeartbeats('heartbeat', (lease) => lease !== frozen)
+      if (frozen !== undefined) this.#sendHeartbeats('frozen', (lease) => lease === frozen)
     }
     this.#keepBeating()
   }
@@ -194,7 +197,7 @@ export class Workplace {
     if (leases.length > 0) this.#endConsent(leases, NOT_NOW)
   }
 
-  /** Nothing under these tokens may go on or leave. */
+  /** Ends all leases under these consent tokens, including finished ones. */
   kill(tokens: readonly string[], code: string): void {
     const ended = [...this.#state.leases.values()].filter(({ consent }) => tokens.includes(consent))
     if (ended.length > 0)
@@ -218,30 +221,30 @@ export class Workplace {
   #keepBeating(): void {
     if (this.#nextBeat !== null || this.#state.leases.size === 0) return
     this.#nextBeat = {}
-    this.#world.later(HEARTBEAT, HAPPENING.beat, this.#place, this.#nextBeat)
+    this.#world.schedule(HEARTBEAT, EVENT_KINDS.beat, this.#nodeIndex, this.#nextBeat)
   }
 
-  #tell(message: Message, since?: Milliseconds): void {
-    this.#world.send(this.#place, this.#requester, message, since)
+  #send(message: Message, since?: Milliseconds): void {
+    this.#world.send(this.#nodeIndex, this.#requester, message, since)
   }
 
   #step(event: WorkerEvent): readonly WorkerEffect[] {
     const { effects } = stepWorker(this.#state, event)
-    for (const effect of effects) this.#carryOut(effect)
+    for (const effect of effects) this.#execute(effect)
     return effects
   }
 
-  #carryOut(effect: WorkerEffect): void {
+  #execute(effect: WorkerEffect): void {
     if (effect.type === 'start') this.#begin(effect.lease)
     else if (effect.type === 'commit') {
       const { lease, campaign } = effect
       const claim = this.#held.get(lease)?.claim
       if (claim === undefined) return
       const hash = commitmentOf(claim, fromHex(lease + lease), this.#owner.id, lease)
-      this.#tell({ type: 'commit', campaign, lease, hash })
+      this.#send({ type: 'commit', campaign, lease, hash })
     } else if (effect.type === 'report') {
       const { lease, campaign, code } = effect
-      this.#tell({ type: 'failure', campaign, lease, code })
+      this.#send({ type: 'failure', campaign, lease, code })
     } else if (effect.type === 'forget') {
       this.#held.delete(effect.lease)
       this.#offered.delete(effect.lease)
@@ -259,17 +262,17 @@ export class Workplace {
     const about = { campaign, requester: this.#requesterId, deadline, consent: open?.token ?? null } as const
     const effects = this.#step({ type: 'announced', now: this.#owner.now(), ...about, capable: 'capable' })
     if (open === null || effects.every(({ type }) => type !== 'offer')) return
-    this.#tell({ type: 'offer', campaign, consent: open.token, expires: open.expires })
+    this.#send({ type: 'offer', campaign, consent: open.token, expires: open.expires })
   }
 
-  #assigned(letter: Letter, message: Message & { type: 'assign' }): void {
+  #assigned(envelope: Envelope, message: Message & { type: 'assign' }): void {
     const { campaign } = message
     const refusals = this.#take(message)
-    this.#world.answer(letter, refusals.length === 0 ? null : { type: 'refusals', campaign, refusals })
+    this.#world.answer(envelope, refusals.length === 0 ? null : { type: 'refusals', campaign, refusals })
     this.#keepBeating()
   }
 
-  /** @returns the leases that it refuses */
+  /** Accepts an assignment, and returns the leases that are refused. */
   #take({
     campaign,
     consent,
@@ -301,24 +304,24 @@ export class Workplace {
   }
 
   #begin(lease: LeaseId): void {
-    const { now, chance } = this.#world
+    const { now, random } = this.#world
     const { longRunner, fault } = this.#owner
     const takes =
       longRunner !== null && isComputing(fault)
         ? longRunner.begin(this.#state.leases.get(lease) as WorkerLease, this.#offered.get(lease))
-        : timeFor(fault, chance)
-    const run: Run = { lease, ends: now + takes, left: 0 }
+        : taskDuration(fault, random)
+    const run: RunningTask = { lease, ends: now + takes, left: 0 }
     this.#run = run
     this.#step({ type: 'started', now: this.#owner.now(), lease })
     this.#owner.runs(1)
     const { campaign } = this.#state.leases.get(lease) ?? {}
     if (campaign !== undefined) this.#owner.computes(campaign, 'begun')
-    if (this.#owner.fault === 'crasher' && chance.below(2) === 0)
-      this.#world.later(CRASH_AFTER, HAPPENING.crash, this.#place, run)
-    if (Number.isFinite(takes)) this.#world.later(takes, HAPPENING.computed, this.#place, run)
+    if (this.#owner.fault === 'crasher' && random.below(2) === 0)
+      this.#world.schedule(CRASH_AFTER, EVENT_KINDS.crash, this.#nodeIndex, run)
+    if (Number.isFinite(takes)) this.#world.schedule(takes, EVENT_KINDS.computed, this.#nodeIndex, run)
   }
 
-  isCurrent(run: Run): boolean {
+  isCurrent(run: RunningTask): boolean {
     return this.#run === run
   }
 
@@ -331,7 +334,7 @@ export class Workplace {
     this.#step({ type: 'consent-ended', now: this.#owner.now(), leases, code })
   }
 
-  #reveal(letter: Letter, { campaign, leases }: Message & { type: 'reveal' }): void {
+  #reveal(envelope: Envelope, { campaign, leases }: Message & { type: 'reveal' }): void {
     const { id } = this.#owner
     const now = this.#owner.now()
     const effects = this.#step({ type: 'reveal-asked', now, from: this.#requesterId, campaign, leases })
@@ -343,29 +346,29 @@ export class Workplace {
       return [{ lease, vote, claim: held.claim, nonce: lease + lease }]
     })
     const lost = (asked?.unknown ?? []).map((lease) => ({ lease, code: 'unknown-to-worker' }))
-    // A signed document is named by who signed it.
+    // In the simulation, a signed document is represented by its signer's id.
     this.#step({
       type: 'shown',
       now,
       leases: reveals.map(({ lease }) => lease),
       document: id as string as Digest,
     })
-    this.#world.answer(letter, { type: 'receipts', campaign, reveals, lost })
+    this.#world.answer(envelope, { type: 'receipts', campaign, reveals, lost })
   }
 
-  #sayHeld(type: 'heartbeat' | 'frozen', isMeant: (lease: LeaseId) => boolean): void {
+  #sendHeartbeats(type: 'heartbeat' | 'frozen', isMeant: (lease: LeaseId) => boolean): void {
     let campaign: CampaignId | undefined
     let leases: LeaseId[] = []
     for (const lease of this.#state.leases.values()) {
       if (!isMeant(lease.id)) continue
       if (campaign !== undefined && campaign !== lease.campaign) {
-        this.#tell({ type, campaign, leases })
+        this.#send({ type, campaign, leases })
         leases = []
       }
       campaign = lease.campaign
       leases.push(lease.id)
     }
-    if (campaign !== undefined) this.#tell({ type, campaign, leases })
+    if (campaign !== undefined) this.#send({ type, campaign, leases })
   }
 
   #freeze(): void {
@@ -379,7 +382,7 @@ export class Workplace {
     const run = this.#run
     if (run === null || run.left === 0) return
     run.ends = this.#world.now + run.left
-    this.#world.later(run.left, HAPPENING.computed, this.#place, run)
+    this.#world.schedule(run.left, EVENT_KINDS.computed, this.#nodeIndex, run)
     run.left = 0
   }
 }

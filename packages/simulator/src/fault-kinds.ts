@@ -1,0 +1,28 @@
+/** The ways in which a simulated node can misbehave, in real and virtual simulations. See docs/cli.md, "Simulation". */
+export const FAULT_KINDS = [
+  ...(['liar', 'copier', 'colluder', 'crasher', 'silent', 'slow'] as const),
+  ...(['turncoat', 'sneak', 'oscillator', 'conspirator', 'returner'] as const),
+] as const
+export type FaultKind = (typeof FAULT_KINDS)[number]
+/** The default faults: those that show from the first task on and need no new identity. */
+export const DEFAULT_FAULTS = FAULT_KINDS.slice(0, 6)
+
+/** Correct results before a node starts lying: three times the trust threshold, since some results are not checked. */
+const HONEST_RESULTS = 30
+/** A sneak lies once in this many results. An oscillator alternates between this many wrong and correct ones. */
+const LIE_PERIOD = 10
+
+/**
+ * Whether a node that first earns trust lies in its next result.
+ * @param before the number of results it has already returned
+ */
+export function liesAfterEarningTrust(fault: FaultKind | null, before: number): boolean {
+  if (before < HONEST_RESULTS) return false
+  // Pseudorandom, because a fixed interval could hit the same position in every campaign.
+  if (fault === 'sneak') return (Math.imul(before, 2_654_435_761) >>> 8) % LIE_PERIOD === 0
+  if (fault === 'oscillator') return Math.floor((before - HONEST_RESULTS) / LIE_PERIOD) % 2 === 0
+  return fault === 'turncoat' || fault === 'conspirator'
+}
+
+/** The extra time that a slow node takes for a task, in milliseconds. */
+export const SLOW_NODE_DELAY = 3000

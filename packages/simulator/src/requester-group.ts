@@ -1,0 +1,200 @@
+import type { Milliseconds } from '@askee/core'
+import type { FaultKind } from './fault-kinds.ts'
+import type { InvariantChecker } from './invariant-checker.ts'
+import type { EventLog } from './log.ts'
+import type { LongTasksInit } from './long-tasks.ts'
+import { drawRegion, type Network, REGIONS } from './network.ts'
+import { hasNoDailyCycle } from './owner-model.ts'
+import { EventQueue } from './queue.ts'
+import { SeededRandom } from './random.ts'
+import { Requester, type RequesterInit } from './requester.ts'
+import { messageBytes } from './traffic.ts'
+import { Volunteer } from './volunteer.ts'
+import {
+  type Envelope,
+  EVENT_KINDS,
+  type EventKind,
+  type Message,
+  type NodeIndex,
+  type World,
+} from './world.ts'
+
+/** Timeout of a request. */
+const TIMEOUT: Milliseconds = 5000
+/** Time until a sender notices that the recipient is offline. */
+const UNREACHABLE: Milliseconds = 1000
+/** Maximum clock offset. One clock in ten is wrong. */
+const MAX_CLOCK_OFFSET: Milliseconds = 120_000
+/** Mean interval between kills of a requester that has a journal. */
+const KILL_EVERY: Milliseconds = 900_000
+/** Mean interval between revocations by one volunteer. */
+const REVOKE_EVERY: Milliseconds = 144_000_000
+/** The fraction of volunteers in the mass revocation, and the period in which they revoke. */
+const MASS_REVOCATION_SHARE = 0.05
+const MASS_REVOCATION_PERIOD: Milliseconds = 10_000
+/** Messages whose loss is not reported to the sender, because the next one of the same type supersedes them. */
+const UNANSWERED: ReadonlySet<Message['type']> = new Set([
+  'campaign',
+  'closed',
+  'heartbeat',
+  'frozen',
+  'offer',
+  'progress',
+])
+
+export interface RequesterGroupInit extends Pick<RequesterInit, 'f' | 'assurance' | 'tasksEach' | 'journal'> {
+  /** Index of the first volunteer. The other volunteers and the requester follow it. */
+  readonly first: NodeIndex
+  /** How each volunteer misbehaves; null for honest ones. */
+  readonly faults: readonly (FaultKind | null)[]
+  readonly seed: number
+  /** When fault injection stops, and when the mass revocation starts. */
+  readonly faultsEnd: Milliseconds
+  readonly massRevocationAt: Milliseconds
+}
+
+/** The state that all groups share. */
+export interface SharedState {
+  readonly network: Network
+  readonly checker: InvariantChecker
+  readonly log: EventLog
+  readonly longTasks?: LongTasksInit | undefined
+}
+
+/** A requester and the volunteers that consented to help it. Each group has its own event queue, for cache locality. */
+export class RequesterGroup implements World {
+  now: Milliseconds = 0
+  readonly random: SeededRandom
+  readonly faultsEnd: Milliseconds
+  readonly longTasks: LongTasksInit | undefined
+  readonly volunteers: readonly Volunteer[]
+  readonly requester: Requester
+  readonly #first: NodeIndex
+  readonly #shared: SharedState
+  readonly #queue = new EventQueue()
+
+  constructor(
+    shared: SharedState,
+    { first, faults, seed, faultsEnd, massRevocationAt, ...init }: RequesterGroupInit,
+  ) {
+    const random = new SeededRandom(seed)
+    const { checker } = shared
+    this.#shared = shared
+    this.#first = first
+    this.random = random
+    this.faultsEnd = faultsEnd
+    this.longTasks = shared.longTasks
+    const requester = first + faults.length
+    this.volunteers = faults.map((fault, i) => {
+      const region = drawRegion(random)
+      const nodeIndex = first + i
+      const zone = hasNoDailyCycle(nodeIndex) ? null : (REGIONS[region]?.zone ?? 0)
+      const ahead = random.below(10) > 0 ? 0 : (2 * random.unit() - 1) * MAX_CLOCK_OFFSET
+      return new Volunteer(this, checker, { nodeIndex, requester, region, zone, fault, ahead })
+    })
+    const volunteers = faults.map((_, i) => first + i)
+    const region = drawRegion(random)
+    this.requester = new Requester(this, checker, { ...init, nodeIndex: requester, region, volunteers })
+    for (const node of [...this.volunteers, this.requester]) node.begin()
+    for (const { nodeIndex } of this.volunteers) {
+      if (random.happens(MASS_REVOCATION_SHARE))
+        this.schedule(
+          massRevocationAt + random.unit() * MASS_REVOCATION_PERIOD,
+          EVENT_KINDS.consent,
+          nodeIndex,
+          'revoked',
+        )
+    }
+    if (init.journal === 'kept') this.#killLater()
+    this.#revokeLater()
+  }
+
+  /** Processes all events that are due by `until`. */
+  run(until: Milliseconds): void {
+    const { log } = this.#shared
+    while (this.#queue.next(until)) {
+      const { at, kind, subject, detail } = this.#queue
+      this.now = at
+      log.add(at, kind, subject, detail)
+      this.#dispatch(kind as EventKind, subject, detail)
+    }
+    this.now = until
+  }
+
+  schedule(after: Milliseconds, event: EventKind, nodeIndex: NodeIndex, detail?: unknown): void {
+    this.#queue.add(this.now + after, event, nodeIndex, detail)
+  }
+
+  send(from: NodeIndex, to: NodeIndex, message: Message, since = this.now): void {
+    const bytes = messageBytes(message)
+    // Every request has a response, usually just an acknowledgement.
+    if (bytes > 0) this.#shared.checker.counters.messages += 2
+    this.#shared.checker.counters.bytes += bytes
+    this.#post({ from, to, message, since })
+  }
+
+  answer(request: Envelope, message: Message | null): void {
+    const { from: to, to: from } = request
+    if (message !== null) {
+      this.#shared.checker.counters.bytes += messageBytes(message)
+      this.#post({ from, to, message, since: this.now, request })
+    } else if (this.#delay(from, to) === null) this.#fail(request, TIMEOUT)
+  }
+
+  #post(envelope: Envelope): void {
+    const { from, to } = envelope
+    const delay = this.#delay(from, to)
+    if (delay === null) this.#fail(envelope, TIMEOUT)
+    else {
+      this.schedule(delay, EVENT_KINDS.arrived, to, envelope)
+      if (this.#shared.network.isDuplicated(this.now, this.random))
+        this.schedule(delay + this.random.wait(delay), EVENT_KINDS.arrived, to, envelope)
+    }
+  }
+
+  /** Schedules the failure of a request at its sender. */
+  #fail(envelope: Envelope, after: Milliseconds): void {
+    const asked = envelope.request ?? envelope
+    if (!UNANSWERED.has(asked.message.type)) this.schedule(after, EVENT_KINDS.returned, asked.from, asked)
+  }
+
+  #delay(from: NodeIndex, to: NodeIndex): Milliseconds | null {
+    const { network } = this.#shared
+    return network.delay(this.#node(from).region, this.#node(to).region, this.now, this.random)
+  }
+
+  #node(nodeIndex: NodeIndex): Volunteer | Requester {
+    return this.volunteers[nodeIndex - this.#first] ?? this.requester
+  }
+
+  #dispatch(kind: EventKind, nodeIndex: NodeIndex, detail: unknown): void {
+    const node = this.#node(nodeIndex)
+    if (kind === EVENT_KINDS.kill) this.#kill()
+    else if (kind === EVENT_KINDS.revocation) this.#revoke()
+    else if (kind === EVENT_KINDS.returned) node.returned(detail as Envelope)
+    else if (kind !== EVENT_KINDS.arrived) node.handleEvent(kind, detail)
+    else if (node.isOn) node.receive(detail as Envelope)
+    else this.#fail(detail as Envelope, UNREACHABLE)
+  }
+
+  #killLater(): void {
+    this.schedule(this.random.wait(KILL_EVERY), EVENT_KINDS.kill, this.requester.nodeIndex)
+  }
+
+  #kill(): void {
+    if (this.now >= this.faultsEnd) return
+    this.requester.crash()
+    this.#killLater()
+  }
+
+  #revokeLater(): void {
+    const wait = this.random.wait(REVOKE_EVERY / this.volunteers.length)
+    this.schedule(wait, EVENT_KINDS.revocation, this.requester.nodeIndex)
+  }
+
+  #revoke(): void {
+    if (this.now >= this.faultsEnd) return
+    this.volunteers[this.random.below(this.volunteers.length)]?.revoke()
+    this.#revokeLater()
+  }
+}

@@ -1,0 +1,41 @@
+import type { Digest, Milliseconds, NodeId } from '@askee/core'
+import { type FaultKind, liesAfterEarningTrust, SLOW_NODE_DELAY } from './fault-kinds.ts'
+import type { SeededRandom } from './random.ts'
+
+/** Median duration of a task on an honest machine. */
+const TASK: Milliseconds = 120_000
+const TASK_SPREAD = 0.4
+/** Inventing a result takes almost no time. A copier gives up on stealing one after a second. */
+const INVENTING: Milliseconds = 5
+const STEALING: Milliseconds = 1000
+
+const INVENTORS: ReadonlySet<FaultKind | null> = new Set(['liar', 'copier', 'colluder'])
+
+/** The correct result of a task is its index. */
+export function correctResult(task: number): Digest {
+  return `${task}` as Digest
+}
+
+/** Whether a node with this fault really computes its tasks. */
+export function isComputing(fault: FaultKind | null): boolean {
+  return fault !== 'silent' && !INVENTORS.has(fault)
+}
+
+/** Time until the node has a result. Infinite if it never does. */
+export function taskDuration(fault: FaultKind | null, random: SeededRandom): Milliseconds {
+  if (fault === 'silent') return Number.POSITIVE_INFINITY
+  if (fault === 'copier') return STEALING
+  if (fault === 'liar' || fault === 'colluder') return INVENTING
+  return random.logNormal(TASK, TASK_SPREAD) + (fault === 'slow' ? SLOW_NODE_DELAY : 0)
+}
+
+/**
+ * The result that a node with this fault returns.
+ * @param before the number of results it has already returned
+ */
+export function resultOf(fault: FaultKind | null, node: NodeId, task: number, before: number): Digest {
+  const right = correctResult(task)
+  if (!INVENTORS.has(fault) && !liesAfterEarningTrust(fault, before)) return right
+  const isTogether = fault === 'colluder' || fault === 'conspirator'
+  return (isTogether ? `not ${right}` : `${right} by ${node}`) as Digest
+}
