@@ -1,15 +1,15 @@
 import { cases } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { expectedTime } from '../src/simulate/day/expected.ts'
+import { allowedWorkTime } from '../src/simulate/day/expected.ts'
 import { formatDay } from '../src/simulate/day/report.ts'
 import { simulateDay } from '../src/simulate/day/scenario.ts'
-import { DAY, dayOf, HOUR, RULES } from '../src/simulate/day/script.ts'
+import { DAY, generateDay, HOUR, RULES } from '../src/simulate/day/script.ts'
 
 const report = simulateDay(1)
 
-describe("a person's day", () => {
-  it('GOV-1 GOV-3 is computed as long as its script and the rules allow, whatever the day and the limits', () => {
+describe('the day scenario', () => {
+  it('GOV-1 GOV-3 computes for as long as the script and the rules allow, for any day and limits', () => {
     const rules = fc.record({
       awayAfter: fc.constantFrom(1, 10, 45),
       processor: fc.constantFrom(null, 20),
@@ -27,9 +27,9 @@ describe("a person's day", () => {
     )
   })
 
-  it('GOV-4 gives a state and its reasons for every moment, each objection at its time', () => {
+  it('GOV-4 reports a state and its reasons for every moment, with each blocking rule at the right time', () => {
     const { intervals } = report
-    const { midnight, works, unplugged, hot, game } = dayOf(1)
+    const { midnight, works, unplugged, hot, game } = generateDay(1)
     expect([intervals[0]?.from, intervals.at(-1)?.to]).toEqual([midnight, midnight + DAY])
     expect(intervals.every(({ from }, index) => index === 0 || intervals[index - 1]?.to === from)).toBe(true)
     const reasonsAt = (at: number): readonly string[] =>
@@ -41,7 +41,7 @@ describe("a person's day", () => {
     expect(reasonsAt(game.to - 60_000)).toEqual(['rules/program'])
   })
 
-  it('GOV-3 is counted by hand too', () => {
+  it('GOV-3 matches a manually calculated expected time', () => {
     const at = (hour: number): number => hour * HOUR
     const day = {
       midnight: 0,
@@ -55,10 +55,10 @@ describe("a person's day", () => {
       hot: { from: at(12.5), to: at(13.5) },
     } as const
     // 0-8, 12:10-12:30, 17:10-18:30 (the battery is at 30 %), 23:01-24.
-    expect(expectedTime(day, RULES) / 60_000).toBeCloseTo(480 + 20 + 80 + 59)
+    expect(allowedWorkTime(day, RULES) / 60_000).toBeCloseTo(480 + 20 + 80 + 59)
   })
 
-  it('CLI-1 says loudly when governor and script do not agree', () => {
+  it('CLI-1 reports clearly when the governor and the script disagree', () => {
     expect(formatDay(report)).toMatch(/\ncomputes +█{16}.*\nin use .*\n/)
     expect(formatDay(report)).toMatch(/They agree\.$/)
     expect(formatDay({ ...report, passed: false })).toMatch(/They do NOT agree\.$/)

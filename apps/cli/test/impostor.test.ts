@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { formatImpostors } from '../src/simulate/impostor/report.ts'
 import { simulateImpostors } from '../src/simulate/impostor/scenario.ts'
 
-describe('impostors', () => {
-  it('BEH-4 BEH-5 are noticed, each kind of them, and right partners are left alone', async () => {
+describe('the impostor scenario', () => {
+  it('BEH-4 BEH-5 detects every kind of impostor without false alarms for genuine partners', async () => {
     const report = await simulateImpostors({ seed: 3, trials: cases(8, 20), messages: cases(5000, 30_000) })
     expect(report).toMatchObject({ passed: true, falseAlarms: 0 })
     const median = Object.fromEntries(report.attackers.map((one) => [one.kind, one.medianMessages]))
@@ -14,7 +14,7 @@ describe('impostors', () => {
     expect(formatImpostors(report)).toMatch(/^has the identity key +(8|20) of \1 +6$/m)
   })
 
-  it('BEH-5 are the same ones for the same seed', async () => {
+  it('BEH-5 gives the same report for the same seed', async () => {
     const run = () => simulateImpostors({ seed: 4, trials: 1, messages: 100 })
     expect(await run()).toEqual(await run())
   })

@@ -26,7 +26,7 @@ describe('options of the simulation', () => {
     expect(simulationOptions(given, known, limits).workloads).toEqual(known)
   })
 
-  it('SIM-1 gives nodes engines in turn where they must differ', () => {
+  it('SIM-1 alternates the engines of nodes when they must differ', () => {
     const of = (engines: 'any' | 'diverse'): string[] => {
       const options = simulationOptions({ ...given, engines }, known, limits)
       return [0, 1, 2, 3].map((node) => executorOfNode(options, node))
@@ -35,7 +35,7 @@ describe('options of the simulation', () => {
     expect(of('diverse')).toEqual(['native', 'v8', 'native', 'v8'])
   })
 
-  it('SIM-1 refuses what contradicts itself', () => {
+  it('SIM-1 rejects conflicting options', () => {
     const contradictions: Parameters<typeof simulationOptions>[0][] = [
       { ...given, faulty: 8 },
       { ...given, nodes: 2, f: 2 },
@@ -49,7 +49,7 @@ describe('options of the simulation', () => {
       expect(codeOf(() => simulationOptions(options, known, limits))).toBe('cli/usage')
   })
 
-  it('SIM-2 counts faulty nodes in per cent, and leaves real agents below a number that a machine can hold', () => {
+  it('SIM-2 accepts faulty nodes as a percentage, and caps the number of real agents', () => {
     const many = {
       ...given,
       nodes: 100_000,
@@ -64,7 +64,7 @@ describe('options of the simulation', () => {
     expect(simulationOptions({ ...given, faulty: { percent: 30 } }, known, limits).faulty).toBe(2)
   })
 
-  it('SIM-1 gives every fault asked for to some node', () => {
+  it('SIM-1 assigns every requested fault to some node', () => {
     for (const faulty of [1, 2, 3, 6, 9]) {
       const nodes = faultsByNode({ faulty, faults: FAULT_KINDS })
       expect(nodes).toHaveLength(faulty)
@@ -76,7 +76,7 @@ describe('options of the simulation', () => {
   })
 })
 
-it('SIM-1 warns when the honest nodes are too few to decide a task, and names enough nodes', () => {
+it('SIM-1 warns when too few nodes are honest to decide a task, and suggests a node count', () => {
   expect(shortageOf({ nodes: 7, faulty: 4, f: 4 })).toMatch(/5 equal answers, but only 3 of 7 .* --nodes 9/)
   expect(shortageOf({ nodes: 8, faulty: 4, f: 4 })).not.toBeNull()
   expect(shortageOf({ nodes: 9, faulty: 4, f: 4 })).toBeNull()

@@ -2,9 +2,9 @@ import { type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { chooseExecutor } from '@askee/sandbox'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { expect, it } from 'vitest'
-import { References } from '../src/simulate/reference.ts'
+import { ReferenceRunner } from '../src/simulate/reference.ts'
 
-it('SIM-1 a reference run ends although this machine has no time for it', async () => {
+it("SIM-1 a reference run is not ended by the task's time limit on a busy machine", async () => {
   const executor = chooseExecutor(
     { clock: systemClock, timers: systemTimers, logger: silentLogger },
     { policy: 'portable' },
@@ -13,7 +13,7 @@ it('SIM-1 a reference run ends although this machine has no time for it', async 
   const { moduleName, resources, plan } = WORKLOADS.get('primes') as Workload
   const [input] = plan('small').next().value as readonly Uint8Array[]
   const limits = { ...resources, fuel: resources.fuel as Fuel, wallTime: 1 }
-  const reference = new References(executor).of(await loadModule(moduleName), limits)
+  const reference = new ReferenceRunner(executor).of(await loadModule(moduleName), limits)
   expect(await reference.run([input as Uint8Array])).toMatchObject([{ trap: null }])
   await executor.stop()
 })

@@ -62,11 +62,11 @@ describe("the simulation's report", () => {
     expect(own.split('\n')[2]?.length).toBeLessThanOrEqual(WIDTH)
   })
 
-  it('CLI-1 speaks of an engine only where it voted', () => {
+  it('CLI-1 lists only the engines that voted', () => {
     expect(formatReport(reportOf())).not.toContain('v8')
   })
 
-  it('CLI-1 says under the table what is wrong, whole', () => {
+  it('CLI-1 prints problems in full below the table', () => {
     const text = formatReport(reportOf({ accepted: 236, undecided: 4, wrongAccepted: 1, actual: '7 words' }))
     expect(text).toMatch(/^✗ {2}softmax-regression +236\/240/m)
     expect(text).toContain('✗ softmax-regression: 4 tasks undecided')
@@ -81,7 +81,7 @@ describe("the simulation's report", () => {
     expect(formatReport(alone)).toContain('✗ softmax-regression: 240 accepted results from only one engine')
   })
 
-  it('CLI-1 says of each node how it behaved, what it earned and whether it was caught', () => {
+  it("CLI-1 shows each node's behavior, its credit and whether it was caught", () => {
     const text = formatReport({ ...reportOf(), faulty: 1, accused: [CHEAT] })
     expect(text).toMatch(/^…x{8} {2}honest +12345678901$/m)
     expect(text).toMatch(/^…y{8} {2}liar, colluder, silent +0 {2}proven wrong$/m)
@@ -89,7 +89,7 @@ describe("the simulation's report", () => {
     expect(formatReport({ ...reportOf(), honestAccused: 1 })).toContain('✗ 1 honest node outvoted')
   })
 
-  it('CLI-1 shows the output of a module of one’s own at length, and traps only where there are any', () => {
+  it("CLI-1 shows long outputs of a user's module, and a trap column only if a task trapped", () => {
     const output = Buffer.from(`mean ${'1'.repeat(60)}`).toString('hex')
     const right = { output, trap: null, fuel: '33574' }
     const own = { name: 'task.wasm', expected: null, actual: null }
@@ -104,7 +104,7 @@ describe("the simulation's report", () => {
     expect(trapped).toMatch(/^ +2 {2}undecided$/m)
   })
 
-  it('CLI-1 says what helps where tasks were undecided and no result is wrong', () => {
+  it('CLI-1 suggests a remedy when tasks are undecided but no result is wrong', () => {
     const text = formatReport(reportOf({ accepted: 236, undecided: 4, actual: null }))
     expect(text).toContain('Every accepted result is right, but not all tasks were decided in time.')
     expect(text).not.toContain('NOT sound')

@@ -26,8 +26,8 @@ function verdict(change: Partial<RevocationRound>, accused = 0): boolean {
   return judgeRevocations(setting, rounds, { lostLeases: {}, accused }).passed
 }
 
-describe('the verdict over revocations', () => {
-  it('CON-5 passes only what is within its limits, leaves nothing and blames nobody', () => {
+describe('the verdict of the revocation scenario', () => {
+  it('CON-5 passes only if the time limits are met, nothing is left and no node is accused', () => {
     expect(verdict({})).toBe(true)
     for (const change of [
       { killMs: 100 },
@@ -42,11 +42,11 @@ describe('the verdict over revocations', () => {
     expect(verdict({}, 1)).toBe(false)
   })
 
-  it('CON-5 is no pass when a look saw nothing before, for then it proves nothing', () => {
+  it('CON-5 fails if a probe found nothing before the revocation', () => {
     expect(verdict({ filesBefore: 0 })).toBe(false)
     expect(verdict({ processesBefore: 0 })).toBe(false)
     expect(verdict({ acceptedBefore: 3 })).toBe(false)
-    // Where the operating system has no list of processes the others remain.
+    // Without a process list, the other probes still decide.
     expect(verdict({ processesBefore: null, processesAfter: null })).toBe(true)
   })
 
@@ -60,7 +60,7 @@ describe('the verdict over revocations', () => {
     ])
   })
 
-  it('CON-5 counts the nearest rank: of fifty the 99th percentile is the largest', () => {
+  it('CON-5 uses nearest-rank quantiles, so the 99th percentile of fifty values is the largest', () => {
     const fifty = Array.from({ length: 50 }, (_, i) => i + 1)
     expect(quantiles(fifty)).toEqual({ p50: 25, p99: 50, max: 50 })
     const report = judgeRevocations({ nodes: 3, executor: 'native', load: 1, wallSeconds: 1 }, [ROUND], {

@@ -60,13 +60,13 @@ function report(run: Partial<WorkloadRun>, faulty: string[] = [], engines: Engin
 }
 
 describe('verdict of the simulation', () => {
-  it('SIM-1 is sound when everything was decided, and rightly', () => {
+  it('SIM-1 is sound when every task was decided correctly', () => {
     expect(isSound(report({}))).toBe(true)
     expect(report({}).workloads[0]).toMatchObject({ fuel: '5', accepted: 1, wrongAccepted: 0, undecided: 0 })
     expect(report({}).tasksPerSecond).toBe(0.5)
   })
 
-  it('SIM-1 counts votes by engine, and is unsound when one engine alone stands for a result of a diverse run', () => {
+  it('SIM-1 counts votes by engine, and is unsound if a result of a diverse run has only one engine', () => {
     const alone = { ...task(right), engines: { v8: 3 } }
     const run = { tasks: [task(right), alone, { ...alone, accepted: false }] }
     expect(report(run).workloads[0]).toMatchObject({ engines: { wasmtime: 2, v8: 4 }, singleEngine: 1 })
@@ -94,14 +94,14 @@ describe('verdict of the simulation', () => {
     expect(formatReport(unsound[0]!)).toContain('NOT sound')
   })
 
-  it('SIM-1 counts accusations of honest nodes, once a node, and adds up credit', () => {
+  it('SIM-1 counts each accused honest node once, and sums the credit', () => {
     const two = [campaign(['liar', 'honest'], { honest: '5' }), campaign(['liar'], { honest: '7' })]
     const judged = report({ campaigns: two }, ['liar'])
     expect(judged).toMatchObject({ accused: ['honest', 'liar'], honestAccused: 1, credit: { honest: '12' } })
     expect(isSound(judged)).toBe(false)
   })
 
-  it('M-2 tells apart what a mesh costs that knows its nodes by now', () => {
+  it('M-2 reports the replicas per task of the last quarter separately', () => {
     const tasks = [3, 3, 3, 2, 2, 2, 1, 1].map((replicas) => ({ ...task(right), replicas }))
     const judged = report({ tasks })
     expect(judged).toMatchObject({ replicasPerTask: 2.13, replicasAtEnd: 1 })
@@ -110,7 +110,7 @@ describe('verdict of the simulation', () => {
     )
   })
 
-  it('SIM-1 lists the results of a module of one’s own in order', () => {
+  it("SIM-1 lists the results of a user's module in order", () => {
     const { workloads } = report({ expected: null, actual: null, tasks: [task(right), task(wrong)] })
     expect(workloads[0]?.results).toEqual([
       { output: '01', trap: null, fuel: '5' },

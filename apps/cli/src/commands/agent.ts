@@ -225,6 +225,3 @@ export async function waitForStop(
   if (request === 'stop') lifeline?.destroy()
   return request
 }
-
-/** The former name, which `simulate/faults/main.ts` still imports. */
-export { waitForStop as untilTold }

@@ -8,24 +8,24 @@ import { ALONG_BYTES, SMALL_BYTES } from '../commands/inputs.ts'
 import type { Reference } from './reference.ts'
 import type { EndedTask, JudgedTask } from './verdict.ts'
 
-/** What is not decided by then is shown as undecided. On a slow or busy machine replicas wait long for one another. */
+/** The campaign deadline, in task time limits per round. It is generous because replicas queue on a busy machine. */
 const ROUNDS_OF_WALL_TIME = 20
-/** The same where more nodes are faulty than may be: some tasks are never decided then. */
+/** A shorter deadline when more than f nodes are faulty, because some tasks are then never decided. */
 const ROUNDS_BEYOND_BOUND = 4
-/** The most that a campaign may take. */
+/** Maximum duration of a campaign. */
 const LONGEST_MS = 48 * 3_600_000
 
-/** What the volunteers of the simulation agree to, and so what every campaign in it says. */
+/** The purpose that simulated volunteers consent to, and that every simulated campaign states. */
 export const SIMULATION_PURPOSE = 'local simulation of Askee'
 
 export interface RoundPlan {
   readonly kind: TaskKind
   readonly module: Uint8Array
-  /** Decides instead of votes, where the plan asks for nothing else. */
+  /** A checker module that replaces voting, if the plan is strict and allows any engine. */
   readonly checker: Uint8Array | null
   readonly limits: ExecutionLimits
   readonly f: number
-  /** How many nodes misbehave. */
+  /** Number of faulty nodes. */
   readonly faulty: number
   readonly engines: EnginePolicy
   readonly assurance: Assurance
@@ -36,11 +36,13 @@ export interface RoundPlan {
 export interface Round {
   readonly campaign: CampaignView
   readonly tasks: readonly EndedTask[]
-  /** Of each input; may take longer than the campaign. */
+  /** The reference result of each input. They may finish after the campaign. */
   readonly references: Promise<readonly TaskResult[]>
 }
 
-/** Sends one campaign with every input as often as there are rounds, and runs each once here. Waits for the campaign. */
+/**
+ * Submits one campaign with each input repeated `rounds` times, starts the reference runs, and waits for the campaign.
+ */
 export async function runRound(
   client: ControlClient,
   reference: Reference,
@@ -79,7 +81,7 @@ export async function runRound(
   })
   onSubmitted(id)
   const references = reference.run(inputs)
-  // Whoever judges the round hears of a failure.
+  // A failure is reported by `judgeRound`.
   references.catch(() => undefined)
   const campaign = await client.wait(id, signal)
   const tasks = campaign.tasks.map((task) => ({
@@ -91,7 +93,7 @@ export async function runRound(
   return { campaign, tasks, references }
 }
 
-/** Sets the tasks of a round beside their references. */
+/** Pairs each task of a round with its reference result. */
 export async function judgeRound({ tasks, references }: Round): Promise<JudgedTask[]> {
   const expected = await references
   return tasks.map((task, i) => {

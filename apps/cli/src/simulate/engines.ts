@@ -2,8 +2,8 @@ import { AskeeError, errorText, silentLogger, systemClock, systemTimers } from '
 import { chooseExecutor } from '@askee/sandbox'
 
 /**
- * Makes sure that nodes can have different engines here. V8 is always there: it runs this program.
- * @throws AskeeError `simulate/engines` when there is no other one
+ * Checks that this machine has a second engine besides V8, which is always available.
+ * @throws AskeeError `simulate/engines` if it does not
  */
 export async function assertTwoEngines(): Promise<void> {
   const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }

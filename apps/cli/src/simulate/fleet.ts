@@ -10,17 +10,17 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import type { FaultKind } from '@askee/simulator/faults'
 import { z } from 'zod'
 
-/** A process that has not answered by then never will; on a machine that others keep busy a start takes a minute. */
+/** Timeout for an agent to start. On a busy machine a start can take a minute. */
 const START_TIMEOUT_MS = 240_000
-/** Time given to stop by itself before it is killed. */
+/** Time for an agent to stop gracefully before it is killed. */
 const STOP_TIMEOUT_MS = 3_000
 
-/** Agents that start at once: more would all be late, the first as late as the last. */
-const STARTING_AT_ONCE = 2 * availableParallelism()
+/** Number of agents that start concurrently. More would only delay all of them. */
+const CONCURRENT_STARTS = 2 * availableParallelism()
 
-/** A crashed agent comes back after this long, each time later. */
+/** Initial and maximum delay before a crashed agent restarts. The delay doubles with each crash. */
 const FIRST_RESTART_MS = 100
-const LONGEST_RESTART_MS = 5_000
+const MAX_RESTART_MS = 5_000
 
 const AGENT = fileURLToPath(new URL('../../bin/askee.js', import.meta.url))
 const FAULTY_AGENT = fileURLToPath(new URL('../../bin/faulty-agent.js', import.meta.url))
@@ -34,12 +34,12 @@ export interface FleetAgent {
   readonly client: ControlClient
   /** Its data directory. */
   readonly directory: string
-  /** Of its first life. */
+  /** The id of its first process. */
   readonly pid: number
   readonly faults: readonly FaultKind[]
-  /** Times the process ended unasked. */
+  /** Number of unexpected exits. */
   crashes: number
-  /** All that it was known by, the first one too. */
+  /** Every node id that it has used, including the first. */
   readonly names: Set<string>
 }
 
@@ -49,13 +49,13 @@ export interface AgentPlan {
   readonly faults: readonly FaultKind[]
   readonly seed: number
   readonly executor: ExecutorPolicy
-  /** Of an agent on whose machine somebody may sit: its rules count. Default: nobody does. */
+  /** Set for an agent whose owner's rules apply. By default agents run unattended. */
   readonly attended?: { readonly slots: number }
-  /** It came back, and nobody can know that it was there before. */
+  /** Called when the agent restarts under a new identity. */
   readonly onRenamed?: (agent: FleetAgent) => Promise<void>
 }
 
-/** Real agents in processes of their own, in one temporary folder, gone when the fleet stops or this process dies. */
+/** Real agents in child processes that share a temporary folder. They end when the fleet stops or this process dies. */
 export class Fleet {
   readonly #directory: string
   readonly #children = new Map<string, ChildProcess>()
@@ -70,7 +70,7 @@ export class Fleet {
     return new Fleet(await mkdtemp(join(tmpdir(), 'askee-sim-')))
   }
 
-  /** Starts an agent; one that crashes later is started again with the same identity, as a person's machine would be. */
+  /** Starts an agent. If it crashes later, it is restarted with the same data directory. */
   async launch(plan: AgentPlan): Promise<FleetAgent> {
     if (this.#stopping) throw new AskeeError('simulate/start', 'the simulation has ended')
     const child = this.#spawn(plan)
@@ -91,18 +91,18 @@ export class Fleet {
     return agent
   }
 
-  /** Starts several, as many at once as this machine can, and gives them in order. */
+  /** Starts several agents with limited concurrency, and returns them in order. */
   async launchAll(plans: readonly AgentPlan[]): Promise<FleetAgent[]> {
     const agents: FleetAgent[] = []
     const waiting = plans.entries()
     const launchNext = async (): Promise<void> => {
       for (const [i, plan] of waiting) agents[i] = await this.launch(plan)
     }
-    await Promise.all(Array.from({ length: STARTING_AT_ONCE }, launchNext))
+    await Promise.all(Array.from({ length: CONCURRENT_STARTS }, launchNext))
     return agents
   }
 
-  /** Whether every agent that was not meant to crash is still in its first life. */
+  /** The total number of crashes of agents that have no injected faults. */
   honestCrashes(): number {
     return this.agents.filter((a) => a.faults.length === 0).reduce((sum, a) => sum + a.crashes, 0)
   }
@@ -128,7 +128,7 @@ export class Fleet {
             'local',
             '--no-mdns',
             ...(plan.attended === undefined ? ['--unattended'] : []),
-            // Many agents share this machine: each runs one task unless it is told otherwise.
+            // Many agents share this machine, so each runs one task by default.
             '--slots',
             String(plan.attended?.slots ?? 1),
             '--log-level',
@@ -150,19 +150,23 @@ export class Fleet {
       this.#children.delete(plan.name)
       if (this.#stopping) return
       agent.crashes++
-      const wait = Math.min(LONGEST_RESTART_MS, FIRST_RESTART_MS * 2 ** Math.min(agent.crashes, 8))
+      const wait = Math.min(MAX_RESTART_MS, FIRST_RESTART_MS * 2 ** Math.min(agent.crashes, 8))
       setTimeout(() => {
         if (this.#stopping) return
         const next = this.#spawn(plan)
         this.#keepAlive(plan, agent, next)
-        if (plan.onRenamed !== undefined) void greet(next, plan, agent)
+        if (plan.onRenamed !== undefined) void recordIdentity(next, plan, agent)
       }, wait)
     })
   }
 }
 
-/** Notes a new name. One that ends before it is ready has none. */
-async function greet(child: ChildProcess, { name, onRenamed }: AgentPlan, agent: FleetAgent): Promise<void> {
+/** Records the identity of a restarted agent if it is new. Does nothing if the agent exits before it is ready. */
+async function recordIdentity(
+  child: ChildProcess,
+  { name, onRenamed }: AgentPlan,
+  agent: FleetAgent,
+): Promise<void> {
   const ready = await firstLine(child, name).catch(() => undefined)
   if (ready === undefined || agent.names.has(ready.node)) return
   agent.names.add(ready.node)

@@ -1,24 +1,27 @@
 import type { Assurance, EnginePolicy } from '@askee/compute'
 import type { ExecutionLimits, ExecutorPolicy } from '@askee/sandbox'
-import { type FaultKind, USUAL_FAULTS } from '@askee/simulator/faults'
+import { DEFAULT_FAULTS, type FaultKind } from '@askee/simulator/faults'
 import { usageError } from '../exit.ts'
 
-/** A campaign's largest f (packages/compute, manifest). */
+/** The largest f that a manifest allows (see packages/compute). */
 export const MAX_F = 10
-/** Real agents, each with processes of its own. */
+/** Maximum number of real agents, each of which has its own processes. */
 const MAX_AGENTS = 64
 
-/** Nodes that misbehave: so many, or so much of a hundred. */
+/** The number of faulty nodes, as a count or a percentage. */
 export type Faulty = number | { readonly percent: number }
 
-/** @throws AskeeError `cli/usage` when there are not so many */
-export function faultyAmong(nodes: number, faulty: Faulty): number {
+/**
+ * Resolves the number of faulty nodes.
+ * @throws AskeeError `cli/usage` if it exceeds `nodes`
+ */
+export function faultyCount(nodes: number, faulty: Faulty): number {
   if (typeof faulty === 'object') return Math.round((nodes * faulty.percent) / 100)
   if (faulty > nodes) throw usageError(`--faulty ${faulty} is more than --nodes ${nodes}`)
   return faulty
 }
 
-/** Modules of the caller's own. */
+/** User-supplied modules to run instead of the built-in workloads. */
 export interface SimulatedModules {
   readonly files: readonly string[]
   readonly inputs: readonly string[]
@@ -27,7 +30,7 @@ export interface SimulatedModules {
 }
 
 export interface SimulationOptions {
-  /** Workers; the requester is one agent more. */
+  /** Number of workers. The requester is an additional agent. */
   readonly nodes: number
   readonly faulty: number
   readonly f: number
@@ -36,17 +39,17 @@ export interface SimulationOptions {
   readonly workloads: readonly string[]
   readonly modules?: SimulatedModules
   readonly seed: number
-  /** Of every agent, unless engines must differ, and of the reference. */
+  /** The executor of the reference runs, and of every agent unless engines must differ. */
   readonly executor: ExecutorPolicy
   readonly engines: EnginePolicy
   readonly assurance: Assurance
-  /** How often each input is computed, as so many tasks. */
+  /** Number of tasks per input. */
   readonly rounds: number
 }
 
 /**
- * Completes what the command line gave.
- * @throws AskeeError `cli/usage` when the parts contradict each other
+ * Validates the command-line options and fills in defaults.
+ * @throws AskeeError `cli/usage` if they conflict
  */
 export function simulationOptions(
   given: {
@@ -70,7 +73,7 @@ export function simulationOptions(
   const { nodes, seed } = given
   if (nodes > MAX_AGENTS)
     throw usageError(`--nodes ${nodes}: at most ${MAX_AGENTS} real agents; with --virtual there can be more`)
-  const faulty = faultyAmong(nodes, given.faulty)
+  const faulty = faultyCount(nodes, given.faulty)
   const f = given.f ?? Math.max(1, faulty)
   if (f > MAX_F)
     throw usageError(`f = ${f}: at most ${MAX_F} wrong answers per task can be tolerated; give --f`)
@@ -97,7 +100,7 @@ export function simulationOptions(
     nodes,
     faulty,
     f,
-    faults: given.faults ?? USUAL_FAULTS,
+    faults: given.faults ?? DEFAULT_FAULTS,
     workloads: given.module === undefined ? (given.workload ?? known) : [],
     ...(given.module === undefined
       ? {}
@@ -117,7 +120,10 @@ export function simulationOptions(
   }
 }
 
-/** A warning where the honest nodes alone cannot decide a task. Some faulty ones are right at times, so the run is not refused. */
+/**
+ * A warning if the honest nodes alone cannot decide a task. It is not an error, because some faulty nodes return
+ * correct results.
+ */
 export function shortageOf({
   nodes,
   faulty,
@@ -130,7 +136,7 @@ export function shortageOf({
   )
 }
 
-/** What a node runs its tasks on: wasmtime and V8 in turn where engines must differ. */
+/** The executor of a node. If engines must differ, nodes alternate between wasmtime and V8. */
 export function executorOfNode(
   { engines, executor }: Pick<SimulationOptions, 'engines' | 'executor'>,
   node: number,
@@ -140,8 +146,8 @@ export function executorOfNode(
 }
 
 /**
- * Which faults each faulty node has. With as many nodes as kinds or more, every node has one kind; with fewer, a node has
- * several and draws one for each task, so that every kind asked for takes part.
+ * Assigns fault kinds to the faulty nodes. With at least as many nodes as kinds, each node has one. With fewer, a node
+ * has several and picks one per task, so that every requested kind occurs.
  */
 export function faultsByNode(
   options: Pick<SimulationOptions, 'faulty' | 'faults'>,

@@ -12,7 +12,7 @@ interface Row {
   mark: ' ' | '✓' | '✗'
 }
 
-/** Live progress on standard error: bars where a terminal can redraw, a line now and then where it cannot. */
+/** Live progress on standard error: bars on a terminal, and periodic lines otherwise. */
 export class Progress {
   readonly #rows = new Map<string, Row>()
   readonly #workloadOf = new Map<string, string>()
@@ -38,7 +38,7 @@ export class Progress {
     if (!this.#fancy) process.stderr.write(`${text}\n`)
   }
 
-  /** A campaign of a workload was sent; events that overtook this call are counted now. */
+  /** Registers a submitted campaign, and counts the events that arrived before this call. */
   campaign(id: string, workload: string, tasks: number): void {
     this.#workloadOf.set(id, workload)
     const row = this.#rows.get(workload)
@@ -55,7 +55,7 @@ export class Progress {
     const row = this.#rows.get(workload)
     if (event.type === 'accepted' && row !== undefined) {
       row.accepted++
-      // Who watches for the first time waits for this.
+      // Show the first result at once, because a new user is waiting for it.
       if (!this.#hasResult) this.#draw()
       this.#hasResult = true
     }

@@ -3,23 +3,23 @@ import { AskeeError } from '@askee/core'
 import type { ExecutionLimits, Executor, TaskResult } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 
-/** All are this process's own. */
+/** All reference runs are local, so they may share a process. */
 const SERIES = 'references'
-/** Fuel ends every run. How long that takes beside a whole simulation, whose tasks give way to all others, says nothing of the module. */
+/** Effectively no time limit. Fuel ends every run, and time says little while a whole simulation shares the machine. */
 const WALL_MS = 24 * 3_600_000
 
-/** Runs tasks here, alone, through the same executor: what an undisturbed machine answers. */
+/** Runs tasks locally through the same executor, to get the expected results. */
 export interface Reference {
   run(inputs: readonly Uint8Array[]): Promise<readonly TaskResult[]>
 }
 
-/** Runs few at once: the volunteers of the simulation work on the same processors, and their results are waited for. */
-export class References {
+/** Creates reference runners. Concurrency is limited because the simulated volunteers use the same CPUs. */
+export class ReferenceRunner {
   readonly #executor: Executor
   readonly #waiting: (() => void)[] = []
   #free = availableParallelism()
 
-  /** @param executor started before the first run */
+  /** @param executor must be started before the first run */
   constructor(executor: Executor) {
     this.#executor = executor
   }
@@ -36,13 +36,13 @@ export class References {
     return {
       run: async (inputs) => {
         const results: TaskResult[] = []
-        for (const input of inputs) results.push(await this.#inTurn(() => runOne(input)))
+        for (const input of inputs) results.push(await this.#withSlot(() => runOne(input)))
         return results
       },
     }
   }
 
-  async #inTurn<T>(run: () => Promise<T>): Promise<T> {
+  async #withSlot<T>(run: () => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free--
     else await new Promise<void>((resolve) => this.#waiting.push(resolve))
     try {

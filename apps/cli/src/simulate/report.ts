@@ -21,13 +21,13 @@ const NODE_COLUMNS: readonly Column[] = [
   { title: 'verdict', align: 'left' },
 ]
 
-/** Longest answer and name shown whole: the table is to fit a terminal of 100 columns. `--json` has all of it. */
+/** Longer answers and names are truncated so that the table fits 100 columns. `--json` has the full text. */
 const MAX_ANSWER = 26
 const MAX_NAME = 18
-/** Output of a module of one's own, where no task was trapped and the column for that is left out. */
+/** Width of a user module's output when no task trapped and the trap column is omitted. */
 const WIDE_OUTPUT = 70
 
-/** What ran the tasks, in words. */
+/** A description of each executor. */
 const EXECUTORS: Readonly<Record<string, string>> = {
   native: 'tasks ran on wasmtime, contained by the operating system',
   portable: 'tasks ran on V8 in Node processes; askee doctor says what is missing here for more protection',
@@ -35,9 +35,9 @@ const EXECUTORS: Readonly<Record<string, string>> = {
   mixed: 'tasks did not run on the same engine on all nodes',
 }
 
-/** The simulation's end as people read it. */
+/** Formats the simulation's report for the terminal. */
 export function formatReport(report: SimulationReport): string {
-  // A module of one's own answers below, for each input.
+  // The results of user modules are listed below the table, per input.
   const hasAnswers = report.workloads.some((w) => w.expected !== null)
   const rows = report.workloads.map((w) => [
     isRight(w) ? '✓' : '✗',
@@ -72,7 +72,7 @@ export function formatReport(report: SimulationReport): string {
 
 type Workload = SimulationReport['workloads'][number]
 
-/** What makes a result count. */
+/** Describes when a result is accepted. */
 function decisionRule({ f, engines, assurance }: SimulationReport): string {
   const answers = `${count(f + 1, 'equal answer')}${engines === 'diverse' ? ' of two engines' : ''}`
   return `${answers} decide${f === 0 ? 's' : ''} a task (f = ${f})${assurance === 'adaptive' ? ', or one answer from a trusted node' : ''}`
@@ -109,7 +109,7 @@ function isRight({ wrongAccepted, actual, expected, undecided }: Workload): bool
   return wrongAccepted === 0 && actual === expected && undecided === 0
 }
 
-/** What is wrong with a workload, in lines of their own: rare, and too long for a table. */
+/** A workload's problems, on separate lines because they are rare and too long for the table. */
 function faultLines(
   { name, wrongAccepted, actual, expected, undecided, singleEngine }: Workload,
   engines: SimulationReport['engines'],
@@ -126,7 +126,7 @@ function faultLines(
   ]
 }
 
-/** Those that voted: where one engine is all there is, the other is not worth a word. */
+/** The votes per engine, omitting engines without votes. */
 function enginesCell({ engines }: Workload): string {
   return Object.entries(engines)
     .filter(([, votes]) => votes > 0)
@@ -138,7 +138,7 @@ function shorten(text: string): string {
   return text.length > MAX_ANSWER ? `${text.slice(0, MAX_ANSWER - 1)}…` : text
 }
 
-/** What each input of a module of one's own gave: outputs and traps are the point there. */
+/** The output and trap of a user module for each input. */
 function resultLines({ results }: SimulationReport['workloads'][number]): string[] {
   if (results === undefined) return []
   const traps = results.map((result) => (result === null ? 'undecided' : result.trap))

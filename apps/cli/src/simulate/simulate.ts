@@ -13,23 +13,23 @@ import { assertTwoEngines } from './engines.ts'
 import { type AgentPlan, Fleet, type FleetAgent } from './fleet.ts'
 import { executorOfNode, faultsByNode, type SimulatedModules, type SimulationOptions } from './options.ts'
 import { Progress } from './progress.ts'
-import { type Reference, References } from './reference.ts'
+import { type Reference, ReferenceRunner } from './reference.ts'
 import { judge, type SimulationReport, type WorkloadRun } from './verdict.ts'
 
-/** Wall time of a workload's task: far above what it takes, since the machine is shared by all nodes. */
+/** Time limit of a workload's task. It is generous because all nodes share the machine. */
 const WORKLOAD_WALL_MS = 60_000
 const MEET_TIMEOUT_MS = 240_000
-/** After a failure, until it is sure that nobody pressed Ctrl-C. */
+/** How long to wait after a failure for a Ctrl-C that may have caused it. */
 const INTERRUPTION_MS = 1000
 const MEET_POLL_MS = 50
 const HOUR_MS = 3_600_000
 
-/** What is to be computed: a workload of ours, or one of the caller's modules. */
+/** A built-in workload or a user's module to compute. */
 interface Job {
   readonly name: string
   readonly expected: string | null
   readonly reference: Reference
-  /** Sends all rounds and returns the answer, or null where there is no question. */
+  /** Submits all rounds and returns the workload's answer, or null for a user's module. */
   run(round: (inputs: readonly Uint8Array[]) => Promise<readonly Uint8Array[]>): Promise<string | null>
   readonly module: Uint8Array
   readonly checker: Uint8Array | null
@@ -38,29 +38,30 @@ interface Job {
 }
 
 /**
- * Starts real agents in processes of their own, lets one of them ask and the others work, and sets every accepted result
- * beside a run of the same task here.
- * @param tell hears what happens, as `simulationEventSchema` of the client describes it
- * @throws AskeeError `wasm/*` for a refused module, `simulate/engines`, before anything is started; `simulate/start`
+ * Starts real agents in child processes, one requester and several workers, and compares every accepted result with a
+ * local reference run.
+ * @param emit receives events in the format of the client's `simulationEventSchema`
+ * @throws AskeeError `wasm/*` for a rejected module or `simulate/engines`, both before any agent starts;
+ * `simulate/start`
  */
 export async function simulate(
   options: SimulationOptions,
   signal: AbortSignal,
-  tell: (happened: object) => void = () => undefined,
+  emit: (event: object) => void = () => undefined,
 ): Promise<SimulationReport> {
   if (options.engines === 'diverse') await assertTwoEngines()
-  const here = chooseExecutor(
+  const localExecutor = chooseExecutor(
     { clock: systemClock, timers: systemTimers, logger: silentLogger },
     { policy: options.executor },
   )
-  const jobs = await prepareJobs(options, here)
+  const jobs = await prepareJobs(options, localExecutor)
   const progress = new Progress(jobs.map((job) => job.name))
   const fleet = await Fleet.create()
   const begun = performance.now()
   try {
     signal.throwIfAborted()
     progress.phase(`starting ${count(options.nodes + 1, 'agent')}`)
-    const [requester] = await Promise.all([startRequester(fleet, options), here.start(signal)])
+    const [requester] = await Promise.all([startRequester(fleet, options), localExecutor.start(signal)])
     const workers: FleetAgent[] = []
     const join = async (upTo: number): Promise<void> => {
       const plans = workerPlans(options, requester).slice(workers.length, upTo)
@@ -71,30 +72,31 @@ export async function simulate(
       await Promise.all(joined.map((worker) => grantTo(worker, requester.node, options.modules?.limits)))
       await untilMet(requester, workers.length, signal)
       progress.phase(`computing on ${count(workers.length, 'node')}, ${options.faulty} of them faulty`)
-      tell({ type: 'workers', nodes: workers.map(({ node }) => node) })
+      emit({ type: 'workers', nodes: workers.map(({ node }) => node) })
     }
-    // The first result waits for no more agents than decide a task. Where some are faulty, all take part from the beginning.
+    // For a fast first result, start only the workers that one task needs. With faulty nodes, start all at once.
     await join(options.faulty === 0 ? 2 * options.f + 1 : options.nodes)
     const decided = Promise.withResolvers<void>()
     if (workers.length === options.nodes) decided.resolve()
     const everybody = decided.promise.then(() => join(options.nodes))
-    // Whoever waits for it hears of a failure.
+    // A failure is reported where the promise is awaited.
     everybody.catch(() => undefined)
     const events = followEvents(requester, signal, (event) => {
       progress.event(event)
-      tell(event)
+      emit(event)
       if (event.type === 'accepted') decided.resolve()
     })
     const onCampaign = (campaign: string, workload: string, tasks: number): void => {
       progress.campaign(campaign, workload, tasks)
-      tell({ type: 'campaign', campaign, workload, tasks })
+      emit({ type: 'campaign', campaign, workload, tasks })
     }
     const run = async (job: Job): Promise<WorkloadRun> => {
       if (job !== jobs[0]) await everybody
       return runJob(job, requester, options, progress, onCampaign, signal).finally(decided.resolve)
     }
-    // One after the other where later campaigns build on what earlier ones showed of the nodes.
-    const runs = options.assurance === 'strict' ? await Promise.all(jobs.map(run)) : await inTurn(jobs, run)
+    // Adaptive campaigns run sequentially, because each builds on the trust that earlier ones established.
+    const runs =
+      options.assurance === 'strict' ? await Promise.all(jobs.map(run)) : await mapSequentially(jobs, run)
     await everybody
     void events
     const members = workers.flatMap(({ names, faults }) => [...names].map((node) => ({ node, faults })))
@@ -111,11 +113,11 @@ export async function simulate(
     throw (await isInterrupted(signal)) ? signal.reason : error
   } finally {
     progress.stop()
-    await Promise.all([fleet.stop(), here.stop()])
+    await Promise.all([fleet.stop(), localExecutor.stop()])
   }
 }
 
-/** A Ctrl-C reaches the agents too, and a busy simulation may hear first that one of them is gone. */
+/** Whether a failure was caused by Ctrl-C. The signal reaches the agents too, so their exit may be noticed first. */
 export async function isInterrupted(signal: AbortSignal): Promise<boolean> {
   if (signal.aborted) return true
   return new Promise((resolve) => {
@@ -127,14 +129,14 @@ export async function isInterrupted(signal: AbortSignal): Promise<boolean> {
   })
 }
 
-async function inTurn<T, R>(items: readonly T[], act: (item: T) => Promise<R>): Promise<R[]> {
+async function mapSequentially<T, R>(items: readonly T[], act: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = []
   for (const item of items) results.push(await act(item))
   return results
 }
 
-async function prepareJobs(options: SimulationOptions, here: Executor): Promise<Job[]> {
-  const references = new References(here)
+async function prepareJobs(options: SimulationOptions, localExecutor: Executor): Promise<Job[]> {
+  const references = new ReferenceRunner(localExecutor)
   const jobs: Job[] = []
   const { modules } = options
   for (const file of modules?.files ?? [])
@@ -165,7 +167,7 @@ async function prepareJobs(options: SimulationOptions, here: Executor): Promise<
 async function moduleJob(
   file: string,
   { inputs: inputFiles, limits, stack }: SimulatedModules,
-  references: References,
+  references: ReferenceRunner,
 ): Promise<Job> {
   const { module } = await readTask(file, { memoryBytes: limits.memoryBytes, stack })
   const inputs: Uint8Array[] = []
@@ -205,7 +207,7 @@ function tasksOf(runs: readonly WorkloadRun[]): number {
   return runs.reduce((sum, { tasks }) => sum + tasks.length, 0)
 }
 
-/** All requests and answers. An agent that crashed has forgotten those before. */
+/** The total traffic of the agents. An agent that crashed has lost its earlier counts. */
 async function exchangedBy(agents: readonly FleetAgent[]): Promise<{ messages: number; bytes: number }> {
   const all = { messages: 0, bytes: 0 }
   for (const { client } of agents) {
@@ -216,11 +218,11 @@ async function exchangedBy(agents: readonly FleetAgent[]): Promise<{ messages: n
   return all
 }
 
-/** What the workers run tasks on: an executor's name, or `mixed`. */
+/** The name of the workers' executor, or `mixed` if they differ. */
 export async function executorOf(workers: readonly FleetAgent[]): Promise<string> {
   const names = new Set<string>()
   for (const { client } of workers) {
-    // One that is meant to crash may be starting again.
+    // A crasher may be restarting.
     const status = await client.status().catch(() => undefined)
     if (status !== undefined) names.add(status.executor.name)
   }
@@ -229,8 +231,8 @@ export async function executorOf(workers: readonly FleetAgent[]): Promise<string
 }
 
 /**
- * The volunteer of a simulated node agrees, within limits, as a person would with `askee consent grant`.
- * @param needed of one task, where it may be more than the workloads need
+ * Grants a worker's consent to the requester, as `askee consent grant` would.
+ * @param needed the limits of one task, if they may exceed those of the built-in workloads
  */
 export async function grantTo(
   worker: FleetAgent,
@@ -255,12 +257,12 @@ export async function grantTo(
 }
 
 export async function untilMet(requester: FleetAgent, nodes: number, signal: AbortSignal): Promise<void> {
-  const giveUp = performance.now() + MEET_TIMEOUT_MS
+  const deadline = performance.now() + MEET_TIMEOUT_MS
   for (;;) {
     signal.throwIfAborted()
     const { peers } = await requester.client.status()
     if (peers.length >= nodes) return
-    if (performance.now() > giveUp) {
+    if (performance.now() > deadline) {
       throw new AskeeError('simulate/start', `only ${peers.length} of ${nodes} nodes met the requester`)
     }
     await new Promise((resolve) => setTimeout(resolve, MEET_POLL_MS))
@@ -275,7 +277,7 @@ async function followEvents(
   try {
     for await (const event of requester.client.events(signal)) onEvent(event)
   } catch {
-    // The stream ends with the requester; progress is news, not a result.
+    // The stream ends when the requester stops. It only feeds the progress display.
   }
 }
 
@@ -300,7 +302,7 @@ async function runJob(
     return result.tasks.slice(0, inputs.length).map((task) => task.result?.output ?? new Uint8Array())
   }
   const actual = await job.run(round).catch((error: unknown) => {
-    // Undecided tasks and nonsense that was accepted leave no answer; the table shows it.
+    // Undecided tasks or malformed accepted outputs leave no answer, which the table shows.
     if (error instanceof Undecided || (error instanceof AskeeError && error.code === 'workloads/bad-output'))
       return null
     throw error
@@ -312,5 +314,5 @@ async function runJob(
   return { name: job.name, tasks, campaigns, expected: job.expected, actual, seconds }
 }
 
-/** A round ended with tasks that nobody could decide. */
+/** Thrown when a round ends with undecided tasks. */
 class Undecided extends Error {}

@@ -1,6 +1,6 @@
 import type { NodeTraffic } from '@askee/simulator/traffic'
 
-/** What a node sent and received, as a line of a report. */
+/** Formats the traffic per node as a line of a report. */
 export function trafficLine({ messages, bytes, bytesPerTask }: NodeTraffic): string {
   return `requests and answers: ${messages} a node, ${kilobytes(bytes)}; ${kilobytes(bytesPerTask)} for each task`
 }

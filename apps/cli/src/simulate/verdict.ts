@@ -4,7 +4,7 @@ import type { TaskResult } from '@askee/sandbox'
 import type { FaultKind } from '@askee/simulator/faults'
 import type { NodeTraffic } from '@askee/simulator/traffic'
 
-/** What became of a task. */
+/** The outcome of a task. */
 export interface EndedTask {
   readonly accepted: boolean
   readonly result: TaskResult | null
@@ -13,18 +13,18 @@ export interface EndedTask {
   readonly engines: VotesByEngine
 }
 
-/** The same beside the result that an undisturbed machine gives. */
+/** A task's outcome with the result of its reference run. */
 export interface JudgedTask extends EndedTask {
   readonly reference: TaskResult
 }
 
-/** As the nodes say of themselves. */
+/** Vote counts by each node's self-reported engine. */
 export type VotesByEngine = Readonly<Partial<Record<EngineName, number>>>
 
 export interface WorkloadRun {
   readonly name: string
   readonly tasks: readonly JudgedTask[]
-  /** Null for a module of the caller's own. */
+  /** The expected answer; null for a user's module. */
   readonly expected: string | null
   readonly actual: string | null
   readonly campaigns: readonly CampaignView[]
@@ -44,16 +44,16 @@ export interface WorkloadVerdict {
   readonly replicasPerTask: number
   /** Votes for the accepted results by engine. */
   readonly engines: Readonly<Record<EngineName, number>>
-  /** Accepted results that one engine alone stands for. */
+  /** Number of accepted results whose votes all came from one engine. */
   readonly singleEngine: number
   readonly seconds: number
   readonly results?: readonly ({ output: string; trap: string | null; fuel: string } | null)[]
 }
 
-/** One that computed; whoever came back under another name stands here once for each. */
+/** A worker in the report. One that changed its identity appears once per identity. */
 interface SimulatedWorker {
   readonly node: string
-  /** How it misbehaved; honest nodes have none. */
+  /** Its injected faults; empty for an honest node. */
   readonly faults: readonly FaultKind[]
 }
 
@@ -67,7 +67,7 @@ interface Setting {
   readonly engines: EnginePolicy
   readonly assurance: Assurance
   readonly rounds: number
-  /** Honest nodes that get no more work from the requester at the end. */
+  /** Number of honest nodes that the requester has quarantined or isolated by the end. */
   readonly honestQuarantined: number
   readonly workers: readonly SimulatedWorker[]
   readonly traffic: NodeTraffic
@@ -76,7 +76,7 @@ interface Setting {
 export interface SimulationReport extends Setting {
   readonly workloads: readonly WorkloadVerdict[]
   readonly replicasPerTask: number
-  /** The same for the last quarter of all tasks: an adaptive mesh knows its nodes by then. */
+  /** Replicas per task in the last quarter of the tasks, when adaptive replication has established trust. */
   readonly replicasAtEnd: number
   readonly accused: readonly string[]
   readonly honestAccused: number
@@ -132,7 +132,7 @@ export function judge(setting: Setting, runs: readonly WorkloadRun[], wallSecond
   }
 }
 
-/** Whether everything was decided, and rightly, by as many engines as asked for, and nobody honest was accused. */
+/** Whether every task was decided correctly, by as many engines as required, and no honest node was accused. */
 export function isSound(report: SimulationReport): boolean {
   return (
     report.honestAccused + report.honestQuarantined === 0 &&

@@ -2,14 +2,15 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Rules } from '@askee/governor/rules'
 import { DAY, type Day, HOUR, MINUTE, type Span } from './script.ts'
 
-/** What was too much must be over for so long before work goes on. */
+/** How long a condition must be clear before work resumes. */
 const CLEAR: Milliseconds = MINUTE
 
 /**
- * How long work is allowed on that day, counted from its script and the rules alone: the governor's code has no part in it. The rules
- * allow all hours and nothing beside the person, and of all that happens only the game takes more of the processor than they allow.
+ * How long work is allowed on this day, computed from the script and the rules without the governor's code. It assumes
+ * that the rules allow all hours, forbid work while the owner is active, and that only the game exceeds their CPU
+ * threshold.
  */
-export function expectedTime(day: Day, rules: Rules): Milliseconds {
+export function allowedWorkTime(day: Day, rules: Rules): Milliseconds {
   const { works, plays, game, hot } = day
   const closed: Span[] = [...works, plays].map(({ from, to }) => ({
     from,

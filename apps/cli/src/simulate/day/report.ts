@@ -1,6 +1,6 @@
 import type { Timestamp } from '@askee/core'
 import type { DayReport } from './scenario.ts'
-import { DAY, type Day, dayOf, HOUR, type Span } from './script.ts'
+import { DAY, type Day, generateDay, HOUR, type Span } from './script.ts'
 
 /** Half an hour is one character. */
 const CELL = HOUR / 2
@@ -14,9 +14,9 @@ const NAMES: Readonly<Record<string, string>> = {
   'safety/hot': 'too hot',
 }
 
-/** The day as a timeline: when it computed, and what objected when. */
+/** Formats the day as a timeline of when the machine computed and which rules blocked work. */
 export function formatDay({ seed, computedHours, expectedHours, passed, intervals }: DayReport): string {
-  const day = dayOf(seed)
+  const day = generateDay(seed)
   const working = intervals.filter(({ state }) => state === 'working')
   const objecting = intervals.filter(({ state }) => state !== 'working')
   const codes = [...new Set(objecting.flatMap(({ reasons }) => reasons))]
@@ -37,7 +37,7 @@ export function formatDay({ seed, computedHours, expectedHours, passed, interval
   ].join('\n')
 }
 
-/** @param signs for a cell in which it was so all the time, and for one in which it was so for a part */
+/** @param signs the characters for a fully and a partly covered cell */
 function row(name: string, spans: readonly Span[], signs: string, { midnight }: Day): string {
   const cells = Array.from({ length: DAY / CELL }, (_, index) => {
     const [from, to] = [midnight + index * CELL, midnight + (index + 1) * CELL]

@@ -1,19 +1,19 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { createGovernor, judgeRules, type Observed, observe, type Verdict } from '@askee/governor'
 import type { Rules } from '@askee/governor/rules'
-import { expectedTime } from './expected.ts'
-import { DAY, type Day, dayOf, HOUR, RULES, signalsAt } from './script.ts'
+import { allowedWorkTime } from './expected.ts'
+import { DAY, type Day, generateDay, HOUR, RULES, signalsAt } from './script.ts'
 
-/** Between two looks, as in the agent. */
-const LOOK: Milliseconds = 10_000
-/** Each time that work begins or ends may be one look late. */
+/** The sampling interval, as in the agent. */
+const SAMPLE_PERIOD: Milliseconds = 10_000
+/** Tolerance in hours, because each start or stop of work may be one sample late. */
 const TOLERANCE = 0.05
 
 export interface DayInterval {
   readonly from: Timestamp
   readonly to: Timestamp
   readonly state: Verdict['state']
-  /** Codes, the deciding one first. */
+  /** Reason codes, the deciding one first. */
   readonly reasons: readonly string[]
 }
 
@@ -26,21 +26,21 @@ export interface DayReport {
   readonly intervals: readonly DayInterval[]
 }
 
-/** One day of a person through the governor, beside what its script and the rules allow. */
+/** Runs the governor through a scripted day, and compares the time computed with the time that the rules allow. */
 export function simulateDay(seed: number, rules: Rules = RULES): DayReport {
-  const day = dayOf(seed)
-  const intervals = governed(day, rules)
+  const day = generateDay(seed)
+  const intervals = runGovernor(day, rules)
   const computed = intervals.reduce(
     (sum, { from, to, state }) => (state === 'working' ? sum + to - from : sum),
     0,
   )
-  const [computedHours, expectedHours] = [hours(computed), hours(expectedTime(day, rules))]
+  const [computedHours, expectedHours] = [hours(computed), hours(allowedWorkTime(day, rules))]
   const passed = Math.abs(computedHours - expectedHours) <= TOLERANCE
   return { scenario: 'day', seed, computedHours, expectedHours, passed, intervals }
 }
 
-/** What the governor makes of the day when there always is work. */
-function governed(day: Day, rules: Rules): readonly DayInterval[] {
+/** The governor's states over the day, assuming that work is always available. */
+function runGovernor(day: Day, rules: Rules): readonly DayInterval[] {
   const intervals: DayInterval[] = []
   let now = day.midnight
   let running = 0
@@ -53,7 +53,7 @@ function governed(day: Day, rules: Rules): readonly DayInterval[] {
       if (work === 'nothing') running = 0
     },
   })
-  for (; now < day.midnight + DAY; now += LOOK) {
+  for (; now < day.midnight + DAY; now += SAMPLE_PERIOD) {
     observed = observe(observed, signalsAt(day, now), rules)
     const judged = judgeRules(observed, rules, now)
     governor.report('safety', judged.safety)
@@ -63,8 +63,8 @@ function governed(day: Day, rules: Rules): readonly DayInterval[] {
     const codes = reasons.map(({ code }) => code)
     const last = intervals.at(-1)
     if (last?.state === state && String(last.reasons) === String(codes)) {
-      intervals[intervals.length - 1] = { ...last, to: now + LOOK }
-    } else intervals.push({ from: now, to: now + LOOK, state, reasons: codes })
+      intervals[intervals.length - 1] = { ...last, to: now + SAMPLE_PERIOD }
+    } else intervals.push({ from: now, to: now + SAMPLE_PERIOD, state, reasons: codes })
   }
   return intervals
 }

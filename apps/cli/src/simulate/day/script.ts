@@ -5,39 +5,39 @@ import type { Signals } from '@askee/profile'
 export const MINUTE: Milliseconds = 60_000
 export const HOUR = 60 * MINUTE
 export const DAY = 24 * HOUR
-/** A Monday at midnight, by the clock on the wall. */
+/** A Monday at midnight, local time. */
 const MIDNIGHT: Timestamp = new Date(2026, 0, 5).getTime()
 
-/** What the person of this day has set. */
+/** The simulated owner's rules. */
 export const RULES: Rules = { ...DEFAULT_RULES, programs: ['game'] }
 
-/** Begins with `from`, and is over at `to`. */
+/** A time interval that includes `from` and excludes `to`. */
 export interface Span {
   readonly from: Timestamp
   readonly to: Timestamp
 }
 
-/** What happens on a day, whatever anybody makes of it. */
+/** The scripted events of a day, independent of any rules. */
 export interface Day {
   readonly midnight: Timestamp
-  /** Somebody is at the keyboard. */
+  /** The periods in which the owner works at the keyboard. */
   readonly works: readonly [Span, Span]
   readonly plays: Span
-  /** The game stays open when the person leaves. */
+  /** The period in which the game is open, which lasts beyond the owner's playing. */
   readonly game: Span
-  /** Without mains, from this charge on, in per cent, and so many of them an hour. */
+  /** The period on battery, with the initial charge and the drain per hour in percent. */
   readonly unplugged: Span & { readonly charge: number; readonly drain: number }
   readonly hot: Span
 }
 
-/** The same day for the same seed. */
-export function dayOf(seed: number): Day {
-  const draw = (name: string, least: number, most: number): number => {
+/** Generates a day deterministically from a seed. */
+export function generateDay(seed: number): Day {
+  const draw = (name: string, min: number, max: number): number => {
     const hash = domainHash('askee/simulate/day', utf8(`${seed} ${name}`))
-    return least + (Number.parseInt(hash.slice(0, 8), 16) % (most - least + 1))
+    return min + (Number.parseInt(hash.slice(0, 8), 16) % (max - min + 1))
   }
-  const at = (hour: number, name: string, most: number): Timestamp =>
-    MIDNIGHT + hour * HOUR + draw(name, 0, most) * MINUTE
+  const at = (hour: number, name: string, max: number): Timestamp =>
+    MIDNIGHT + hour * HOUR + draw(name, 0, max) * MINUTE
   const morning = { from: at(8, 'begin', 60), to: at(12, 'lunch', 30) }
   const afternoon = { from: at(13, 'back', 30), to: at(16.5, 'end', 60) }
   const plays = { from: at(19.5, 'play', 60), to: at(21.5, 'bed', 60) }
@@ -53,12 +53,12 @@ export function dayOf(seed: number): Day {
   }
 }
 
-/** What a look at the machine sees at that time. */
+/** The machine's sensor readings at that time. */
 export function signalsAt(day: Day, at: Timestamp): Signals {
   const isIn = ({ from, to }: Span): boolean => from <= at && at < to
   const { charge, drain } = day.unplugged
   const used = [...day.works, day.plays].filter(({ from }) => from <= at)
-  // Yesterday evening, when nothing was yet.
+  // Before the first use of the day, the last input was the previous evening.
   const last = Math.max(day.midnight - HOUR, ...used.map(({ to }) => to))
   return {
     at,

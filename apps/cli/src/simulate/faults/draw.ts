@@ -1,23 +1,23 @@
 import { type Digest, domainHash, utf8 } from '@askee/core'
 import type { FaultKind } from '@askee/simulator/faults'
 
-/** What a faulty node knows of itself and its accomplices. */
-export interface Mischief {
+/** The configuration of a faulty node. */
+export interface FaultConfig {
   readonly kinds: readonly FaultKind[]
-  /** The same for all faulty nodes of a simulation: how colluders agree without talking. */
+  /** Shared by all faulty nodes of a simulation, so that colluders agree without communicating. */
   readonly seed: number
 }
 
-/** The fault that shows on the task with this input; the same answer wherever in the node it is asked. */
-export function faultOn(mischief: Mischief, input: Digest): FaultKind {
+/** The fault that applies to the task with this input. Deterministic, so that all parts of the node agree. */
+export function faultForInput(config: FaultConfig, input: Digest): FaultKind {
   const draw = Number.parseInt(
-    domainHash('askee/simulate/fault', utf8(`${mischief.seed}`), utf8(input)).slice(0, 8),
+    domainHash('askee/simulate/fault', utf8(`${config.seed}`), utf8(input)).slice(0, 8),
     16,
   )
-  return mischief.kinds[draw % mischief.kinds.length] as FaultKind
+  return config.kinds[draw % config.kinds.length] as FaultKind
 }
 
-/** 32 bytes that look like a result and are none. */
+/** 32 bytes of fake output. */
 export function falseOutput(salt: string, input: Digest): Uint8Array {
   return new Uint8Array(Buffer.from(domainHash('askee/simulate/lie', utf8(salt), utf8(input)), 'hex'))
 }

@@ -1,39 +1,47 @@
 import { type Digest, digestOf, type Fuel, type NodeId } from '@askee/core'
 import type { Execution, ExecutionOutcome, ExecutionRequest, Executor } from '@askee/sandbox'
-import { type FaultKind, hasTurned, SLOWNESS } from '@askee/simulator/faults'
-import { falseOutput, faultOn, type Mischief } from './draw.ts'
+import { type FaultKind, liesAfterEarningTrust, SLOW_NODE_DELAY } from '@askee/simulator/faults'
+import { type FaultConfig, falseOutput, faultForInput } from './draw.ts'
 import type { StolenAnswers } from './mesh.ts'
 
 /** Time into a task at which a crasher dies. */
 const CRASH_AFTER_MS = 40
-/** Time from a returner's first false answer to its next name: by then others have contradicted it, and it gets no more work. */
-const NAME_LASTS_MS = 2000
+/** Time from a returner's first wrong result until it takes a new identity. By then it is outvoted and gets no work. */
+const IDENTITY_LIFETIME_MS = 2000
 /** Fuel that liars claim: plausible, and the same for colluders. */
 const CLAIMED_FUEL = 1_000_000n
 
 /**
- * An executor that cheats.
- * - liar: an answer of its own invention, without work; colluder: the same invention as its accomplices
- * - copier: tries to get the answer out of other nodes, and invents one when that fails
- * - crasher: kill -9 of the whole agent in every second task
- * - turncoat: honest long enough to be trusted, then a false output for the same work; conspirator: then the same one as its
- *   accomplices; sneak: then a false one now and then; oscillator: false and right ones by turns
- * - returner: lies, and comes back under a new name
- * - silent: takes the task and never comes back; slow: works honestly, and late
+ * Wraps an executor to inject faults.
+ * - liar: invents a result without computing
+ * - colluder: invents the same result as the other colluders
+ * - copier: tries to get the result from other nodes, and invents one if that fails
+ * - crasher: kills the whole agent in every second task
+ * - turncoat: is honest until trusted, then falsifies every output
+ * - conspirator: like a turncoat, with the same output as the other conspirators
+ * - sneak: is honest until trusted, then falsifies an occasional output
+ * - oscillator: is honest until trusted, then alternates between wrong and correct outputs
+ * - returner: lies, and comes back under a new identity
+ * - silent: accepts the task and never responds
+ * - slow: is honest but late
  */
 export function faultyExecutor(
   honest: Executor,
-  mischief: Mischief,
+  config: FaultConfig,
   self: () => NodeId,
   stolen: StolenAnswers,
-  comeAsAnother: () => void,
+  restartWithNewIdentity: () => void,
 ): Executor {
   let answers = 0
-  /** Works honestly, and once it has turned it gives out something else. */
-  const turning = async (kind: FaultKind, request: ExecutionRequest, salt: string): Promise<Execution> => {
+  /** Computes honestly, and falsifies the output once the node has started lying. */
+  const honestUntilTrusted = async (
+    kind: FaultKind,
+    request: ExecutionRequest,
+    salt: string,
+  ): Promise<Execution> => {
     const execution = await honest.execute(request)
-    if (!hasTurned(kind, answers++)) return execution
-    return changed(execution, (outcome) => falsified(outcome, salt, digestOf(request.input)))
+    if (!liesAfterEarningTrust(kind, answers++)) return execution
+    return withOutcome(execution, (outcome) => falsified(outcome, salt, digestOf(request.input)))
   }
   return {
     start: (signal) => honest.start(signal),
@@ -41,15 +49,15 @@ export function faultyExecutor(
     describe: () => honest.describe(),
     execute(request: ExecutionRequest): Promise<Execution> {
       const input = digestOf(request.input)
-      const kind = faultOn(mischief, input)
+      const kind = faultForInput(config, input)
       switch (kind) {
         case 'liar':
-          return Promise.resolve(pretended(claimed(falseOutput(`liar ${self()}`, input))))
+          return Promise.resolve(fakeExecution(claimed(falseOutput(`liar ${self()}`, input))))
         case 'colluder':
-          return Promise.resolve(pretended(claimed(falseOutput(`colluders ${mischief.seed}`, input))))
+          return Promise.resolve(fakeExecution(claimed(falseOutput(`colluders ${config.seed}`, input))))
         case 'copier':
           return Promise.resolve(
-            pretended(
+            fakeExecution(
               stolen.steal(input).then((answer) => claimed(answer ?? falseOutput(`copier ${self()}`, input))),
             ),
           )
@@ -59,18 +67,18 @@ export function faultyExecutor(
           }
           return honest.execute(request)
         case 'silent':
-          return Promise.resolve(pretended(new Promise(() => {})))
+          return Promise.resolve(fakeExecution(new Promise(() => {})))
         case 'slow':
-          return honest.execute(request).then((execution) => changed(execution, late))
+          return honest.execute(request).then((execution) => withOutcome(execution, late))
         case 'turncoat':
         case 'sneak':
         case 'oscillator':
-          return turning(kind, request, self())
+          return honestUntilTrusted(kind, request, self())
         case 'conspirator':
-          return turning(kind, request, `conspirators ${mischief.seed}`)
+          return honestUntilTrusted(kind, request, `conspirators ${config.seed}`)
         case 'returner':
-          if (answers++ === 0) setTimeout(comeAsAnother, NAME_LASTS_MS)
-          return Promise.resolve(pretended(claimed(falseOutput(`returner ${self()}`, input))))
+          if (answers++ === 0) setTimeout(restartWithNewIdentity, IDENTITY_LIFETIME_MS)
+          return Promise.resolve(fakeExecution(claimed(falseOutput(`returner ${self()}`, input))))
       }
     },
   }
@@ -80,8 +88,8 @@ function claimed(output: Uint8Array): ExecutionOutcome {
   return { kind: 'completed', result: { output, trap: null, fuel: CLAIMED_FUEL as Fuel } }
 }
 
-/** An execution in which nothing runs. */
-function pretended(answer: ExecutionOutcome | Promise<ExecutionOutcome>): Execution {
+/** A fake execution that runs nothing. */
+function fakeExecution(answer: ExecutionOutcome | Promise<ExecutionOutcome>): Execution {
   let kill = (_reason: string): void => {}
   const killed = new Promise<ExecutionOutcome>((resolve) => {
     kill = (reason) => resolve({ kind: 'killed', reason })
@@ -97,7 +105,7 @@ function pretended(answer: ExecutionOutcome | Promise<ExecutionOutcome>): Execut
 }
 
 async function late(outcome: ExecutionOutcome): Promise<ExecutionOutcome> {
-  if (outcome.kind !== 'killed') await new Promise((resolve) => setTimeout(resolve, SLOWNESS))
+  if (outcome.kind !== 'killed') await new Promise((resolve) => setTimeout(resolve, SLOW_NODE_DELAY))
   return outcome
 }
 
@@ -106,8 +114,8 @@ async function falsified(outcome: ExecutionOutcome, salt: string, input: Digest)
   return { ...outcome, result: { ...outcome.result, output: falseOutput(salt, input) } }
 }
 
-/** An honest execution whose outcome is not passed on as it is. */
-function changed(
+/** Wraps an honest execution to alter its outcome. */
+function withOutcome(
   execution: Execution,
   change: (outcome: ExecutionOutcome) => Promise<ExecutionOutcome>,
 ): Execution {

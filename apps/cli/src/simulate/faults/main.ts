@@ -1,6 +1,6 @@
 /**
- * A faulty agent, for simulations alone: a program of its own, so that the product's agent has no switch that makes it
- * cheat. Called by the fleet, by way of `bin/faulty-agent.js`, with `--data DIR --bootstrap ADDR --faults LIST --seed N`.
+ * A faulty agent for simulations. It is a separate program, so that the real agent has no switch that makes it cheat.
+ * The fleet starts it through `bin/faulty-agent.js` with `--data DIR --bootstrap ADDR --faults LIST --seed N`.
  */
 import { rmSync } from 'node:fs'
 import { DEFAULT_INIT, startAgent } from '@askee/agent'
@@ -8,10 +8,10 @@ import type { NodeId } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command } from 'commander'
-import { untilTold } from '../../commands/agent.ts'
+import { waitForStop } from '../../commands/agent.ts'
 import { executorOption, integer, listOf, repeated } from '../../commands/options.ts'
 import { printJson } from '../../terminal/output.ts'
-import type { Mischief } from './draw.ts'
+import type { FaultConfig } from './draw.ts'
 import { faultyExecutor } from './executor.ts'
 import { faultyMesh, type StolenAnswers } from './mesh.ts'
 
@@ -24,7 +24,7 @@ const options = new Command()
   .parse()
   .opts<{ data: string; bootstrap: string[]; faults: FaultKind[]; seed: number; executor: ExecutorPolicy }>()
 
-const mischief: Mischief = { kinds: options.faults, seed: options.seed }
+const config: FaultConfig = { kinds: options.faults, seed: options.seed }
 let self = '' as NodeId
 let stolen: StolenAnswers = { steal: async () => undefined }
 
@@ -42,27 +42,27 @@ const agent = await startAgent(
   {
     workerMesh(mesh) {
       self = mesh.self
-      const faulty = faultyMesh(mesh, mischief)
+      const faulty = faultyMesh(mesh, config)
       stolen = faulty.stolen
       return faulty.mesh
     },
     executor: (executor) =>
       faultyExecutor(
         executor,
-        mischief,
+        config,
         () => self,
         { steal: (input) => stolen.steal(input) },
-        comeAsAnother,
+        restartWithNewIdentity,
       ),
   },
 )
-/** Whoever starts it again finds an agent that nobody knows. */
-function comeAsAnother(): void {
+/** Deletes the agent's data and kills it, so that it restarts with a new identity. */
+function restartWithNewIdentity(): void {
   rmSync(options.data, { recursive: true, force: true })
   process.kill(process.pid, 'SIGKILL')
 }
 
 printJson({ node: agent.node, addresses: agent.mesh.addresses(), socket: agent.socket })
-await untilTold(agent.stopRequested, process.stdin)
+await waitForStop(agent.stopRequested, process.stdin)
 await agent.stop()
 process.exit()

@@ -9,13 +9,13 @@ import {
 import { PROTOCOLS } from '@askee/compute/protocol/names'
 import { type Digest, decode, digestOf, encode, type LeaseId, type Mesh } from '@askee/core'
 import { decorate } from '@askee/core/testing'
-import { faultOn, type Mischief } from './draw.ts'
+import { type FaultConfig, faultForInput } from './draw.ts'
 
 const MAX_BYTES = 2 * 1024 * 1024
 
-/** What a copier gets out of others. */
+/** How a copier tries to get results from other nodes. */
 export interface StolenAnswers {
-  /** An answer to the task with this input that some node gave away, or undefined. */
+  /** A result that another node revealed for the task with this input, or undefined. */
   steal(input: Digest): Promise<Uint8Array | undefined>
 }
 
@@ -26,12 +26,12 @@ interface Seen {
 }
 
 /**
- * The worker's view of the mesh on a faulty node: leases of "silent" tasks are left out of every heartbeat, and leases of
- * all tasks are noted for the copier, who asks other workers to reveal as if it were their requester. The ids of other
- * nodes' leases are random and known to nobody else, so it can only offer its own; that a worker refuses a stranger who does
- * know the right id is proven in packages/compute/test/protocol-handlers.test.ts.
+ * Wraps the mesh of a faulty worker. It omits the leases of "silent" tasks from heartbeats, and records all leases for
+ * the copier, which asks other workers to reveal them as if it were their requester. Lease ids are random, so it can
+ * only cite its own. packages/compute/test/protocol-handlers.test.ts shows that a worker also refuses a peer that knows
+ * the right id.
  */
-export function faultyMesh(mesh: Mesh, mischief: Mischief): { mesh: Mesh; stolen: StolenAnswers } {
+export function faultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stolen: StolenAnswers } {
   const seen = new Map<LeaseId, Seen>()
 
   const note = (assign: Assign, accepted: readonly LeaseId[]): void => {
@@ -43,7 +43,7 @@ export function faultyMesh(mesh: Mesh, mischief: Mischief): { mesh: Mesh; stolen
 
   const isSilent = (lease: LeaseId): boolean => {
     const known = seen.get(lease)
-    return known !== undefined && faultOn(mischief, known.input) === 'silent'
+    return known !== undefined && faultForInput(config, known.input) === 'silent'
   }
 
   const wrapped = decorate(mesh, {

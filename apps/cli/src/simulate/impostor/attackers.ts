@@ -1,79 +1,87 @@
 import { readSections, SECTIONS, type Style, writeSections } from '@askee/behavior/markers'
 import { errorCode, type Random } from '@askee/core'
 import { seededRandom, VirtualTime } from '@askee/core/testing'
-import { type BehavingNode, behavingNode, type Line, openLines } from './node.ts'
-import { CHANGED, messageOf, USUAL, type Workload } from './work.ts'
+import { type Channel, createMarkerNode, type MarkerNode, openChannels } from './node.ts'
+import { CHANGED_TRAFFIC, NORMAL_TRAFFIC, randomMessage, type TrafficProfile } from './work.ts'
 
 const HOUR = 3_600_000
-/** An impostor that is not found by then is not found. */
-const PATIENCE = 5_000
+/** An impostor that is not detected within this many messages counts as undetected. */
+const MAX_MESSAGES = 5_000
 const OBSERVED = 1_000
-/** No partner looks at it. */
-const MANNER = { paranoia: 0, patience: 0, formality: 0 }
-/** What a partner is known by before somebody else uses its machine. */
+/** Placeholder traits. No partner checks them. */
+const TRAITS = { paranoia: 0, patience: 0, formality: 0 }
+/** Hours of normal work that form the baseline before the workload changes. */
 const HOURS_OF_WORK = 3
 
 /** Two nodes that have known each other for longer than a day. */
 interface Pair {
   readonly time: VirtualTime
   readonly random: Random
-  readonly victim: BehavingNode
-  readonly partner: BehavingNode
+  readonly victim: MarkerNode
+  readonly partner: MarkerNode
 }
 
-/** Speaks in the victim's name until the partner notices. Returns the messages that it took, or null. */
+/** Impersonates the victim. Returns the number of messages until the partner detects it, or null. */
 type Attacker = (pair: Pair) => Promise<number | null>
 
 export const ATTACKERS = {
-  /** Has the keys of a session, and writes in the order of the specification. */
+  /** Has the session keys, and writes the sections in the order of the specification. */
   async naive(pair) {
-    const [line] = open(pair)
+    const [channel] = openSession(pair)
     const order = Array.from({ length: SECTIONS }, (_, section) => section)
     const style: Style = { order, padding: 0, precision: 'fine', timing: 'late' }
-    return untilNoticed(pair, () => forge(pair, line, style))
+    return messagesUntilDetected(pair, () => forge(pair, channel, style))
   },
-  /** Sends again what it recorded. */
+  /** Replays recorded messages. */
   async replay(pair) {
-    const [line] = open(pair)
-    const recorded = Array.from({ length: 10 }, () => line.say(messageOf(USUAL, pair.random).content))
-    return untilNoticed(pair, (i) => {
+    const [channel] = openSession(pair)
+    const recorded = Array.from({ length: 10 }, () =>
+      channel.send(randomMessage(NORMAL_TRAFFIC, pair.random).content),
+    )
+    return messagesUntilDetected(pair, (i) => {
       const { place, bytes } = recorded[i % recorded.length] as (typeof recorded)[number]
-      line.arrive(place, bytes)
+      channel.deliver(place, bytes)
     })
   },
-  /** Has the keys of a session, read a thousand messages in it, and writes as these were written. */
+  /** Has the session keys, and imitates the style of a thousand messages that it observed. */
   async mimic(pair) {
-    const [line] = open(pair)
+    const [channel] = openSession(pair)
     const styles = Array.from({ length: OBSERVED }, () => {
-      const { place, bytes } = line.say(messageOf(USUAL, pair.random).content)
+      const { place, bytes } = channel.send(randomMessage(NORMAL_TRAFFIC, pair.random).content)
       return readSections(bytes, place).style
     })
-    return untilNoticed(pair, () =>
-      forge(pair, line, styles[pair.random.below(OBSERVED)] as (typeof styles)[number]),
+    return messagesUntilDetected(pair, () =>
+      forge(pair, channel, styles[pair.random.below(OBSERVED)] as (typeof styles)[number]),
     )
   },
-  /** Has the victim's identity key, and opens sessions with the product's own program. */
+  /** Has the victim's identity key, and opens sessions with the real software. */
   async 'stolen-key'(pair) {
-    const thief = await behavingNode(pair.victim.id, pair.time, pair.random.below(2 ** 32))
-    const [line] = open({ ...pair, victim: thief })
-    return untilNoticed(pair, () => line.say(messageOf(USUAL, pair.random).content))
+    const thief = await createMarkerNode(pair.victim.id, pair.time, pair.random.below(2 ** 32))
+    const [channel] = openSession({ ...pair, victim: thief })
+    return messagesUntilDetected(pair, () => channel.send(randomMessage(NORMAL_TRAFFIC, pair.random).content))
   },
-  /** Has a copy of all files. Both speak, in a new session each time, and one after the other. */
+  /** Has a copy of all files. The copy and the victim take turns, each time in a new session. */
   async clone(pair) {
-    const copy = await behavingNode(pair.victim.id, pair.time, pair.random.below(2 ** 32), pair.victim.disk())
-    return untilNoticed(pair, (i) => {
-      const [there, back] = open({ ...pair, victim: i % 2 === 0 ? copy : pair.victim })
-      there.say(messageOf(USUAL, pair.random).content)
-      back.say(messageOf(USUAL, pair.random).content)
+    const copy = await createMarkerNode(
+      pair.victim.id,
+      pair.time,
+      pair.random.below(2 ** 32),
+      pair.victim.disk(),
+    )
+    return messagesUntilDetected(pair, (i) => {
+      const [there, back] = openSession({ ...pair, victim: i % 2 === 0 ? copy : pair.victim })
+      there.send(randomMessage(NORMAL_TRAFFIC, pair.random).content)
+      back.send(randomMessage(NORMAL_TRAFFIC, pair.random).content)
     })
   },
-  /** Has everything and silences the victim. Only what it is used for differs. */
+  /** Has all keys and files, and replaces the victim. Only the workload differs. */
   async 'changed-workload'(pair) {
-    const [line] = open(pair)
-    for (let minute = 0; minute < HOURS_OF_WORK * 60; minute++) await work(pair, line, USUAL)
+    const [channel] = openSession(pair)
+    for (let minute = 0; minute < HOURS_OF_WORK * 60; minute++)
+      await runWorkload(pair, channel, NORMAL_TRAFFIC)
     let messages = 0
-    while (messages < PATIENCE) {
-      messages += await work(pair, line, CHANGED, 1 / 6)
+    while (messages < MAX_MESSAGES) {
+      messages += await runWorkload(pair, channel, CHANGED_TRAFFIC, 1 / 6)
       if (pair.partner.markers.partners().some(({ odd }) => odd !== null)) return messages
     }
     return null
@@ -82,58 +90,61 @@ export const ATTACKERS = {
 
 export type AttackerKind = keyof typeof ATTACKERS
 
-export async function acquainted(seed: number): Promise<Pair> {
+export async function createAcquaintedPair(seed: number): Promise<Pair> {
   const time = new VirtualTime()
   const random = seededRandom(seed)
-  const victim = await behavingNode('victim', time, random.below(2 ** 32))
-  const partner = await behavingNode('partner', time, random.below(2 ** 32))
+  const victim = await createMarkerNode('victim', time, random.below(2 ** 32))
+  const partner = await createMarkerNode('partner', time, random.below(2 ** 32))
   const pair = { time, random, victim, partner }
-  const [there, back] = open(pair)
+  const [there, back] = openSession(pair)
   for (let i = 0; i < 5; i++) {
-    there.say(messageOf(USUAL, random).content)
-    back.say(messageOf(USUAL, random).content)
+    there.send(randomMessage(NORMAL_TRAFFIC, random).content)
+    back.send(randomMessage(NORMAL_TRAFFIC, random).content)
   }
   await time.advance(25 * HOUR)
   return pair
 }
 
-/** A session of the victim, or of who speaks in its name, to the partner. */
-export function open({ time, victim, partner, random }: Pair): readonly [Line, Line] {
-  return openLines(time, victim, partner, random.bytes(32))
+/** Opens a session from the victim, or its impostor, to the partner. */
+export function openSession({ time, victim, partner, random }: Pair): readonly [Channel, Channel] {
+  return openChannels(time, victim, partner, random.bytes(32))
 }
 
-/** A part of a minute of work; returns the number of messages. */
-export async function work(
+/** Simulates `minutes` of a workload, and returns the number of messages. */
+export async function runWorkload(
   { time, random }: Pair,
-  line: Line,
-  workload: Workload,
+  channel: Channel,
+  workload: TrafficProfile,
   minutes = 1,
 ): Promise<number> {
   const mean = workload.perMinute * minutes
-  // As many as come by chance: the sum of many rare things.
+  // A binomial approximation of Poisson arrivals.
   let messages = 0
   for (let i = 0; i < 4 * mean; i++) if (random.below(4) === 0) messages++
   for (let i = 0; i < messages; i++) {
-    const { content, kind } = messageOf(workload, random)
-    line.say(content, kind)
+    const { content, kind } = randomMessage(workload, random)
+    channel.send(content, kind)
   }
   await time.advance(60_000 * minutes)
   return messages
 }
 
-function forge({ time, random }: Pair, line: Line, style: Style): void {
-  const place = line.next()
-  const { content } = messageOf(USUAL, random)
-  line.arrive(
+function forge({ time, random }: Pair, channel: Channel, style: Style): void {
+  const place = channel.next()
+  const { content } = randomMessage(NORMAL_TRAFFIC, random)
+  channel.deliver(
     place,
-    writeSections({ content, mode: 'normal', told: new Uint8Array(0) }, time.now(), style, MANNER),
+    writeSections({ content, mode: 'normal', told: new Uint8Array(0) }, time.now(), style, TRAITS),
   )
 }
 
-async function untilNoticed({ partner }: Pair, speak: (i: number) => unknown): Promise<number | null> {
-  for (let i = 0; i < PATIENCE; i++) {
+async function messagesUntilDetected(
+  { partner }: Pair,
+  send: (i: number) => unknown,
+): Promise<number | null> {
+  for (let i = 0; i < MAX_MESSAGES; i++) {
     try {
-      speak(i)
+      send(i)
     } catch (error) {
       if (errorCode(error) === 'session/replay') return i + 1
       throw error

@@ -12,21 +12,21 @@ import {
 
 export type Memory = Parameters<MarkersComponents['memory']['write']>[0]
 
-/** A node as far as its behavior goes: what it shows its partners, and what it makes of theirs. */
-export interface BehavingNode {
+/** A node reduced to its behavioral markers: those that it sends, and its checks of those that it receives. */
+export interface MarkerNode {
   readonly id: NodeId
   readonly markers: Markers
-  /** What it has on disk, to be copied or lost. */
+  /** Its persisted state, which can be copied or lost. */
   disk(): Memory | undefined
 }
 
-/** @param kept what another run of it left on disk */
-export async function behavingNode(
+/** @param kept the persisted state of an earlier run */
+export async function createMarkerNode(
   id: string,
   time: VirtualTime,
   seed: number,
   kept?: Memory,
-): Promise<BehavingNode> {
+): Promise<MarkerNode> {
   let disk = kept
   const [paranoia = 0, patience = 0, formality = 0] = seededRandom(seed)
     .bytes(3)
@@ -53,8 +53,8 @@ export async function behavingNode(
   return { id: id as NodeId, markers, disk: () => disk }
 }
 
-/** One direction of a session: messages are written, may be kept by somebody, and are read once. */
-export class Line {
+/** One direction of a session, with replay protection. */
+export class Channel {
   readonly #time: VirtualTime
   readonly #to: MessageForm
   readonly #window = new ReplayWindow(1024)
@@ -67,34 +67,37 @@ export class Line {
     this.#to = to
   }
 
-  /** The place of the next message. */
+  /** The frame position of the next message. */
   next(kind: FrameKind = FRAME_KINDS.request): FramePlace {
     return { kind, seq: ++this.#seq, ts: this.#time.now(), checkpoint: false }
   }
 
-  /** @throws AskeeError as a session does, for one that came before */
-  arrive(place: FramePlace, bytes: Uint8Array): void {
+  /**
+   * Delivers a message.
+   * @throws AskeeError for a replayed message, as a real session does
+   */
+  deliver(place: FramePlace, bytes: Uint8Array): void {
     this.#window.claim(place.seq)
     this.#to.read(place, bytes)
   }
 
-  say(content: FrameContent, kind?: FrameKind): { readonly place: FramePlace; readonly bytes: Uint8Array } {
+  send(content: FrameContent, kind?: FrameKind): { readonly place: FramePlace; readonly bytes: Uint8Array } {
     const place = this.next(kind)
     const bytes = this.from.write(content, place)
-    this.arrive(place, bytes)
+    this.deliver(place, bytes)
     return { place, bytes }
   }
 }
 
-/** Opens a session: a line there, and one back. */
-export function openLines(
+/** Opens a session, and returns its two directions. */
+export function openChannels(
   time: VirtualTime,
-  from: BehavingNode,
-  to: BehavingNode,
+  from: MarkerNode,
+  to: MarkerNode,
   secret: Uint8Array,
-): readonly [Line, Line] {
+): readonly [Channel, Channel] {
   const session = { conv: 'compute', layers: 'single', secret, isMutual: true } as const
   const own = from.markers.formOf({ ...session, peer: to.id, role: 'initiator' })
   const theirs = to.markers.formOf({ ...session, peer: from.id, role: 'responder' })
-  return [new Line(time, own, theirs), new Line(time, theirs, own)]
+  return [new Channel(time, own, theirs), new Channel(time, theirs, own)]
 }

@@ -1,12 +1,12 @@
-import { ATTACKERS, type AttackerKind, acquainted, open, work } from './attackers.ts'
-import { type BehavingNode, behavingNode, type Line } from './node.ts'
-import { USUAL } from './work.ts'
+import { ATTACKERS, type AttackerKind, createAcquaintedPair, openSession, runWorkload } from './attackers.ts'
+import { type Channel, createMarkerNode, type MarkerNode } from './node.ts'
+import { NORMAL_TRAFFIC } from './work.ts'
 
 export interface AttackerReport {
   readonly kind: AttackerKind
   readonly trials: number
   readonly detected: number
-  /** In the impostor's messages, from the first to the one at which it was noticed; null when none was. */
+  /** Median number of the impostor's messages until detection; null if none was detected. */
   readonly medianMessages: number | null
 }
 
@@ -14,7 +14,7 @@ export interface ImpostorReport {
   readonly scenario: 'impostor'
   readonly seed: number
   readonly attackers: readonly AttackerReport[]
-  /** Of right partners, and how often one was taken for somebody else. */
+  /** Number of messages from genuine partners, and how many false alarms they raised. */
   readonly messages: number
   readonly falseAlarms: number
   readonly passed: boolean
@@ -22,68 +22,72 @@ export interface ImpostorReport {
 
 export interface ImpostorInit {
   readonly seed: number
-  /** Impostors of each kind. */
+  /** Number of impostors of each kind. */
   readonly trials: number
-  /** Messages of right partners, at least. */
+  /** Minimum number of messages from genuine partners. */
   readonly messages: number
 }
 
-/** Those that need hours of work before are fewer. */
-const FEWER: Partial<Record<AttackerKind, number>> = { 'changed-workload': 0.1 }
-const DETECTED = 0.95
-/** The most messages that these may take in the median. */
-const SOON: Partial<Record<AttackerKind, number>> = { replay: 1, 'stolen-key': 8 }
-const MOST_FALSE_ALARMS = 1e-6
+/** Attacks that need hours of preparation run only this fraction of the trials. */
+const TRIAL_FRACTION: Partial<Record<AttackerKind, number>> = { 'changed-workload': 0.1 }
+const MIN_DETECTION_RATE = 0.95
+/** The maximum median number of messages until these attacks are detected. */
+const MAX_MEDIAN_MESSAGES: Partial<Record<AttackerKind, number>> = { replay: 1, 'stolen-key': 8 }
+const MAX_FALSE_ALARM_RATE = 1e-6
 
-/** Impostors and right partners through the markers and decisions of every agent. */
+/** Runs impostors and genuine partners against the behavioral checks that every agent uses. */
 export async function simulateImpostors({ seed, trials, messages }: ImpostorInit): Promise<ImpostorReport> {
   const attackers: AttackerReport[] = []
   for (const kind of Object.keys(ATTACKERS) as AttackerKind[]) {
-    const count = Math.ceil(trials * (FEWER[kind] ?? 1))
+    const count = Math.ceil(trials * (TRIAL_FRACTION[kind] ?? 1))
     const noticed: number[] = []
     for (let trial = 0; trial < count; trial++) {
       const took = await ATTACKERS[kind](
-        await acquainted(seed * 1_000_003 + attackers.length * trials + trial),
+        await createAcquaintedPair(seed * 1_000_003 + attackers.length * trials + trial),
       )
       if (took !== null) noticed.push(took)
     }
     const medianMessages = noticed.sort((a, b) => a - b)[noticed.length >> 1] ?? null
     attackers.push({ kind, trials: count, detected: noticed.length, medianMessages })
   }
-  const right = await rightPartners(seed, messages)
+  const genuine = await simulateGenuinePartners(seed, messages)
   const areFound = attackers.every(
     ({ kind, trials: all, detected, medianMessages }) =>
-      detected > DETECTED * all && (medianMessages ?? 0) <= (SOON[kind] ?? Number.POSITIVE_INFINITY),
+      detected > MIN_DETECTION_RATE * all &&
+      (medianMessages ?? 0) <= (MAX_MEDIAN_MESSAGES[kind] ?? Number.POSITIVE_INFINITY),
   )
-  const passed = areFound && right.falseAlarms <= Math.max(1, MOST_FALSE_ALARMS * right.messages)
-  return { scenario: 'impostor', seed, attackers, ...right, passed }
+  const passed = areFound && genuine.falseAlarms <= Math.max(1, MAX_FALSE_ALARM_RATE * genuine.messages)
+  return { scenario: 'impostor', seed, attackers, ...genuine, passed }
 }
 
-/** Partners that open sessions, restart and lose what they had not written yet, as computers of people do. */
-async function rightPartners(
+/** Simulates genuine partners that open sessions, restart and lose unsaved state, as real computers do. */
+async function simulateGenuinePartners(
   seed: number,
-  least: number,
+  minMessages: number,
 ): Promise<Pick<ImpostorReport, 'messages' | 'falseAlarms'>> {
-  let pair = await acquainted(seed)
+  let pair = await createAcquaintedPair(seed)
   let [messages, falseAlarms] = [0, 0]
-  let [there, back]: readonly Line[] = open(pair)
+  let [there, back]: readonly Channel[] = openSession(pair)
   let wasOdd = false
-  const alarms = ({ markers }: BehavingNode): number => markers.counts().alarms
-  for (let minute = 1; messages < least; minute++) {
-    const line = minute % 2 === 0 ? there : back
-    if (line !== undefined) messages += await work(pair, line, USUAL)
-    const { markers }: BehavingNode = pair.partner
+  const alarms = ({ markers }: MarkerNode): number => markers.counts().alarms
+  for (let minute = 1; messages < minMessages; minute++) {
+    const channel = minute % 2 === 0 ? there : back
+    if (channel !== undefined) messages += await runWorkload(pair, channel, NORMAL_TRAFFIC)
+    const { markers }: MarkerNode = pair.partner
     const isOdd = markers.partners().some(({ odd }) => odd !== null)
     if (isOdd && !wasOdd) falseAlarms++
     wasOdd = isOdd
     if (minute % 60 !== 0) continue
-    // The victim's computer crashes: what it had on disk is all that it has.
+    // The victim's computer crashes, and keeps only its persisted state.
     if (pair.random.below(10) === 0) {
       falseAlarms += alarms(pair.victim)
       const { time, random, victim } = pair
-      pair = { ...pair, victim: await behavingNode(victim.id, time, random.below(2 ** 32), victim.disk()) }
+      pair = {
+        ...pair,
+        victim: await createMarkerNode(victim.id, time, random.below(2 ** 32), victim.disk()),
+      }
     }
-    ;[there, back] = open(pair)
+    ;[there, back] = openSession(pair)
   }
   return { messages, falseAlarms: falseAlarms + alarms(pair.victim) + alarms(pair.partner) }
 }

@@ -2,10 +2,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ControlClient } from '@askee/client'
 
-/** Between two looks at what processes have used: a task without end uses all of it. */
+/** Interval between two samples of CPU use. An endless task computes throughout it. */
 const WINDOW_MS = 60
-/** A busy machine may not let a task run for a while. */
-const PATIENCE_MS = 5_000
+/** Timeout of a probe. A busy machine may not schedule a task for a while. */
+const TIMEOUT_MS = 5_000
 
 /** Files of blocks and compiled code below an agent's directory. */
 export function dataFiles(directory: string): string[] {
@@ -27,30 +27,30 @@ export function filesWith(directory: string, part: Buffer): string[] {
       try {
         return readFileSync(path).includes(part)
       } catch {
-        // It went away while this looked.
+        // The file was deleted during the scan.
         return false
       }
     })
 }
 
-/** Ids of the processes below `root` that are computing now, by the operating system's list; null where there is none. */
+/** The ids of the descendants of `root` that are using CPU time, or null on a system without /proc. */
 export async function busyProcesses(root: number): Promise<number[] | null> {
   if (!existsSync('/proc/self/stat')) return null
-  const giveUp = performance.now() + PATIENCE_MS
+  const deadline = performance.now() + TIMEOUT_MS
   for (;;) {
     const before = usageBelow(root)
     await new Promise((resolve) => setTimeout(resolve, WINDOW_MS))
     const busy = [...usageBelow(root)].filter(([pid, used]) => used > (before.get(pid) ?? used))
-    if (busy.length > 0 || performance.now() > giveUp) return busy.map(([pid]) => pid)
+    if (busy.length > 0 || performance.now() > deadline) return busy.map(([pid]) => pid)
   }
 }
 
 /**
- * How many of these processes go on computing. The look lasts until none does, or for some seconds: a task without end never
- * rests, while a process that was just being started for the next task, whosever that is, soon waits for it.
+ * Counts the processes that keep using CPU time. It samples until none does or a few seconds have passed: an endless
+ * task never idles, while a process that was just started for another task soon does.
  */
-export async function computing(pids: readonly number[]): Promise<number> {
-  const giveUp = performance.now() + PATIENCE_MS
+export async function countStillBusy(pids: readonly number[]): Promise<number> {
+  const deadline = performance.now() + TIMEOUT_MS
   const ticks = (): Map<number, number> =>
     new Map(pids.flatMap((pid) => (stateOf(pid) === null ? [] : [[pid, stateOf(pid)?.used ?? 0]])))
   for (;;) {
@@ -58,11 +58,11 @@ export async function computing(pids: readonly number[]): Promise<number> {
     if (before.size === 0) return 0
     await new Promise((resolve) => setTimeout(resolve, 3 * WINDOW_MS))
     const busy = [...ticks()].filter(([pid, used]) => used > (before.get(pid) ?? used))
-    if (busy.length === 0 || performance.now() > giveUp) return busy.length
+    if (busy.length === 0 || performance.now() > deadline) return busy.length
   }
 }
 
-/** Clock ticks used by every process below `root`, without it. */
+/** CPU ticks used by each descendant of `root`. */
 function usageBelow(root: number): Map<number, number> {
   const all = new Map<number, { parent: number; used: number }>()
   for (const name of readdirSync('/proc')) {
@@ -82,7 +82,7 @@ function usageBelow(root: number): Map<number, number> {
 function stateOf(pid: number): { parent: number; used: number } | null {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    // The name in parentheses may hold anything; what follows the last one is plain.
+    // The process name in parentheses may contain anything, so parse from the last one.
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
     return {
       parent: Number(fields[1]),
@@ -93,8 +93,8 @@ function stateOf(pid: number): { parent: number; used: number } | null {
   }
 }
 
-/** How many nodes take the token, as far as each of them knows. */
-export async function accepting(clients: readonly ControlClient[], token: string): Promise<number> {
+/** Counts the nodes that currently accept the token. */
+export async function countAccepting(clients: readonly ControlClient[], token: string): Promise<number> {
   const verdicts = await Promise.all(clients.map((client) => client.verifyConsent({ token })))
   return verdicts.filter(({ valid }) => valid).length
 }

@@ -1,26 +1,26 @@
 import { AskeeError } from '@askee/core'
 import { formatTable } from '../../terminal/table.ts'
 
-/** What one revocation in mid task showed. Times in milliseconds. */
+/** The measurements of one revocation during a task. Times are in milliseconds. */
 export interface RevocationRound {
   readonly worker: string
   /** From the command to the end of the last process, as the agent measured it. */
   readonly killMs: number
-  /** From the command until every node of the mesh refuses the token, seen from outside. */
+  /** From the command until every node refuses the token, measured externally. */
   readonly meshMs: number
   /** From the command to the erasure of the last block. */
   readonly eraseMs: number
   /** Files of blocks and compiled code on the worker's disk, before and after. */
   readonly filesBefore: number
   readonly filesAfter: number
-  /** Files anywhere in the worker's directory that hold a part of the task's input. */
+  /** Number of files in the worker's directory that contain part of the task's input. */
   readonly traces: number
-  /** Computing processes of the task, by the operating system's own list, before and after; null where there is none. */
+  /** The task's busy processes according to the operating system, before and after; null if it cannot list them. */
   readonly processesBefore: number | null
   readonly processesAfter: number | null
-  /** Nodes that took the token before. */
+  /** Number of nodes that accepted the token before the revocation. */
   readonly acceptedBefore: number
-  /** The revocation stands in the history, with its place in the log. */
+  /** Whether the revocation is in the consent history, with an audit log receipt. */
   readonly isRecorded: boolean
 }
 
@@ -35,20 +35,20 @@ export interface RevocationReport {
   readonly nodes: number
   readonly rounds: number
   readonly executor: string
-  /** Of the machine over the last minute; 0 where it is not known. Work at idle priority dies late beside a high one. */
+  /** The one-minute load average, or 0 if unknown. Under high load, idle-priority processes take longer to exit. */
   readonly load: number
   readonly killMs: Quantiles
   readonly meshMs: Quantiles
   readonly eraseMs: Quantiles
-  /** Most files, traces and processes that any revocation left. */
+  /** The most files, input traces and processes that any revocation left behind. */
   readonly leftFiles: number
   readonly leftTraces: number
   readonly leftProcesses: number | null
   readonly recorded: number
-  /** Leases given to others, by the reason that the requester saw. */
+  /** Reassigned leases, counted by the reason that the requester saw. */
   readonly lostLeases: Readonly<Record<string, number>>
   readonly accused: number
-  /** Positive controls: what the same looks saw just before each revocation, at least. */
+  /** Positive controls: the minimum that the same probes found just before each revocation. */
   readonly control: {
     readonly files: number
     readonly processes: number | null
@@ -59,17 +59,17 @@ export interface RevocationReport {
   readonly wallSeconds: number
 }
 
-/** CON-5. */
+/** The time limits of CON-5. */
 const LIMITS = { killMs: 100, meshMs: 30_000 }
 
-/** The verdict over all rounds. A look that saw nothing before cannot prove that nothing is left. */
+/** Evaluates all rounds. A probe that found nothing before a revocation cannot prove that nothing is left after it. */
 export function judgeRevocations(
   setting: { nodes: number; executor: string; load: number; wallSeconds: number },
   rounds: readonly RevocationRound[],
   seen: { lostLeases: Readonly<Record<string, number>>; accused: number },
 ): RevocationReport {
-  const most = (of: (round: RevocationRound) => number): number => Math.max(...rounds.map(of))
-  const least = (of: (round: RevocationRound) => number): number => Math.min(...rounds.map(of))
+  const maxOf = (of: (round: RevocationRound) => number): number => Math.max(...rounds.map(of))
+  const minOf = (of: (round: RevocationRound) => number): number => Math.min(...rounds.map(of))
   const hasProcesses = rounds.every(({ processesBefore }) => processesBefore !== null)
   const report = {
     scenario: 'revoke' as const,
@@ -80,15 +80,15 @@ export function judgeRevocations(
     killMs: quantiles(rounds.map(({ killMs }) => killMs)),
     meshMs: quantiles(rounds.map(({ meshMs }) => meshMs)),
     eraseMs: quantiles(rounds.map(({ eraseMs }) => eraseMs)),
-    leftFiles: most(({ filesAfter }) => filesAfter),
-    leftTraces: most(({ traces }) => traces),
-    leftProcesses: hasProcesses ? most(({ processesAfter }) => processesAfter ?? 0) : null,
+    leftFiles: maxOf(({ filesAfter }) => filesAfter),
+    leftTraces: maxOf(({ traces }) => traces),
+    leftProcesses: hasProcesses ? maxOf(({ processesAfter }) => processesAfter ?? 0) : null,
     recorded: rounds.filter(({ isRecorded }) => isRecorded).length,
     ...seen,
     control: {
-      files: least(({ filesBefore }) => filesBefore),
-      processes: hasProcesses ? least(({ processesBefore }) => processesBefore ?? 0) : null,
-      nodesAccepting: least(({ acceptedBefore }) => acceptedBefore),
+      files: minOf(({ filesBefore }) => filesBefore),
+      processes: hasProcesses ? minOf(({ processesBefore }) => processesBefore ?? 0) : null,
+      nodesAccepting: minOf(({ acceptedBefore }) => acceptedBefore),
     },
     limits: LIMITS,
     wallSeconds: round1(setting.wallSeconds),
@@ -117,7 +117,7 @@ function failuresOf(report: Omit<RevocationReport, 'passed'>): string[] {
   return conditions.flatMap(([isMet, failure]) => (isMet ? [] : [failure]))
 }
 
-/** What an interrupted simulation says of the rounds that it had done; a verdict needs all of them. */
+/** The error for an interrupted simulation. It summarizes the finished rounds, but gives no verdict. */
 export function interruptedAfter(rounds: readonly RevocationRound[], asked: number): AskeeError {
   const kill = quantiles(rounds.map(({ killMs }) => killMs))
   const mesh = quantiles(rounds.map(({ meshMs }) => meshMs))
@@ -131,7 +131,7 @@ export function interruptedAfter(rounds: readonly RevocationRound[], asked: numb
   )
 }
 
-/** Nearest rank: of 50 values the 99th percentile is the largest. */
+/** Nearest-rank quantiles: the 99th percentile of 50 values is the largest. */
 export function quantiles(values: readonly number[]): Quantiles {
   const sorted = [...values].sort((a, b) => a - b)
   const at = (share: number): number =>
@@ -139,7 +139,7 @@ export function quantiles(values: readonly number[]): Quantiles {
   return { p50: at(0.5), p99: at(0.99), max: at(1) }
 }
 
-/** The report as people read it. */
+/** Formats the report for the terminal. */
 export function formatRevocations(report: RevocationReport): string {
   const { killMs, meshMs, eraseMs, control, limits } = report
   const time = ({ p50, p99, max }: Quantiles): string[] => [p50, p99, max].map((ms) => `${ms} ms`)

@@ -6,7 +6,7 @@ import { printNote } from '../../terminal/output.ts'
 import { SIMULATION_PURPOSE } from '../campaigns.ts'
 import { Fleet, type FleetAgent } from '../fleet.ts'
 import { executorOf, grantTo, isInterrupted, untilMet } from '../simulate.ts'
-import { accepting, busyProcesses, computing, dataFiles, filesWith } from './probes.ts'
+import { busyProcesses, countAccepting, countStillBusy, dataFiles, filesWith } from './probes.ts'
 import { interruptedAfter, judgeRevocations, type RevocationReport, type RevocationRound } from './report.ts'
 
 export interface RevocationOptions {
@@ -16,28 +16,28 @@ export interface RevocationOptions {
   readonly executor: ExecutorPolicy
 }
 
-/** A module whose `run` never ends; the smallest there is. */
+/** The smallest module whose `run` never returns. */
 const ENDLESS = Uint8Array.from([
   0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00, 0x01, 0x04, 0x01, 0x60, 0x00, 0x00, 0x03, 0x02, 0x01, 0x00,
   0x05, 0x04, 0x01, 0x01, 0x01, 0x01, 0x07, 0x10, 0x02, 0x06, 0x6d, 0x65, 0x6d, 0x6f, 0x72, 0x79, 0x02, 0x00,
   0x03, 0x72, 0x75, 0x6e, 0x00, 0x00, 0x0a, 0x09, 0x01, 0x07, 0x00, 0x03, 0x40, 0x0c, 0x00, 0x0b, 0x0b,
 ])
-/** Large enough to travel as a block and stand on the worker's disk. */
+/** Large enough to be sent as a block and stored on the worker's disk. */
 const INPUT_BYTES = 64 * 1024
-/** What every input begins with, in the clear: looked for on the disk. */
+/** A plaintext prefix of every input, which the probes search for on disk. */
 const MARK = randomBytes(24)
-/** More tasks than all workers take at once, so that a worker that comes back finds work. */
+/** More tasks than all workers accept at once, so that a worker with a new consent finds work. */
 const TASKS_PER_NODE = 24
-/** Rounds in which nothing ran, at most. */
+/** Maximum number of rounds in which the task ended before its revocation. */
 const MAX_IDLE = 6
-const PATIENCE_MS = 180_000
+const TIMEOUT_MS = 180_000
 const POLL_MS = 10
 /** Shortest time between two lines of progress. */
 const PROGRESS_MS = 5_000
 
 /**
- * Revokes consents in mid task, one after the other on workers in turn, and looks at what happens: on the machine, on its
- * disk, in its history, and at every other node. Each look is made just before as well, as a control of the look itself.
+ * Revokes consents during tasks, on each worker in turn, and checks the worker's processes, disk and history, and every
+ * other node. Each probe also runs just before the revocation, as a positive control.
  */
 export async function simulateRevocations(
   options: RevocationOptions,
@@ -120,7 +120,7 @@ async function submitEndless(requester: FleetAgent, nodes: number): Promise<stri
   return id
 }
 
-/** Null when the task ended by itself between the look at it and the command: on a busy machine leases get lost. */
+/** Returns null if the task ended just before the revocation, which happens when a busy machine loses leases. */
 async function revokeOnce(
   worker: FleetAgent,
   nodes: readonly FleetAgent[],
@@ -130,17 +130,17 @@ async function revokeOnce(
   const consent = await runningConsent(worker, signal)
   const token = await client.consentToken(consent)
   const clients = nodes.map((node) => node.client)
-  const acceptedBefore = await accepting(clients, token)
+  const acceptedBefore = await countAccepting(clients, token)
   const processes = await busyProcesses(pid)
   const filesBefore = dataFiles(directory).length
 
   const begun = performance.now()
   const { killMs, eraseMs } = await client.revoke(consent, 'a simulation')
   const filesAfter = dataFiles(directory).length
-  // Asked only now: to ask every node all the time would slow the kill that is being timed.
+  // Polling starts only now, because it would slow the kill that is being timed.
   const meshMs = await refusedByAll(clients, token, begun, signal)
   const traces = filesWith(directory, MARK).length
-  const processesAfter = processes === null ? null : await computing(processes)
+  const processesAfter = processes === null ? null : await countStillBusy(processes)
   const history = await client.consentHistory(consent)
   if (killMs === null) return null
   return {
@@ -158,7 +158,7 @@ async function revokeOnce(
   }
 }
 
-/** Waits until a task runs, and says under which consent. */
+/** Waits until a task is running, and returns its consent. */
 async function runningConsent({ client, name }: FleetAgent, signal: AbortSignal): Promise<string> {
   return poll(
     () => `${name} runs a task`,
@@ -175,7 +175,7 @@ async function runningConsent({ client, name }: FleetAgent, signal: AbortSignal)
 }
 
 async function refusedByAll(
-  clients: Parameters<typeof accepting>[0],
+  clients: Parameters<typeof countAccepting>[0],
   token: string,
   begun: number,
   signal: AbortSignal,
@@ -183,7 +183,7 @@ async function refusedByAll(
   let left = clients.length
   const what = () => `every node refuses the token (${left} of ${clients.length} still take it)`
   await poll(what, signal, async () => {
-    left = await accepting(clients, token)
+    left = await countAccepting(clients, token)
     return left === 0 ? true : undefined
   })
   return performance.now() - begun
@@ -192,15 +192,15 @@ async function refusedByAll(
 async function poll<T>(
   what: () => string,
   signal: AbortSignal,
-  look: () => Promise<T | undefined>,
+  probe: () => Promise<T | undefined>,
 ): Promise<T> {
-  const giveUp = performance.now() + PATIENCE_MS
+  const deadline = performance.now() + TIMEOUT_MS
   for (;;) {
     signal.throwIfAborted()
-    const seen = await look()
+    const seen = await probe()
     if (seen !== undefined) return seen
-    if (performance.now() > giveUp) {
-      throw new AskeeError('simulate/revoke', `${what()}: not within ${PATIENCE_MS / 1000} s`)
+    if (performance.now() > deadline) {
+      throw new AskeeError('simulate/revoke', `${what()}: not within ${TIMEOUT_MS / 1000} s`)
     }
     await new Promise((resolve) => setTimeout(resolve, POLL_MS))
   }

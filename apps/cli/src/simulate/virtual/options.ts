@@ -1,12 +1,15 @@
 import type { Assurance } from '@askee/compute'
 import type { FaultKind, MeshInit } from '@askee/simulator'
-import { USUAL_FAULTS } from '@askee/simulator/faults'
+import { DEFAULT_FAULTS } from '@askee/simulator/faults'
 import { usageError } from '../../exit.ts'
-import { type Faulty, faultyAmong } from '../options.ts'
+import { type Faulty, faultyCount } from '../options.ts'
 
 const HOUR_MS = 3_600_000
 
-/** Completes what the command line gave. @throws AskeeError `cli/usage` when the parts contradict each other */
+/**
+ * Validates the command-line options and fills in defaults.
+ * @throws AskeeError `cli/usage` if they conflict
+ */
 export function meshInit(given: {
   nodes: number
   faulty: Faulty
@@ -17,11 +20,11 @@ export function meshInit(given: {
   seed: number
   assurance: Assurance
 }): MeshInit {
-  const { nodes, hours, seed, assurance, f = 1, faults = USUAL_FAULTS } = given
+  const { nodes, hours, seed, assurance, f = 1, faults = DEFAULT_FAULTS } = given
   if (2 * f + 1 > nodes) throw usageError(`f = ${f} needs at least ${2 * f + 1} nodes; --nodes is ${nodes}`)
   if (faults.includes('returner'))
     throw usageError('with --virtual all nodes keep their names, so the fault returner is not available')
-  const faulty = faultyAmong(nodes, given.faulty)
+  const faulty = faultyCount(nodes, given.faulty)
   const longTasks = given.taskHours && ({ cpuTime: given.taskHours * HOUR_MS, checkpoints: 'on' } as const)
   return { nodes, faulty, faults, f, assurance, seed, span: hours * HOUR_MS, ...(longTasks && { longTasks }) }
 }

@@ -3,7 +3,7 @@ import { formatTable } from '../../terminal/table.ts'
 import { trafficLine } from '../traffic.ts'
 import type { VirtualReport } from './run.ts'
 
-/** The end of a virtual simulation as people read it. */
+/** Formats the report of a virtual simulation for the terminal. */
 export function formatMesh(report: VirtualReport): string {
   const {
     nodes,

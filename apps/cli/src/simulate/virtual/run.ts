@@ -1,15 +1,15 @@
 import { type MeshInit, type MeshReport, simulateMesh } from '@askee/simulator'
 import { isFancy } from '../../terminal/output.ts'
 
-/** Between two words about how far it is. */
-const NEWS_MS = 2_000
+/** Interval between progress updates. */
+const PROGRESS_MS = 2_000
 
 export interface VirtualReport extends MeshReport, Omit<MeshInit, 'span'> {
   readonly hours: number
-  /** Of processor time. */
+  /** Events per second of CPU time. */
   readonly eventsPerSecond: number
   readonly wallSeconds: number
-  /** The most that the process took. */
+  /** Peak resident memory of the process. */
   readonly memoryMb: number
 }
 
@@ -18,11 +18,11 @@ export function simulateVirtually(init: MeshInit): VirtualReport {
   const begun = performance.now()
   const usage = process.cpuUsage()
   const isFancyHere = isFancy(process.stderr)
-  let told = begun
+  let reportedAt = begun
   const report = simulateMesh(init, ({ now, events, accepted }) => {
     const wall = performance.now()
-    if (wall - told < NEWS_MS) return
-    told = wall
+    if (wall - reportedAt < PROGRESS_MS) return
+    reportedAt = wall
     const [minutes, all] = [now / 60_000, init.span / 60_000]
     const part =
       minutes < all
