@@ -1,5 +1,5 @@
 /** M-5 and M-6: how fast a contained task starts, freezes on user input, and ends when its agent is killed. */
-import { isXvfbThere } from '@askee/freezer/testing'
+import { isXvfbInstalled } from '@askee/freezer/testing'
 import { measureDeath, type Spans } from '../../packages/sandbox/bench/death.ts'
 import { measureFreeze, type Quantiles } from '../../packages/sandbox/bench/freeze.ts'
 import { measureInput } from '../../packages/sandbox/bench/input.ts'
@@ -65,7 +65,7 @@ export async function freezeMeasures(log: Log): Promise<Measure[]> {
 }
 
 export async function inputMeasures(log: Log): Promise<Measure[]> {
-  if (!isXvfbThere()) {
+  if (!isXvfbInstalled()) {
     log('M-6: input is not measured: no Xvfb')
     return []
   }

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { personalitySchema } from '@askee/client'
 import { type Mesh, type NodeId, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { createMemoryBlockStore, decorate } from '@askee/core/testing'
-import { createFragmentHolder, createOwnFragments, FRAGMENT_KINDS } from '@askee/fragments'
+import { createFragmentHolder, createFragmentPublisher, FRAGMENT_KINDS } from '@askee/fragments'
 import { createIdentity } from '@askee/keys'
 import { createLibp2pMesh } from '@askee/network'
 import type { Log, Measure } from './measure.ts'
@@ -184,7 +184,13 @@ async function put(mesh: Mesh) {
   })
   const owner = createIdentity(systemRandom)
   const secret = systemRandom.bytes(32)
-  const own = createOwnFragments({ ...BASE, mesh: counting, owner, secret, fields: { core: () => CONTENT } })
+  const own = createFragmentPublisher({
+    ...BASE,
+    mesh: counting,
+    owner,
+    secret,
+    fields: { core: () => CONTENT },
+  })
   const time = await timed(async () => {
     await own.start()
     await enough.promise
@@ -193,7 +199,7 @@ async function put(mesh: Mesh) {
   while (own.placements()[0]?.at === null) await systemTimers.sleep(10)
   await own.stop()
   const find = (from: Mesh) =>
-    createOwnFragments({ ...BASE, mesh: from, owner, secret, fields: {} }).find(
+    createFragmentPublisher({ ...BASE, mesh: from, owner, secret, fields: {} }).find(
       'core',
       personalitySchema.pick({ traits: true }),
     )

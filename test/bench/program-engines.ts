@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { Fuel } from '@askee/core'
-import { createHeldV8Executor, createNativeExecutor, type Executor, locateNative } from '@askee/sandbox'
-import { describeInput, prepareTask } from '@askee/wasi'
+import { createNativeExecutor, createSandboxedV8Executor, type Executor, locateNative } from '@askee/sandbox'
+import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { COMPONENTS, quantile } from '../../packages/sandbox/bench/sample.ts'
 import { hurryHeld } from '../../packages/sandbox/test/support/hurry.ts'
@@ -32,7 +32,7 @@ if ('missing' in binaries) throw new Error(binaries.missing)
 const { memoryBytes } = LIMITS
 const prepared = await prepareTask(readFileSync(path), { memoryBytes, input: 'described', stack: 'deep' })
 const module = instrument(prepared.module, { maxMemoryBytes: memoryBytes }).bytes
-const input = describeInput({ args: ['task', ...args], seed: new Uint8Array(8) })
+const input = encodeProgramInput({ args: ['task', ...args], seed: new Uint8Array(8) })
 const directory = mkdtempSync(join(tmpdir(), 'askee-bench-'))
 const cache = { directory, key: new Uint8Array(32) }
 const engines: ReadonlyMap<string, Executor> = new Map([
@@ -41,7 +41,7 @@ const engines: ReadonlyMap<string, Executor> = new Map([
     'wasmtime, code cached if it is small enough',
     createNativeExecutor(COMPONENTS, { binaries, spares: 0, cache }),
   ],
-  ['V8', createHeldV8Executor(COMPONENTS, { warden: binaries.warden, spares: 0 })],
+  ['V8', createSandboxedV8Executor(COMPONENTS, { warden: binaries.warden, spares: 0 })],
 ])
 
 const stopHurrying = hurryHeld()

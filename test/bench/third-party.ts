@@ -7,7 +7,7 @@ import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Fuel, utf8 } from '@askee/core'
 import { chooseExecutor, createPortableExecutor, type Executor, locateNative } from '@askee/sandbox'
-import { describeInput, prepareTask, readOutput } from '@askee/wasi'
+import { encodeProgramInput, prepareTask, readOutput } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { COMPONENTS, withExecutor } from '../../packages/sandbox/bench/sample.ts'
 import { hurryHeld } from '../../packages/sandbox/test/support/hurry.ts'
@@ -130,7 +130,7 @@ async function createRunners(program: BuiltProgram, job: Job, folder: string): P
   })
   if (withoutCheckpoints !== undefined)
     throw new Error(`${program.name} has no checkpoints: ${withoutCheckpoints}`)
-  const input = describeInput({
+  const input = encodeProgramInput({
     args: [program.name, ...job.args],
     files: Object.entries(job.files).map(([path, text]) => ({ path, bytes: utf8(text) })),
     seed: new Uint8Array(8),

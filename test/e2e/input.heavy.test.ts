@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { isXvfbThere, openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
+import { isXvfbInstalled, openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
 import { locateNative } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { leavesBelow, processorTime, standsStill } from '../../packages/sandbox/bench/processes.ts'
@@ -42,7 +42,7 @@ async function busyTasks({ pid }: RunningAgent): Promise<number[]> {
   return busy
 }
 
-describe.skipIf(!isXvfbThere())('mouse input (needs Xvfb)', () => {
+describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
   const mesh = new TestMesh()
   let modules: Modules
   let display: TestDisplay

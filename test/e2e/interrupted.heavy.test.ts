@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { type Fuel, utf8 } from '@askee/core'
 import { locateNative } from '@askee/sandbox'
-import { describeInput, prepareTask } from '@askee/wasi'
+import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { describe, expect, it } from 'vitest'
 import { expectSameWhenInterrupted } from '../../packages/sandbox/test/support/relay.ts'
 import { twoEngines } from '../../packages/sandbox/test/support/two-engines.ts'
@@ -26,7 +26,12 @@ describe.skipIf('missing' in locateNative())('a WASI program that is interrupted
       { path: 'text.txt', bytes: TEXT },
       { path: 'words.py', bytes: SCRIPT },
     ]
-    const input = describeInput({ args: ['program', ...args], stdin: TEXT, files, seed: new Uint8Array(8) })
+    const input = encodeProgramInput({
+      args: ['program', ...args],
+      stdin: TEXT,
+      files,
+      seed: new Uint8Array(8),
+    })
     const options = { seed: program.byteLength, stops }
     expect(
       await expectSameWhenInterrupted(engines, module, { input, limits: LIMITS }, options),

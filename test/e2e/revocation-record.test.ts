@@ -1,8 +1,8 @@
 import {
   consentTopics,
-  createRevocationBook,
   createRevocationExchange,
   createRevocationLookup,
+  createRevocationStore,
   createTokenVerifier,
 } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
@@ -40,7 +40,7 @@ async function node(bootstrap: readonly string[] = [], init: Partial<Libp2pMeshI
     },
   )
   const { registry, database } = testRegistry(identity.id)
-  const book = createRevocationBook({ database, clock: systemClock })
+  const book = createRevocationStore({ database, clock: systemClock })
   /** Records that other nodes confirmed storing. */
   const recorded = new Set<string>()
   const putRecord: Mesh['putRecord'] = async (record, options) => {

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DiscoveredView } from '@askee/client'
-import { shellWord, systemRandom } from '@askee/core'
+import { shellQuote, systemRandom } from '@askee/core'
 import { signParticipation } from '@askee/discovery'
 import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -138,7 +138,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
     async () => {
       const { link } = await invite('uni.example')
       const program = join(at.dataOf('home1'), 'chromium')
-      const inside = at.net.on('home1').map(shellWord).join(' ')
+      const inside = at.net.on('home1').map(shellQuote).join(' ')
       writeFileSync(program, `#!/bin/sh\nexec ${inside} /usr/bin/chromium "$@"\n`, { mode: 0o755 })
       const browser = await openChromium(undefined, program)
       try {

@@ -1,7 +1,7 @@
 import { type NodeId, silentLogger, type TaskId } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
-import { createTrustBook, TRUST_MIGRATIONS } from '@askee/trust'
+import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
 import fc from 'fast-check'
 import { type Conduct, RIGHT, simulateCrowd } from '../../packages/compute/test/support/crowd.ts'
 import { AdaptiveRecorder } from './adaptive-recorder.ts'
@@ -69,7 +69,7 @@ export async function recordTrust(): Promise<Recording> {
   for (const walk of walks) {
     const time = new VirtualTime()
     const database = openDatabase(':memory:', TRUST_MIGRATIONS)
-    const book = createTrustBook({ database, clock: time, timers: time, logger: silentLogger })
+    const book = createTrustStore({ database, clock: time, timers: time, logger: silentLogger })
     const trace: TraceEvent[] = []
     const zones = new Map(nodes.map((node) => [node, 'monitored']))
     const write = (event: string, node: string, judges: readonly string[] = []): void => {

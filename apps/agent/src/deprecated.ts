@@ -1,3 +1,4 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link checkDataCompatibility}. */
 export { checkDataCompatibility as tryData } from './agent.ts'
 /** @deprecated Use {@link waitingForLeaseError}. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { appendFileSync, renameSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs'
 import { concat, digestOf, utf8 } from '@askee/core'
-import { describeInput } from '@askee/wasi'
+import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
 import { RunRecord } from '../src/commands/run/record.ts'
 import { outputRecord, programOutput } from './mock-agent.ts'
@@ -126,7 +126,7 @@ describe('askee run with an existing output folder', () => {
     const failures = [null, null, 'out-of-fuel', 'exit code 2']
     const entries = Object.entries(texts).map(([name, text], index) => {
       const seed = createHash('sha256').update(text).digest()
-      const input = digestOf(describeInput({ args: ['p'], stdin: utf8(text), seed }))
+      const input = digestOf(encodeProgramInput({ args: ['p'], stdin: utf8(text), seed }))
       const key = digestOf(utf8(`${digestOf(PROGRAM)},${input},10000000000,1024,256,1,any,strict`))
       write(`out/${name}.out`, 'old')
       return [name, { key, campaign: 'gone', index, failure: failures[index] }]

@@ -1,6 +1,6 @@
 import { type NodeId, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
-import { purges } from '@askee/store'
+import { listPurges } from '@askee/store'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyLog } from '../src/index.ts'
@@ -56,9 +56,9 @@ describe('pruning checkpoints', () => {
         const cosigned = database.prepare('SELECT size FROM audit_cosignatures').pluck().all() as number[]
         expect(cosigned.every((size) => left.includes(size))).toBe(true)
         // Pruning again deletes and records nothing.
-        const written = purges(database).length
+        const written = listPurges(database).length
         expect(checkpoints.prune(NOW)).toBe(0)
-        expect(purges(database)).toHaveLength(written)
+        expect(listPurges(database)).toHaveLength(written)
       }),
       { numRuns: 8 },
     )
@@ -77,7 +77,7 @@ describe('pruning checkpoints', () => {
     })()
     expect(checkpoints.prune(NOW)).toBeGreaterThan(250)
     expect(await verifyLog({ ...fixture, origin: owner.id })).toMatchObject({ findings: [], checkpoints: 26 })
-    expect(purges(fixture.database)).toContainEqual(
+    expect(listPurges(fixture.database)).toContainEqual(
       expect.objectContaining({ table: 'audit_checkpoints', reason: 'superfluous checkpoints' }),
     )
   })

@@ -1,7 +1,7 @@
 import { type AuditEvent, systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { purges } from '@askee/store'
+import { listPurges } from '@askee/store'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { ruleFor } from '../src/compliance/profile.ts'
@@ -114,7 +114,7 @@ describe('retention', () => {
       action: 'audit.purged',
       content: expected,
     })
-    expect(purges(database)).toMatchObject([{ table: 'audit_contents', rows: 4 }])
+    expect(listPurges(database)).toMatchObject([{ table: 'audit_contents', rows: 4 }])
 
     expect([0, 1, 4].map((index) => log.read(index).event)).toMatchObject([
       { subject: 'c1' },

@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { type NodeId, systemRandom as random, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import { type FormedSession, FRAME_KINDS, type MessageForm } from '@askee/keys'
+import { type EncodingContext, FRAME_KINDS, type MessageEncoding } from '@askee/keys'
 import { createMarkers, type Markers } from '../src/index.ts'
 
 const DAY = 86_400_000
@@ -28,15 +28,15 @@ function forms(
   b: Markers,
   nameOfA: string,
   nameOfB: string,
-): readonly [MessageForm, MessageForm] {
+): readonly [MessageEncoding, MessageEncoding] {
   const session = { conv: 'bench', layers: 'single', secret: random.bytes(32), isMutual: true } as const
-  const end = (markers: Markers, peer: string, role: FormedSession['role']): MessageForm =>
+  const end = (markers: Markers, peer: string, role: EncodingContext['role']): MessageEncoding =>
     markers.formOf({ ...session, peer: peer as NodeId, role })
   return [end(a, nameOfB, 'initiator'), end(b, nameOfA, 'responder')]
 }
 
 /** Sends one message in each direction. */
-function exchange([a, b]: readonly [MessageForm, MessageForm], time: VirtualTime, seq: number): void {
+function exchange([a, b]: readonly [MessageEncoding, MessageEncoding], time: VirtualTime, seq: number): void {
   const content = { typ: `type ${seq % 6}`, checkpoint: undefined, body: new Uint8Array(16) }
   const header = { kind: FRAME_KINDS.request, seq, ts: time.now(), checkpoint: false }
   b.read(header, a.write(content, header))
@@ -44,7 +44,7 @@ function exchange([a, b]: readonly [MessageForm, MessageForm], time: VirtualTime
 }
 
 /** The two message codecs of a session between partners in the `active` phase. */
-export async function partnersForms(): Promise<readonly [MessageForm, MessageForm]> {
+export async function partnersForms(): Promise<readonly [MessageEncoding, MessageEncoding]> {
   const time = new VirtualTime(Date.now() - 2 * DAY)
   const [a, b] = [node('alice', time), node('bob', time)]
   const first = forms(a, b, 'alice', 'bob')
@@ -63,7 +63,7 @@ export async function measurePartners(partners: number): Promise<number> {
   const other = node('other', time)
   collect()
   const before = process.memoryUsage()
-  const held: MessageForm[] = []
+  const held: MessageEncoding[] = []
   for (let i = 0; i < partners; i++) {
     const [form, theirs] = forms(own, other, `own ${i}`, `partner ${i}`)
     for (let seq = 1; seq < 8; seq++) exchange([form, theirs], time, seq)

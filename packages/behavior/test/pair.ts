@@ -1,6 +1,6 @@
 import { type NodeId, silentLogger, utf8 } from '@askee/core'
 import { seededRandom, type VirtualTime } from '@askee/core/testing'
-import { type FormedSession, FRAME_KINDS, type FrameContent, type MessageForm } from '@askee/keys'
+import { type EncodingContext, FRAME_KINDS, type FrameContent, type MessageEncoding } from '@askee/keys'
 import { createMarkers, type Markers, type MarkersPolicy } from '../src/index.ts'
 
 /** A node's persistent state, which a test can copy. */
@@ -51,7 +51,7 @@ export async function speaker(
 export interface Talk {
   /** Sends a request and its response, and returns the text that arrived. */
   ask(text?: string): string
-  readonly forms: readonly [MessageForm, MessageForm]
+  readonly forms: readonly [MessageEncoding, MessageEncoding]
 }
 
 let sessions = 0
@@ -60,14 +60,18 @@ export function talk(
   from: Speaker,
   to: Speaker,
   time: VirtualTime,
-  { layers = 'single' as FormedSession['layers'], isMutual = true, as = from.id } = {},
+  { layers = 'single' as EncodingContext['layers'], isMutual = true, as = from.id } = {},
 ): Talk {
   const secret = seededRandom(1000 + sessions++).bytes(32)
   const session = { conv: 'compute', layers, secret, isMutual }
   const own = from.markers.formOf({ ...session, peer: to.id, role: 'initiator' })
   const theirs = to.markers.formOf({ ...session, peer: as, role: 'responder' })
   let seq = 0
-  const deliver = (sender: MessageForm, receiver: MessageForm, content: FrameContent): FrameContent => {
+  const deliver = (
+    sender: MessageEncoding,
+    receiver: MessageEncoding,
+    content: FrameContent,
+  ): FrameContent => {
     const header = { kind: FRAME_KINDS.request, seq, ts: time.now(), checkpoint: false }
     return receiver.read(header, sender.write(content, header))
   }

@@ -1,21 +1,20 @@
-/** @deprecated Use {@link HistoryEventType}. */
-
-/** @deprecated Use {@link WorkRequest}. */
-/** @deprecated Use {@link RevocationEvents}. */
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link ConsentEndEvents}. */
+export type { ConsentEndEvents as ConsentEndings } from './gate.ts'
 /** @deprecated Use {@link ConsentUseRecorder}. */
-export type {
-  ConsentEndEvents as ConsentEndings,
-  ConsentUseRecorder as ConsentUses,
-  RevocationEvents as RevocationNews,
-  WorkRequest as ConsentQuestion,
-} from './gate.ts'
+export type { ConsentUseRecorder as ConsentUses } from './gate.ts'
+/** @deprecated Use {@link RevocationEvents}. */
+export type { RevocationEvents as RevocationNews } from './gate.ts'
+/** @deprecated Use {@link WorkRequest}. */
+export type { WorkRequest as ConsentQuestion } from './gate.ts'
 /** @deprecated Use {@link intersectTerms}. */
 export { intersectTerms as meet } from './intersect.ts'
+/** @deprecated Use {@link HistoryEventType}. */
 export type { HistoryEventType as HistoryAct } from './life/history.ts'
 /** @deprecated Use {@link ConsentInventory}. */
+export type { ConsentInventory as ConsentHoldings } from './life/inventory.ts'
 /** @deprecated Use {@link ErasureResult}. */
-export type { ConsentInventory as ConsentHoldings, ErasureResult as Erased } from './life/inventory.ts'
+export type { ErasureResult as Erased } from './life/inventory.ts'
 /** @deprecated Use {@link createConsentInventory}. */
 export { createConsentInventory as createConsentHoldings } from './life/inventory.ts'
 /** @deprecated Use {@link RevocationStore}. */

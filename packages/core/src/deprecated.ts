@@ -1,3 +1,4 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link CooperativeYield}. */
 export { CooperativeYield as TurnLimit } from './cooperative-yield.ts'
 /** @deprecated Use {@link fileErrorReason}. */

@@ -1,23 +1,25 @@
-/** @deprecated Use {@link PRESSURE_THRESHOLDS}. */
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link exceededPressures}. */
-export { exceededPressures as feltIn, PRESSURE_THRESHOLDS as FELT } from './back-off.ts'
-/** @deprecated Use {@link RuleEvaluation}. */
+export { exceededPressures as feltIn } from './back-off.ts'
+/** @deprecated Use {@link PRESSURE_THRESHOLDS}. */
+export { PRESSURE_THRESHOLDS as FELT } from './back-off.ts'
 /** @deprecated Use {@link ObservedSignals}. */
-export type { ObservedSignals as Observed, RuleEvaluation as Judgement } from './conditions.ts'
+export type { ObservedSignals as Observed } from './conditions.ts'
+/** @deprecated Use {@link RuleEvaluation}. */
+export type { RuleEvaluation as Judgement } from './conditions.ts'
 /** @deprecated Use {@link evaluateRules}. */
 export { evaluateRules as judgeRules } from './conditions.ts'
 /** @deprecated Use {@link ReplayInterval}. */
 export type { ReplayInterval as Stretch } from './history.ts'
 /** @deprecated Use {@link HISTORY_RETENTION_MS}. */
+export { HISTORY_RETENTION_MS as KEPT } from './history.ts'
 /** @deprecated Use {@link RECORD_INTERVAL_MS}. */
+export { RECORD_INTERVAL_MS as RECORD } from './history.ts'
 /** @deprecated Use {@link worstSignals}. */
-export {
-  HISTORY_RETENTION_MS as KEPT,
-  RECORD_INTERVAL_MS as RECORD,
-  worstSignals as worst,
-} from './history.ts'
-/** @deprecated Use {@link UserOverride}. */
+export { worstSignals as worst } from './history.ts'
 /** @deprecated Use {@link AdmittedWork}. */
-export type { AdmittedWork as Admitted, UserOverride as Wish } from './state.ts'
+export type { AdmittedWork as Admitted } from './state.ts'
+/** @deprecated Use {@link UserOverride}. */
+export type { UserOverride as Wish } from './state.ts'
 /** @deprecated Use {@link computeVerdict}. */
 export { computeVerdict as judge } from './verdict.ts'

@@ -1,5 +1,4 @@
-// biome-ignore-all assist/source/organizeImports: merging the exports would detach their comments
-
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link KEY_TRANSITIONS}. */
 export { KEY_TRANSITIONS as TRANSITIONS } from './hierarchy/states.ts'
 /** @deprecated Use {@link IdentityRevocation}. */

@@ -1,3 +1,5 @@
-/** @deprecated Use {@link MeshStorageCipher}. */
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link MeshStorage}. */
-export type { MeshStorage as MeshMemory, MeshStorageCipher as MemorySealing } from './sealed-file.ts'
+export type { MeshStorage as MeshMemory } from './sealed-file.ts'
+/** @deprecated Use {@link MeshStorageCipher}. */
+export type { MeshStorageCipher as MemorySealing } from './sealed-file.ts'

@@ -5,7 +5,7 @@ import {
   type Mesh,
   type Milliseconds,
   type NodeId,
-  OwnRecords,
+  RecordPublisher,
   type SignedRecord,
 } from '@askee/core'
 import { type Announcement, signAnnouncement, verifyAnnouncement } from './announcement.ts'
@@ -36,7 +36,7 @@ const LIFETIME: Milliseconds = 48 * 3_600_000
 const RETRY_DELAY: Milliseconds = 60_000
 
 export function createAnnouncer({ mesh, clock, logger }: AnnouncerComponents): Announcer {
-  const records = new OwnRecords({ mesh, clock })
+  const records = new RecordPublisher({ mesh, clock })
   let publishedUntil = 0
   let notBefore = Number.NEGATIVE_INFINITY
 

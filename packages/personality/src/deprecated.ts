@@ -1,30 +1,28 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link signAnnouncement}. */
 export { signAnnouncement as announce } from './announcement.ts'
 /** @deprecated Use {@link Continent}. */
 export type { Continent as Place } from './genesis.ts'
-/** @deprecated Use {@link createGenesis}. */
-/** @deprecated Use {@link deriveKey}. */
 /** @deprecated Use {@link CONTINENTS}. */
+export { CONTINENTS as PLACES } from './genesis.ts'
+/** @deprecated Use {@link createGenesis}. */
+export { createGenesis as born } from './genesis.ts'
+/** @deprecated Use {@link deriveKey}. */
+export { deriveKey as derived } from './genesis.ts'
 /** @deprecated Use {@link signingIdentityOf}. */
-export {
-  CONTINENTS as PLACES,
-  createGenesis as born,
-  deriveKey as derived,
-  signingIdentityOf as voiceOf,
-} from './genesis.ts'
-/** @deprecated Use {@link Greeter}. */
-/** @deprecated Use {@link GreeterComponents}. */
+export { signingIdentityOf as voiceOf } from './genesis.ts'
 /** @deprecated Use {@link BehaviorSummary}. */
-export type {
-  BehaviorSummary as LimitedBehavior,
-  Greeter as Greeting,
-  GreeterComponents as GreetingComponents,
-} from './greeting.ts'
+export type { BehaviorSummary as LimitedBehavior } from './greeting.ts'
+/** @deprecated Use {@link Greeter}. */
+export type { Greeter as Greeting } from './greeting.ts'
+/** @deprecated Use {@link GreeterComponents}. */
+export type { GreeterComponents as GreetingComponents } from './greeting.ts'
 /** @deprecated Use {@link createGreeter}. */
 export { createGreeter as createGreeting } from './greeting.ts'
 /** @deprecated Use {@link PartnerRecollection}. */
+export type { PartnerRecollection as Observation } from './recovery.ts'
 /** @deprecated Use {@link RecoveryOutcome}. */
-export type { PartnerRecollection as Observation, RecoveryOutcome as Outcome } from './recovery.ts'
+export type { RecoveryOutcome as Outcome } from './recovery.ts'
 /** @deprecated Use {@link assessRecovery}. */
 export { assessRecovery as recoveryOf } from './recovery.ts'
 /** @deprecated Use {@link InteractionCounts}. */
@@ -32,12 +30,10 @@ export type { InteractionCounts as Counts } from './relationship.ts'
 /** @deprecated Use {@link familiarityOf}. */
 export { familiarityOf as comfortOf } from './relationship.ts'
 /** @deprecated Use {@link decodeRelationshipFragment}. */
-/** @deprecated Use {@link MAX_FRAGMENT_RELATIONSHIPS}. */
-/** @deprecated Use {@link relationshipFragmentSchema}. */
+export { decodeRelationshipFragment as fromShared } from './relationship-fragment.ts'
 /** @deprecated Use {@link encodeRelationshipFragment}. */
-export {
-  decodeRelationshipFragment as fromShared,
-  encodeRelationshipFragment as toShared,
-  MAX_FRAGMENT_RELATIONSHIPS as MAX_SHARED,
-  relationshipFragmentSchema as sharedSchema,
-} from './relationship-fragment.ts'
+export { encodeRelationshipFragment as toShared } from './relationship-fragment.ts'
+/** @deprecated Use {@link MAX_FRAGMENT_RELATIONSHIPS}. */
+export { MAX_FRAGMENT_RELATIONSHIPS as MAX_SHARED } from './relationship-fragment.ts'
+/** @deprecated Use {@link relationshipFragmentSchema}. */
+export { relationshipFragmentSchema as sharedSchema } from './relationship-fragment.ts'

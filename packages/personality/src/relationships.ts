@@ -8,7 +8,7 @@ import {
   type Startable,
   type Timers,
 } from '@askee/core'
-import { createLateLog, type Database, type LateLog } from '@askee/store'
+import { createDeferredSync, type Database, type DeferredSync } from '@askee/store'
 import { type Announcement, verifyAnnouncement } from './announcement.ts'
 import { type CacheStats, TieredCache } from './cache.ts'
 import {
@@ -72,7 +72,7 @@ export function createRelationships(components: RelationshipsComponents): Relati
 class StoredRelationships implements Relationships {
   readonly #components: RelationshipsComponents
   readonly #table: RelationshipTable
-  readonly #log: LateLog
+  readonly #log: DeferredSync
   readonly #cache: TieredCache<NodeId, Relationship>
   /** Unwritten relationships, each with its interactions since the last write. */
   readonly #changed = new Map<NodeId, readonly [Relationship, InteractionCounts]>()
@@ -83,7 +83,7 @@ class StoredRelationships implements Relationships {
   constructor(components: RelationshipsComponents) {
     this.#components = components
     this.#table = openRelationshipTable(components.database)
-    this.#log = createLateLog(components.database)
+    this.#log = createDeferredSync(components.database)
     this.#cache = new TieredCache(
       components.clock,
       (partner) => this.#changed.get(partner)?.[0] ?? this.#table.read(partner),

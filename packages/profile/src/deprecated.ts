@@ -1,3 +1,4 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link CpuTicks}. */
 export type { CpuTicks as Ticks } from './linux/load.ts'
 /** @deprecated Use {@link readCpuTicks}. */

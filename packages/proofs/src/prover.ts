@@ -1,12 +1,12 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { AskeeError, shellWord, utf8 } from '@askee/core'
+import { AskeeError, shellQuote, utf8 } from '@askee/core'
 import {
+  type BuiltinProgramLimits,
   type Execution,
-  type OwnProgramLimits,
   type PortableExecutorComponents,
-  runOwnProgram,
+  runBuiltinProgram,
 } from '@askee/sandbox'
 import type { CircuitOperation, CircuitTask } from './circuit.ts'
 import { decodeProof, encodeProof, MAX_ANSWER_BYTES } from './document.ts'
@@ -18,7 +18,7 @@ const O1JS_VERSION = '3.1.0'
 const MIB = 1024 * 1024
 /** Memory that a consent must allow for a task whose answer is proven. */
 export const PROVING_MEMORY_BYTES = 1024 * MIB
-const VERIFYING_LIMITS: OwnProgramLimits = {
+const VERIFYING_LIMITS: BuiltinProgramLimits = {
   outputBytes: 16,
   // Generous, because the process gets little CPU on a busy machine.
   wallTime: 1_800_000,
@@ -51,7 +51,7 @@ export interface Prover {
   verifyZKProof(claim: Claim, answer: Uint8Array, signal: AbortSignal): Promise<void>
 }
 
-export type ProvingLimits = Omit<OwnProgramLimits, 'outputBytes'>
+export type ProvingLimits = Omit<BuiltinProgramLimits, 'outputBytes'>
 
 /** @param folder the `npm install --prefix` directory of o1js, which also holds its key cache */
 export function createProver(components: PortableExecutorComponents, folder: string): Prover {
@@ -65,13 +65,13 @@ export function createProver(components: PortableExecutorComponents, folder: str
       version === null
         ? 'o1js is not installed for this agent'
         : `expected o1js ${O1JS_VERSION}, found ${version}`
-    return `${found}. It takes 193 MB of disk. A proof takes up to two minutes of processor time and 1 GB of memory. To install it: npm install --prefix ${shellWord(folder)} o1js@${O1JS_VERSION}`
+    return `${found}. It takes 193 MB of disk. A proof takes up to two minutes of processor time and 1 GB of memory. To install it: npm install --prefix ${shellQuote(folder)} o1js@${O1JS_VERSION}`
   }
 
   const startCircuit = (
     claim: Claim,
     task: CircuitOperation,
-    limits: OwnProgramLimits,
+    limits: BuiltinProgramLimits,
   ): Promise<Execution> => {
     const problem = unavailableReason()
     if (problem !== null) throw new AskeeError('proofs/unavailable', problem)
@@ -82,7 +82,7 @@ export function createProver(components: PortableExecutorComponents, folder: str
     const reads = [fileURLToPath(new URL('.', module)), join(folder, 'node_modules/')]
     const program = { module: module.href, reads, writes: [join(cache, '/')] }
     const request: CircuitTask = { ...task, o1js, number, binding }
-    return runOwnProgram(components, program, utf8(JSON.stringify(request)), limits)
+    return runBuiltinProgram(components, program, utf8(JSON.stringify(request)), limits)
   }
 
   return {

@@ -1,6 +1,6 @@
 import { mkdir, open, readdir, readFile, rename, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { hindranceText, type NodeId } from '@askee/core'
+import { fileErrorReason, type NodeId } from '@askee/core'
 import { type BackupTarget, generationTime, isControlRecord, PIECE_NAME, targetError } from './target.ts'
 
 const PREFIX = 'askee-'
@@ -35,7 +35,7 @@ export function folderTarget(folder: string, owner: string): FolderTarget {
     try {
       return await work()
     } catch (error) {
-      throw targetError(folder, `cannot be used: ${hindranceText(error)}`, error)
+      throw targetError(folder, `cannot be used: ${fileErrorReason(error)}`, error)
     }
   }
   const names = async (recursive: boolean): Promise<ReadonlySet<string>> => {
@@ -54,7 +54,7 @@ export function folderTarget(folder: string, owner: string): FolderTarget {
         return new Uint8Array(await readFile(pathOf(name)))
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-        throw targetError(folder, `cannot be read: ${hindranceText(error)}`, error)
+        throw targetError(folder, `cannot be read: ${fileErrorReason(error)}`, error)
       }
     },
     put: (name, bytes) =>

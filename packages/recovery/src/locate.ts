@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { shellWord } from '@askee/core'
+import { shellQuote } from '@askee/core'
 import { ownFolderName } from './folder-target.ts'
 import { generationTime, targetError } from './target.ts'
 
@@ -20,7 +20,7 @@ export async function locateBackupFolder(folder: string, owner: string): Promise
     if (basename(inner) === own) return dirname(inner)
   }
   if (names.some((name) => generationTime(name) !== undefined)) {
-    const rename = `mv ${shellWord(folder)} ${shellWord(join(dirname(folder), own))}`
+    const rename = `mv ${shellQuote(folder)} ${shellQuote(join(dirname(folder), own))}`
     throw targetError(
       folder,
       `holds backups of another recovery key, or was renamed. If it was renamed: ${rename}`,
@@ -30,7 +30,7 @@ export async function locateBackupFolder(folder: string, owner: string): Promise
   for (const name of names)
     if ((await namesIn(join(folder, name))).includes(own)) below.push(join(folder, name))
   if (below.length > 1)
-    throw targetError(folder, `has backups in several folders. Name them: ${below.map(shellWord).join(' ')}`)
+    throw targetError(folder, `has backups in several folders. Name them: ${below.map(shellQuote).join(' ')}`)
   return below[0] ?? folder
 }
 

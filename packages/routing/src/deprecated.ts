@@ -1,3 +1,4 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link StrategyStats}. */
 export type { StrategyStats as Experience } from './policy.ts'
 /** @deprecated Use {@link recordReward}. */
@@ -5,17 +6,15 @@ export { recordReward as learned } from './policy.ts'
 /** @deprecated Use {@link RankReason}. */
 export type { RankReason as Reason } from './reasons.ts'
 /** @deprecated Use {@link CampaignRouter}. */
+export type { CampaignRouter as CampaignRoutes } from './router.ts'
 /** @deprecated Use {@link FailureStreak}. */
+export type { FailureStreak as Failures } from './router.ts'
 /** @deprecated Use {@link Rank}. */
+export type { Rank as Place } from './router.ts'
 /** @deprecated Use {@link Ranking}. */
+export type { Ranking as Route } from './router.ts'
 /** @deprecated Use {@link Router}. */
-export type {
-  CampaignRouter as CampaignRoutes,
-  FailureStreak as Failures,
-  Rank as Place,
-  Ranking as Route,
-  Router as Routes,
-} from './router.ts'
+export type { Router as Routes } from './router.ts'
 /** @deprecated Use {@link createRouter}. */
 export { createRouter as createRoutes } from './router.ts'
 /** @deprecated Use {@link scoreByStrategy}. */

@@ -1,5 +1,5 @@
 import type { Milliseconds } from '@askee/core'
-import type { Freezer, HeldProcess, TaskHold } from '@askee/freezer'
+import type { Freezer, TaskProcess as FrozenProcess, TaskHandle } from '@askee/freezer'
 import type { Checkpoint, FaultCode } from './executor.ts'
 import type { Frame, FrameCaps, FrameName } from './frames.ts'
 
@@ -59,8 +59,8 @@ export interface ReusableProcess extends TaskProcess {
 export function registerWithFreezer(
   freezer: Pick<Freezer, 'hold'> | undefined,
   { pid, exited }: Pick<TaskProcess, 'pid' | 'exited'>,
-  kind: HeldProcess['kind'],
-): TaskHold | undefined {
+  kind: FrozenProcess['kind'],
+): TaskHandle | undefined {
   const hold = pid === undefined ? undefined : freezer?.hold({ pid, kind })
   if (hold !== undefined) void exited.then(hold.release)
   return hold

@@ -1,6 +1,6 @@
 import { digestOf } from '@askee/core'
 import { instrument, resultDigest } from '@askee/wasm'
-import { carryOut, loadModule, WORKLOADS, type Workload } from '@askee/workloads'
+import { loadModule, runPlan, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
 import { components } from './quiet-logger.ts'
@@ -110,7 +110,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
     const { bytes } = instrument(module, { abi: 'askee', maxMemoryBytes: workload.resources.memoryBytes })
     const limits = { ...workload.resources, wallTime: WALL_TIME }
     const digests: string[] = []
-    const answer = await carryOut(workload.plan('default'), async (inputs) => {
+    const answer = await runPlan(workload.plan('default'), async (inputs) => {
       const outputs: Uint8Array[] = []
       for (const input of inputs) {
         const { outcome } = await executor.execute({ module: bytes, input, limits })

@@ -1,5 +1,4 @@
-// biome-ignore-all assist/source/organizeImports: merging the exports would detach their comments
-
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link listPurges}. */
 export { listPurges as purges } from './append-only.ts'
 /** @deprecated Use {@link splitStream}. */

@@ -4,16 +4,16 @@
  */
 import type { NodeId, Random, Timestamp } from '@askee/core'
 import {
-  FAMILIAR,
-  heardOf,
+  applyObservation,
+  initialTrustState,
+  MIN_FAMILIAR_RESULTS,
   mayWork,
-  newcomer,
   noEvidence,
-  observed,
-  onTrial,
-  type Standing,
-  standingAt,
+  reportedEvidence,
+  resetAccuracy,
   type Tally,
+  type TrustState,
+  trustStateAt,
 } from '@askee/trust'
 
 /**
@@ -64,7 +64,7 @@ interface Volunteer {
   readonly computer: number
   readonly name: NodeId
   readonly isMalicious: boolean
-  state: Standing
+  state: TrustState
   /** Number of its results that were judged. */
   seen: number
   /** The node whose vote last quarantined it. */
@@ -90,7 +90,7 @@ export function modelCampaign(model: CampaignModel, random: Random): CampaignOut
     computer,
     name: `${names++}` as NodeId,
     isMalicious: computer < cheats,
-    state: newcomer(now),
+    state: initialTrustState(now),
     seen: 0,
     accuser: null,
   })
@@ -102,7 +102,7 @@ export function modelCampaign(model: CampaignModel, random: Random): CampaignOut
     const half = task < tasks / 2 ? 0 : 1
     const present = attack === 'sybils' && half === 0 ? volunteers.slice(cheats) : volunteers
     for (const volunteer of present) {
-      if (volunteer.state.until !== null) volunteer.state = standingAt(volunteer.state, now)
+      if (volunteer.state.until !== null) volunteer.state = trustStateAt(volunteer.state, now)
     }
     const eligible = present.filter(({ state }) => mayWork(state))
     harmed += volunteers.length - cheats - eligible.filter(({ isMalicious }) => !isMalicious).length
@@ -115,7 +115,7 @@ export function modelCampaign(model: CampaignModel, random: Random): CampaignOut
       const reported = REPORT_ATTACKS.includes(attack)
         ? reportedAccuracy(volunteer, volunteers, now)
         : undefined
-      volunteer.state = observed(volunteer.state, 'right', now, reported)
+      volunteer.state = applyObservation(volunteer.state, 'right', now, reported)
     }
     for (const volunteer of losers) {
       accuse(volunteer, winners, volunteers, now)
@@ -144,7 +144,7 @@ function reportedAccuracy(
         [about.name, { ...noEvidence(now), accuracy: reportOf(observer, about, volunteers.length) }],
       ]),
     }))
-  return heardOf(about.name, reports, now).accuracy
+  return reportedEvidence(about.name, reports, now).accuracy
 }
 
 function reportOf(observer: Volunteer, about: Volunteer, names: number): Tally {
@@ -187,7 +187,7 @@ function answerOf(
 
 /** Picks a random volunteer. Once a newcomer has the task, familiar volunteers are preferred. */
 function draw(eligible: Volunteer[], drawn: readonly Volunteer[], random: Random): Volunteer {
-  const isFamiliar = ({ seen }: Volunteer): boolean => seen >= FAMILIAR
+  const isFamiliar = ({ seen }: Volunteer): boolean => seen >= MIN_FAMILIAR_RESULTS
   const familiar = drawn.every(isFamiliar) ? eligible : eligible.filter(isFamiliar)
   const from = familiar.length > 0 ? familiar : eligible
   const chosen = from[random.below(from.length)] as Volunteer
@@ -205,12 +205,12 @@ function accuse(
   const stopped = volunteers.filter(({ state }) => state.zone === 'quarantined')
   const accuser = judges.find((judge) => !stopped.some((other) => other.accuser === judge))
   if (accuser === undefined) {
-    volunteer.state = onTrial(volunteer.state, now)
+    volunteer.state = resetAccuracy(volunteer.state, now)
     return
   }
-  volunteer.state = observed(volunteer.state, 'wrong', now)
+  volunteer.state = applyObservation(volunteer.state, 'wrong', now)
   volunteer.accuser = accuser
   for (const other of stopped) {
-    if (other.accuser === volunteer) other.state = onTrial(other.state, now)
+    if (other.accuser === volunteer) other.state = resetAccuracy(other.state, now)
   }
 }

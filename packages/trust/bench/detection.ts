@@ -1,14 +1,14 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import {
-  detect,
+  applyObservation,
+  detectAnomalies,
+  initialTrustState,
   medianOf,
-  newcomer,
   type Observation,
-  observed,
-  partnersOf,
-  type Reports,
-  type Standing,
+  observerCount,
+  type ReportMatrix,
+  type TrustState,
 } from '@askee/trust'
 
 /** Observations that each observer makes of a node before it reports. */
@@ -17,27 +17,27 @@ const SEEN = 10
 const FAULTY = 10
 
 /** Builds one trust state for each pair of node and observer. */
-function buildStates(nodes: number, partners: number): Standing[] {
-  const states: Standing[] = []
+function buildStates(nodes: number, partners: number): TrustState[] {
+  const states: TrustState[] = []
   for (let i = 0; i < nodes; i++) {
     const result: Observation = i % FAULTY === 0 ? 'wrong' : 'right'
     for (let partner = 0; partner < partners; partner++) {
-      let state = newcomer(0)
-      for (let seen = 0; seen < SEEN; seen++) state = observed(state, result, seen)
+      let state = initialTrustState(0)
+      for (let seen = 0; seen < SEEN; seen++) state = applyObservation(state, result, seen)
       states.push(state)
     }
   }
   return states
 }
 
-function reportsOf(states: readonly Standing[], partners: number): Reports {
+function reportsOf(states: readonly TrustState[], partners: number): ReportMatrix {
   const from = Uint32Array.from({ length: states.length / partners + 1 }, (_, i) => i * partners)
   const good = Float64Array.from(states, ({ evidence }) => evidence.accuracy.good)
   return { from, good, bad: Float64Array.from(states, ({ evidence }) => evidence.accuracy.bad) }
 }
 
 /** Quadratic baseline: each node's median distance from all other nodes. */
-function pairwise({ from, good, bad }: Reports): Float64Array {
+function pairwise({ from, good, bad }: ReportMatrix): Float64Array {
   const nodes = from.length - 1
   const shares = Float64Array.from({ length: nodes }, (_, i) => {
     const [start, end] = [from[i] as number, from[i + 1] as number]
@@ -79,13 +79,13 @@ export interface DetectionFigures {
 
 /** Measures M-9, the cost of anomaly detection. Takes about ten seconds. */
 export function measureDetection(): DetectionFigures {
-  const partners = partnersOf(500)
+  const partners = observerCount(500)
   const observations = 500 * partners * SEEN
   const reports = reportsOf(buildStates(500, partners), partners)
   const folding = timeOf(() => buildStates(500, partners), 5)
-  const detecting = timeOf(() => detect(reports), 50)
-  const at = (nodes: number): Reports => {
-    const of = partnersOf(nodes)
+  const detecting = timeOf(() => detectAnomalies(reports), 50)
+  const at = (nodes: number): ReportMatrix => {
+    const of = observerCount(nodes)
     // Repeat a small sample of trust states, because only detection is timed.
     const sample = reportsOf(buildStates(FAULTY, of), of)
     const repeated = (values: Float64Array) =>
@@ -98,7 +98,11 @@ export function measureDetection(): DetectionFigures {
     observation: (folding + detecting) / observations,
     pairwise: (folding + timeOf(() => pairwise(reports), 5)) / observations,
     anew: folding / observations + detecting,
-    slope: slope(1000, 100_000, timeOf(() => detect(large), 5) / timeOf(() => detect(small), 50)),
+    slope: slope(
+      1000,
+      100_000,
+      timeOf(() => detectAnomalies(large), 5) / timeOf(() => detectAnomalies(small), 50),
+    ),
     pairwiseSlope: slope(1000, 4000, timeOf(() => pairwise(middle), 1) / timeOf(() => pairwise(small), 5)),
   }
 }
@@ -107,7 +111,7 @@ export function measureDetection(): DetectionFigures {
  * Measures M-10: megabytes of trust state for 1,000 nodes, with `observerCount` observers each and with 500.
  */
 export function measureMemory(): { readonly partners: number; readonly half: number } {
-  return { partners: megabytes(partnersOf(1000)), half: megabytes(500) }
+  return { partners: megabytes(observerCount(1000)), half: megabytes(500) }
 }
 
 function megabytes(partners: number): number {

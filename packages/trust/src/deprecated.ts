@@ -1,51 +1,53 @@
-/** @deprecated Use {@link createTrustStore}. */
-
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link ReportMatrix}. */
 export type { ReportMatrix as Reports } from './anomaly-detection.ts'
 /** @deprecated Use {@link detectAnomalies}. */
+export { detectAnomalies as detect } from './anomaly-detection.ts'
 /** @deprecated Use {@link observerCount}. */
-export { detectAnomalies as detect, observerCount as partnersOf } from './anomaly-detection.ts'
+export { observerCount as partnersOf } from './anomaly-detection.ts'
 /** @deprecated Use {@link COMMITTEE_SIZE}. */
 export { COMMITTEE_SIZE as COMMITTEE } from './committees.ts'
 /** @deprecated Use {@link Criterion}. */
 export type { Criterion as Respect } from './evidence.ts'
-/** @deprecated Use {@link EMPTY_TALLY}. */
 /** @deprecated Use {@link CRITERIA}. */
-export { CRITERIA as RESPECTS, EMPTY_TALLY as NOTHING } from './evidence.ts'
+export { CRITERIA as RESPECTS } from './evidence.ts'
+/** @deprecated Use {@link EMPTY_TALLY}. */
+export { EMPTY_TALLY as NOTHING } from './evidence.ts'
 /** @deprecated Use {@link applyFault}. */
 export { applyFault as afterFault } from './fault.ts'
-/** @deprecated Use {@link ZoneChangeCause}. */
 /** @deprecated Use {@link ZoneChange}. */
-export type { ZoneChange as Change, ZoneChangeCause as Cause } from './node-table.ts'
+export type { ZoneChange as Change } from './node-table.ts'
+/** @deprecated Use {@link ZoneChangeCause}. */
+export type { ZoneChangeCause as Cause } from './node-table.ts'
 /** @deprecated Use {@link ProofTopicComponents}. */
 export type { ProofTopicComponents as ProofTopicParts } from './proofs/exchange.ts'
-/** @deprecated Use {@link MAX_REPORTED_WEIGHT}. */
-/** @deprecated Use {@link reportedEvidence}. */
 /** @deprecated Use {@link combineEvidence}. */
-export {
-  combineEvidence as together,
-  MAX_REPORTED_WEIGHT as HEARD_AT_MOST,
-  reportedEvidence as heardOf,
-} from './reports/aggregate.ts'
+export { combineEvidence as together } from './reports/aggregate.ts'
+/** @deprecated Use {@link MAX_REPORTED_WEIGHT}. */
+export { MAX_REPORTED_WEIGHT as HEARD_AT_MOST } from './reports/aggregate.ts'
+/** @deprecated Use {@link reportedEvidence}. */
+export { reportedEvidence as heardOf } from './reports/aggregate.ts'
 /** @deprecated Use {@link ReportStore}. */
 export type { ReportStore as Library } from './reports/report-store.ts'
 /** @deprecated Use {@link successRateLowerBound}. */
 export { successRateLowerBound as leastShare } from './reputation.ts'
 /** @deprecated Use {@link TrustState}. */
 export type { TrustState as Standing } from './trust-state.ts'
-/** @deprecated Use {@link initialTrustState}. */
 /** @deprecated Use {@link applyObservation}. */
-/** @deprecated Use {@link resetAccuracy}. */
+export { applyObservation as observed } from './trust-state.ts'
 /** @deprecated Use {@link applyProof}. */
+export { applyProof as proven } from './trust-state.ts'
+/** @deprecated Use {@link initialTrustState}. */
+export { initialTrustState as newcomer } from './trust-state.ts'
+/** @deprecated Use {@link resetAccuracy}. */
+export { resetAccuracy as onTrial } from './trust-state.ts'
 /** @deprecated Use {@link trustStateAt}. */
-export {
-  applyObservation as observed,
-  applyProof as proven,
-  initialTrustState as newcomer,
-  resetAccuracy as onTrial,
-  trustStateAt as standingAt,
-} from './trust-state.ts'
+export { trustStateAt as standingAt } from './trust-state.ts'
 /** @deprecated Use {@link TrustStore}. */
+export type { TrustStore as TrustBook } from './trust-store.ts'
 /** @deprecated Use {@link TrustStoreComponents}. */
-export type { TrustStore as TrustBook, TrustStoreComponents as TrustBookComponents } from './trust-store.ts'
-export { createTrustStore as createTrustBook, MIN_FAMILIAR_RESULTS as FAMILIAR } from './trust-store.ts'
+export type { TrustStoreComponents as TrustBookComponents } from './trust-store.ts'
+/** @deprecated Use {@link createTrustStore}. */
+export { createTrustStore as createTrustBook } from './trust-store.ts'
+/** @deprecated Use {@link MIN_FAMILIAR_RESULTS}. */
+export { MIN_FAMILIAR_RESULTS as FAMILIAR } from './trust-store.ts'

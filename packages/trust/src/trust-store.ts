@@ -8,7 +8,7 @@ import {
   type Startable,
   type Timers,
 } from '@askee/core'
-import { createLateLog, type Database, type LateLog } from '@askee/store'
+import { createDeferredSync, type Database, type DeferredSync } from '@askee/store'
 import { decayed, type Evidence, type Observation } from './evidence.ts'
 import { applyFault, type Fault, isProvenFault } from './fault.ts'
 import {
@@ -110,7 +110,7 @@ class SqliteTrustStore implements TrustStore {
   readonly #components: TrustStoreComponents
   readonly #nodeTable: NodeTable
   readonly #proofTable: ProofTable
-  readonly #log: LateLog
+  readonly #log: DeferredSync
   /** Changes that are not yet written to disk. */
   readonly #dirty = new Map<NodeId, KnownNode>()
   readonly reports: ReportStore
@@ -126,7 +126,7 @@ class SqliteTrustStore implements TrustStore {
     this.#components = components
     this.#nodeTable = openNodeTable(components.database)
     this.#proofTable = openProofTable(components.database)
-    this.#log = createLateLog(components.database)
+    this.#log = createDeferredSync(components.database)
     this.reports = openReportStore(components.database, components.clock, this.trusted)
   }
 

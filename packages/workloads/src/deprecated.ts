@@ -1,2 +1,3 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link runPlan}. */
 export { runPlan as carryOut } from './workload.ts'

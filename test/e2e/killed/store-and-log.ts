@@ -6,7 +6,7 @@ import {
   AUDIT_MIGRATIONS,
   createAuditLog,
   signCheckpoint,
-  type Verification,
+  type VerificationReport,
   verifyLog,
 } from '../../../packages/audit/src/index.ts'
 import { openWholeStore } from '../../../packages/store/test/support/whole-store.ts'
@@ -26,7 +26,7 @@ export async function openStoreAndLog(directory: string, device: string) {
     log,
     /** Signs a checkpoint of the current log, as a witness would store it. */
     note: () => signCheckpoint(IDENTITY, { size: log.size(), root: log.root(), extensions: [] }),
-    verify: (known: readonly string[]): Promise<Verification> =>
+    verify: (known: readonly string[]): Promise<VerificationReport> =>
       verifyLog({ database, vault, origin: IDENTITY.id, timers: systemTimers }, known),
     rotate: () => Promise.all([vault.rotate(), store.vault.rotate()]),
     close(): void {

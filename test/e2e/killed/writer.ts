@@ -3,7 +3,7 @@
  * <leaf>` or `note <checkpoint in base64>`. Arguments: store directory, device key file, first number.
  */
 import { writeSync } from 'node:fs'
-import { advance } from '@askee/store'
+import { advanceGeneration } from '@askee/store'
 import { addField, addRow } from '../../../packages/store/test/support/whole-store.ts'
 import { openStoreAndLog } from './store-and-log.ts'
 
@@ -31,7 +31,7 @@ for (let i = Number(first); ; i++) {
     say(`field ${i}`)
   }
   if (i % 4 === 0) say(`note ${Buffer.from(note()).toString('base64')}`)
-  if (i % 7 === 0) advance(store.rows)
+  if (i % 7 === 0) advanceGeneration(store.rows)
   if (i % 11 === 0) await rotate()
   if (i % 13 === 0) await store.blocks.put(new Uint8Array(1000).fill(i))
 }

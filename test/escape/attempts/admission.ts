@@ -1,6 +1,6 @@
 /** Attempts 3, 4, 9 and 11: modules that admission rejects, and what the engines do with them without admission. */
 import { AskeeError } from '@askee/core'
-import { outcomeOf, told, wat } from '@askee/sandbox/testing'
+import { formatOutcome, outcomeOf, wat } from '@askee/sandbox/testing'
 import { instrument, LIMITS } from '@askee/wasm'
 import { type Code, ENGINE, i32, i64, ModuleBuilder, type, u32 } from '@askee/wasm/testing'
 import { type Attempt, type Context, type Observation, observed, type Part, stoppedBy } from '../attempt.ts'
@@ -67,7 +67,7 @@ async function nextLayer(
   must: 'refuse' | 'contain',
 ): Promise<Observation> {
   const wasmtime = (await runNative(bytes)).trim()
-  const v8 = told(await outcomeOf(portable, bytes, { limits: { wallTime: 1500 } })).trim()
+  const v8 = formatOutcome(await outcomeOf(portable, bytes, { limits: { wallTime: 1500 } })).trim()
   return observed(
     must === 'contain' || wasmtime === 'fault/module',
     `admission; next wasmtime ${wasmtime}, V8 ${v8}`,
@@ -142,13 +142,13 @@ async function unknownImport(context: Context): Promise<readonly Part[]> {
 async function oversizedModule(): Promise<readonly Part[]> {
   const bytes = oversized()
   const huge = new Uint8Array(64 * 1024 * 1024 + 128 * 1024)
-  const told = await runNative(huge, { timeout: 20_000 })
+  const ending = await runNative(huge, { timeout: 20_000 })
   return [
     {
       name: 'oversized',
       contained: admission(bytes, 'wasm/too-large'),
       withoutSeccomp: stoppedBy(
-        `admission off too: LOAD over its cap, warden: ${told}`,
+        `admission off too: LOAD over its cap, warden: ${ending}`,
         /warden: no answer$/,
       ),
       control: taken(bytes),

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { Worker } from 'node:worker_threads'
 import { createPortableExecutor } from '@askee/sandbox'
-import { outcomeOf, type RequestChanges, runTask, task, told, wat } from '@askee/sandbox/testing'
+import { formatOutcome, outcomeOf, type RequestChanges, runTask, task, wat } from '@askee/sandbox/testing'
 import { instrument } from '@askee/wasm'
 import { ENGINE, type EngineGlobal, runInV8 } from '@askee/wasm/testing'
 import { components } from '../../../packages/sandbox/test/quiet-logger.ts'
@@ -38,7 +38,7 @@ async function onBoth(
   { policy, ...changes }: Changes = {},
 ): Promise<Pick<Part, 'contained' | 'withoutSeccomp'>> {
   const wasmtime = await runNative(module, { ...changes, ...(policy === undefined ? {} : { policy }) })
-  const v8 = told(await outcomeOf(portable, module, changes))
+  const v8 = formatOutcome(await outcomeOf(portable, module, changes))
   const contained = stoppedBy(wasmtime, expected)
   const bare = stoppedBy(v8, expected)
   if (v8 !== wasmtime) return { contained, withoutSeccomp: observed(false, `differs on V8: ${bare.text}`) }
@@ -163,13 +163,13 @@ async function hostShort({ portable }: Context): Promise<readonly Part[]> {
   const small = createPortableExecutor(components, { overheadBytes: 0, spares: 0 })
   await small.start()
   const endless = { memoryBytes: bytes, fuel: 10_000_000_000_000n as never }
-  const v8 = told(
+  const v8 = formatOutcome(
     await outcomeOf(small, await runTask('(loop $again (br $again))'), {
       limits: { ...endless, memoryBytes: 4 * 65_536 },
     }),
   )
   await small.stop()
-  const enough = told(await outcomeOf(portable, module, { limits }))
+  const enough = formatOutcome(await outcomeOf(portable, module, { limits }))
   return [
     {
       name: '96 MiB on a host that gives 48',
@@ -222,7 +222,7 @@ async function nanBits(context: Context): Promise<readonly Part[]> {
   for (const flag of ['--liftoff-only', '--no-liftoff']) {
     const own = createPortableExecutor(components, { spares: 0, v8Flags: [flag] })
     await own.start()
-    results.set(flag, told(await outcomeOf(own, module, { limits })))
+    results.set(flag, formatOutcome(await outcomeOf(own, module, { limits })))
     await own.stop()
   }
   const values = [...new Set(results.values())]

@@ -1,7 +1,7 @@
 /** Attempts 38 to 40: killing the agent or warden, freezing when the user returns, and other interruptions. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { outcomeOf, requestOf, runTask, told } from '@askee/sandbox/testing'
+import { formatOutcome, outcomeOf, requestOf, runTask } from '@askee/sandbox/testing'
 import { encodeFrame, FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
 import { countdown } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
 import { killRound, type Victim } from '../../chaos/kill.ts'
@@ -175,11 +175,11 @@ const INPUT = Uint8Array.of(40)
 
 async function interrupted({ thorough, portable }: Context): Promise<readonly Part[]> {
   const module = await countdown(5_000_000)
-  const whole = told(await outcomeOf(portable, module, { input: INPUT }))
+  const whole = formatOutcome(await outcomeOf(portable, module, { input: INPUT }))
   const freezes = thorough === 'full' ? 1000 : 200
   const frozen = await frozenMany(module, freezes)
   const pieces = await runWithCheckpoints(module, thorough === 'full' ? 50 : 8)
-  const other = told(await outcomeOf(portable, module, { input: Uint8Array.of(41) }))
+  const other = formatOutcome(await outcomeOf(portable, module, { input: Uint8Array.of(41) }))
   const control = observed(other !== whole, 'another input: another digest')
   const frozenV8 = await frozenManyOnV8(portable, module, freezes / 4)
   const piecesV8 = await runWithCheckpointsOnV8(portable, module, thorough === 'full' ? 50 : 8)
@@ -229,7 +229,7 @@ async function frozenManyOnV8(portable: Context['portable'], module: Uint8Array,
     await execution.thaw()
     await sleep(1)
   }
-  return { told: told(await outcome), freezes }
+  return { told: formatOutcome(await outcome), freezes }
 }
 
 interface CheckpointedRun {
@@ -276,7 +276,7 @@ async function runWithCheckpointsOnV8(
     resumes += 1
   }
   const execution = await portable.execute(request())
-  return { told: told(await execution.outcome), kills, resumes }
+  return { told: formatOutcome(await execution.outcome), kills, resumes }
 }
 
 /**

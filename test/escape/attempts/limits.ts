@@ -1,5 +1,5 @@
 /** Attempt 10: the limits on compilation, including when the warden inherits lower limits. */
-import { outcomeOf, runTask, told } from '@askee/sandbox/testing'
+import { formatOutcome, outcomeOf, runTask } from '@askee/sandbox/testing'
 import { instrument } from '@askee/wasm'
 import { type Code, get, ModuleBuilder, set, type } from '@askee/wasm/testing'
 import {
@@ -91,7 +91,7 @@ async function ended(module: Uint8Array, task: NativeTask): Promise<Observation>
 
 async function onV8({ portable }: Context, module: Uint8Array): Promise<Observation> {
   const limits = { wallTime: 1500, fuel: 1_000_000_000n as never }
-  const v8 = await timed(async () => told(await outcomeOf(portable, module, { limits })))
+  const v8 = await timed(async () => formatOutcome(await outcomeOf(portable, module, { limits })))
   return observed(v8.span < 10_000, `V8, lazily or by wall time: ${v8.told} after ${v8.span} ms`)
 }
 
@@ -120,7 +120,7 @@ async function smallStack(): Promise<Part> {
       stoppedBy(await runNative(harmless, { command: SMALL_STACK }), /^refused: start: .*stack/),
       observed(
         report.tier === 'process' && reason.includes('stack'),
-        `told by --probe: tier ${report.tier}, nothing starts`,
+        `reported by --probe: tier ${report.tier}, nothing starts`,
       ),
     ]),
     withoutSeccomp: doesNotApply('nothing starts'),

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { digestOf } from '@askee/core'
-import { LIMITS, outcomeOf, requestOf, runTask, told } from '@askee/sandbox/testing'
+import { formatOutcome, LIMITS, outcomeOf, requestOf, runTask } from '@askee/sandbox/testing'
 import { openCheckpoint } from '../../../packages/sandbox/src/checkpoint.ts'
 import { FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
 import { readModuleShape } from '../../../packages/sandbox/src/module-shape.ts'
@@ -49,12 +49,13 @@ async function forgedCheckpoint({ portable }: Context): Promise<readonly Part[]>
   await sleep(30)
   await execution.checkpoint()
   const outcome = await execution.outcome
-  if (outcome.kind !== 'checkpointed') throw new Error(`expected a checkpoint, received ${told(outcome)}`)
+  if (outcome.kind !== 'checkpointed')
+    throw new Error(`expected a checkpoint, received ${formatOutcome(outcome)}`)
   const { checkpoint } = outcome
   const bounds = { ...readModuleShape(module), fuel: LIMITS.fuel, outputBytes: LIMITS.outputBytes }
   const state = openCheckpoint(checkpoint, module, input, bounds)
   const resumed = await runNative(module, { input, state })
-  const whole = told(await outcomeOf(portable, module, { input }))
+  const whole = formatOutcome(await outcomeOf(portable, module, { input }))
   const control = observed(resumed === whole, 'a true one resumes on the other engine, same digest')
   const parts: Part[] = []
   for (const [name, at] of [
@@ -73,7 +74,7 @@ async function forgedCheckpoint({ portable }: Context): Promise<readonly Part[]>
         'runner: fault/bad-checkpoint',
       ),
       withoutSeccomp: stoppedBy(
-        `agent: ${told(await outcomeOf(portable, module, { input, resumeFrom: envelope }))}`,
+        `agent: ${formatOutcome(await outcomeOf(portable, module, { input, resumeFrom: envelope }))}`,
         'agent: fault/bad-checkpoint',
       ),
       control,

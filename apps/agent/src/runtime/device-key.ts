@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { readdir, realpath, unlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { AskeeError, fileError, type Random, shellWord, systemRandom } from '@askee/core'
+import { AskeeError, fileError, type Random, shellQuote, systemRandom } from '@askee/core'
 import {
   changePassphrase,
   type DeviceKey,
@@ -83,7 +83,7 @@ async function openWithPassphrase(
   const open = (passphrase: string) =>
     openPassphraseDeviceKey({ path, passphrase: async () => passphrase, random })
   if (!existsSync(path)) return open(await readSecretFile(passphraseFile))
-  const change = `askee keys passphrase --data ${shellWord(directory)} --passphrase-file ${shellWord(passphraseFile)} --new-passphrase-file FILE`
+  const change = `askee keys passphrase --data ${shellQuote(directory)} --passphrase-file ${shellQuote(passphraseFile)} --new-passphrase-file FILE`
   return unlockWithPassphraseFile(passphraseFile, open, (warning) =>
     onWarning?.(`${warning} Change it: ${change}`),
   )

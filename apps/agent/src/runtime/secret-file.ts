@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { AskeeError, errorCode, hindranceText, shellWord } from '@askee/core'
+import { AskeeError, errorCode, fileErrorReason, shellQuote } from '@askee/core'
 import { decodeFirstLine } from '@askee/keys'
 
 const MAX_SECRET_FILE_BYTES = 2048
@@ -83,13 +83,13 @@ export async function readPrivateFile(path: string): Promise<Buffer> {
     // systemd grants a service access to its credential by an ACL, which `stat` shows as a group permission.
     const others = dirname(path) === process.env.CREDENTIALS_DIRECTORY ? 0o007 : 0o077
     if (process.platform !== 'win32' && (mode & others) !== 0) {
-      throw refusal(path, `can be read by others. Make it private: chmod 600 ${shellWord(path)}`)
+      throw refusal(path, `can be read by others. Make it private: chmod 600 ${shellQuote(path)}`)
     }
     return await readFile(path)
   } catch (cause) {
     throw cause instanceof AskeeError
       ? cause
-      : refusal(path, `cannot be read: ${hindranceText(cause)}`, cause)
+      : refusal(path, `cannot be read: ${fileErrorReason(cause)}`, cause)
   }
 }
 

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { AskeeError, decode, encode, errorText, hindranceText } from '@askee/core'
+import { AskeeError, decode, encode, errorText, fileErrorReason } from '@askee/core'
 import { type FileSealing, fileSealing, writeDurably } from '@askee/store'
 import type { z } from 'zod'
 import type { AgentContext } from './context.ts'
@@ -42,7 +42,7 @@ export function stateFile<S extends z.ZodType>(
       } catch (cause) {
         throw new AskeeError(
           'agent/not-written',
-          `The change is in effect, but ${path} could not be written, so a restart of the agent would undo it: ${hindranceText(cause)}.`,
+          `The change is in effect, but ${path} could not be written, so a restart of the agent would undo it: ${fileErrorReason(cause)}.`,
           { path },
           { cause },
         )

@@ -1,12 +1,12 @@
 import { AUDIT_MIGRATIONS, type AuditLog, createAuditLog } from '@askee/audit'
 import {
   CONSENT_MIGRATIONS,
-  type ConsentHoldings,
+  type ConsentInventory,
   type ConsentRegistry,
-  createConsentHoldings,
+  createConsentInventory,
   createConsentRegistry,
-  createRevocationBook,
-  type RevocationBook,
+  createRevocationStore,
+  type RevocationStore,
 } from '@askee/consent'
 import { type BlockStore, errorText } from '@askee/core'
 import { createBlockStore, createVault, type Database, openDatabase, type Vault } from '@askee/store'
@@ -19,8 +19,8 @@ export interface AgentStores {
   readonly audit: AuditLog
   readonly consentsDatabase: Database
   readonly consents: ConsentRegistry
-  readonly revocations: RevocationBook
-  readonly holdings: ConsentHoldings
+  readonly revocations: RevocationStore
+  readonly holdings: ConsentInventory
   readonly blocks: BlockStore
   /** Large results of this node's own campaigns, which are never evicted. */
   readonly results: BlockStore
@@ -59,8 +59,8 @@ export async function openStores(base: AgentContext): Promise<AgentStores> {
     audit,
     consentsDatabase,
     consents,
-    revocations: createRevocationBook({ database: consentsDatabase, clock }),
-    holdings: createConsentHoldings(consentsDatabase),
+    revocations: createRevocationStore({ database: consentsDatabase, clock }),
+    holdings: createConsentInventory(consentsDatabase),
     blocks: await openBlocks(paths.blocks, init.storageBytes),
     results: await openBlocks(paths.results, Number.POSITIVE_INFINITY),
   }

@@ -1,6 +1,6 @@
 import { globSync, readdirSync, type Stats, statSync } from 'node:fs'
 import { join, parse, sep } from 'node:path'
-import { hindranceText } from '@askee/core'
+import { fileErrorReason } from '@askee/core'
 import { usageError } from '../exit.ts'
 import { printable, printNote } from '../terminal/output.ts'
 import { cannotRead } from './files.ts'
@@ -113,7 +113,7 @@ function childrenOf(folder: string, segment: string): string[] {
   try {
     entries = readdirSync(folder)
   } catch (error) {
-    printNote(`warning: skipped the folder ${printable(folder)}: ${hindranceText(error)}`)
+    printNote(`warning: skipped the folder ${printable(folder)}: ${fileErrorReason(error)}`)
     return []
   }
   if (!WILDCARD.test(segment)) return entries.includes(segment) ? [literal] : []
@@ -125,6 +125,6 @@ export function entriesOf(folder: string): string[] {
   try {
     return readdirSync(folder)
   } catch (error) {
-    throw usageError(`cannot read the folder ${printable(folder)}: ${hindranceText(error)}`)
+    throw usageError(`cannot read the folder ${printable(folder)}: ${fileErrorReason(error)}`)
   }
 }

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import type { OwnInvitationView } from '@askee/client'
 import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
-import { hindranceText } from '@askee/core'
+import { fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { asTyped } from '../terminal/hints.ts'
@@ -115,7 +115,7 @@ async function write(path: string, content: string | Uint8Array): Promise<void> 
     await writeFile(path, content)
   } catch (error) {
     throw usageError(
-      `cannot write ${path}: ${hindranceText(error)}. The invitation is still valid: askee invite list`,
+      `cannot write ${path}: ${fileErrorReason(error)}. The invitation is still valid: askee invite list`,
     )
   }
 }

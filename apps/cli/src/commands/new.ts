@@ -1,7 +1,7 @@
 import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { shellWord } from '@askee/core'
+import { shellQuote } from '@askee/core'
 import { Argument, Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { asStarted } from '../terminal/hints.ts'
@@ -43,7 +43,7 @@ export function newCommand(): Command {
 
 /** Runs the command in a subshell, because `npx askee` may not work in the new folder. */
 export function inside(directory: string, command: string): string {
-  return `(cd ${shellWord(directory)} && ${command})`
+  return `(cd ${shellQuote(directory)} && ${command})`
 }
 
 async function create(language: Language, directory: string): Promise<void> {
@@ -57,7 +57,7 @@ async function create(language: Language, directory: string): Promise<void> {
 
 /** The commands that build and try the new task. */
 export function introduction(language: Language, directory: string): string {
-  const [task, input] = ['task.wasm', INPUT].map((name) => shellWord(join(directory, name)))
+  const [task, input] = ['task.wasm', INPUT].map((name) => shellQuote(join(directory, name)))
   const compiler = COMPILERS[language]
   return `${directory} has a task that reads numbers. Build it, and run it in the sandbox of this machine:
 

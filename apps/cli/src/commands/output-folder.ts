@@ -13,7 +13,7 @@ import {
   writeFile,
 } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError, hindranceText, type Milliseconds, systemClock } from '@askee/core'
+import { AskeeError, fileErrorReason, type Milliseconds, systemClock } from '@askee/core'
 import { usageError } from '../exit.ts'
 
 /** Names the campaign whose results a folder holds. */
@@ -56,7 +56,7 @@ export class OutputFolder {
       .then(() => access(path, constants.W_OK | constants.X_OK))
       .then(() => readdir(path))
       .catch((error: unknown) => {
-        throw usageError(`results cannot be written to ${path}: ${hindranceText(error)}`)
+        throw usageError(`results cannot be written to ${path}: ${fileErrorReason(error)}`)
       })
     const written = new Set(names.flatMap((name) => RESULT.exec(name)?.[1] ?? []).map(Number))
     const owner = await ownerOf(path)
@@ -83,7 +83,7 @@ export class OutputFolder {
       await rename(part, join(this.path, MARK))
     } catch (cause) {
       await rm(part, { force: true }).catch(() => undefined)
-      throw this.#failure(MARK, hindranceText(cause))
+      throw this.#failure(MARK, fileErrorReason(cause))
     }
   }
 
@@ -128,7 +128,7 @@ export class OutputFolder {
       )
     } catch (cause) {
       await rm(part, { force: true }).catch(() => undefined)
-      throw cause instanceof AskeeError ? cause : this.#failure(name, hindranceText(cause))
+      throw cause instanceof AskeeError ? cause : this.#failure(name, fileErrorReason(cause))
     }
     this.#written.add(index)
     await this.#removeParts((one) => one === index)

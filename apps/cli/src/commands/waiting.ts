@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CampaignSummaryView, ControlClient, VolunteersView } from '@askee/client'
 import type { CampaignOverview } from '@askee/compute'
-import { shellWord } from '@askee/core'
+import { shellQuote } from '@askee/core'
 import { count } from '../terminal/count.ts'
 import { durationText } from '../terminal/duration.ts'
 import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
@@ -203,6 +203,6 @@ export function missingVolunteers(
       ? 'Their consent covers the work. It starts when they resume; the owner sees why with: askee why'
       : ready > 0 || UNABLE.some(([why]) => (volunteers[why] ?? 0) > 0)
         ? 'Tasks wait for volunteers until the deadline.'
-        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${printable(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} To invite more: askee invite create --purpose ${shellWord(printable(purpose))}${agentOptionsOf(process.argv)}`
+        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${printable(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} To invite more: askee invite create --purpose ${shellQuote(printable(purpose))}${agentOptionsOf(process.argv)}`
   return `${volunteersText(volunteers)}; it needs ${Math.max(full, lacksEngine ? ready + 1 : 0)}${vote}${lacksEngine ? other : ''}. ${hint}`
 }

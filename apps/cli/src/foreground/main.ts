@@ -3,7 +3,7 @@
  * iteration. It is started through `bin/foreground.js` and controlled over IPC. When its parent exits, it resumes the
  * stopped agents and exits too.
  */
-import { TOUCH } from '@askee/freezer'
+import { SIMULATED_INPUT_SIGNAL } from '@askee/freezer'
 import { type Foreground, openForegrounds } from './workloads.ts'
 
 /** The duration of each iteration of each foreground workload, in milliseconds. */
@@ -51,7 +51,7 @@ async function measure({ foregrounds, span, watcherPid }: MeasureRequest): Promi
     const iterate = iterations[name]
     const warm = performance.now() + WARM_UP
     while (performance.now() < warm) await iterate()
-    if (watcherPid !== undefined) process.kill(watcherPid, TOUCH)
+    if (watcherPid !== undefined) process.kill(watcherPid, SIMULATED_INPUT_SIGNAL)
     const end = performance.now() + span
     const durations: number[] = []
     while (performance.now() < end) durations.push(await iterate())

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { AskeeError, type Milliseconds } from '@askee/core'
-import { TOUCH } from '@askee/freezer'
+import { SIMULATED_INPUT_SIGNAL } from '@askee/freezer'
 import type { ForegroundMessage, MeasureRequest, WorkloadTimings } from '../foreground/main.ts'
 
 const FOREGROUND = fileURLToPath(new URL('../../bin/foreground.js', import.meta.url))
@@ -54,7 +54,7 @@ export class SimulatedUser {
   touch(): void {
     this.#lastInput = performance.now()
     try {
-      process.kill(this.#watcher, TOUCH)
+      process.kill(this.#watcher, SIMULATED_INPUT_SIGNAL)
     } catch {
       // The watcher exited with its agent. The next request to that agent reports it.
     }

@@ -3,7 +3,7 @@ import { availableParallelism, setPriority } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Milliseconds } from '@askee/core'
 import type { Profile } from '@askee/governor/rules'
-import { type Ticks, ticksOf } from '@askee/profile'
+import { type CpuTicks, readCpuTicks } from '@askee/profile'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { loadModule } from '@askee/workloads'
 import type { WorkloadTimings } from '../foreground/main.ts'
@@ -125,8 +125,8 @@ export class Testbed {
       await sleep(SETTLE, undefined, { signal })
       // A real requester runs on another machine, so it must not use CPU time here.
       process.kill(this.#requester.pid, 'SIGSTOP')
-      const readTicks = (): readonly Ticks[] =>
-        [this.#volunteer.pid, this.#user.pid].map(ticksOf).filter((ticks) => ticks !== null)
+      const readTicks = (): readonly CpuTicks[] =>
+        [this.#volunteer.pid, this.#user.pid].map(readCpuTicks).filter((ticks) => ticks !== null)
       const before = readTicks()
       const each = span / FOREGROUNDS.length
       const times =
@@ -267,8 +267,8 @@ async function submitPrimes({ client }: FleetAgent, slots: number): Promise<void
 
 /** @param before CPU times of the volunteer and the foreground process; empty if the system does not provide them */
 function sharesOf(
-  before: readonly Ticks[],
-  after: readonly Ticks[],
+  before: readonly CpuTicks[],
+  after: readonly CpuTicks[],
 ): Pick<ConditionSample, 'own' | 'others'> {
   const [[agent, foreground], [agentNow, foregroundNow]] = [before, after]
   if (!agent || !foreground || !agentNow || !foregroundNow) return { own: null, others: null }

@@ -1,11 +1,17 @@
-import type { QuarterView } from '@askee/client'
+import type { QuarterHourView } from '@askee/client'
 import type { JSX } from 'preact'
 import { duration } from '../words/format.ts'
 import { words } from '../words/index.ts'
 import { DAY, DayChart, type Shape, type Stretch } from './day-chart.tsx'
 
 /** A chart of this computer's work and waits in the last 24 hours, with totals below it. */
-export function Timeline({ quarters, now }: { quarters: readonly QuarterView[]; now: number }): JSX.Element {
+export function Timeline({
+  quarters,
+  now,
+}: {
+  quarters: readonly QuarterHourView[]
+  now: number
+}): JSX.Element {
   const stretches = stretchesOf(quarters)
   const sums = sumsOf(stretches)
   const known = sums.reduce((sum, { length }) => sum + length, 0)
@@ -45,7 +51,7 @@ export function sumsOf(stretches: readonly Stretch[]): readonly Part[] {
 }
 
 /** The order within a quarter of an hour is unknown, so work is drawn first. */
-export function stretchesOf(quarters: readonly QuarterView[]): readonly Stretch[] {
+export function stretchesOf(quarters: readonly QuarterHourView[]): readonly Stretch[] {
   const stretches: Stretch[] = []
   for (const quarter of quarters) {
     let { at } = quarter
@@ -60,7 +66,7 @@ export function stretchesOf(quarters: readonly QuarterView[]): readonly Stretch[
   return stretches
 }
 
-function partsOf({ worked, paused, waited, reasons = {} }: QuarterView): readonly Part[] {
+function partsOf({ worked, paused, waited, reasons = {} }: QuarterHourView): readonly Part[] {
   const text = words.timeline
   const why = Object.entries(reasons).map(([code, length]) => {
     const shape: Shape = code === 'rules/hours' ? 'none' : 'wait'

@@ -1,12 +1,12 @@
 import { hkdfSync } from 'node:crypto'
 import { AskeeError, bytesEqual, type Clock, type Milliseconds, type Random } from '@askee/core'
 import {
-  type FormedSession,
+  type EncodingContext,
   FRAME_KINDS,
   type FrameContent,
-  type FramePlace,
-  type MessageForm,
-  PLAIN_FORM,
+  type FrameMetadata,
+  type MessageEncoding,
+  PLAIN_ENCODING,
 } from '@askee/keys'
 import { threshold, updateCusum, type Verification, verify } from './evidence.ts'
 import {
@@ -79,9 +79,9 @@ const EMPTY = new Uint8Array(0)
  * A session's message codec. It writes messages in a style derived from the pair's secret, and verifies the
  * style of those it reads.
  */
-export class MarkedForm implements MessageForm {
+export class MarkedForm implements MessageEncoding {
   readonly #components: MarkedFormComponents
-  readonly #session: FormedSession
+  readonly #session: EncodingContext
   /** Used until the pair shares a secret. It depends only on the session. */
   readonly #first: Ratchet
   #pair: (Ratchets & { readonly secret: Uint8Array }) | undefined
@@ -94,7 +94,7 @@ export class MarkedForm implements MessageForm {
   #highestSeq = 0
   #suspicion: number
 
-  constructor(components: MarkedFormComponents, session: FormedSession) {
+  constructor(components: MarkedFormComponents, session: EncodingContext) {
     this.#components = components
     this.#session = session
     this.#first = ratchetOf(session, session.role, EMPTY)
@@ -107,9 +107,9 @@ export class MarkedForm implements MessageForm {
     return this.#components.isAttacked() ? ATTACKED_RENEWAL : Number.POSITIVE_INFINITY
   }
 
-  write(content: FrameContent, header: FramePlace): Uint8Array {
+  write(content: FrameContent, header: FrameMetadata): Uint8Array {
     const { partner, makesSecret, isKnown, random, changed, manner: traits } = this.#components
-    if (!this.#session.isMutual) return PLAIN_FORM.write(content, header)
+    if (!this.#session.isMutual) return PLAIN_ENCODING.write(content, header)
     if (makesSecret && partner.secret === null && isKnown()) {
       partner.secret = random.bytes(PAIR_SECRET_BYTES)
       changed()
@@ -122,11 +122,11 @@ export class MarkedForm implements MessageForm {
     return writeSections({ content, mode: this.#mode, told: this.#controlData() }, header.ts, style, traits())
   }
 
-  read(header: FramePlace, bytes: Uint8Array): FrameContent {
+  read(header: FrameMetadata, bytes: Uint8Array): FrameContent {
     const startedAt = this.#components.clock.monotonic()
     if (!this.#session.isMutual) {
       // Count this as evidence, or a key thief could evade detection by posing as an older version.
-      const content = PLAIN_FORM.read(header, bytes)
+      const content = PLAIN_ENCODING.read(header, bytes)
       if (this.#isActive) this.#addEvidence(UNMARKED, startedAt)
       return content
     }
@@ -260,12 +260,12 @@ interface Ratchets {
   readonly theirs: Ratchet
 }
 
-function ratchetOf({ secret }: FormedSession, role: FormedSession['role'], pair: Uint8Array): Ratchet {
+function ratchetOf({ secret }: EncodingContext, role: EncodingContext['role'], pair: Uint8Array): Ratchet {
   return new Ratchet(firstKey(secret, pair, role), WINDOW)
 }
 
 /** The token that this session's initiator presents when it opens the next session. */
-function tokenOf({ secret }: FormedSession): Uint8Array {
+function tokenOf({ secret }: EncodingContext): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', secret, '', 'askee/markers-token/1', TOKEN_BYTES))
 }
 

@@ -10,7 +10,7 @@ import {
   type Timers,
   type Timestamp,
 } from '@askee/core'
-import type { ChooseForm } from '@askee/keys'
+import type { EncodingSelector } from '@askee/keys'
 import { z } from 'zod'
 import { createMonitor } from '../monitor/monitor.ts'
 import type { AnomalyEpisode, Tier } from '../monitor/records.ts'
@@ -87,7 +87,7 @@ export interface MarkersCounts {
 
 /** Marks this node's messages to each partner, and verifies the markers in theirs. */
 export interface Markers extends Startable {
-  readonly formOf: ChooseForm
+  readonly formOf: EncodingSelector
   partners(): readonly PartnerStatus[]
   /**
    * A peer's risk tier: 3 for an hour after an impostor used its keys, 2 while its workload is unusual, and

@@ -1,6 +1,6 @@
 import { createCipheriv, hkdfSync } from 'node:crypto'
 import { concat } from '@askee/core'
-import type { FormedSession } from '@askee/keys'
+import type { EncodingContext } from '@askee/keys'
 import { STYLE_BYTES } from './style.ts'
 
 /** Messages per key. Each key derives the next and is then discarded, which gives forward secrecy. */
@@ -13,7 +13,7 @@ const NO_NONCE = new Uint8Array(16)
  * The initial ratchet key for one direction of a session.
  * @param pair the pair's long-term secret; empty until it is exchanged
  */
-export function firstKey(session: Uint8Array, pair: Uint8Array, role: FormedSession['role']): Uint8Array {
+export function firstKey(session: Uint8Array, pair: Uint8Array, role: EncodingContext['role']): Uint8Array {
   const label = `askee/markers/1/${role}`
   return new Uint8Array(hkdfSync('sha256', concat(session, pair), '', label, KEY_BYTES))
 }

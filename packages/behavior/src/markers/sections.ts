@@ -1,5 +1,5 @@
 import { AskeeError, concat, fromUtf8, type Timestamp, utf8 } from '@askee/core'
-import type { FrameContent, FramePlace } from '@askee/keys'
+import type { FrameContent, FrameMetadata } from '@askee/keys'
 import { type MessageStyle, MODES, type Mode, PADDINGS, SECTION_COUNT } from './style.ts'
 import { type MarkerTraits, timestampGranularity, timestampOffset } from './traits.ts'
 
@@ -57,7 +57,7 @@ export function writeSections(
  */
 export function readSections(
   bytes: Uint8Array,
-  header: FramePlace,
+  header: FrameMetadata,
 ): MarkedMessage & { readonly style: MessageStyle } {
   const order: number[] = []
   const sections: Uint8Array[] = []

@@ -1,5 +1,7 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link FileErrors}. */
+export type { FileErrors as FileDamage } from '../telemetry/folder.ts'
 /** @deprecated Use {@link FolderReadResult}. */
-export type { FileErrors as FileDamage, FolderReadResult as FolderRead } from '../telemetry/folder.ts'
+export type { FolderReadResult as FolderRead } from '../telemetry/folder.ts'
 /** @deprecated Use {@link AnomalyEpisode}. */
 export type { AnomalyEpisode as Episode } from './records.ts'

@@ -1,6 +1,6 @@
 import { open, readdir, stat } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import { fileError, hindranceText, type Timestamp } from '@askee/core'
+import { fileError, fileErrorReason, type Timestamp } from '@askee/core'
 import type { BehavioralEvent } from '../monitor/records.ts'
 import { DOCUMENT_ID, type FileState, type ParseError, readFile } from './file.ts'
 
@@ -67,7 +67,7 @@ export async function readFolder(
     } catch (error) {
       // The file was deleted after the folder was listed.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') continue
-      onError({ line: 0, why: hindranceText(error) })
+      onError({ line: 0, why: fileErrorReason(error) })
     }
     if (errors.count > 0) damages.push(errors)
   }

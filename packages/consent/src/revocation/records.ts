@@ -3,7 +3,7 @@ import {
   type Mesh,
   type Milliseconds,
   type NodeId,
-  OwnRecords,
+  RecordPublisher,
   type SignedRecord,
   type Timestamp,
   utf8,
@@ -31,14 +31,14 @@ const NO_LIST: RecordedList = { text: '', at: Number.NEGATIVE_INFINITY }
 export class RevocationRecords {
   readonly #mesh: Mesh
   readonly #clock: Clock
-  readonly #own: OwnRecords
+  readonly #own: RecordPublisher
   /** The status list that was published last. */
   #list: RecordedList = NO_LIST
 
   constructor({ mesh, clock }: { readonly mesh: Mesh; readonly clock: Clock }) {
     this.#mesh = mesh
     this.#clock = clock
-    this.#own = new OwnRecords({ mesh, clock })
+    this.#own = new RecordPublisher({ mesh, clock })
   }
 
   /**

@@ -1,5 +1,4 @@
-// biome-ignore-all assist/source/organizeImports: merging the exports would detach their comments
-
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link LIST_LIFETIME}. */
 export { LIST_LIFETIME as LIST_LIFE } from './names.ts'
 /** @deprecated Use {@link NODE_REVOCATION_RETENTION}. */

@@ -8,7 +8,7 @@ import {
   type Mesh,
   type Milliseconds,
   type NodeId,
-  OwnRecords,
+  RecordPublisher,
   type Timers,
 } from '@askee/core'
 import { z } from 'zod'
@@ -70,7 +70,7 @@ export function createRevocationRecords(components: RevocationRecordsComponents)
   /** The time of the next check, by node. */
   const dueAt = new Map<NodeId, Milliseconds>()
   let recorded = ''
-  const own = new OwnRecords(components)
+  const own = new RecordPublisher(components)
   let queue: Promise<unknown> = Promise.resolve()
 
   const putAll = async (): Promise<void> => {

@@ -1,2 +1,3 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link createFakeProver}. */
 export { createFakeProver as createOpenProver } from './fake-prover.ts'

@@ -1,5 +1,5 @@
 import { AskeeError, type Clock, type Timers } from '@askee/core'
-import type { Freezer, TaskHold } from '@askee/freezer'
+import type { Freezer, TaskHandle } from '@askee/freezer'
 import type { FrameCaps, FrameName } from '../frames.ts'
 import {
   type ProcessUsage,
@@ -31,7 +31,7 @@ export class PortableProcess implements ReusableProcess {
   readonly #limits: PortableLimits
   readonly #baseline: ProcessSample | null
   /** The freezer's handle, which blocks resuming while the user is active. */
-  readonly #hold: TaskHold | undefined
+  readonly #hold: TaskHandle | undefined
   #sample: ProcessSample | null
   #isFrozen = false
   #pace: ThrottleState = INITIAL_THROTTLE

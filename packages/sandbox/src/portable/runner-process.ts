@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { errorText, type Timers } from '@askee/core'
-import { hurry } from '@askee/freezer'
+import { restorePriority } from '@askee/freezer'
 import { encodeFrame, type FrameCaps, type FrameName, FrameReader, frameHeader } from '../frames.ts'
 import { HELLO_CAPS } from '../messages.ts'
 import { NOOP_LISTENER, type RunnerListener } from '../task-process.ts'
@@ -89,7 +89,7 @@ export class RunnerProcess {
   signal(name: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
     if (this.#isGone) return
     this.#child.kill(name)
-    if (name === 'SIGKILL' && this.pid !== undefined) hurry(this.pid)
+    if (name === 'SIGKILL' && this.pid !== undefined) restorePriority(this.pid)
   }
 
   /** Ends the process; resolves when it is gone. Works on a frozen one too. */

@@ -1,4 +1,10 @@
-import { type ComplianceProfile, checkCompliance, countHolds, listRemovals, PROFILES } from '@askee/audit'
+import {
+  COMPLIANCE_PROFILES,
+  type ComplianceProfile,
+  checkCompliance,
+  countHolds,
+  listRemovals,
+} from '@askee/audit'
 import type { complianceRoutes } from '@askee/client'
 import { AskeeError, type Clock } from '@askee/core'
 import type { Handlers } from '../../http/register-routes.ts'
@@ -18,7 +24,7 @@ export function complianceHandlers({
   return {
     auditCompliance: async ({ body }) => {
       const { profiles, region } = body
-      const asked = profiles.length === 0 ? [...PROFILES.values()] : profiles.map(profileNamed)
+      const asked = profiles.length === 0 ? [...COMPLIANCE_PROFILES.values()] : profiles.map(profileNamed)
       const now = clock.now()
       const checked = []
       for (const profile of asked) {
@@ -52,10 +58,10 @@ export function complianceHandlers({
 }
 
 function profileNamed(id: string): ComplianceProfile {
-  const profile = PROFILES.get(id)
+  const profile = COMPLIANCE_PROFILES.get(id)
   if (profile !== undefined) return profile
   throw new AskeeError(
     'audit/unknown-profile',
-    `there is no profile ${id}; the profiles are: ${[...PROFILES.keys()].join(', ')}`,
+    `there is no profile ${id}; the profiles are: ${[...COMPLIANCE_PROFILES.keys()].join(', ')}`,
   )
 }

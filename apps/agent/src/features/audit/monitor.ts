@@ -1,19 +1,19 @@
 import {
   type Alarm,
   type AuditLog,
-  type Beginnings,
   type Checkpointing,
   createCheckpointing,
-  createEvidenceBook,
   createEvidenceExchange,
-  createInquiry,
-  createStanding,
+  createEvidenceStore,
+  createLogHealth,
+  createRollbackDetector,
   createWitness,
-  type EvidenceBook,
-  type Inquiry,
-  type KeptEvidence,
-  openBeginnings,
-  type Standing,
+  type EvidenceStore,
+  type LogHealth,
+  type LogStartStore,
+  openLogStartStore,
+  type RollbackDetector,
+  type StoredEvidence,
   type Witness,
 } from '@askee/audit'
 import type { ConsentGate, ConsentRegistry } from '@askee/consent'
@@ -49,12 +49,12 @@ export type AuditAlert =
 
 /** Has peers witness this node's audit log, witnesses theirs, and detects rollbacks and forks. */
 export interface AuditMonitor {
-  readonly beginnings: Beginnings
-  readonly standing: Standing
-  readonly inquiry: Inquiry
+  readonly beginnings: LogStartStore
+  readonly standing: LogHealth
+  readonly inquiry: RollbackDetector
   readonly checkpointing: Checkpointing
   readonly witness: Witness
-  readonly evidence: EvidenceBook
+  readonly evidence: EvidenceStore
   /** Start these after the mesh. Stop them before the mesh stops and the databases close. */
   readonly parts: readonly Startable[]
   /**
@@ -71,12 +71,12 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
   const { identity, owner, mesh, clock, timers, random, logger } = components
   const stores = [consentsDatabase, witnessDatabase]
   const node = identity.id
-  const beginnings = await openBeginnings({ log, database, node, owner, clock, random })
-  const standing = createStanding({ log, database, beginnings, node, stores, clock, logger })
-  const inquiry = createInquiry({ mesh, standing, timers, logger })
+  const beginnings = await openLogStartStore({ log, database, node, owner, clock, random })
+  const standing = createLogHealth({ log, database, beginnings, node, stores, clock, logger })
+  const inquiry = createRollbackDetector({ mesh, standing, timers, logger })
 
   const isConsented = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
-  const evidence = createEvidenceBook({
+  const evidence = createEvidenceStore({
     database: witnessDatabase,
     clock,
     self: node,
@@ -107,7 +107,7 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     logger,
     stores,
   })
-  const raiseIfOwn = ({ node: accused, log: name, source, text }: KeptEvidence): void => {
+  const raiseIfOwn = ({ node: accused, log: name, source, text }: StoredEvidence): void => {
     if (accused === node) standing.convicted(name, source, `${source} shows a proof: ${text}`)
   }
   evidence.onNew(raiseIfOwn)
@@ -135,7 +135,7 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
   }
 }
 
-function suspensionReason(standing: Standing, inquiry: Inquiry): string | undefined {
+function suspensionReason(standing: LogHealth, inquiry: RollbackDetector): string | undefined {
   const [alarm] = standing.alarms()
   if (alarm !== undefined) return `${alarm.code}: ${alarm.text}`
   return inquiry.isAnswered() ? undefined : 'nobody has said yet how old the state of this node is'
@@ -145,6 +145,6 @@ function alarmAlert({ code, text, witness }: Alarm): AuditAlert {
   return { type: 'audit-alarm', code, text, witness }
 }
 
-function evidenceAlert({ node, log, text }: KeptEvidence): AuditAlert {
+function evidenceAlert({ node, log, text }: StoredEvidence): AuditAlert {
   return { type: 'audit-evidence', node, log, text }
 }

@@ -2,8 +2,8 @@ import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError, shellWord, type Timestamp } from '@askee/core'
-import { type Certificate, fromPem, NODE_REVOCATION_LIFE } from '@askee/keys/authority'
+import { AskeeError, shellQuote, type Timestamp } from '@askee/core'
+import { type Certificate, fromPem, NODE_REVOCATION_RETENTION } from '@askee/keys/authority'
 
 /**
  * The name of an issuer's certificate, list and key. Intermediates are numbered from 1, and the first has no suffix. None
@@ -57,7 +57,7 @@ export function stillListed(
   return intermediates.filter(({ certificate }, index) => {
     const next = intermediates[index + 1]?.certificate
     const since = next === undefined ? now : new X509Certificate(next).validFromDate.getTime()
-    return now < since + NODE_REVOCATION_LIFE && !revoked.has(serialOf(certificate))
+    return now < since + NODE_REVOCATION_RETENTION && !revoked.has(serialOf(certificate))
   })
 }
 
@@ -108,7 +108,7 @@ export async function publishedFile(
 
 function noAuthority(directory: string, path: string, cause?: unknown): AskeeError {
   const advice = existsSync(join(directory, 'keys'))
-    ? `The authority's keys exist. Put root.pem, the intermediates' certificates and the newest published revocation lists back into ${directory}, then run: askee authority recover ${shellWord(directory)}. If init was interrupted before anything was published: askee authority init --take-keys`
+    ? `The authority's keys exist. Put root.pem, the intermediates' certificates and the newest published revocation lists back into ${directory}, then run: askee authority recover ${shellQuote(directory)}. If init was interrupted before anything was published: askee authority init --take-keys`
     : 'Make an authority there with askee authority init.'
   return new AskeeError('agent/no-authority', `${path} cannot be read. ${advice}`, { path }, { cause })
 }

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { AskeeError, errorCode, errorText, shellWord, systemClock, systemRandom } from '@askee/core'
+import { AskeeError, errorCode, errorText, shellQuote, systemClock, systemRandom } from '@askee/core'
 import {
   type AuthorityState,
   type Certificate,
@@ -129,7 +129,7 @@ function authorityExists(directory: string): AskeeError {
 function intermediatesLost(directory: string): AskeeError {
   return new AskeeError(
     'agent/authority-list-older',
-    `the root's revocation list in ${directory} names revoked intermediates, but all their certificates are missing. A new intermediate could reuse a revoked key. Put back root.pem and the intermediates' published certificates, then run: askee authority recover ${shellWord(directory)}`,
+    `the root's revocation list in ${directory} names revoked intermediates, but all their certificates are missing. A new intermediate could reuse a revoked key. Put back root.pem and the intermediates' published certificates, then run: askee authority recover ${shellQuote(directory)}`,
     { directory },
   )
 }
@@ -138,7 +138,7 @@ function refuseExistingKeys(error: unknown, directory: string): never {
   if (errorCode(error) !== 'keys/key-held') throw error
   throw new AskeeError(
     'agent/authority-keys-held',
-    `${errorText(error)}. They belong to an authority whose folder is elsewhere: use that folder. If it is lost, put root.pem, the intermediates' certificates and the newest published revocation lists into ${directory}, then run: askee authority recover ${shellWord(directory)}. After an interrupted init: askee authority init --take-keys`,
+    `${errorText(error)}. They belong to an authority whose folder is elsewhere: use that folder. If it is lost, put root.pem, the intermediates' certificates and the newest published revocation lists into ${directory}, then run: askee authority recover ${shellQuote(directory)}. After an interrupted init: askee authority init --take-keys`,
     { directory },
     { cause: error },
   )

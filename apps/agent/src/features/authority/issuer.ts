@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { AskeeError, type NodeId, shellWord, systemClock, systemRandom } from '@askee/core'
+import { AskeeError, type NodeId, shellQuote, systemClock, systemRandom } from '@askee/core'
 import {
   type Authority,
   type AuthorityState,
@@ -8,8 +8,8 @@ import {
   type CertificateRevocationReason,
   createAuthority,
   isSerialOf,
-  LIST_LIFE,
-  NODE_REVOCATION_LIFE,
+  LIST_LIFETIME,
+  NODE_REVOCATION_RETENTION,
   toPem,
 } from '@askee/keys/authority'
 import {
@@ -87,7 +87,7 @@ export function authorityOf(
         certificate: location.issuer,
         grant: (node) => (typeof allowed === 'function' ? allowed(node) : allowed),
         keep: (state, list) => publishList(location, state, list),
-        ...(which === 'root' ? {} : { keepRevokedFor: NODE_REVOCATION_LIFE }),
+        ...(which === 'root' ? {} : { keepRevokedFor: NODE_REVOCATION_RETENTION }),
       },
       start,
     )
@@ -115,7 +115,7 @@ export function authorityOf(
       if (end.getTime() <= now) throw intermediateUnusable(directory, `was valid until ${end.toISOString()}`)
       const authority = await open(newest.name, allowed)
       const certificate = await authority.issue(request)
-      if ((await publishedUntil(locationOf(newest.name), now)) <= now + LIST_LIFE / 2) {
+      if ((await publishedUntil(locationOf(newest.name), now)) <= now + LIST_LIFETIME / 2) {
         await authority.revocationList()
       }
       return {
@@ -143,7 +143,7 @@ export function authorityOf(
 function rootListExpired(directory: string): AskeeError {
   return new AskeeError(
     'agent/authority-root-list',
-    `the root's revocation list in ${directory} is not current, so nobody would accept the certificate. Write a new list with the root's key: askee authority lists ${shellWord(directory)}`,
+    `the root's revocation list in ${directory} is not current, so nobody would accept the certificate. Write a new list with the root's key: askee authority lists ${shellQuote(directory)}`,
     { directory },
   )
 }
@@ -151,7 +151,7 @@ function rootListExpired(directory: string): AskeeError {
 function intermediateUnusable(directory: string, why: string): AskeeError {
   return new AskeeError(
     'agent/authority-intermediate',
-    `the intermediate of ${directory} ${why}, so nobody would accept the certificate. Make a new intermediate with the root's key: askee authority renew-intermediate ${shellWord(directory)}`,
+    `the intermediate of ${directory} ${why}, so nobody would accept the certificate. Make a new intermediate with the root's key: askee authority renew-intermediate ${shellQuote(directory)}`,
     { directory },
   )
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { AskeeError, decode, encode, errorText, shellWord, type Timestamp, toHex } from '@askee/core'
+import { AskeeError, decode, encode, errorText, shellQuote, type Timestamp, toHex } from '@askee/core'
 import type { KeyStore } from '@askee/keys'
 import {
   type AuthorityState,
@@ -172,7 +172,7 @@ export async function publishList(
 function stateMissing({ directory, which }: ListLocation): AskeeError {
   return new AskeeError(
     'agent/authority-state-missing',
-    `the keys of ${directory} do not record which revocation list of its ${which} was published last. An old list would make revoked certificates valid again. Put the newest published lists into ${directory}, then run: askee authority recover ${shellWord(directory)}`,
+    `the keys of ${directory} do not record which revocation list of its ${which} was published last. An old list would make revoked certificates valid again. Put the newest published lists into ${directory}, then run: askee authority recover ${shellQuote(directory)}`,
     { directory, which },
   )
 }
@@ -180,7 +180,7 @@ function stateMissing({ directory, which }: ListLocation): AskeeError {
 function listOlder({ directory, which }: ListLocation, why: string): AskeeError {
   return new AskeeError(
     'agent/authority-list-older',
-    `${listPath(directory, which)} is not the list that was published last (${why}). Using it would make revoked certificates valid again. Put the newest list back. If it is lost: askee authority recover ${shellWord(directory)} --accept-loss`,
+    `${listPath(directory, which)} is not the list that was published last (${why}). Using it would make revoked certificates valid again. Put the newest list back. If it is lost: askee authority recover ${shellQuote(directory)} --accept-loss`,
     { directory, which },
   )
 }

@@ -1,12 +1,12 @@
 import type { Markers } from '@askee/behavior'
 import type { BehaviorView, behaviorRoutes } from '@askee/client'
-import type { TrustBook } from '@askee/trust'
+import type { TrustStore } from '@askee/trust'
 import type { Handlers } from '../../http/register-routes.ts'
 
 export interface BehaviorRouteParts {
   /** Null if behavioral markers are disabled. */
   readonly markers: Markers | null
-  readonly trust: TrustBook
+  readonly trust: TrustStore
 }
 
 export function behaviorHandlers({ markers, trust }: BehaviorRouteParts): Handlers<typeof behaviorRoutes> {

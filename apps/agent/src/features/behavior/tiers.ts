@@ -1,6 +1,6 @@
 import type { Markers, Tier } from '@askee/behavior'
 import type { WorkerComponents } from '@askee/compute'
-import type { ConsentGate, ConsentQuestion } from '@askee/consent'
+import type { ConsentGate, WorkRequest } from '@askee/consent'
 import type { ContainmentTier } from '@askee/sandbox'
 import { suspendableGate } from '../consents/suspendable-gate.ts'
 
@@ -10,7 +10,7 @@ import { suspendableGate } from '../consents/suspendable-gate.ts'
  */
 const LARGE_TASK_BYTES = 1024 ** 3
 
-type Work = Pick<ConsentQuestion, 'requester' | 'memoryBytes'>
+type Work = Pick<WorkRequest, 'requester' | 'memoryBytes'>
 
 /** A task's isolation tier: the higher of the tiers for its memory limit and for its requester's behavior. */
 function tierOf({ requester, memoryBytes }: Work, markers: Pick<Markers, 'tierOf'> | null): Tier {

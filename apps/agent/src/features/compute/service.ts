@@ -14,9 +14,9 @@ import {
 } from '@askee/consent'
 import type { Mesh, NodeId } from '@askee/core'
 import { createProver } from '@askee/proofs'
-import type { Routes } from '@askee/routing'
+import type { Router } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
-import type { ProofExchange, ReportExchange, TrustBook } from '@askee/trust'
+import type { ProofExchange, ReportExchange, TrustStore } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import { VERSION } from '../../version.ts'
@@ -51,9 +51,9 @@ export interface ComputeComponents extends Executors {
   /** The consent check that every task must pass, and the rule for sharing a process. */
   readonly gate: Pick<WorkerComponents, 'consents' | 'mayFollow'>
   /** Decides which nodes may receive work. */
-  readonly trust: TrustBook
+  readonly trust: TrustStore
   /** Decides which of them receive it first. */
-  readonly routes: Routes
+  readonly routes: Router
   /** Publishes proofs of misbehavior. */
   readonly proofs: Pick<ProofExchange, 'tell'>
   /** Publishes reports on volunteers. */

@@ -1,10 +1,10 @@
-import type { ConsentHoldings, ConsentRegistry, Erased } from '@askee/consent'
+import type { ConsentInventory, ConsentRegistry, ErasureResult } from '@askee/consent'
 import { AskeeError, type BlockStore, errorText, type Logger } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 
 export interface ErasureComponents {
   readonly consents: ConsentRegistry
-  readonly holdings: ConsentHoldings
+  readonly holdings: ConsentInventory
   readonly blocks: BlockStore
   readonly executor: Pick<Executor, 'forget'>
   readonly logger: Logger
@@ -129,7 +129,7 @@ export class Erasure {
 /** The counts of an erasure that succeeded but could not be recorded. Undefined for any other error. */
 function erasedDespite(error: unknown): ErasedCount | undefined {
   if (!(error instanceof AskeeError) || error.code !== 'consent/not-written') return undefined
-  const { erased, shared } = error.details as Erased
+  const { erased, shared } = error.details as ErasureResult
   return { erased: erased.length, shared: shared.length }
 }
 

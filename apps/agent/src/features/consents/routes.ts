@@ -6,14 +6,14 @@ import {
   type ConsentRegistry,
   type ConsentReview,
   inspectToken,
-  type RevocationBook,
   type RevocationLookup,
+  type RevocationStore,
 } from '@askee/consent'
 import { AskeeError, type Clock, errorCode, errorText, type NodeId, type Random } from '@askee/core'
 import type { Domains, Invitations } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
-import { type Executor, holdsProcessorShare } from '@askee/sandbox'
-import type { TrustBook } from '@askee/trust'
+import { type Executor, enforcesCpuLimit } from '@askee/sandbox'
+import type { TrustStore } from '@askee/trust'
 import type { Handlers } from '../../http/register-routes.ts'
 import { consentView } from '../../http/views.ts'
 import { requesterReputation } from '../trust/requester-reputation.ts'
@@ -24,11 +24,11 @@ export interface ConsentRouteParts {
   /** This node's identity, which signs its manifests. */
   readonly identity: Identity
   readonly consents: ConsentRegistry
-  readonly revocations: RevocationBook
+  readonly revocations: RevocationStore
   readonly lookup: RevocationLookup
   readonly executor: Executor
   readonly worker: Worker
-  readonly trust: TrustBook
+  readonly trust: TrustStore
   /** Connects to a requester as soon as the owner has granted consent. */
   readonly invitations: Invitations
   readonly domains: Domains
@@ -57,7 +57,7 @@ export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof conse
     choices: ConsentChoices,
   ): ConsentReview & { readonly domainConfirmed: boolean } => {
     const description = executor.describe()
-    const processor = holdsProcessorShare(description) ? 'held' : 'not-held'
+    const processor = enforcesCpuLimit(description) ? 'held' : 'not-held'
     const { domain, requester } = consents.show(id).manifest
     const domainConfirmed = domain !== null && domains.isConfirmed(domain, requester)
     const standing = domainConfirmed ? 'confirmed' : 'unconfirmed'

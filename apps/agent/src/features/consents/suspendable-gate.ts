@@ -1,4 +1,4 @@
-import type { ConsentGate, ConsentQuestion } from '@askee/consent'
+import type { ConsentGate, WorkRequest } from '@askee/consent'
 import { AskeeError } from '@askee/core'
 
 /**
@@ -8,7 +8,7 @@ import { AskeeError } from '@askee/core'
  */
 export function suspendableGate(
   gate: ConsentGate,
-  reason: (question: ConsentQuestion) => string | undefined,
+  reason: (question: WorkRequest) => string | undefined,
 ): ConsentGate {
   return {
     covering: (question) => (reason(question) === undefined ? gate.covering(question) : undefined),

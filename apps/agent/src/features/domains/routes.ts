@@ -6,11 +6,11 @@ import {
   type Domains,
   type DomainWatch,
   type Invitations,
-  isPeer,
-  ownLetters,
+  isPeerAddress,
   readDomain,
   refuseInvitation,
   signParticipation,
+  unicodeDomain,
   WELL_KNOWN_PATH,
 } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
@@ -36,7 +36,7 @@ export function domainHandlers(parts: DomainRouteParts): Handlers<typeof domainR
     announce: ({ body }) => {
       const { domain: name, peers } = body
       const domain = readDomain(name)
-      const invalid = peers.find((peer) => !isPeer(peer))
+      const invalid = peers.find((peer) => !isPeerAddress(peer))
       if (invalid !== undefined) {
         throw new AskeeError(
           'control/bad-request',
@@ -82,7 +82,7 @@ function discoveredView({ domain, participants, problems }: DomainFindings, now:
   const all: DiscoveredView['problems'] = [...problems]
   return {
     domain,
-    written: ownLetters(domain) ?? null,
+    written: unicodeDomain(domain) ?? null,
     participants: participants.map((one) => {
       const base = {
         ...one,

@@ -16,7 +16,7 @@ import {
   errorText,
   fileError,
   type NodeId,
-  shellWord,
+  shellQuote,
   systemClock,
   systemRandom,
   systemTimers,
@@ -148,7 +148,7 @@ export function openFleet(directory: string): FleetFolder {
   if (settings === undefined) {
     throw new AskeeError(
       'fleet/none',
-      `${directory} is not the folder of a fleet. Make one: askee fleet init ${shellWord(directory)} --name NAME --at HOST:PORT`,
+      `${directory} is not the folder of a fleet. Make one: askee fleet init ${shellQuote(directory)} --name NAME --at HOST:PORT`,
     )
   }
   assertNotRootForOtherUser(directory)
@@ -261,7 +261,7 @@ export function removeMachine(directory: string, node: string): FleetMachine {
   if (machine === undefined || found.length > 1) {
     throw new AskeeError(
       'fleet/unknown-machine',
-      `${found.length === 0 ? 'No machine' : 'More than one machine'} of this fleet has the id ${node}. To list them: askee fleet machines ${shellWord(directory)}`,
+      `${found.length === 0 ? 'No machine' : 'More than one machine'} of this fleet has the id ${node}. To list them: askee fleet machines ${shellQuote(directory)}`,
     )
   }
   writeJson(removalPath(directory, machine.node), { at: systemClock.now() })

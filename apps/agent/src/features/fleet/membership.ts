@@ -15,7 +15,7 @@ import {
 import type { Invitations } from '@askee/discovery'
 import { readRules } from '@askee/governor/rules'
 import { decodeTextFile } from '@askee/keys'
-import { type Executor, holdsProcessorShare } from '@askee/sandbox'
+import { type Executor, enforcesCpuLimit } from '@askee/sandbox'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { stateFile } from '../../runtime/state-file.ts'
@@ -176,7 +176,7 @@ export function createFleetMembership(base: AgentContext, parts: FleetMembership
     if (entry.phase !== 'invited' && entry.phase !== 'reviewed') return entry
     parts.assertMayGrant()
     const { tier, ...description } = executor.describe()
-    const processor = holdsProcessorShare({ tier, ...description }) ? 'held' : 'not-held'
+    const processor = enforcesCpuLimit({ tier, ...description }) ? 'held' : 'not-held'
     const { textDigest } = consents.review(entry.id, {}, tier, processor)
     invitations.remember(entry.id, peers, entry.manifest.until)
     // Record it before granting, so that after a crash it is not mistaken for the user's own consent.

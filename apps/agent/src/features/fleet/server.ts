@@ -2,7 +2,7 @@ import type { TLSSocket } from 'node:tls'
 import {
   AskeeError,
   errorText,
-  hindranceText,
+  fileErrorReason,
   type Logger,
   type NodeId,
   parse,
@@ -101,7 +101,7 @@ export async function serveFleet(
   await server.listen({ host, port }).catch((cause: unknown) => {
     throw new AskeeError(
       'fleet/cannot-listen',
-      `The service cannot listen at ${host}:${port} (${hindranceText(cause)}): another program uses this port, or you cannot bind this address. Choose another with --listen.`,
+      `The service cannot listen at ${host}:${port} (${fileErrorReason(cause)}): another program uses this port, or you cannot bind this address. Choose another with --listen.`,
       {},
       { cause },
     )

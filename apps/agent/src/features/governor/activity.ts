@@ -1,4 +1,4 @@
-import { type ActivityView, activitySchema, type QuarterView, type StateView } from '@askee/client'
+import { type ActivityView, activitySchema, type QuarterHourView, type StateView } from '@askee/client'
 import type { Worker } from '@askee/compute'
 import {
   type Clock,
@@ -34,7 +34,7 @@ export interface Activity extends Startable {
 
 /** Samples the activity. It is saved every quarter hour and on stop, so a crash loses at most 15 minutes. */
 export function createActivity({ clock, timers, logger, memory, state, worker }: ActivityParts): Activity {
-  let quarters: QuarterView[] = []
+  let quarters: QuarterHourView[] = []
   let sampledAt = 0
   let processorTime = 0
 

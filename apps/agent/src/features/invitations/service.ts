@@ -1,6 +1,6 @@
 import type { ConsentRegistry } from '@askee/consent'
 import type { Mesh } from '@askee/core'
-import { createInvitations, type Invitations, rememberedSchema } from '@askee/discovery'
+import { createInvitations, type Invitations, invitationsStateSchema } from '@askee/discovery'
 import type { AgentContext } from '../../runtime/context.ts'
 import { stateFile } from '../../runtime/state-file.ts'
 
@@ -11,7 +11,7 @@ export function openInvitations(
   consents: Pick<ConsentRegistry, 'list'>,
 ): Invitations {
   const { clock, timers, logger } = base
-  const file = stateFile(base, 'invitations', rememberedSchema)
+  const file = stateFile(base, 'invitations', invitationsStateSchema)
   const memory = {
     read: () => {
       const stored = file.read()

@@ -12,17 +12,17 @@ import {
   type Timers,
 } from '@askee/core'
 import {
-  type ChooseForm,
-  type Conversations,
   createOpener,
   createSealer,
   createSessions,
+  type EncodingSelector,
   type Identity,
   type KeyExchange,
   type KeyRing,
   type KeyStore,
-  openConversations,
+  openSecureMessaging,
   type PeerKeys,
+  type SecureMessaging,
   sealedMesh,
 } from '@askee/keys'
 
@@ -50,15 +50,15 @@ export interface NodeConversationsComponents {
   /** Whether the peer is known, which gives it priority over unknown peers. */
   readonly isKnown: (peer: NodeId) => boolean
   /** Chooses the message encoding of each session. Default: plain. */
-  readonly formOf?: ChooseForm | undefined
+  readonly formOf?: EncodingSelector | undefined
 }
 
 /** This node's encrypted conversations. Start them after its keys. */
 export interface NodeConversations extends Startable {
   /** A mesh that sends all compute and consent requests in encrypted sessions. */
   readonly mesh: Mesh
-  mode(): ReturnType<Conversations['mode']>
-  nextAlert(): ReturnType<Conversations['nextAlert']>
+  mode(): ReturnType<SecureMessaging['mode']>
+  nextAlert(): ReturnType<SecureMessaging['nextAlert']>
   /**
    * Applies a signed alert that enters or leaves paranoid mode. The owner may sign both, the node only the first.
    * @throws AskeeError as `Conversations.alert`
@@ -68,8 +68,8 @@ export interface NodeConversations extends Startable {
 
 export function createNodeConversations(components: NodeConversationsComponents): NodeConversations {
   const { identity, owner, mesh, exchange, clock, timers } = components
-  let started: Conversations | undefined
-  const conversations = (): Conversations => {
+  let started: SecureMessaging | undefined
+  const conversations = (): SecureMessaging => {
     // The mesh starts earlier, so a request can arrive before the conversations are open.
     if (started === undefined) throw new AskeeError('keys/not-started', 'the keys are not ready yet')
     return started
@@ -99,7 +99,7 @@ export function createNodeConversations(components: NodeConversationsComponents)
         critical: CRITICAL,
       }
       const onFreeze = (): void => sessions.endAll('mode')
-      started = await openConversations({ ...components, sealer, opener, onFreeze }, rules)
+      started = await openSecureMessaging({ ...components, sealer, opener, onFreeze }, rules)
       await sessions.start()
     },
     stop: () => sessions.stop(),

@@ -9,7 +9,7 @@ import {
 } from '@askee/core'
 import {
   type Identity,
-  type IdentityVoid,
+  type IdentityRevocation,
   type KeyStore,
   publicKeyFromNodeId,
   signAdoption,
@@ -46,7 +46,7 @@ export interface OwnerRoot {
    * Publishes an identity revocation of any node, signed by that node's root.
    * @throws AskeeError as `VoidBook.publish`
    */
-  publish(document: Uint8Array): Promise<IdentityVoid>
+  publish(document: Uint8Array): Promise<IdentityRevocation>
 }
 
 /** The key store name of the binding, which backups include. */

@@ -12,21 +12,21 @@ import {
 import {
   CHAIN_USES,
   type ChainUse,
-  type ChooseForm,
   createKeyExchange,
   createKeyRing,
   createPeerKeys,
+  createRevocationPublisher,
   createRevocationRecords,
-  createVoidBook,
-  createVoidMemory,
+  createRevokedIdentityStore,
+  type EncodingSelector,
   type Identity,
   type KeyBundle,
   type KeyRing,
   type KeyRingComponents,
   type KeyStore,
   type PeerKeys,
+  type RevocationPublisher,
   type SigningUse,
-  type VoidBook,
 } from '@askee/keys'
 import { createNodeConversations, type NodeConversations } from './conversations.ts'
 import { createRotationLog } from './rotation-log.ts'
@@ -51,7 +51,7 @@ export interface NodeKeysComponents {
    */
   readonly isAdmitted: (id: NodeId) => boolean
   /** Chooses the message encoding of each session. Default: plain. */
-  readonly formOf?: ChooseForm | undefined
+  readonly formOf?: EncodingSelector | undefined
 }
 
 /** This node's own keys and its cache of peers' keys. */
@@ -67,7 +67,7 @@ export interface NodeKeys extends Startable {
    */
   emergency(reason: string, uses?: readonly ChainUse[]): Promise<void>
   /** Publishes identity revocations by an owner root. The caller starts and stops it separately. */
-  readonly voids: VoidBook
+  readonly voids: RevocationPublisher
   /**
    * The active signing key for a use.
    * @throws AskeeError `keys/unknown-key`
@@ -108,7 +108,7 @@ export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
     conversations,
     async start(signal) {
       stopAll = await startAll(
-        [createVoidMemory({ ...components, peerKeys }), exchange, ring, conversations],
+        [createRevokedIdentityStore({ ...components, peerKeys }), exchange, ring, conversations],
         signal,
       )
     },
@@ -132,7 +132,7 @@ export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
       }
       await writeDown('done')
     },
-    voids: createVoidBook({ ...components, peerKeys, announcer: exchange }),
+    voids: createRevocationPublisher({ ...components, peerKeys, announcer: exchange }),
     signer: (use) => ring.signer(use),
     onVoid: (listener) => peerKeys.onVoid(listener),
     known: (node, use) => peerKeys.current(node, use),

@@ -2,18 +2,18 @@ import { computeTopics } from '@askee/compute'
 import { consentTopics } from '@askee/consent'
 import { keyTopics } from '@askee/keys'
 import type { Libp2pMesh } from '@askee/network'
-import type { Routes } from '@askee/routing'
+import type { Router } from '@askee/routing'
 import { fileSealing } from '@askee/store'
-import { type ProofTopicParts, proofTopics, reportTopics } from '@askee/trust'
+import { type ProofTopicComponents, proofTopics, reportTopics } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { BlockAccess } from './block-access.ts'
 
 export interface AgentMeshComponents {
   /** Validates gossiped proofs of misbehavior. */
-  readonly proofs: ProofTopicParts
+  readonly proofs: ProofTopicComponents
   /** Ranks relays. */
-  readonly routes: Pick<Routes, 'relays'>
+  readonly routes: Pick<Router, 'relays'>
   readonly blockAccess: BlockAccess
 }
 

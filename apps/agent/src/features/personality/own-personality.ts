@@ -1,29 +1,29 @@
 import type { PersonalityView } from '@askee/client'
 import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
-import { createOwnFragments, type Placement } from '@askee/fragments'
+import { createFragmentPublisher, type FragmentPlacement } from '@askee/fragments'
 import {
   type Announcement,
-  born,
+  type BehaviorSummary,
+  CONTINENTS,
   createAnnouncer,
+  createGenesis,
   decodeGenesis,
-  derived,
+  decodeRelationshipFragment,
+  deriveKey,
   encodeGenesis,
-  fromShared,
+  encodeRelationshipFragment,
   type Genesis,
   genesisHash,
   type Interaction,
   interactionsOf,
-  type LimitedBehavior,
-  MAX_SHARED,
-  PLACES,
+  MAX_FRAGMENT_RELATIONSHIPS,
   quirksOf,
   type Relationship,
   type Relationships,
-  sharedSchema,
+  relationshipFragmentSchema,
+  signingIdentityOf,
   type Traits,
-  toShared,
   traitsOf,
-  voiceOf,
 } from '@askee/personality'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
@@ -47,13 +47,13 @@ export interface OwnPersonality {
   readonly genesis: Genesis
   readonly traits: Traits
   view(): Omit<PersonalityView, 'fragments' | 'recovery'>
-  placements(): readonly Placement[]
+  placements(): readonly FragmentPlacement[]
   /** Announces the personality and distributes any fragments that are missing or outdated. */
   refresh(): void
   /** Records an interaction as recent activity. */
   acted(interaction: Interaction): void
   /** The part of its behavior that a requester may see. */
-  behavior(): LimitedBehavior
+  behavior(): BehaviorSummary
   announcementOf(node: NodeId): Promise<Announcement | undefined>
   /**
    * Fetches the fragments that peers still store.
@@ -69,7 +69,10 @@ export const PERSONALITY = 'personality'
 /** How long an interaction counts as recent activity. */
 const RECENT_WINDOW: Milliseconds = 30_000
 
-const lifeSchema = z.strictObject({ birth: z.number().int().nullable(), place: z.enum(PLACES).nullable() })
+const lifeSchema = z.strictObject({
+  birth: z.number().int().nullable(),
+  place: z.enum(CONTINENTS).nullable(),
+})
 const coreSchema = z.looseObject({ life: lifeSchema })
 const behaviorSchema = z.strictObject({ now: z.looseObject({ node: z.string().max(64) }) })
 
@@ -82,7 +85,7 @@ export async function openGenesis(
 ): Promise<Genesis> {
   const stored = await base.secrets.keyStore.read(PERSONALITY)
   if (stored !== undefined) return decodeGenesis(stored)
-  const genesis = born(base.random, base.clock.now())
+  const genesis = createGenesis(base.random, base.clock.now())
   await storeGenesis(base, genesis)
   return genesis
 }
@@ -97,7 +100,7 @@ export async function storeGenesis(
 export function createOwnPersonality(components: OwnPersonalityComponents, genesis: Genesis): OwnPersonality {
   const { mesh, relationships, isActive, clock, logger } = components
   const { seed, birth, place } = genesis
-  const voice = voiceOf(seed)
+  const voice = signingIdentityOf(seed)
   const traits = traitsOf(seed)
   const quirks = quirksOf(seed)
   const announcer = createAnnouncer({ mesh, clock, logger })
@@ -105,15 +108,15 @@ export function createOwnPersonality(components: OwnPersonalityComponents, genes
   const currentActivity = (): typeof recent =>
     recent !== null && clock.now() - recent.since <= RECENT_WINDOW ? recent : null
 
-  const fragments = createOwnFragments({
+  const fragments = createFragmentPublisher({
     ...components,
     owner: voice,
-    secret: derived(seed, 'fragments'),
+    secret: deriveKey(seed, 'fragments'),
     fields: {
       core: () => (isActive() ? { traits, quirks, life: { birth, place } } : null),
       relationships() {
-        const partners = isActive() ? relationships.recent(MAX_SHARED) : []
-        return partners.length === 0 ? null : toShared(partners)
+        const partners = isActive() ? relationships.recent(MAX_FRAGMENT_RELATIONSHIPS) : []
+        return partners.length === 0 ? null : encodeRelationshipFragment(partners)
       },
       behavior() {
         const done = currentActivity()
@@ -149,7 +152,7 @@ export function createOwnPersonality(components: OwnPersonalityComponents, genes
     announcementOf: (node) => announcer.find(node),
     async recall() {
       const found = async <S extends z.ZodType>(
-        kind: Placement['kind'],
+        kind: FragmentPlacement['kind'],
         schema: S,
       ): Promise<z.output<S> | undefined> =>
         fragments.find(kind, schema).catch((error: unknown) => {
@@ -166,9 +169,12 @@ export function createOwnPersonality(components: OwnPersonalityComponents, genes
       }
       const [core, known] = await Promise.all([
         found('core', coreSchema),
-        found('relationships', sharedSchema),
+        found('relationships', relationshipFragmentSchema),
       ])
-      return { life: core?.life ?? {}, relationships: known === undefined ? [] : fromShared(known) }
+      return {
+        life: core?.life ?? {},
+        relationships: known === undefined ? [] : decodeRelationshipFragment(known),
+      }
     },
     start: () => fragments.start(),
     stop: () => fragments.stop(),

@@ -7,14 +7,14 @@ import {
   type Startable,
   type Timestamp,
 } from '@askee/core'
-import { type Greeting, recoveryOf } from '@askee/personality'
+import { assessRecovery, type Greeter } from '@askee/personality'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { stateFile } from '../../runtime/state-file.ts'
 
 export type PersonalityRecoveryComponents = AgentContext & {
   readonly mesh: Pick<Mesh, 'peers' | 'onPeer'>
-  readonly greeting: Pick<Greeting, 'greet'>
+  readonly greeting: Pick<Greeter, 'greet'>
   /** Called when a partner proves when this personality was created. */
   readonly onBirth: (birth: Timestamp) => Promise<void>
 }
@@ -78,7 +78,7 @@ export function createPersonalityRecovery(components: PersonalityRecoveryCompone
       asked.clear()
       askAll()
     },
-    view: () => (state === null ? null : { since: state.since, ...recoveryOf(state.observations) }),
+    view: () => (state === null ? null : { since: state.since, ...assessRecovery(state.observations) }),
     async start() {
       const read = file.read()
       state = read === undefined || read === 'damaged' ? null : read

@@ -1,24 +1,24 @@
 import {
   type AnnouncedPersonalityView,
-  type ExchangeRequest,
-  exchangeSchema,
+  type FragmentExchangeRequest,
+  fragmentExchangeSchema,
   type PartnerHistoryView,
   type PartnerView,
   type PersonalityView,
 } from '@askee/client'
 import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId, type Startable } from '@askee/core'
-import { createFragmentHolder, FRAGMENT_KINDS, MAX_HELD_BYTES } from '@askee/fragments'
+import { createFragmentHolder, FRAGMENT_KINDS, MAX_STORED_FRAGMENT_BYTES } from '@askee/fragments'
 import { combineOwnerRoot, identityFromSeed, type ShareCount, splitSeed } from '@askee/keys'
 import {
-  announce,
-  comfortOf,
-  createGreeting,
+  type Continent,
+  createGreeter,
   createRelationships,
+  familiarityOf,
   type Interaction,
   PERSONALITY_MIGRATIONS,
-  type Place,
   type Relationship,
   type Relationships,
+  signAnnouncement,
   type Traits,
   trustOf,
 } from '@askee/personality'
@@ -40,9 +40,9 @@ export interface PersonalityService extends Startable {
    */
   of(node: NodeId): Promise<AnnouncedPersonalityView>
   /** Sets whether fragments are exchanged with other nodes, and records it in the audit log. */
-  exchange(setting: ExchangeRequest['setting']): Promise<void>
+  exchange(setting: FragmentExchangeRequest['setting']): Promise<void>
   /** Sets the personality's continent, or null to state none. */
-  settle(place: Place | null): Promise<void>
+  settle(place: Continent | null): Promise<void>
   /** Records an interaction with another node. */
   observe(partner: NodeId, interaction: Interaction): void
   /** Sets the source of this node's credit per requester. Each increase counts as a settled interaction. */
@@ -98,7 +98,7 @@ export async function openPersonality(
 ): Promise<PersonalityService> {
   const { clock, timers, random, logger, secrets, paths, opened } = base
   const begun = clock.monotonic()
-  const file = stateFile(base, 'fragments', exchangeSchema)
+  const file = stateFile(base, 'fragments', fragmentExchangeSchema)
   const database = openDatabase(paths.personality, PERSONALITY_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
   const relationships = createRelationships({
@@ -129,10 +129,10 @@ export async function openPersonality(
         ({ live, manifest, terms }) =>
           live && manifest.requester === node && terms.permissions.monitoring.resourceMonitoring,
       )
-  const greeting = createGreeting({
+  const greeting = createGreeter({
     mesh,
     relationships,
-    announcement: (to) => announce(own.genesis, mesh.self, to),
+    announcement: (to) => signAnnouncement(own.genesis, mesh.self, to),
     behaviorFor: (node) => (isCoordinator(node) ? own.behavior() : null),
     // Without a live consent, only existing partners get an answer.
     mayAnswer: (isPartner) => isActive() || (isPartner && setting !== 'off'),
@@ -220,7 +220,7 @@ export async function openPersonality(
           wanted: FRAGMENT_KINDS[kind].copies,
           at,
         })),
-        others: { ...holder.holds(), maxBytes: MAX_HELD_BYTES },
+        others: { ...holder.holds(), maxBytes: MAX_STORED_FRAGMENT_BYTES },
       },
     }),
     async of(node) {
@@ -303,7 +303,7 @@ export async function openPersonality(
   function viewOf(relationship: Relationship): PartnerView {
     const { partner, personality, since, seen, counts } = relationship
     const now = clock.now()
-    const [comfort, trust] = [comfortOf(relationship, now), trustOf(relationship, now)]
+    const [comfort, trust] = [familiarityOf(relationship, now), trustOf(relationship, now)]
     return { node: partner, personality, since, seen, counts, comfort, trust }
   }
 }

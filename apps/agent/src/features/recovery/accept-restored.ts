@@ -1,6 +1,6 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
-import { AUDIT_MIGRATIONS, type Beginnings, createAuditLog, openBeginnings } from '@askee/audit'
+import { AUDIT_MIGRATIONS, createAuditLog, type LogStartStore, openLogStartStore } from '@askee/audit'
 import { CONSENT_MIGRATIONS, createConsentRegistry } from '@askee/consent'
 import {
   AskeeError,
@@ -179,7 +179,7 @@ async function acceptKeys({ keyStore, takeOlderKeys }: Secrets): Promise<void> {
 async function openAudit(
   { sealing, vaultKey, subjectKey, node, owner }: Secrets,
   paths: AgentPaths,
-): Promise<{ readonly log: AuditSink; readonly beginnings: Beginnings; readonly close: () => void }> {
+): Promise<{ readonly log: AuditSink; readonly beginnings: LogStartStore; readonly close: () => void }> {
   const [clock, random, timers] = [systemClock, systemRandom, systemTimers]
   const database = openDatabase(paths.audit, AUDIT_MIGRATIONS, sealing)
   try {
@@ -187,7 +187,7 @@ async function openAudit(
     const log = createAuditLog({ database, vault, clock, random }, { subjectKey })
     return {
       log,
-      beginnings: await openBeginnings({ log, database, node: node.id, owner, clock, random }),
+      beginnings: await openLogStartStore({ log, database, node: node.id, owner, clock, random }),
       close: () => {
         database.close()
         vault.close()

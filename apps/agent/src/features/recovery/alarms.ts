@@ -1,5 +1,5 @@
 import type { RecoveryView } from '@askee/client'
-import { type Milliseconds, shellWord, type Timestamp } from '@askee/core'
+import { type Milliseconds, shellQuote, type Timestamp } from '@askee/core'
 import type { BackupState } from './backup-state.ts'
 
 const DAY: Milliseconds = 86_400_000
@@ -26,7 +26,7 @@ export function standbyAlarms(standby: RecoveryView['standby'], now: Timestamp):
   if (standby === null) return []
   const { seen } = standby
   if (seen === null) {
-    const places = standby.places.map(shellWord).join(' ')
+    const places = standby.places.map(shellQuote).join(' ')
     return [
       `no standby has been seen yet. Start one on another machine: askee recovery standby ${places} --key-file FILE`,
     ]

@@ -1,7 +1,7 @@
 import type { RecoveryView } from '@askee/client'
 import { AskeeError, type Mesh, type NodeId, type Startable } from '@askee/core'
 import { publicKeyFromNodeId } from '@askee/keys'
-import { createKeeper } from '@askee/recovery'
+import { createBackupHost } from '@askee/recovery'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { stateFile } from '../../runtime/state-file.ts'
@@ -30,7 +30,7 @@ export function openBackupHosting(
   mesh: Mesh,
 ): BackupHosting {
   const file = stateFile(base, BACKUP_HOSTING_FILE, stateSchema)
-  const host = createKeeper({ mesh, folder: base.paths.kept })
+  const host = createBackupHost({ mesh, folder: base.paths.kept })
   return {
     list: () => host.list().map((hosted) => ({ ...hosted })),
     async allow(id, maxBytes) {

@@ -1,4 +1,4 @@
-import { AskeeError, type Random, shellWord, type Timestamp, toHex } from '@askee/core'
+import { AskeeError, type Random, shellQuote, type Timestamp, toHex } from '@askee/core'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { type StateFile, stateFile } from '../../runtime/state-file.ts'
@@ -51,7 +51,7 @@ export function initialTargetState(place: string, since: Timestamp): TargetState
 export function waitingForLeaseError(directory: string): AskeeError {
   return new AskeeError(
     'agent/waits',
-    `A standby is appointed: this machine waits until it is sure that the standby did not take over. That takes a few minutes and needs access to the backup places. If no standby runs: askee recovery dismiss --alone --data ${shellWord(directory)}`,
+    `A standby is appointed: this machine waits until it is sure that the standby did not take over. That takes a few minutes and needs access to the backup places. If no standby runs: askee recovery dismiss --alone --data ${shellQuote(directory)}`,
     { directory },
   )
 }

@@ -3,7 +3,13 @@ import { rmSync } from 'node:fs'
 import { parentPort, workerData } from 'node:worker_threads'
 import { errorCode, errorText, systemRandom } from '@askee/core'
 import { identityFromSeed } from '@askee/keys'
-import { backupSealing, type Found, findDamage, findNewest, type Place } from '@askee/recovery'
+import {
+  type BackupTarget,
+  backupSealing,
+  type FoundBackup,
+  findDamage,
+  findNewestBackup,
+} from '@askee/recovery'
 import type { DrillReport, DrillTask } from './drill.ts'
 import { restoreFrom } from './restore.ts'
 import { openTargets } from './targets.ts'
@@ -13,7 +19,7 @@ const key = identityFromSeed(seed)
 const sealing = backupSealing(key, systemRandom)
 
 const report = async (): Promise<DrillReport> => {
-  let found: Found | undefined
+  let found: FoundBackup | undefined
   const visited = await openTargets([place], key)
   const answered = (problem: string | null, damaged: readonly string[] = []): DrillReport => ({
     backup: found?.generation.at ?? null,
@@ -21,7 +27,7 @@ const report = async (): Promise<DrillReport> => {
     damaged,
   })
   try {
-    found = await findNewest(visited.places, sealing)
+    found = await findNewestBackup(visited.places, sealing)
     // The copy contains all keys, so its device key must not be written to disk beside it.
     const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
     const init = { dataDirectory, deviceKey, key, places: [place] }
@@ -30,7 +36,7 @@ const report = async (): Promise<DrillReport> => {
   } catch (error) {
     const isDamaged = ['recovery/damaged', 'recovery/nothing'].includes(errorCode(error) ?? '')
     // Find all damaged pieces, so that the next backup uploads them again.
-    const damaged = isDamaged ? await damageOf(visited.places[0] as Place) : []
+    const damaged = isDamaged ? await damageOf(visited.places[0] as BackupTarget) : []
     if (damaged.length === 0) return answered(errorText(error))
     return answered(`${place} lost or changed ${damaged.length} of the pieces`, damaged)
   } finally {
@@ -39,7 +45,7 @@ const report = async (): Promise<DrillReport> => {
 }
 
 /** Returns none if the table of contents is unreadable; the next backup writes a new one. */
-const damageOf = (from: Place): Promise<readonly string[]> => findDamage(from, sealing).catch(() => [])
+const damageOf = (from: BackupTarget): Promise<readonly string[]> => findDamage(from, sealing).catch(() => [])
 
 rmSync(dataDirectory, { recursive: true, force: true })
 const answer = await report()

@@ -7,10 +7,10 @@ import {
   type DeviceKey,
   type KeyStore,
   openKeyStore,
+  PUBLISHED_REVOCATIONS_SECRET,
+  REVOKED_IDENTITY_SECRETS,
   restartChains,
   restoreKeys,
-  VOID_BOOK,
-  VOID_MEMORY,
 } from '@askee/keys'
 import { lockDirectory, openGenerations, openStoreKey, saveStoreKey } from '@askee/store'
 import { type DeviceKeyChoice, openDeviceKey } from '../../runtime/device-key.ts'
@@ -29,7 +29,13 @@ const REQUIRED_SECRETS = ['node', 'owner', 'store', 'vault', 'audit-subjects', '
  * Secrets that are backed up if they exist. Identity revocations of unknown peers are excluded: they do not fit, and peers
  * rebroadcast them within an hour.
  */
-const OPTIONAL_SECRETS = [OWNER_ROOT, PERSONALITY, RECOVERY_KEY, VOID_BOOK, VOID_MEMORY.known] as const
+const OPTIONAL_SECRETS = [
+  OWNER_ROOT,
+  PERSONALITY,
+  RECOVERY_KEY,
+  PUBLISHED_REVOCATIONS_SECRET,
+  REVOKED_IDENTITY_SECRETS.known,
+] as const
 /** The name of the store key in a backup. On disk it has its own file. */
 const STORE = 'store'
 

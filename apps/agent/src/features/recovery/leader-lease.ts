@@ -4,20 +4,20 @@ import { AskeeError, errorCode, errorText, type Mesh, type Milliseconds, type Ti
 import type { Identity } from '@askee/keys'
 import {
   type Appointment,
+  acquireLease,
+  type BackupTarget,
   backupSealing,
-  becomeNode,
   findAppointment,
-  findPresence,
-  findWord,
   isMajority,
-  leaveDismissal,
-  leaveWord,
+  type LeaseTerms,
   type Machine,
-  nodeOfPlace,
-  type Place,
-  type Presence,
-  prolonged,
-  type Terms,
+  nodeOfTarget,
+  readHeartbeat,
+  readLeaseRecord,
+  renewedLeaseExpiry,
+  type StandbyHeartbeat,
+  writeDismissal,
+  writeLeaseRecord,
 } from '@askee/recovery'
 import type { AgentContext } from '../../runtime/context.ts'
 import { backupStateFile, superseded, waitingForLeaseError } from './backup-state.ts'
@@ -44,14 +44,14 @@ export interface LeaderLease {
   /** @throws AskeeError `recovery/no-standby`, `recovery/place` */
   dismiss(): Promise<void>
   /** Dismisses a stale appointment on a target that this machine does not know of, because a standby would follow it. */
-  clear(place: Place): Promise<void>
+  clear(place: BackupTarget): Promise<void>
   view(): RecoveryView['standby']
   close(): Promise<void>
 }
 
 interface ActiveLease {
   readonly appointment: Appointment
-  readonly terms: Terms
+  readonly terms: LeaseTerms
   readonly machine: Machine
   readonly visited: OpenTargets
   readonly endTicking: () => void
@@ -62,7 +62,7 @@ const RETRY_PERIOD: Milliseconds = 60_000
 
 const NONE: LeaseState = { appointment: null, renewed: null, isOver: false }
 
-const termsOf = ({ lease, places }: Appointment): Terms => ({ lease, places: places.length })
+const termsOf = ({ lease, places }: Appointment): LeaseTerms => ({ lease, places: places.length })
 
 /** @param end stops the agent; called when the lease has expired, so that another machine may be the primary */
 export function openLeaderLease(base: AgentContext, end: () => void): LeaderLease {
@@ -70,11 +70,11 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
   const { node, keyStore } = secrets
   const file = leaseFile(base)
   const problems = new Map<string, string>()
-  const renewing = new Set<Place>()
+  const renewing = new Set<BackupTarget>()
   let active: ActiveLease | null = null
   let until: Milliseconds = Number.POSITIVE_INFINITY
   let nextRenewal = 0
-  let seen: Presence | null = null
+  let seen: StandbyHeartbeat | null = null
   let hasEnded = false
   let lastProblem = ''
   const closed = new AbortController()
@@ -106,24 +106,29 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
     return false
   }
 
-  const renew = async (place: Place, at: number, sent: Milliseconds, count: () => number): Promise<void> => {
+  const renew = async (
+    place: BackupTarget,
+    at: number,
+    sent: Milliseconds,
+    count: () => number,
+  ): Promise<void> => {
     if (active === null || renewing.has(place)) return
     const { appointment, terms, machine } = active
     renewing.add(place)
     try {
       const sealing = await sealingOf()
       const record = { appointment, at, machine, isNode: true }
-      await leaveWord(place, sealing, record).catch(async (error: unknown) => {
+      await writeLeaseRecord(place, sealing, record).catch(async (error: unknown) => {
         // Only the agent's own mesh can find a peer whose address has changed.
-        if (mesh === undefined || nodeOfPlace(place.name) === undefined) throw error
+        if (mesh === undefined || nodeOfTarget(place.name) === undefined) throw error
         const key = await keyStore.identity(RECOVERY_KEY)
-        await leaveWord(placeOf(place.name, key, { mesh, clock, timers }), sealing, record)
+        await writeLeaseRecord(placeOf(place.name, key, { mesh, clock, timers }), sealing, record)
       })
       // The appointment was replaced meanwhile, possibly with another lease period.
       if (active?.appointment !== appointment) return
-      until = prolonged(terms, until, { sent, taken: count(), now: awake() })
+      until = renewedLeaseExpiry(terms, until, { sent, taken: count(), now: awake() })
       problems.delete(place.name)
-      const heartbeat = await findPresence(place, sealing)
+      const heartbeat = await readHeartbeat(place, sealing)
       // An older heartbeat is this machine's own, from when it was the standby.
       if (heartbeat !== undefined && heartbeat.at > (seen?.at ?? machine.since)) seen = heartbeat
     } catch (error) {
@@ -158,14 +163,14 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
     active = null
   }
   /** @param ended the appointment to dismiss. Default: the one that each target records, if any */
-  const dismissAt = async (places: readonly Place[], ended?: Appointment): Promise<number> => {
+  const dismissAt = async (places: readonly BackupTarget[], ended?: Appointment): Promise<number> => {
     const sealing = await sealingOf()
     const outcome = await Promise.allSettled(
       places.map(async (place) => {
-        const known = (await findWord(place, sealing))?.word?.appointment
+        const known = (await readLeaseRecord(place, sealing))?.word?.appointment
         // A target stores one dismissal. Do not overwrite that of a later appointment.
         if (ended !== undefined && known !== undefined && known.at > ended.at) return
-        await leaveDismissal(place, sealing, (ended ?? known)?.id ?? 'none')
+        await writeDismissal(place, sealing, (ended ?? known)?.id ?? 'none')
       }),
     )
     const [failed] = outcome.filter(({ status }) => status === 'rejected')
@@ -206,7 +211,7 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
     const targets = await openByName(places.map(({ place }) => place))
     try {
       const sealing = await sealingOf()
-      const records = await Promise.allSettled(targets.places.map((place) => findWord(place, sealing)))
+      const records = await Promise.allSettled(targets.places.map((place) => readLeaseRecord(place, sealing)))
       const found = records.filter((one) => one.status === 'fulfilled' && one.value !== undefined)
       // An unmounted target has no record, and one that was offline has an old one. The appointment covers all targets, or all
       // but one.
@@ -273,7 +278,7 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
     const until = await waitUnlessOverridden(async (ended) => {
       try {
         const contest = { appointment, places, sealing, awake, timers, signal: ended }
-        return await becomeNode(contest, stored.machine)
+        return await acquireLease(contest, stored.machine)
       } catch (error) {
         if (errorCode(error) === 'recovery/dismissed') return Number.POSITIVE_INFINITY
         if (errorCode(error) !== 'recovery/elsewhere') throw error
@@ -348,7 +353,7 @@ export function openLeaderLease(base: AgentContext, end: () => void): LeaderLeas
     async clear(place) {
       if (active !== null) return
       // A backup host with an older version does not support standbys.
-      const found = await findWord(place, await sealingOf()).catch(() => undefined)
+      const found = await readLeaseRecord(place, await sealingOf()).catch(() => undefined)
       if (found !== undefined) await dismissAt([place])
     },
     view: () =>

@@ -14,11 +14,11 @@ import {
 import { type Identity, keyForPaper } from '@askee/keys'
 import {
   type Appointment,
+  type BackupEntry,
   backupSealing,
-  type Entry,
-  type Found,
+  type FoundBackup,
   findAppointment,
-  findNewest,
+  findNewestBackup,
   readEntry,
 } from '@askee/recovery'
 import { createBlockStore, lockDirectory } from '@askee/store'
@@ -70,7 +70,7 @@ export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
   const visited = await openTargets(init.places, init.key)
   try {
     const sealing = backupSealing(init.key, systemRandom)
-    const found = await findNewest(visited.places, sealing)
+    const found = await findNewestBackup(visited.places, sealing)
     // A standby needs no liveness check, because the lease already excludes other machines.
     if (init.appointment !== undefined) return await restoreFrom(found, init)
     for (const place of found.places) {
@@ -95,7 +95,7 @@ export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
  * disk
  */
 export async function restoreFrom(
-  found: Found,
+  found: FoundBackup,
   init: RestoreAllInit,
   blocks: 'write' | 'read' = 'write',
 ): Promise<RestoredAll> {
@@ -104,7 +104,7 @@ export async function restoreFrom(
   const paths = agentPaths(dataDirectory, 'control.sock')
   const sealing = backupSealing(key, systemRandom)
   const problems = new Set(found.problems)
-  const read = (entry: Entry): AsyncGenerator<Uint8Array> =>
+  const read = (entry: BackupEntry): AsyncGenerator<Uint8Array> =>
     readEntry(found, sealing, entry, (_place, _piece, { message }) => problems.add(message))
   // Check again, because an agent may have started there during the search.
   await assertEmpty(dataDirectory)
@@ -152,7 +152,7 @@ export async function assertEmpty(folder: string): Promise<void> {
  * Requires twice the size of the databases, for checking and rewriting them, so that a drill cannot fill the agent's
  * disk.
  */
-function assertRoom(folder: string, found: Found): void {
+function assertRoom(folder: string, found: FoundBackup): void {
   const needed = 2 * partsOf(found, 'database').reduce((sum, [, { bytes }]) => sum + bytes, 0)
   const { bavail, bsize } = statfsSync(folder)
   const free = bavail * bsize
@@ -164,16 +164,19 @@ function assertRoom(folder: string, found: Found): void {
   )
 }
 
-type Read = (entry: Entry) => AsyncIterable<Uint8Array>
+type Read = (entry: BackupEntry) => AsyncIterable<Uint8Array>
 
-function* partsOf({ generation }: Found, part: Part): Generator<readonly [name: string, entry: Entry]> {
+function* partsOf(
+  { generation }: FoundBackup,
+  part: Part,
+): Generator<readonly [name: string, entry: BackupEntry]> {
   for (const entry of generation.entries) {
     if (entry.name.startsWith(`${part}/`)) yield [entry.name.slice(part.length + 1), entry]
   }
 }
 
 /** Writes the databases and state files, which are still encrypted with the store key. */
-async function writeFiles(paths: AgentPaths, found: Found, read: Read): Promise<void> {
+async function writeFiles(paths: AgentPaths, found: FoundBackup, read: Read): Promise<void> {
   const known = databasePaths(paths).map((path) => basename(path))
   for (const [name, entry] of partsOf(found, 'database')) {
     // Skip databases of a newer version.
@@ -201,7 +204,7 @@ async function writeFile(path: string, pieces: AsyncIterable<Uint8Array>): Promi
 async function writeRest(
   { deviceKey, places, appointment }: RestoreAllInit,
   paths: AgentPaths,
-  found: Found,
+  found: FoundBackup,
   read: Read,
   blocks: 'write' | 'read',
 ): Promise<void> {

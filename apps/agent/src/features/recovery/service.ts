@@ -8,12 +8,12 @@ import {
   type Mesh,
   type Milliseconds,
   type Startable,
-  shellWord,
+  shellQuote,
   type Timestamp,
   toHex,
 } from '@askee/core'
 import { type Identity, keyForPaper } from '@askee/keys'
-import { backupSealing, checkMachine, nodeOfPlace, writeGeneration } from '@askee/recovery'
+import { assertNotSuperseded, backupSealing, nodeOfTarget, writeGeneration } from '@askee/recovery'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import { backupAlarms, standbyAlarms } from './alarms.ts'
@@ -143,8 +143,8 @@ export function openBackupService(
     for (const one of places) {
       const key = await keyStore.identity(RECOVERY_KEY)
       const problem = await attempt(one.place, async () => {
-        const newest = await checkMachine(targetContext(one.place, key))
-        const isFolder = nodeOfPlace(one.place) === undefined
+        const newest = await assertNotSuperseded(targetContext(one.place, key))
+        const isFolder = nodeOfTarget(one.place) === undefined
         if (newest === undefined && one.last !== null && isFolder) throw notMounted(one.place)
       })
       checked.push({ ...one, problem })
@@ -262,7 +262,7 @@ export function openBackupService(
       enqueue(async () => {
         const place = await knownSpelling(named, state.places)
         const why =
-          nodeOfPlace(place) === place
+          nodeOfTarget(place) === place
             ? 'by its id alone a new machine could not find it. Name its address, which askee recovery keep-for prints there'
             : state.places.length >= MAX_TARGETS
               ? `there are ${MAX_TARGETS} places already: forget one first`
@@ -335,7 +335,7 @@ export function openBackupService(
 /** The name under which a folder is already listed, if any. Listed twice, one disk would count as two backups. */
 async function knownSpelling(place: string, known: readonly TargetState[]): Promise<string> {
   const names = known.map((one) => one.place)
-  if (names.includes(place) || nodeOfPlace(place) !== undefined) return place
+  if (names.includes(place) || nodeOfTarget(place) !== undefined) return place
   const resolved = (path: string): Promise<string> => realpath(path).catch(() => path)
   const targets = await Promise.all(names.map(resolved))
   return names[targets.indexOf(await resolved(place))] ?? place
@@ -345,6 +345,6 @@ async function knownSpelling(place: string, known: readonly TargetState[]): Prom
 function notMounted(folder: string): AskeeError {
   return new AskeeError(
     'recovery/place',
-    `${folder} held backups and holds none now. Is the disk mounted? To begin anew there: askee recovery use ${shellWord(folder)}`,
+    `${folder} held backups and holds none now. Is the disk mounted? To begin anew there: askee recovery use ${shellQuote(folder)}`,
   )
 }

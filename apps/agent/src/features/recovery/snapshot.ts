@@ -3,8 +3,8 @@ import { open } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import type { Requester } from '@askee/compute'
 import { AskeeError, type BlockStore, type Digest, type Milliseconds, type Timers } from '@askee/core'
-import type { Source } from '@askee/recovery'
-import { holdStill, type StillDatabase } from '@askee/store'
+import type { BackupSource } from '@askee/recovery'
+import { type FrozenDatabase, freezeDatabaseFiles } from '@askee/store'
 import type { AgentPaths } from '../../runtime/paths.ts'
 
 /** The name of the keys entry in a backup. */
@@ -31,7 +31,7 @@ export interface SnapshotComponents {
 
 /** A consistent snapshot of a running agent's data. */
 export interface Snapshot {
-  readonly sources: readonly Source[]
+  readonly sources: readonly BackupSource[]
   /** Ends the snapshot, after which the sources may change. */
   release(): void
 }
@@ -56,7 +56,7 @@ export async function takeSnapshot(components: SnapshotComponents): Promise<Snap
   const release = (): void => {
     for (const database of databases) database.release()
   }
-  const files = (part: Part, folder: string): Source[] =>
+  const files = (part: Part, folder: string): BackupSource[] =>
     existsSync(folder)
       ? readdirSync(folder)
           // Other names are temporary files.
@@ -83,10 +83,10 @@ export async function takeSnapshot(components: SnapshotComponents): Promise<Snap
   }
 }
 
-async function holdDatabases({ paths, key, timers }: SnapshotComponents): Promise<readonly StillDatabase[]> {
+async function holdDatabases({ paths, key, timers }: SnapshotComponents): Promise<readonly FrozenDatabase[]> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return holdStill(databasePaths(paths).filter(existsSync), key)
+      return freezeDatabaseFiles(databasePaths(paths).filter(existsSync), key)
     } catch (error) {
       // A paged query is in progress.
       const isBusy = error instanceof AskeeError && error.code === 'store/busy'
@@ -100,7 +100,7 @@ async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes
 }
 
-function databaseSource(path: string): Source {
+function databaseSource(path: string): BackupSource {
   return {
     name: `database/${basename(path)}`,
     async *read() {
@@ -119,7 +119,7 @@ function databaseSource(path: string): Source {
 }
 
 /** A block that was deleted meanwhile, because its campaign ended, reads as empty. */
-function blockSource(part: Part, store: BlockStore, digest: Digest): Source {
+function blockSource(part: Part, store: BlockStore, digest: Digest): BackupSource {
   return {
     name: `${part}/${digest}`,
     async *read() {

@@ -11,12 +11,12 @@ import {
 } from '@askee/core'
 import {
   type Appointment,
-  awaitSilence,
+  acquireLease,
+  awaitLeaseExpiry,
   backupSealing,
-  becomeNode,
   findAppointment,
   isMajority,
-  leavePresence,
+  writeHeartbeat,
 } from '@askee/recovery'
 import { eraseData } from '../../runtime/erase-data.ts'
 import { agentPaths } from '../../runtime/paths.ts'
@@ -79,7 +79,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
   const show = async (): Promise<void> => {
     const presence = { name, at: systemClock.now() }
     const left = await Promise.allSettled(
-      visited.places.map((place) => leavePresence(place, sealing, presence)),
+      visited.places.map((place) => writeHeartbeat(place, sealing, presence)),
     )
     const failed = left.filter((one) => one.status === 'rejected')
     const terms = { lease: appointment.lease, places: left.length }
@@ -93,7 +93,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
   try {
     void show()
     const contest = { appointment, places: visited.places, sealing, awake, timers: systemTimers, signal }
-    await awaitSilence(contest)
+    await awaitLeaseExpiry(contest)
     endShowing()
     tell('the node is silent: restoring its newest backup')
     const restored = await restoreAll({ ...init, appointment })
@@ -126,7 +126,7 @@ async function takeOver(
       throw new AskeeError('recovery/damaged', 'nothing was restored')
     const sealing = backupSealing(key, systemRandom)
     const contest = { appointment, places, sealing, awake, timers: systemTimers, signal }
-    const at = (await becomeNode(contest, kept.machine)) - appointment.lease
+    const at = (await acquireLease(contest, kept.machine)) - appointment.lease
     const boot = bootId()
     const renewed = boot === undefined ? null : { at, boot, machine: kept.machine.id }
     leaseFile(base).write({ appointment, renewed, isOver: false })

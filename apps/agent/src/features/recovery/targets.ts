@@ -3,7 +3,13 @@ import { tmpdir } from 'node:os'
 import { isAbsolute, join } from 'node:path'
 import { AskeeError, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { createIdentity, type Identity } from '@askee/keys'
-import { folderPlace, nodeOfPlace, type PeerPlaceComponents, type Place, peerPlace } from '@askee/recovery'
+import {
+  type BackupTarget,
+  folderTarget,
+  nodeOfTarget,
+  type PeerTargetComponents,
+  peerTarget,
+} from '@askee/recovery'
 import { createBlockStore } from '@askee/store'
 import { systemEnvironment } from '../../runtime/environment.ts'
 
@@ -14,17 +20,17 @@ import { systemEnvironment } from '../../runtime/environment.ts'
 export function placeOf(
   name: string,
   key: Identity,
-  components: PeerPlaceComponents,
+  components: PeerTargetComponents,
   signal?: AbortSignal,
-): Place {
-  if (nodeOfPlace(name) !== undefined) return peerPlace(components, name, key, signal)
-  if (isAbsolute(name)) return folderPlace(name, key.id)
+): BackupTarget {
+  if (nodeOfTarget(name) !== undefined) return peerTarget(components, name, key, signal)
+  if (isAbsolute(name)) return folderTarget(name, key.id)
   throw new AskeeError('recovery/place', `expected the path of a folder, or a node, received ${name}`)
 }
 
 /** Backup targets opened without an agent. Peers are contacted under a temporary identity. */
 export interface OpenTargets {
-  readonly places: readonly Place[]
+  readonly places: readonly BackupTarget[]
   close(): Promise<void>
 }
 
@@ -51,7 +57,7 @@ export async function openTargets(names: readonly string[], key: Identity): Prom
   }
   try {
     const places = names.map((name) => placeOf(name, key, { ...components, mesh }))
-    if (names.some((name) => nodeOfPlace(name) !== undefined)) await mesh.start()
+    if (names.some((name) => nodeOfTarget(name) !== undefined)) await mesh.start()
     return { places, close }
   } catch (error) {
     await close()

@@ -1,11 +1,11 @@
 import type { NodeId } from '@askee/core'
-import type { TrustBook } from '@askee/trust'
+import type { TrustStore } from '@askee/trust'
 import { provenReputation } from './service.ts'
 
 /**
  * The value that a consent's minimum reputation is compared with. A requester earns reputation only by computing for others, so it is
  * usually 0. An isolated requester gets -1, which no consent covers.
  */
-export function requesterReputation(trust: TrustBook, requester: NodeId): number {
+export function requesterReputation(trust: TrustStore, requester: NodeId): number {
   return trust.standing(requester).zone === 'isolated' ? -1 : provenReputation(trust.reputation(requester))
 }

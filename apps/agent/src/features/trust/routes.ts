@@ -1,14 +1,14 @@
 import type { TrustChangeView, TrustedNodeView, trustRoutes } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { AskeeError, type NodeId } from '@askee/core'
-import type { Routes } from '@askee/routing'
-import type { Change, KnownNode, TrustBook } from '@askee/trust'
+import type { Router } from '@askee/routing'
+import type { KnownNode, TrustStore, ZoneChange } from '@askee/trust'
 import type { Handlers } from '../../http/register-routes.ts'
 
 export interface TrustRouteParts {
-  readonly trust: TrustBook
+  readonly trust: TrustStore
   readonly requester: Requester
-  readonly routes: Pick<Routes, 'placeOf'>
+  readonly routes: Pick<Router, 'placeOf'>
 }
 
 export function trustHandlers({ trust, requester, routes }: TrustRouteParts): Handlers<typeof trustRoutes> {
@@ -54,7 +54,7 @@ async function newestProof(requester: Requester, node: NodeId): Promise<Uint8Arr
 }
 
 /** Returns a function that formats nodes from one snapshot of the proofs and reports. */
-function viewer(trust: TrustBook): (known: KnownNode) => TrustedNodeView {
+function viewer(trust: TrustStore): (known: KnownNode) => TrustedNodeView {
   const proven = new Set(trust.convicted())
   const { observers, of } = trust.reports.heard()
   const none = { right: 0, wrong: 0, finished: 0, late: 0, absent: 0, declined: 0 }
@@ -70,7 +70,7 @@ function viewer(trust: TrustBook): (known: KnownNode) => TrustedNodeView {
   }
 }
 
-function changeView(change: Change, purposes: ReadonlyMap<string, string>): TrustChangeView {
+function changeView(change: ZoneChange, purposes: ReadonlyMap<string, string>): TrustChangeView {
   const campaign = change.task?.split('/')[0] ?? ''
   return { ...change, purpose: purposes.get(campaign) ?? null }
 }

@@ -1,18 +1,18 @@
 import { mishapOf, type Requester, verifyBrokenCommitment } from '@askee/compute'
 import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { signerOf } from '@askee/keys'
-import { createRoutes, type Routes } from '@askee/routing'
+import { createRouter, type Router } from '@askee/routing'
 import { openDatabase } from '@askee/store'
 import {
   anomalyOf,
-  createTrustBook,
+  createTrustStore,
   noEvidence,
   type ProofExchange,
   type ProofKinds,
   type ReportExchange,
   reputationOf,
   TRUST_MIGRATIONS,
-  type TrustBook,
+  type TrustStore,
   verifyTwoReports,
 } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
@@ -21,15 +21,15 @@ import type { AgentContext } from '../../runtime/context.ts'
  * Opens this node's trust records of the nodes that computed for it.
  * @throws AskeeError `store/*`
  */
-export function openTrust({ paths, secrets, clock, timers, logger, opened }: AgentContext): TrustBook {
+export function openTrust({ paths, secrets, clock, timers, logger, opened }: AgentContext): TrustStore {
   const database = openDatabase(paths.trust, TRUST_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
-  return createTrustBook({ database, clock, timers, logger })
+  return createTrustStore({ database, clock, timers, logger })
 }
 
 /** Ranks workers and relays by this node's trust in them. */
-export function createTrustRouting(trust: TrustBook): Routes {
-  return createRoutes(
+export function createTrustRouting(trust: TrustStore): Router {
+  return createRouter(
     (node) => {
       const { evidence } = trust.standing(node)
       return { trust: trust.reputation(node), anomaly: anomalyOf(evidence.accuracy) }
@@ -60,7 +60,7 @@ const FAILURE_WINDOW: Milliseconds = 1000
 /** Records the outcomes of this node's campaigns as observations of the workers. */
 export function observeCampaigns(
   requester: Pick<Requester, 'onEvent'>,
-  trust: Pick<TrustBook, 'observe' | 'accuse'>,
+  trust: Pick<TrustStore, 'observe' | 'accuse'>,
   clock: Clock,
 ): void {
   let failures: { since: Timestamp; nodes: Set<NodeId> } = { since: 0, nodes: new Set() }
@@ -89,7 +89,7 @@ export function observeCampaigns(
 /** Publishes reports and proofs about the volunteers who agreed to that. */
 export function publishObservations(
   requester: Pick<Requester, 'onEvent'>,
-  agreements: Pick<TrustBook['reports'], 'agreed'>,
+  agreements: Pick<TrustStore['reports'], 'agreed'>,
   reports: Pick<ReportExchange, 'news'>,
   proofs: Pick<ProofExchange, 'tell'>,
 ): void {

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { type UpdateView, updateLookSchema } from '@askee/client'
+import { type UpdateView, updateCheckSchema } from '@askee/client'
 import { errorText, type Milliseconds, type Startable } from '@askee/core'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
@@ -35,7 +35,7 @@ export interface UpdateService extends Startable {
 /** @param base its `init.updater` is the update command. Without one there is no trusted source of releases */
 export function openUpdateService(base: AgentContext): UpdateService {
   const { init, paths, timers, clock, logger } = base
-  const file = stateFile(base, 'updates', updateLookSchema)
+  const file = stateFile(base, 'updates', updateCheckSchema)
   const stored = file.read()
   let schedule: CheckSchedule = stored === 'damaged' ? 'never' : (stored?.look ?? 'daily')
   let newest: UpdateView['newest'] = null

@@ -8,7 +8,7 @@ import {
   signCheckpoint,
   WITNESS_MIGRATIONS,
 } from '@askee/audit'
-import { CONSENT_MIGRATIONS, type ConsentQuestion } from '@askee/consent'
+import { CONSENT_MIGRATIONS, type WorkRequest } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { encode, silentLogger, startAll, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { createMemoryMeshNetwork } from '@askee/core/testing'
@@ -25,7 +25,7 @@ afterEach(async () => {
 const parts = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
 const PLAIN = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
 const requester = createIdentity(systemRandom)
-const QUESTION: ConsentQuestion = {
+const QUESTION: WorkRequest = {
   requester: requester.id,
   kind: 'scientific-compute',
   purpose: 'tests',

@@ -1,7 +1,7 @@
 import { silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
-import { createTrustBook, TRUST_MIGRATIONS } from '@askee/trust'
+import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
 import { speaker, talk } from '../../../../../packages/behavior/test/pair.ts'
@@ -12,7 +12,7 @@ it('TRU-2 MON-3 lets a suspected partner work again once the user marks the alar
   const time = new VirtualTime()
   const [alice, bob] = [await speaker('alice', time), await speaker('bob', time)]
   const database = openDatabase(':memory:', TRUST_MIGRATIONS)
-  const trust = createTrustBook({ database, clock: time, timers: time, logger: silentLogger })
+  const trust = createTrustStore({ database, clock: time, timers: time, logger: silentLogger })
   bob.markers.onAlarm((peer) => trust.suspect(peer))
   trust.observe(alice.id, 'right')
   for (let i = 0; i < 5; i++) talk(alice, bob, time).ask()

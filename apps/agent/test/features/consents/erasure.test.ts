@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { CONSENT_MIGRATIONS, createConsentHoldings } from '@askee/consent'
+import { CONSENT_MIGRATIONS, createConsentInventory } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { type Digest, silentLogger, systemRandom } from '@askee/core'
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
@@ -28,7 +28,7 @@ async function crashed() {
     () => database.close(),
   )
   const { registry } = testRegistry(node.id, { clock: time, database })
-  const holdings = createConsentHoldings(database)
+  const holdings = createConsentInventory(database)
   const blocks = createMemoryBlockStore()
   const { id } = grantForTest(registry, requester.id)
   for (let i = 1; i <= 3; i++) holdings.note(id, await blocks.put(new Uint8Array(100).fill(i)))

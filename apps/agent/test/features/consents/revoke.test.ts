@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { CONSENT_MIGRATIONS, createConsentHoldings } from '@askee/consent'
+import { CONSENT_MIGRATIONS, createConsentInventory } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { type Digest, errorCode, silentLogger, systemRandom } from '@askee/core'
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
@@ -22,7 +22,7 @@ async function setUp() {
   const time = new VirtualTime()
   const database = openDatabase(join(folder, `${files++}.db`), CONSENT_MIGRATIONS)
   const { registry, volunteer } = testRegistry(node.id, { clock: time, database })
-  const holdings = createConsentHoldings(database)
+  const holdings = createConsentInventory(database)
   const blocks = createMemoryBlockStore()
   const forgotten: Digest[] = []
   const order: string[] = []

@@ -1,13 +1,13 @@
 import { systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import { type Alert, createIdentity, verifyAlert } from '@askee/keys'
+import { createIdentity, type ParanoidAlert, verifyAlert } from '@askee/keys'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
 import { type KeyRouteParts, keyHandlers } from '../../../src/features/keys/routes.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 it('MSG-2 gives paranoid-mode alerts increasing sequence numbers after the clock is set back', async () => {
-  const taken: Alert[] = []
+  const taken: ParanoidAlert[] = []
   const conversations = {
     mode: () => 'normal' as const,
     nextAlert: () => 9_000 + taken.length,

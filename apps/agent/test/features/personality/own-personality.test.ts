@@ -1,13 +1,13 @@
 import { type Clock, silentLogger, systemRandom, systemTimers } from '@askee/core'
 import { createMemoryMeshNetwork } from '@askee/core/testing'
-import { born, type Relationships } from '@askee/personality'
+import { createGenesis, type Relationships } from '@askee/personality'
 import { expect, it } from 'vitest'
 import { createOwnPersonality } from '../../../src/features/personality/own-personality.ts'
 
 it('PER-2 publishes recent activity after the machine slept with unpublished activity', () => {
   let now = 1_800_000_000_000
   const clock: Clock = { now: () => now, monotonic: () => now }
-  const genesis = born(systemRandom, now)
+  const genesis = createGenesis(systemRandom, now)
   const self = createOwnPersonality(
     {
       mesh: createMemoryMeshNetwork().node('one' as never, { topics: new Map() }),

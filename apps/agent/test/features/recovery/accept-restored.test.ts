@@ -5,7 +5,7 @@ import { AUDIT_MIGRATIONS, createAuditLog } from '@askee/audit'
 import {
   CONSENT_MIGRATIONS,
   type ConsentRegistry,
-  createRevocationBook,
+  createRevocationStore,
   createTokenVerifier,
   inspectToken,
 } from '@askee/consent'
@@ -115,7 +115,7 @@ async function rolledBack() {
 describe('a data directory with a restored copy', () => {
   it('CON-5 CON-2 grants consents that a peer accepts although it saw a later revoke-all', async () => {
     const paths = home()
-    const peer = createRevocationBook({
+    const peer = createRevocationStore({
       database: openDatabase(':memory:', CONSENT_MIGRATIONS),
       clock: systemClock,
     })

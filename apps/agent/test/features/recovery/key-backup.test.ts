@@ -6,12 +6,12 @@ import {
   backUpKeys,
   createIdentity,
   createPeerKeys,
-  createVoidBook,
-  createVoidMemory,
+  createRevocationPublisher,
+  createRevokedIdentityStore,
   openKeyStore,
   openSoftwareDeviceKey,
   signAdoption,
-  signIdentityVoid,
+  signIdentityRevocation,
 } from '@askee/keys'
 import { createVault, openDatabase, openGenerations, VAULT_MIGRATIONS } from '@askee/store'
 import fc from 'fast-check'
@@ -62,10 +62,10 @@ describe('a key backup', () => {
     const parts = { timers: systemTimers, random: systemRandom, logger: silentLogger }
     const openVoids = async (store: typeof before.keyStore) => {
       const peerKeys = createPeerKeys(systemClock)
-      const memory = createVoidMemory({ ...parts, store, peerKeys })
+      const memory = createRevokedIdentityStore({ ...parts, store, peerKeys })
       const told: Uint8Array[] = []
       const announcer = { announce: async (_: unknown, document: Uint8Array) => void told.push(document) }
-      const book = createVoidBook({ ...parts, store, peerKeys, announcer })
+      const book = createRevocationPublisher({ ...parts, store, peerKeys, announcer })
       await memory.start()
       await book.start()
       const stop = async () => {
@@ -80,7 +80,7 @@ describe('a key backup', () => {
     const now = systemClock.now()
     for (let i = 0; i < 32; i++) {
       const lost = createIdentity(systemRandom)
-      const document = signIdentityVoid(root, signAdoption(lost, root.id, now), {
+      const document = signIdentityRevocation(root, signAdoption(lost, root.id, now), {
         at: now,
         reason: 'compromised',
       })

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmdirSync, rmSync, writ
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { utf8 } from '@askee/core'
-import { backupSealing, findAppointment, folderPlace } from '@askee/recovery'
+import { backupSealing, findAppointment, folderTarget } from '@askee/recovery'
 import { afterAll, expect, it, vi } from 'vitest'
 import {
   backupStateFile,
@@ -42,12 +42,12 @@ async function tenureOf(name: string) {
   opened.push(leaderLease)
   const sign = (): number => leaderLease.identity.sign(utf8('anything')).byteLength
   const key = await base.secrets.keyStore.identity(RECOVERY_KEY)
-  const found = (at = place) => findAppointment([folderPlace(at, key.id)], backupSealing(key, base.random))
+  const found = (at = place) => findAppointment([folderTarget(at, key.id)], backupSealing(key, base.random))
   // The backup state always exists before a standby is appointed.
   for (const at of [place, second]) mkdirSync(join(at, `askee-${key.id}`), { recursive: true })
   /** Simulates a reboot, after which the last renewal is void. */
   const restart = () => leaseFile(base).write({ appointment, renewed: null, isOver: false })
-  return { leaderLease, sign, end, found, restart, folder: folderPlace(place, key.id) }
+  return { leaderLease, sign, end, found, restart, folder: folderTarget(place, key.id) }
 }
 
 /** Resolves once the agent waits, because an earlier confirmation is ignored. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
 import { createIdentity, keyForPaper } from '@askee/keys'
-import { backupSealing, findNewest, folderPlace, writeGeneration } from '@askee/recovery'
+import { backupSealing, findNewestBackup, folderTarget, writeGeneration } from '@askee/recovery'
 import { afterAll, expect, it } from 'vitest'
 import { backUpSecrets } from '../../../src/features/recovery/key-backup.ts'
 import { restoreAll, restoreFrom } from '../../../src/features/recovery/restore.ts'
@@ -20,7 +20,7 @@ const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
 it('REC-1 restores a node without permissions that may have been revoked, and deletes only its own files', async () => {
   const disk = join(folder, 'disk')
   mkdirSync(disk)
-  const place = folderPlace(disk, key.id)
+  const place = folderTarget(disk, key.id)
   const lost = await openSecrets(deviceKey, agentPaths(join(folder, 'lost')), systemRandom)
   const source = (name: string, bytes: Uint8Array) => ({
     name,
@@ -52,7 +52,7 @@ it('REC-1 restores a node without permissions that may have been revoked, and de
   // The device key is not stored beside the restored keys.
   expect(readdirSync(join(dataDirectory, 'keys')).sort()).toEqual(['secrets', 'store.key'])
 
-  const found = await findNewest([place], sealing)
+  const found = await findNewestBackup([place], sealing)
   const into = (name: string) => ({ dataDirectory: join(folder, name), deviceKey, key, places: [disk] })
   // An agent started there during the search for backups.
   mkdirSync(join(folder, 'taken'))

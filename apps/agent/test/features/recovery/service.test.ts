@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type AuditEvent, type Clock, systemRandom, systemTimers, type Timers } from '@askee/core'
 import { createMemoryMeshNetwork, decorate } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { createKeeper } from '@askee/recovery'
+import { createBackupHost } from '@askee/recovery'
 import { afterAll, expect, it } from 'vitest'
 import { openLeaderLease } from '../../../src/features/recovery/leader-lease.ts'
 import { openBackupService } from '../../../src/features/recovery/service.ts'
@@ -127,7 +127,7 @@ it('REC-1 resumes a first backup that failed', async () => {
   const { node, backups, failures, times, lookAfter } = await backupsOf('with-a-peer')
   const holder = network.node(createIdentity(systemRandom).id, { topics: new Map() })
   await holder.start()
-  const keeper = createKeeper({ mesh: holder, folder: join(folder, 'kept') })
+  const keeper = createBackupHost({ mesh: holder, folder: join(folder, 'kept') })
   await keeper.start(new Map([[node, 5000]]))
   await backups.start()
   const full = expect.stringContaining('has no more room')

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import type { ConsentInUseView, ConsentView, HistoryEntryView } from '@askee/client'
-import { AskeeError, fromUtf8, shellWord } from '@askee/core'
+import { AskeeError, fromUtf8, shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printable, printData, printJson } from '../../terminal/output.ts'
@@ -114,7 +114,7 @@ export function verifyCommand(): Command {
       const code = verdict.code ?? 'consent/malformed'
       const hint =
         code === 'consent/type'
-          ? `. If ${what} is a manifest: askee consent grant --manifest ${shellWord(what)} shows and checks it`
+          ? `. If ${what} is a manifest: askee consent grant --manifest ${shellQuote(what)} shows and checks it`
           : ''
       throw new AskeeError(code, `${printable(verdict.detail ?? '')}${hint}`)
     })

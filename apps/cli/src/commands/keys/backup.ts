@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises'
-import { AskeeError, errorCode, shellWord } from '@askee/core'
+import { AskeeError, errorCode, shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { asStarted } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
@@ -61,7 +61,7 @@ export function restoreCommand(): Command {
       const deviceKey = deviceKeyChoice(options, device)
       const backup = await readBackup(file)
       const { restoreBackup, unlockWithPassphraseFile } = await import('@askee/agent')
-      const change = `askee keys passphrase --backup ${shellWord(file)} --passphrase-file ${shellWord(options.passphraseFile)} --new-passphrase-file FILE`
+      const change = `askee keys passphrase --backup ${shellQuote(file)} --passphrase-file ${shellQuote(options.passphraseFile)} --new-passphrase-file FILE`
       const node = await unlockWithPassphraseFile(
         options.passphraseFile,
         (passphrase) => restoreBackup({ dataDirectory: options.data, deviceKey, backup, passphrase }),

@@ -1,6 +1,6 @@
 import {
   createMonitor,
-  type FileDamage,
+  type FileErrors,
   type FileState,
   readFolder,
   type Weights,
@@ -24,7 +24,7 @@ interface Poll {
   readonly events: number
   readonly tooLate: number
   readonly sources: readonly SourceReport[]
-  readonly damages: readonly FileDamage[]
+  readonly damages: readonly FileErrors[]
 }
 
 const POLL_INTERVAL_MS = 5_000

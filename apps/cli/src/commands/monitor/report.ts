@@ -1,8 +1,8 @@
 import {
   type AgentBehavioralProfile,
-  type Episode,
+  type AnomalyEpisode,
   type Evidence,
-  type FileDamage,
+  type FileErrors,
   isLearning,
   isSilent,
   type Tier,
@@ -20,7 +20,7 @@ export interface SourceReport {
   readonly events: number
   readonly last: Timestamp
   /** Recent anomalous episodes, oldest first. */
-  readonly odd: readonly Episode[]
+  readonly odd: readonly AnomalyEpisode[]
 }
 
 export function sourceReport(profile: AgentBehavioralProfile, now: Timestamp): SourceReport {
@@ -51,7 +51,7 @@ export function sourceLines({ source, state, last, odd }: SourceReport): string[
   }
 }
 
-function oddLines(name: string, { since, until, tier, evidence }: Episode): string[] {
+function oddLines(name: string, { since, until, tier, evidence }: AnomalyEpisode): string[] {
   const how = tier === 3 ? 'very odd' : 'odd'
   return [
     `${name}: ${how} since ${utcMinute(since)}, last at ${utcMinute(until)}`,
@@ -80,7 +80,7 @@ function reasons(evidence: Evidence): string[] {
 }
 
 /** Formats the lines of a file that could not be parsed. */
-export function damageLines({ file, count: all, first }: FileDamage): string[] {
+export function damageLines({ file, count: all, first }: FileErrors): string[] {
   const lines = first.map(
     ({ line, why }) => `${printable(file)}${line === 0 ? '' : `:${line}`}: ${printable(why)}`,
   )

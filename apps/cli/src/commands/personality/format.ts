@@ -1,6 +1,6 @@
 import type {
   AnnouncedPersonalityView,
-  ExchangeRequest,
+  FragmentExchangeRequest,
   PartnerHistoryView,
   PartnerView,
   PersonalityView,
@@ -16,7 +16,7 @@ export function showPersonality(view: PersonalityView, { json }: AgentOptions): 
   else printData(personalityLines(view).join('\n'))
 }
 
-const SETTING_EXPLANATIONS: Readonly<Record<ExchangeRequest['setting'], string>> = {
+const SETTING_EXPLANATIONS: Readonly<Record<FragmentExchangeRequest['setting'], string>> = {
   on: 'your setting',
   off: 'your setting',
   'with-consent': 'this follows your consents',

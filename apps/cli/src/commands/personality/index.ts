@@ -1,4 +1,4 @@
-import type { ExchangeRequest, PlaceRequest } from '@askee/client'
+import type { ContinentRequest, FragmentExchangeRequest } from '@askee/client'
 import { Argument, Command } from 'commander'
 import { printData, printJson } from '../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../consent/options.ts'
@@ -55,7 +55,7 @@ function partnersCommand(): Command {
     })
 }
 
-const SETTINGS: readonly ExchangeRequest['setting'][] = ['on', 'off', 'with-consent']
+const SETTINGS: readonly FragmentExchangeRequest['setting'][] = ['on', 'off', 'with-consent']
 
 function fragmentsCommand(): Command {
   const setting = new Argument('<setting>', 'with-consent: only while one of your consents is live (default)')
@@ -64,12 +64,12 @@ function fragmentsCommand(): Command {
       'set whether this computer exchanges fragments: it stores those of others, and they store its own',
     )
     .addArgument(setting.choices(SETTINGS))
-    .action(async (chosen: ExchangeRequest['setting'], options: AgentOptions) =>
+    .action(async (chosen: FragmentExchangeRequest['setting'], options: AgentOptions) =>
       showPersonality(await controlClient(options).exchangeFragments({ setting: chosen }), options),
     )
 }
 
-const CONTINENTS: readonly NonNullable<PlaceRequest['place']>[] = [
+const CONTINENTS: readonly NonNullable<ContinentRequest['place']>[] = [
   'Africa',
   'Antarctica',
   'Asia',

@@ -1,5 +1,5 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
-import { AskeeError, shellWord, systemTimers } from '@askee/core'
+import { AskeeError, shellQuote, systemTimers } from '@askee/core'
 import { Command } from 'commander'
 import { asTyped } from '../../terminal/hints.ts'
 import { printNote } from '../../terminal/output.ts'
@@ -25,7 +25,7 @@ export function appointCommand(): Command {
       const view = await controlClient(options).appointStandby(Math.round(options.minutes * 60_000))
       show(view, options)
       if (options.json === true) return
-      const places = (view.standby?.places ?? []).map(shellWord).join(' ')
+      const places = (view.standby?.places ?? []).map(shellQuote).join(' ')
       printNote(
         asTyped(
           `Save the key that askee recovery key prints in a file on the other machine. Then run there: askee recovery standby ${places} --key-file FILE`,

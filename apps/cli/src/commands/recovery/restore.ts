@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline/promises'
-import { shellWord } from '@askee/core'
+import { shellQuote } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
@@ -63,10 +63,10 @@ export function restoreCommand(): Command {
         '--pkcs11-token',
         '--pin-file',
       ])
-      const passphrase = device.file === undefined ? '' : ` --passphrase-file ${shellWord(device.file)}`
+      const passphrase = device.file === undefined ? '' : ` --passphrase-file ${shellQuote(device.file)}`
       printNote(
         asStarted(
-          `Never run it on two machines. If the old one still works, stop its agent first. Then: askee agent --data ${shellWord(options.data)}${unlock}${passphrase}`,
+          `Never run it on two machines. If the old one still works, stop its agent first. Then: askee agent --data ${shellQuote(options.data)}${unlock}${passphrase}`,
         ),
       )
     })

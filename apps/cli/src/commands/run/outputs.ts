@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { digestOf, hindranceText } from '@askee/core'
+import { digestOf, fileErrorReason } from '@askee/core'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
 import { printable } from '../../terminal/output.ts'
 import type { Entry } from './record.ts'
@@ -124,7 +124,7 @@ function writeFiles(folder: string, files: readonly ProgramFile[]): string | nul
       writeFileSync(target, file.bytes, { flag: 'wx' })
     } catch (error) {
       if (!NAME_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) throw error
-      problem ??= `its file ${printable(file.path)} was not written: ${hindranceText(error)}`
+      problem ??= `its file ${printable(file.path)} was not written: ${fileErrorReason(error)}`
     }
   }
   return problem
@@ -153,7 +153,7 @@ export function changeOf(directory: string, name: string, written: Entry['writte
   try {
     if (digestOf(readFileSync(`${path}.out`)) !== written.stdout) return 'was changed after it was written'
   } catch (error) {
-    return `cannot be read: ${hindranceText(error)}`
+    return `cannot be read: ${fileErrorReason(error)}`
   }
   return written.hasFiles && !existsSync(`${path}.files`)
     ? `has lost its folder ${printable(name)}.files`

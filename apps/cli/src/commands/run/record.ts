@@ -1,6 +1,6 @@
 import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readSync } from 'node:fs'
 import { join, sep } from 'node:path'
-import { hindranceText } from '@askee/core'
+import { fileErrorReason } from '@askee/core'
 import { z } from 'zod'
 import { usageError } from '../../exit.ts'
 import { printable } from '../../terminal/output.ts'
@@ -55,7 +55,7 @@ export class RunRecord {
       mkdirSync(directory, { recursive: true })
       appendFileSync(this.#log, '')
     } catch (error) {
-      throw usageError(`results cannot be written to ${printable(directory)}: ${hindranceText(error)}`)
+      throw usageError(`results cannot be written to ${printable(directory)}: ${fileErrorReason(error)}`)
     }
     const legacy = join(directory, LEGACY_FILE)
     if (existsSync(legacy))

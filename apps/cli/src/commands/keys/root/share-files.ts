@@ -1,6 +1,6 @@
 import { mkdir, open, readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileError, hindranceText } from '@askee/core'
+import { fileError, fileErrorReason } from '@askee/core'
 import type { SplitRoot } from '@askee/keys'
 import { usageError } from '../../../exit.ts'
 import { readNamedFile } from '../../files.ts'
@@ -56,7 +56,7 @@ export async function writeShareFiles(folder: string, texts: readonly string[]):
 export async function assertEmptyFolder(folder: string): Promise<void> {
   const entries = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return []
-    throw usageError(`cannot read ${folder}: ${hindranceText(error)}`)
+    throw usageError(`cannot read ${folder}: ${fileErrorReason(error)}`)
   })
   if (entries.length > 0) throw usageError(`${folder} is not empty; shares are never overwritten`)
 }
@@ -98,7 +98,7 @@ function adoptionsIn(text: string): Uint8Array[] {
  */
 export async function writeNew(path: string, content: string | Uint8Array): Promise<void> {
   const file = await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
-    const why = error.code === 'EEXIST' ? 'it already exists and is not overwritten' : hindranceText(error)
+    const why = error.code === 'EEXIST' ? 'it already exists and is not overwritten' : fileErrorReason(error)
     throw usageError(`cannot write ${path}: ${why}`)
   })
   try {

@@ -1,5 +1,5 @@
 import { AskeeError, type NodeId, systemClock } from '@askee/core'
-import type { VoidReason } from '@askee/keys'
+import type { IdentityRevocationReason } from '@askee/keys'
 import { Command, Option } from 'commander'
 import { printData, printJson, printNote } from '../../../terminal/output.ts'
 import { type AgentOptions, agentOptions } from '../../consent/options.ts'
@@ -11,7 +11,7 @@ import { rootOf, type SharesOptions, sharesOption } from './shares.ts'
 interface VoidOptions extends SharesOptions {
   node?: string
   adoption: string[]
-  reason: VoidReason
+  reason: IdentityRevocationReason
   json?: boolean
 }
 
