@@ -142,31 +142,59 @@ describe('a task run', () => {
     expect(reports).toMatchObject([{ cpuTime: 55_000 }])
   })
 
+  /** Suspends a task that never delivers its checkpoint. */
+  function suspendStuckTask(peakMemoryBytes: number, availableMemory = 4096 * MIB) {
+    vi.spyOn(process, 'availableMemory').mockReturnValue(availableMemory)
+    const time = new VirtualTime()
+    const { promise: outcome, resolve } = Promise.withResolvers<ExecutionOutcome>()
+    const kill = vi.fn(async (reason: string) => resolve({ kind: 'killed', reason }))
+    const warnings: string[] = []
+    const logger = { warn: ({ reason }: { reason: string }) => warnings.push(reason) }
+    const usage = { cpuTime: 5000, peakMemoryBytes }
+    const { promise: asked, resolve: ask } = Promise.withResolvers<void>()
+    const execution = { outcome, kill, usage: async () => ({ ...usage }), checkpoint: async () => ask() }
+    const data = { abort: new AbortController(), suspension: new AbortController() }
+    const ended = supervise(
+      { ...supervision(time), logger } as never,
+      { lease: {}, data } as never,
+      execution as never,
+    )
+    data.abort.abort()
+    return { time, usage, kill, warnings, asked, ended }
+  }
+
   it.each([
-    { peakMemoryBytes: 0, allowance: 1000 },
-    { peakMemoryBytes: 1024 * MIB, allowance: 3000 },
+    { bytes: 0, allowance: 1000 },
+    { bytes: 1024 * MIB, allowance: 3000 },
   ])(
-    'GOV-4 kills a suspended task of $peakMemoryBytes bytes that computes $allowance ms without a checkpoint',
-    async ({ peakMemoryBytes, allowance }) => {
-      vi.spyOn(process, 'availableMemory').mockReturnValue(4096 * MIB)
-      const time = new VirtualTime()
-      const { promise: outcome, resolve } = Promise.withResolvers<ExecutionOutcome>()
-      const kill = vi.fn(async (reason: string) => resolve({ kind: 'killed', reason }))
-      let cpuTime = 5000
-      const usage = async () => ({ cpuTime, peakMemoryBytes })
-      const execution = { outcome, kill, usage, checkpoint: async () => {} }
-      const data = { abort: new AbortController(), suspension: new AbortController() }
-      const ended = supervise(supervision(time) as never, { lease: {}, data } as never, execution as never)
-      data.abort.abort()
-      cpuTime += allowance
+    'GOV-4 kills a suspended task of $bytes bytes after $allowance ms of CPU time',
+    async ({ bytes, allowance }) => {
+      const { time, usage, kill, warnings, ended } = suspendStuckTask(bytes)
+      usage.cpuTime += allowance
       await time.advance(5000)
       expect(kill).not.toHaveBeenCalled()
-      cpuTime += 1
+      usage.cpuTime += 1
       await time.advance(500)
-      expect(kill).toHaveBeenCalledOnce()
+      expect(warnings).toEqual(['its current step is too long'])
       await ended
     },
   )
+
+  it('WSM-5 gives a suspended task of 1 GiB 80 seconds to deliver its checkpoint', async () => {
+    const { time, kill, warnings, asked, ended } = suspendStuckTask(1024 * MIB)
+    await asked
+    await time.advance(79_000)
+    expect(kill).not.toHaveBeenCalled()
+    await time.advance(2000)
+    expect(warnings).toEqual(['saving it took too long'])
+    await ended
+  })
+
+  it('WSM-5 warns when a suspended task is killed for lack of memory', async () => {
+    const { warnings, ended } = suspendStuckTask(MIB, MIB)
+    await ended
+    expect(warnings).toEqual(['not enough free memory'])
+  })
 })
 
 describe('a nearly full disk limit', () => {

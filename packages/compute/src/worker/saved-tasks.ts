@@ -143,7 +143,7 @@ export class SavedTasks {
       stored?.release('delete')
       logger.warn(
         { lease: id, error: errorText(error) },
-        'a checkpoint could not be saved; the task continues',
+        'a checkpoint could not be saved; progress since the last one is lost if the task stops',
       )
       return undefined
     }

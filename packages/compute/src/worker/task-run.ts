@@ -1,4 +1,12 @@
-import { AskeeError, type Clock, errorCode, type Fuel, type Milliseconds, type Timers } from '@askee/core'
+import {
+  AskeeError,
+  type Clock,
+  errorCode,
+  type Fuel,
+  type Logger,
+  type Milliseconds,
+  type Timers,
+} from '@askee/core'
 import type { Execution, ExecutionOutcome, ExecutionRequest } from '@askee/sandbox'
 import { OVER_VOLUNTEER_MEMORY, OVER_VOLUNTEER_TIME } from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
@@ -18,6 +26,7 @@ export interface TaskRunComponents extends CheckpointPolicy {
   readonly exchange: CheckpointExchange
   readonly clock: Clock
   readonly timers: Timers
+  readonly logger: Logger
   readonly cpuTimeTracker: CpuTimeTracker
   /** Shortest time between two progress reports. */
   readonly progressPeriod: Milliseconds
@@ -44,8 +53,9 @@ const POLL_PERIOD: Milliseconds = 1000
 const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
 /** Tasks with less CPU time than this send no final progress report. */
 const MIN_REPORTED: Milliseconds = 1000
-/** How long an interrupted task may take to deliver its checkpoint before it is killed. */
+/** How long an interrupted task may take to deliver its checkpoint before it is killed, and the extra time per GiB of its memory. */
 const SUSPEND_TIMEOUT: Milliseconds = 20_000
+const SUSPEND_TIMEOUT_PER_GIB: Milliseconds = 60_000
 /** CPU time that an interrupted task may use to finish its step, and to write each GiB of its memory. */
 const SUSPEND_CPU_TIME: Milliseconds = 1000
 const SUSPEND_CPU_TIME_PER_GIB: Milliseconds = 2000
@@ -222,7 +232,7 @@ export function startTask(
 
 /** Applies the governor and the end of the lease to a process, until the process is gone. */
 export async function supervise(
-  { throttle, cpuTimeTracker, timers }: TaskRunComponents,
+  { throttle, cpuTimeTracker, timers, logger }: TaskRunComponents,
   { lease, data }: Pick<RunnableTask, 'lease' | 'data'>,
   execution: Execution,
 ): Promise<ProcessOutcome> {
@@ -233,17 +243,28 @@ export async function supervise(
     killed = execution.kill(String(signal.reason)).catch(() => undefined)
   }
   const suspend = async (): Promise<void> => {
-    void execution.outcome.then(timers.after(SUSPEND_TIMEOUT, kill))
-    const { cpuTime, peakMemoryBytes } = await execution.usage()
+    const { cpuTime, peakMemoryBytes } = await execution.usage().finally(timers.after(SUSPEND_TIMEOUT, kill))
+    const abandon = (reason: string): void => {
+      if (killed !== null) return
+      logger.warn(
+        { lease: lease.id, unsavedCpuTimeMs: cpuTime, reason },
+        'a task was stopped without a checkpoint',
+      )
+      kill()
+    }
+    if (cpuTime < MIN_UNSAVED) return kill()
+    // Lack of memory may be why the task is stopped.
+    if (!hasMemoryToSave(peakMemoryBytes)) return abandon('not enough free memory')
+    const gib = peakMemoryBytes / 1024 ** 3
+    const timeout = SUSPEND_TIMEOUT + gib * SUSPEND_TIMEOUT_PER_GIB
+    void execution.outcome.then(timers.after(timeout, () => abandon('saving it took too long')))
     // A task with very long steps must not keep computing while the owner uses the machine.
-    const maxCpuTime = cpuTime + SUSPEND_CPU_TIME + (SUSPEND_CPU_TIME_PER_GIB * peakMemoryBytes) / 1024 ** 3
+    const maxCpuTime = cpuTime + SUSPEND_CPU_TIME + gib * SUSPEND_CPU_TIME_PER_GIB
     const poll = async (): Promise<void> => {
-      if ((await execution.usage()).cpuTime > maxCpuTime && killed === null) kill()
+      if ((await execution.usage()).cpuTime > maxCpuTime) abandon('its current step is too long')
     }
     void execution.outcome.then(timers.every(SUSPEND_POLL_PERIOD, () => void poll().catch(() => undefined)))
-    // Lack of memory may be why the task is stopped.
-    const isWorthSaving = cpuTime >= MIN_UNSAVED && hasMemoryToSave(peakMemoryBytes)
-    if (!isWorthSaving || !(await requestCheckpoint(execution))) kill()
+    if (!(await requestCheckpoint(execution))) abandon('its module has no checkpoints')
   }
   const onAbort = (): void => {
     if (data.suspension === null) kill()
