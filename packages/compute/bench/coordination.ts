@@ -5,7 +5,7 @@ import { computeTopics, createRequester, createWorker } from '@askee/compute'
 import {
   type ConsentGate,
   type ConsentPermissions,
-  createConsentHoldings,
+  createConsentInventory,
   type TokenVerifier,
 } from '@askee/consent'
 import { testRegistry } from '@askee/consent/testing'
@@ -177,7 +177,7 @@ async function startWorker(
       consents: openGate,
       endings: registry,
       uses: { used: () => undefined },
-      holdings: createConsentHoldings(database),
+      holdings: createConsentInventory(database),
       blocks,
     },
     { slots: 4 },

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createConsentHoldings } from '@askee/consent'
+import { createConsentInventory } from '@askee/consent'
 import { grantForTest, TEST_TERMS, testRegistry } from '@askee/consent/testing'
 import { type BlockStore, type Digest, digestOf, type LeaseId, systemClock } from '@askee/core'
 import { createMemoryBlockStore, decorate, seededRandom } from '@askee/core/testing'
@@ -31,7 +31,7 @@ function compiledCode(most: number) {
 
 function setUp(blocks: BlockStore = createMemoryBlockStore(), most = 0) {
   const { registry, database } = testRegistry(createIdentity(random).id, { random })
-  const holdings = createConsentHoldings(database)
+  const holdings = createConsentInventory(database)
   const executor = compiledCode(most)
   const parts = { consents: registry, holdings, blocks, executor }
   const grant = (storageGbMax: number) => {

@@ -1,4 +1,4 @@
-import { createConsentHoldings } from '@askee/consent'
+import { createConsentInventory } from '@askee/consent'
 import { grantForTest, TEST_TERMS, testRegistry } from '@askee/consent/testing'
 import { type BlockStore, digestOf, type LeaseId, type Logger, silentLogger } from '@askee/core'
 import { createMemoryBlockStore, createMemoryMeshNetwork, decorate, seededRandom } from '@askee/core/testing'
@@ -27,7 +27,7 @@ function setUp() {
   const fail = (): never => {
     throw new Error('the disk is full')
   }
-  const notes = createConsentHoldings(database)
+  const notes = createConsentInventory(database)
   const holdings = decorate(notes, {
     drop: (...about: Parameters<typeof notes.drop>) => (failing.drops ? fail() : notes.drop(...about)),
   })

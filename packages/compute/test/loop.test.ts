@@ -1,5 +1,5 @@
 import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
-import { createRoutes } from '@askee/routing'
+import { createRouter } from '@askee/routing'
 import { openDatabase } from '@askee/store'
 import { expect, it } from 'vitest'
 import { DEFAULT_POLICY, initialState } from '../src/coordinator/state.ts'
@@ -21,7 +21,7 @@ it('CMP-9 keeps accepting events during a journal sync, and runs effects only on
   const config = { campaign: 'c' as never, f: 0, count: 1, deadline: 1e15, minReputation: 0, wallTime: 1000 }
   const signed = { id: 'c', manifest: {} } as unknown as SignedManifest
   const state = initialState({ ...config, policy: DEFAULT_POLICY })
-  const routes = createRoutes().open('scientific-compute')
+  const routes = createRouter().open('scientific-compute')
   const campaign = createCampaign({ signed, submitted: 0, inputs: [], state, routes }, 1000)
   const carriedOut: string[] = []
   const errors: unknown[] = []

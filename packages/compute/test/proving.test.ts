@@ -1,6 +1,6 @@
 import { type Fuel, fromUtf8, utf8 } from '@askee/core'
 import type { Prover } from '@askee/proofs'
-import { createOpenProver } from '@askee/proofs/testing'
+import { createFakeProver } from '@askee/proofs/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec, Requester } from '../src/api.ts'
 import { Cluster, campaignOf, PERMISSIONS, type Volunteer } from './support/cluster.ts'
@@ -30,15 +30,15 @@ function volunteer(prover: Prover | undefined, task = finds(String(SMALLER))): P
   return cluster.volunteer(task, { permissions: { ...PERMISSIONS, resources }, ...(prover && { prover }) })
 }
 
-function requester(prover = createOpenProver()): Promise<Requester> {
+function requester(prover = createFakeProver()): Promise<Requester> {
   return cluster.requester(':memory:', { prover, checkExecutor: createFunctionExecutor(finds('')) })
 }
 
 describe('campaigns with zero-knowledge proofs', () => {
   it('CMP-7 accepts the proof of a single node, and learns neither the factor nor the fuel', async () => {
     await volunteer(undefined)
-    await volunteer(createOpenProver('o1js is not installed'))
-    const able = await volunteer(createOpenProver())
+    await volunteer(createFakeProver('o1js is not installed'))
+    const able = await volunteer(createFakeProver())
     const asking = await requester()
     const { tasks, assurance, volunteers, credit } = await asking.wait(await asking.submit(proving()))
     expect(tasks).toMatchObject([{ state: 'accepted', checked: true, replicas: 1 }])
@@ -51,7 +51,7 @@ describe('campaigns with zero-knowledge proofs', () => {
   })
 
   it('CMP-7 rejects a proof copied from another node, and accuses the sender once a valid proof arrives', async () => {
-    const open = createOpenProver()
+    const open = createFakeProver()
     const victim = await volunteer(undefined)
     const thief = await volunteer({
       ...open,
@@ -68,7 +68,7 @@ describe('campaigns with zero-knowledge proofs', () => {
   })
 
   it('CMP-7 penalizes no node when the verifier fails locally', async () => {
-    const open = createOpenProver()
+    const open = createFakeProver()
     const { id } = await volunteer(open)
     let failures = 0
     const asking = await requester({
@@ -83,9 +83,9 @@ describe('campaigns with zero-knowledge proofs', () => {
   })
 
   it('CMP-7 reports why there is no proof when the module returns 1 or the number itself', async () => {
-    await volunteer(createOpenProver(), finds('1'))
-    await volunteer(createOpenProver(), finds(String(NUMBER)))
-    await volunteer(createOpenProver(), () => ({
+    await volunteer(createFakeProver(), finds('1'))
+    await volunteer(createFakeProver(), finds(String(NUMBER)))
+    await volunteer(createFakeProver(), () => ({
       output: new Uint8Array(),
       trap: 'unreachable',
       fuel: 1n as Fuel,
@@ -100,7 +100,7 @@ describe('campaigns with zero-knowledge proofs', () => {
 
   it('CMP-7 refuses a campaign that cannot be proven, or cannot be verified locally', async () => {
     const asking = await requester()
-    const other = createOpenProver('o1js is not installed for this agent. To install it: npm install')
+    const other = createFakeProver('o1js is not installed for this agent. To install it: npm install')
     const refusals: readonly (readonly [CampaignSpec, string])[] = [
       [proving('2147483647'), 'input 0: 2147483647 is not a product of two numbers'],
       [proving('fifteen'), 'input 0: expected a whole number in decimal digits'],

@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import type { Failures } from '@askee/routing'
+import type { FailureStreak } from '@askee/routing'
 import { describe, expect, it } from 'vitest'
 import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
@@ -37,7 +37,7 @@ describe('node selection', () => {
 
   it('CMP-4 gives a failing node less work across campaigns, and restores its share when it responds', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 40 })
-    const offer = (name: string, failures?: Failures): void => {
+    const offer = (name: string, failures?: FailureStreak): void => {
       driver.feed({
         ...{ type: 'offered', node: name as NodeId, consent: 'c', consentExpires: driver.now + 1e7 },
         ...{ operator: name as NodeId, reputation: 1, slots: 4, queue: 8, replaces: null },

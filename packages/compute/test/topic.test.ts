@@ -1,8 +1,8 @@
-import { authorBucket, systemClock } from '@askee/core'
+import { authorRateLimit, systemClock } from '@askee/core'
 import { expect, it } from 'vitest'
 import { CAMPAIGN_TOPIC, computeTopics } from '../src/protocol/topic.ts'
 
 it('NET-3 NET-5 rate-limits the announcements of each requester before verifying them', () => {
   const rules = computeTopics(systemClock).get(CAMPAIGN_TOPIC)!
-  expect(authorBucket(rules)).toEqual({ perSecond: 2, burst: 20 })
+  expect(authorRateLimit(rules)).toEqual({ perSecond: 2, burst: 20 })
 })

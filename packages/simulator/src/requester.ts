@@ -24,7 +24,7 @@ import {
   watch,
 } from '@askee/compute/machines'
 import type { CampaignId, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import { type CampaignRoutes, createRoutes } from '@askee/routing'
+import { type CampaignRouter, createRouter } from '@askee/routing'
 import { type Commit, SimulatedDisk } from './disk.ts'
 import { Downloads } from './downloads.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
@@ -80,7 +80,7 @@ export class Requester {
   readonly #world: World
   readonly #checker: InvariantChecker
   readonly #trust = new TrustTable()
-  readonly #routes = createRoutes((node) => ({
+  readonly #routes = createRouter((node) => ({
     trust: this.#trust.reputation(node, this.#now()),
     anomaly: this.#trust.trusted.has(node) ? 0 : 1,
   }))
@@ -88,7 +88,7 @@ export class Requester {
   #campaigns = 0
   #state!: CoordinatorState
   #liveness!: LivenessState
-  #campaignRoutes!: CampaignRoutes
+  #campaignRoutes!: CampaignRouter
   #downloads = new Downloads()
   #pending: CoordinatorEvent[] = []
   #isTurnDue = false

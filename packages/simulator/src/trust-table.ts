@@ -2,20 +2,20 @@ import { mishapOf } from '@askee/compute'
 import type { CoordinatorEffect } from '@askee/compute/machines'
 import type { Milliseconds, NodeId, TaskId, Timestamp } from '@askee/core'
 import {
-  afterFault,
-  FAMILIAR,
+  applyFault,
+  applyObservation,
+  initialTrustState,
+  MIN_FAMILIAR_RESULTS,
   mayWork,
-  newcomer,
   type Observation,
-  observed,
-  onTrial,
   reputationOf,
-  type Standing,
-  standingAt,
+  resetAccuracy,
+  type TrustState,
+  trustStateAt,
 } from '@askee/trust'
 
 interface NodeRecord {
-  standing: Standing
+  standing: TrustState
   /** The reputation, cached until the trust state changes. */
   reputation: number | null
   judged: number
@@ -42,7 +42,7 @@ export class TrustTable {
   mayWork(node: NodeId, now: Timestamp): boolean {
     const known = this.#nodes.get(node)
     if (known !== undefined && this.stopped.has(node))
-      this.#update(node, known, standingAt(known.standing, now))
+      this.#update(node, known, trustStateAt(known.standing, now))
     return !this.stopped.has(node)
   }
 
@@ -71,7 +71,7 @@ export class TrustTable {
 
   #recordOf(node: NodeId, now: Timestamp): NodeRecord {
     const known = this.#nodes.get(node) ?? {
-      standing: newcomer(now),
+      standing: initialTrustState(now),
       reputation: null,
       judged: 0,
       word: null,
@@ -83,7 +83,7 @@ export class TrustTable {
   #observe(node: NodeId, observation: Exclude<Observation, 'wrong'>, now: Timestamp): void {
     const known = this.#recordOf(node, now)
     if (observation === 'right') known.judged++
-    this.#update(node, known, observed(known.standing, observation, now))
+    this.#update(node, known, applyObservation(known.standing, observation, now))
   }
 
   #accuse(
@@ -94,33 +94,33 @@ export class TrustTable {
   ): void {
     const known = this.#recordOf(node, now)
     known.judged++
-    const before = { standing: standingAt(known.standing, now), word: known.word }
+    const before = { standing: trustStateAt(known.standing, now), word: known.word }
     const isStopping = (judge: NodeId): boolean => this.#stoppedBy(judge, now).length > 0
     const fault = { offence, judges, task: '' as TaskId }
-    const { standing, word } = afterFault(before, fault, isStopping, now)
+    const { standing, word } = applyFault(before, fault, isStopping, now)
     known.word = word
     this.#update(node, known, standing)
     if (mayWork(standing)) return
     for (const other of this.#stoppedBy(node, now)) {
       const pardoned = this.#recordOf(other, now)
       pardoned.word = null
-      this.#update(other, pardoned, onTrial(pardoned.standing, now))
+      this.#update(other, pardoned, resetAccuracy(pardoned.standing, now))
     }
   }
 
   #stoppedBy(judge: NodeId, now: Timestamp): NodeId[] {
     return [...this.stopped].filter((node) => {
       const { word, standing } = this.#recordOf(node, now)
-      return word === judge && standingAt(standing, now).zone === 'quarantined'
+      return word === judge && trustStateAt(standing, now).zone === 'quarantined'
     })
   }
 
-  #update(node: NodeId, known: NodeRecord, standing: Standing): void {
+  #update(node: NodeId, known: NodeRecord, standing: TrustState): void {
     known.standing = standing
     known.reputation = null
     const put = (set: Set<NodeId>, isIn: boolean): unknown => (isIn ? set.add(node) : set.delete(node))
     put(this.trusted, standing.zone === 'trusted')
     put(this.stopped, !mayWork(standing))
-    if (known.judged >= FAMILIAR) this.familiar.add(node)
+    if (known.judged >= MIN_FAMILIAR_RESULTS) this.familiar.add(node)
   }
 }

@@ -3,7 +3,7 @@ import { TASK_KINDS, textDigest } from '@askee/consent'
 import { AskeeError, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { chooseExecutor, type ExecutionLimits, type Executor } from '@askee/sandbox'
 import { trafficOf } from '@askee/simulator/traffic'
-import { carryOut, loadModule, WORKLOADS } from '@askee/workloads'
+import { loadModule, runPlan, WORKLOADS } from '@askee/workloads'
 import { readNamedFile } from '../commands/files.ts'
 import { expandInputs } from '../commands/input-files.ts'
 import { readTask } from '../commands/task-module.ts'
@@ -154,7 +154,7 @@ async function prepareJobs(options: SimulationOptions, localExecutor: Executor):
       name,
       expected: workload.expected('default'),
       reference: references.of(module, limits),
-      run: (round) => carryOut(workload.plan('default'), round),
+      run: (round) => runPlan(workload.plan('default'), round),
       module,
       checker: workload.checkerName === undefined ? null : await loadModule(workload.checkerName),
       limits,

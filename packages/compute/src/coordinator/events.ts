@@ -1,5 +1,5 @@
 import type { Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import type { Failures, Route } from '@askee/routing'
+import type { FailureStreak, Ranking } from '@askee/routing'
 import type { Feature } from '../protocol/features.ts'
 import type { SavedProgress } from '../protocol/messages.ts'
 import type { CheckVerdict } from './checks.ts'
@@ -25,7 +25,7 @@ export type CoordinatorEvent =
       /** Protocol features that the node supports; absent for nodes of the first release. */
       readonly features?: readonly Feature[]
       /** Its consecutive failures in other campaigns and the time of the last; absent if it has succeeded since. */
-      readonly failures?: Failures
+      readonly failures?: FailureStreak
       /** A departed node to evict because the campaign is at its node limit. */
       readonly replaces: NodeId | null
     }
@@ -130,7 +130,7 @@ export type CoordinatorEvent =
       /** Nodes that have computed for this requester before. If absent, all nodes count as known. */
       readonly familiar?: ReadonlySet<NodeId>
       /** Scores idle nodes for assignment. If absent, the choice is random. */
-      readonly route?: Pick<Route, 'worthOf'>
+      readonly route?: Pick<Ranking, 'worthOf'>
       /** Nodes that get no new work, regardless of their record in this campaign. */
       readonly stopped?: ReadonlySet<NodeId>
     }

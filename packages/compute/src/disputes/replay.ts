@@ -1,6 +1,6 @@
 import { AskeeError, type Digest, digestOf, type Fuel } from '@askee/core'
 import { type ExecutionOutcome, sealCheckpoint, stateOf } from '@askee/sandbox'
-import { pausingAt } from '@askee/wasm'
+import { withPauseAtFuel } from '@askee/wasm'
 import { type Claim, claimDigest } from '../protocol/result.ts'
 import type { Place } from '../protocol/trace.ts'
 
@@ -40,7 +40,7 @@ export function endOf(claim: Omit<Claim, 'module'>, module: Digest, limit: Fuel)
  * task
  */
 export async function replay(task: ReplayableTask, at: Fuel, from?: Uint8Array): Promise<ReplayedState> {
-  const module = pausingAt(task.bytes, task.fuel - at)
+  const module = withPauseAtFuel(task.bytes, task.fuel - at)
   const outcome = await task.run(module, from && sealCheckpoint(module, task.input, from))
   if (outcome.kind === 'checkpointed') {
     const state = stateOf(outcome.checkpoint)

@@ -1,5 +1,5 @@
 import { type Digest, fromHex, type NodeId, toHex } from '@askee/core'
-import type { CampaignRoutes } from '@askee/routing'
+import type { CampaignRouter } from '@askee/routing'
 import type { CoordinatorEvent } from '../coordinator/events.ts'
 import { initialLiveness, type LivenessState } from '../coordinator/liveness.ts'
 import type { CoordinatorState } from '../coordinator/state.ts'
@@ -26,7 +26,7 @@ export interface Campaign {
   readonly liveness: LivenessState
   /** Nodes whose offers were refused. Not journaled: they offer again after a restart. */
   readonly turnedAway: Map<NodeId, OfferRefusal>
-  readonly routes: CampaignRoutes
+  readonly routes: CampaignRouter
   pending: PendingEvent[]
   /** Aborts the campaign's pending operations. */
   readonly abort: AbortController

@@ -1,8 +1,8 @@
-import type { RevocationNews, TokenVerifier } from '@askee/consent'
+import type { RevocationEvents, TokenVerifier } from '@askee/consent'
 import type { BlockStore, Clock, Logger, Mesh, NodeId, Random, Timers } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
-import type { Routes } from '@askee/routing'
+import type { Router } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
 import type { Sealing } from '@askee/store'
 import type { ConsentListener } from './handlers.ts'
@@ -19,7 +19,7 @@ export interface RequesterComponents {
   /** Checks the consent in each offer. */
   readonly verifyToken: TokenVerifier
   /** Reports revoked consents. Their nodes get no more work, and their leases are reassigned. */
-  readonly revocations?: RevocationNews
+  readonly revocations?: RevocationEvents
   /** The store that the mesh serves blocks from: modules and large inputs are pinned in it while they are needed. */
   readonly blocks: BlockStore
   /** Private, unbounded store for outputs above 64 KiB. Without it they go into the journal. */
@@ -34,7 +34,7 @@ export interface RequesterComponents {
    */
   readonly familiar?: ReadonlySet<NodeId>
   /** Ranks nodes for assignment across all campaigns. Default: learns only from this requester's leases. */
-  readonly routes?: Routes
+  readonly routes?: Router
   /** Whether to accept a node's offers, for any campaign. Default: all are accepted. */
   readonly mayWork?: (node: NodeId) => boolean
   /** Nodes that get no new work even in campaigns for which they are already registered. */

@@ -13,7 +13,7 @@ import {
   type Random,
   type Timestamp,
 } from '@askee/core'
-import type { Routes } from '@askee/routing'
+import type { Router } from '@askee/routing'
 import { contacted, froze, heard } from '../coordinator/liveness.ts'
 import { isReplaceable } from '../coordinator/pool.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
@@ -50,7 +50,7 @@ export interface HandlerComponents {
   readonly mayWork: (node: NodeId) => boolean
   readonly onConsent: ConsentListener
   readonly loop: CoordinatorLoop
-  readonly routes: Pick<Routes, 'met'>
+  readonly routes: Pick<Router, 'met'>
   readonly find: (id: CampaignId) => Campaign | undefined
   readonly maxNodes: number
   readonly random: Random

@@ -1,4 +1,4 @@
-import { AskeeError, type Clock, type Timers, TurnLimit } from '@askee/core'
+import { AskeeError, type Clock, CooperativeYield, type Timers } from '@askee/core'
 
 /**
  * Runs a long journal operation step by step, yielding to the event loop in between.
@@ -10,7 +10,7 @@ export async function inTurns<T>(
   steps: Generator<void, T>,
   isOpen: () => boolean,
 ): Promise<T> {
-  const turn = new TurnLimit(components)
+  const turn = new CooperativeYield(components)
   for (;;) {
     const { done, value } = steps.next()
     if (done) return value

@@ -2,11 +2,11 @@ import {
   AskeeError,
   type BlockStore,
   type Clock,
+  CooperativeYield,
   type Digest,
   digestOf,
   type Mesh,
   type Timers,
-  TurnLimit,
 } from '@askee/core'
 import { putPinned } from '../pinned-block.ts'
 import { INLINE_INPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
@@ -40,7 +40,7 @@ export async function storeInputs(
   inputs: readonly (Uint8Array | Digest)[],
 ): Promise<StoredInputs> {
   const { blocks, mesh } = components
-  const turn = new TurnLimit(components)
+  const turn = new CooperativeYield(components)
   const digests: Digest[] = []
   const small = new Map<Digest, Uint8Array>()
   const unpin: (() => void)[] = []

@@ -1,5 +1,5 @@
 import type { Timestamp } from '@askee/core'
-import type { CampaignRoutes } from '@askee/routing'
+import type { CampaignRouter } from '@askee/routing'
 import { type Blame, blameOf, isBlameless } from '../coordinator/blame.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 
@@ -8,7 +8,7 @@ const ROUTING_FAILURES: ReadonlySet<Blame> = new Set(['failure', 'strike', 'away
 
 /** Reports lease assignments and outcomes to the campaign's router. */
 export function learnFrom(
-  routes: CampaignRoutes,
+  routes: CampaignRouter,
   effects: readonly CoordinatorEffect[],
   now: Timestamp,
 ): void {

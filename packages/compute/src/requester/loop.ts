@@ -2,16 +2,16 @@ import { channel } from 'node:diagnostics_channel'
 import {
   AskeeError,
   type Clock,
+  CooperativeYield,
   type Digest,
   type Logger,
   type Milliseconds,
   type NodeId,
   type Random,
   type Timers,
-  TurnLimit,
   toHex,
 } from '@askee/core'
-import type { LateLog } from '@askee/store'
+import type { DeferredSync } from '@askee/store'
 import type { CoordinatorEffect, CoordinatorEvent } from '../coordinator/events.ts'
 import { step } from '../coordinator/machine.ts'
 import { type RecordKey, recordsOf } from '../coordinator/records.ts'
@@ -22,7 +22,7 @@ import { learnFrom } from './learning.ts'
 export interface CoordinatorLoopComponents {
   readonly journal: Journal
   /** The write-ahead log of the journal's database, which is synced asynchronously. */
-  readonly log: LateLog
+  readonly log: DeferredSync
   /** Nodes whose results may stay unreplicated for a while. */
   readonly trusted: ReadonlySet<NodeId>
   /** Nodes that have computed for this requester before; absent if that is not tracked. */
@@ -101,7 +101,7 @@ export class CoordinatorLoop {
   #flush(): void {
     this.#cancel = null
     const { journal, log } = this.#components
-    const turn = new TurnLimit(this.#components)
+    const turn = new CooperativeYield(this.#components)
     const stepped: Stepped[] = []
     for (const campaign of this.#dirty) {
       if (turn.isOver && stepped.length > 0) break
@@ -170,7 +170,7 @@ export class CoordinatorLoop {
     this.#components.logger.error({ error: String(cause) }, 'the journal could not be written')
   }
 
-  #step(campaign: Campaign, turn: TurnLimit): Stepped {
+  #step(campaign: Campaign, turn: CooperativeYield): Stepped {
     const pending: PendingEvent[] = []
     const effects: CoordinatorEffect[] = []
     const changes = new Set<RecordKey>()

@@ -1,6 +1,6 @@
 import { AskeeError, type CampaignId, type Digest, errorText, type NodeId } from '@askee/core'
-import { createRoutes, type Routes } from '@askee/routing'
-import { createLateLog, type Database, type LateLog, openDatabase } from '@askee/store'
+import { createRouter, type Router } from '@askee/routing'
+import { createDeferredSync, type Database, type DeferredSync, openDatabase } from '@askee/store'
 import type {
   CampaignEvent,
   CampaignOverview,
@@ -52,7 +52,7 @@ class JournalingRequester implements Requester {
   readonly #campaigns = new Campaigns()
   readonly #announcements = new Map<Campaign, Announcement>()
   readonly #campaignBlocks = new CampaignBlocks()
-  readonly #routes: Routes
+  readonly #routes: Router
   /** Nodes that registered for any campaign. */
   readonly #registered = new Set<NodeId>()
   readonly #cleanup: (() => void)[] = []
@@ -61,7 +61,7 @@ class JournalingRequester implements Requester {
   constructor(components: RequesterComponents, init: RequesterInit) {
     this.#components = components
     this.#init = resolveRequesterInit(init)
-    this.#routes = components.routes ?? createRoutes()
+    this.#routes = components.routes ?? createRouter()
   }
 
   async start(signal?: AbortSignal): Promise<void> {
@@ -73,7 +73,7 @@ class JournalingRequester implements Requester {
       JOURNAL_MIGRATIONS,
       sealing && { ...sealing, late: true },
     )
-    const log = createLateLog(database)
+    const log = createDeferredSync(database)
     const journal = createJournal(database)
     const { mesh, clock, revocations, trusted = new Set<NodeId>() } = this.#components
     const loop = new CoordinatorLoop(
@@ -396,7 +396,7 @@ class JournalingRequester implements Requester {
 interface Services {
   readonly monitor: WorkerMonitor
   readonly database: Database
-  readonly log: LateLog
+  readonly log: DeferredSync
   readonly journal: Journal
   readonly outputs: OutputStore
   readonly loop: CoordinatorLoop

@@ -9,7 +9,13 @@ import {
   utf8,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { FACTORS_STATEMENT, MAX_ANSWER_BYTES, numberOf, PROVING_BYTES, type Prover } from '@askee/proofs'
+import {
+  FACTORS_STATEMENT,
+  MAX_ANSWER_BYTES,
+  numberOf,
+  PROVING_MEMORY_BYTES,
+  type Prover,
+} from '@askee/proofs'
 import { type Admission, instrumentInThread } from '@askee/wasm'
 import type { CampaignSpec } from '../api.ts'
 import type { AdaptivePolicy } from '../coordinator/provisional.ts'
@@ -153,7 +159,7 @@ export function withProofChecker(spec: Spec, prover: Pick<Prover, 'hindrance'> |
   if (hindrance !== null)
     throw new AskeeError('proofs/unavailable', `no proof could be verified here: ${hindrance}`)
   const { resources } = spec
-  const memoryBytes = Math.max(resources.memoryBytes, PROVING_BYTES)
+  const memoryBytes = Math.max(resources.memoryBytes, PROVING_MEMORY_BYTES)
   const outputBytes = Math.max(resources.outputBytes, MAX_ANSWER_BYTES)
   return { ...spec, check: utf8(FACTORS_STATEMENT), resources: { ...resources, memoryBytes, outputBytes } }
 }

@@ -1,4 +1,4 @@
-import { type Clock, type Digest, digestOf, type Timers, TurnLimit } from '@askee/core'
+import { type Clock, CooperativeYield, type Digest, digestOf, type Timers } from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
 import { type Chunk, encodeIndex, splitCheckpoint } from '../protocol/checkpoint-index.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
@@ -34,7 +34,7 @@ export class CheckpointStore {
     form: 'chunks' | 'whole',
     isReferenced: (digest: Digest) => boolean,
   ): Promise<StoredCheckpoint> {
-    const turn = new TurnLimit(this.#components)
+    const turn = new CooperativeYield(this.#components)
     const digests: Digest[] = []
     const put = async (bytes: Uint8Array): Promise<Digest> => {
       const digest = await this.#pin(permit, bytes)

@@ -1,9 +1,9 @@
 import type {
-  ConsentEndings,
+  ConsentEndEvents,
   ConsentGate,
-  ConsentHoldings,
-  ConsentQuestion,
-  ConsentUses,
+  ConsentInventory,
+  ConsentUseRecorder,
+  WorkRequest,
 } from '@askee/consent'
 import type { BlockStore, Clock, Logger, Mesh, Random, Timers } from '@askee/core'
 import type { Identity } from '@askee/keys'
@@ -25,15 +25,15 @@ export interface WorkerComponents {
   /** Checked on every offer, assignment, fetch, task start, reveal and heartbeat. */
   readonly consents: ConsentGate
   /** Whether a task may reuse the process of an earlier task under the same consent. Default: always. */
-  readonly mayFollow?: (question: ConsentQuestion) => boolean
+  readonly mayFollow?: (question: WorkRequest) => boolean
   /** Lifts a freeze that is imposed from outside, so that tasks that are being stopped can reach a checkpoint. */
   readonly thaw?: () => void
   /** Notifies the worker synchronously when consents end. */
-  readonly endings: ConsentEndings
+  readonly endings: ConsentEndEvents
   /** Records each use of a consent. */
-  readonly uses: ConsentUses
+  readonly uses: ConsentUseRecorder
   /** Records which data is stored under which consent, so that it can be erased when the consent ends. */
-  readonly holdings: ConsentHoldings
+  readonly holdings: ConsentInventory
   /** The store that the mesh serves blocks from: large outputs are pinned in it. */
   readonly blocks: BlockStore
   /** Encrypts the ledger. Without it, the file is unencrypted. */

@@ -1,4 +1,4 @@
-import type { ConsentErrorCode, ConsentGate, ConsentHoldings, ConsentLimits } from '@askee/consent'
+import type { ConsentErrorCode, ConsentGate, ConsentInventory, ConsentLimits } from '@askee/consent'
 import { AskeeError, type BlockStore, type Digest, type LeaseId } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 import type { StorageUse } from '../api.ts'
@@ -7,7 +7,7 @@ import { StorageQuota } from './storage-quota.ts'
 
 export interface ConsentStorageComponents {
   readonly consents: Pick<ConsentGate, 'limitsOf'>
-  readonly holdings: ConsentHoldings
+  readonly holdings: ConsentInventory
   readonly blocks: BlockStore
   readonly executor: Pick<Executor, 'forget' | 'keptBytes' | 'mostKeptBytes'>
 }

@@ -1,5 +1,5 @@
 import type { Clock, Milliseconds, Timers } from '@askee/core'
-import { type Execution, FRESH_PACE, nextPace, type Pace } from '@askee/sandbox'
+import { type Execution, INITIAL_THROTTLE, nextThrottleState, type ThrottleState } from '@askee/sandbox'
 import { RateMeter } from './rate-meter.ts'
 
 interface TrackedExecution {
@@ -33,7 +33,7 @@ export class CpuThrottle {
   readonly #running = new Set<TrackedExecution>()
   #isFreezeRequested = false
   #processors = Number.POSITIVE_INFINITY
-  #pace: Pace = FRESH_PACE
+  #pace: ThrottleState = INITIAL_THROTTLE
   /** CPU time counted since the last sample, and the time of that sample. */
   #spent: Milliseconds = 0
   #sampledAt: Milliseconds
@@ -116,7 +116,7 @@ export class CpuThrottle {
   /** Samples CPU use while any task is running. */
   #scheduleSampling(): void {
     const isLimited = Number.isFinite(this.#processors)
-    if (!isLimited) this.#pace = FRESH_PACE
+    if (!isLimited) this.#pace = INITIAL_THROTTLE
     const period =
       this.#running.size === 0 || this.#isFreezeRequested ? null : isLimited ? THROTTLE_PERIOD : SAMPLE_PERIOD
     if (period === this.#period) return
@@ -136,7 +136,7 @@ export class CpuThrottle {
     if (this.#period === null) return
     const now = this.#clock.monotonic()
     if (Number.isFinite(this.#processors))
-      this.#pace = nextPace(this.#pace, now - this.#sampledAt, this.#spent, this.#processors)
+      this.#pace = nextThrottleState(this.#pace, now - this.#sampledAt, this.#spent, this.#processors)
     this.#sampledAt = now
     this.#spent = 0
     this.#applyFreeze()

@@ -1,10 +1,10 @@
 import { channel } from 'node:diagnostics_channel'
 import type {
   ConsentGate,
-  ConsentHoldings,
+  ConsentInventory,
   ConsentPermissions,
-  ConsentQuestion,
-  ConsentUses,
+  ConsentUseRecorder,
+  WorkRequest,
 } from '@askee/consent'
 import {
   AskeeError,
@@ -41,15 +41,15 @@ export interface GatedWorkComponents {
   readonly prover?: Prover
   readonly consents: ConsentGate
   /** Records which data is stored under which consent. */
-  readonly holdings: ConsentHoldings
+  readonly holdings: ConsentInventory
   /** Enforces each consent's disk limit. */
   readonly storage: ConsentStorage
   /** Enforces each consent's bandwidth limit. */
   readonly bandwidth: ConsentBandwidth
-  readonly uses: ConsentUses
+  readonly uses: ConsentUseRecorder
   readonly logger: Logger
   readonly requesterReputation: (requester: NodeId) => number
-  readonly mayFollow?: (question: ConsentQuestion) => boolean
+  readonly mayFollow?: (question: WorkRequest) => boolean
   /** Number of concurrent tasks, and number of CPUs of this machine. */
   readonly slots: number
   readonly processors: number
@@ -68,7 +68,7 @@ export interface Permit {
 export function consentQuestionOf(
   manifest: Manifest,
   reputation: (requester: NodeId) => number,
-): ConsentQuestion {
+): WorkRequest {
   const { requester, kind, purpose } = manifest
   return { requester, kind, purpose, ...requiredLimits(manifest), requesterReputation: reputation(requester) }
 }

@@ -1,14 +1,14 @@
 import {
   type ConsentGate,
-  type ConsentHoldings,
+  type ConsentInventory,
   type ConsentPermissions,
   type ConsentRegistry,
   consentTopics,
-  createConsentHoldings,
-  createRevocationBook,
+  createConsentInventory,
   createRevocationExchange,
+  createRevocationStore,
   createTokenVerifier,
-  type RevocationBook,
+  type RevocationStore,
 } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
 import {
@@ -80,7 +80,7 @@ export interface Volunteer {
   readonly token: string
   readonly registry: ConsentRegistry
   /** Records which data is stored under which consent. */
-  readonly holdings: ConsentHoldings
+  readonly holdings: ConsentInventory
 }
 
 /** A requester and volunteers in one process on the in-memory mesh, with real keys, consents and journal. */
@@ -132,7 +132,7 @@ export class Cluster {
   ): Promise<Requester & { mesh: Mesh }> {
     const mesh = await this.node(this.requesterIdentity, this.blocks)
     const { registry, database } = testRegistry(this.requesterIdentity.id)
-    const revocations = createRevocationBook({ database, clock: systemClock })
+    const revocations = createRevocationStore({ database, clock: systemClock })
     await this.#exchange(mesh, registry, revocations)
     const requester = createRequester(
       {
@@ -180,8 +180,8 @@ export class Cluster {
     const blocks = options.blocks ?? createMemoryBlockStore()
     const mesh = await this.node(identity, blocks)
     const { registry, database } = testRegistry(identity.id)
-    const holdings = createConsentHoldings(database)
-    await this.#exchange(mesh, registry, createRevocationBook({ database, clock: systemClock }))
+    const holdings = createConsentInventory(database)
+    await this.#exchange(mesh, registry, createRevocationStore({ database, clock: systemClock }))
     const { id: consent, token } = grantForTest(registry, this.requesterIdentity.id, {
       permissions: options.permissions ?? PERMISSIONS,
       lifetime: 2 * HOUR,
@@ -216,7 +216,7 @@ export class Cluster {
   }
 
   /** Starts the revocation exchange that every node runs. */
-  async #exchange(mesh: Mesh, registry: ConsentRegistry, book: RevocationBook): Promise<void> {
+  async #exchange(mesh: Mesh, registry: ConsentRegistry, book: RevocationStore): Promise<void> {
     const statusKey = createIdentity(this.random)
     const exchange = createRevocationExchange({
       mesh,

@@ -9,7 +9,7 @@ import {
   utf8,
 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
-import { type CampaignRoutes, createRoutes } from '@askee/routing'
+import { type CampaignRouter, createRouter } from '@askee/routing'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
 import { type CoordinatorStep, step } from '../../src/coordinator/machine.ts'
 import { unreplicatedLeases } from '../../src/coordinator/provisional.ts'
@@ -99,8 +99,8 @@ class Crowd {
   readonly #init: CrowdInit
   readonly #random: { below(bound: number): number }
   readonly #nodes: NodeId[]
-  readonly #routes = createRoutes()
-  #campaignRoutes!: CampaignRoutes
+  readonly #routes = createRouter()
+  #campaignRoutes!: CampaignRouter
   readonly #streaks = new Map<NodeId, number>()
   readonly #trusted = new Set<NodeId>()
   readonly #accused = new Set<NodeId>()

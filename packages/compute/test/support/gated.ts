@@ -1,4 +1,4 @@
-import { createConsentHoldings } from '@askee/consent'
+import { createConsentInventory } from '@askee/consent'
 import { testRegistry } from '@askee/consent/testing'
 import { silentLogger, systemClock, systemTimers } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
@@ -14,7 +14,7 @@ export function gatedWork(
   const parts = {
     blocks: createMemoryBlockStore(),
     executor: createFunctionExecutor(honest),
-    holdings: createConsentHoldings(testRegistry(given.mesh.self).database),
+    holdings: createConsentInventory(testRegistry(given.mesh.self).database),
     uses: { used: () => undefined },
     logger: silentLogger,
     requesterReputation: () => 0,

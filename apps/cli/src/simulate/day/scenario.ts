@@ -1,5 +1,5 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
-import { createGovernor, judgeRules, type Observed, observe, type Verdict } from '@askee/governor'
+import { createGovernor, evaluateRules, type ObservedSignals, observe, type Verdict } from '@askee/governor'
 import type { Rules } from '@askee/governor/rules'
 import { allowedWorkTime } from './expected.ts'
 import { DAY, type Day, generateDay, HOUR, RULES, signalsAt } from './script.ts'
@@ -44,7 +44,7 @@ function runGovernor(day: Day, rules: Rules): readonly DayInterval[] {
   const intervals: DayInterval[] = []
   let now = day.midnight
   let running = 0
-  let observed: Observed | undefined
+  let observed: ObservedSignals | undefined
   const governor = createGovernor({
     clock: { now: () => now, monotonic: () => now },
     memory: { read: () => null, write: () => undefined },
@@ -55,7 +55,7 @@ function runGovernor(day: Day, rules: Rules): readonly DayInterval[] {
   })
   for (; now < day.midnight + DAY; now += SAMPLE_PERIOD) {
     observed = observe(observed, signalsAt(day, now), rules)
-    const judged = judgeRules(observed, rules, now)
+    const judged = evaluateRules(observed, rules, now)
     governor.report('safety', judged.safety)
     governor.report('rules', judged.rules)
     governor.run(running)

@@ -1,4 +1,4 @@
-import { readSections, SECTIONS, type Style, writeSections } from '@askee/behavior/markers'
+import { type MessageStyle, readSections, SECTION_COUNT, writeSections } from '@askee/behavior/markers'
 import { errorCode, type Random } from '@askee/core'
 import { seededRandom, VirtualTime } from '@askee/core/testing'
 import { type Channel, createMarkerNode, type MarkerNode, openChannels } from './node.ts'
@@ -28,8 +28,8 @@ export const ATTACKERS = {
   /** Has the session keys, and writes the sections in the order of the specification. */
   async naive(pair) {
     const [channel] = openSession(pair)
-    const order = Array.from({ length: SECTIONS }, (_, section) => section)
-    const style: Style = { order, padding: 0, precision: 'fine', timing: 'late' }
+    const order = Array.from({ length: SECTION_COUNT }, (_, section) => section)
+    const style: MessageStyle = { order, padding: 0, precision: 'fine', timing: 'late' }
     return messagesUntilDetected(pair, () => forge(pair, channel, style))
   },
   /** Replays recorded messages. */
@@ -129,7 +129,7 @@ export async function runWorkload(
   return messages
 }
 
-function forge({ time, random }: Pair, channel: Channel, style: Style): void {
+function forge({ time, random }: Pair, channel: Channel, style: MessageStyle): void {
   const place = channel.next()
   const { content } = randomMessage(NORMAL_TRAFFIC, random)
   channel.deliver(

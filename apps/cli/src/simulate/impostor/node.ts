@@ -5,8 +5,8 @@ import {
   FRAME_KINDS,
   type FrameContent,
   type FrameKind,
-  type FramePlace,
-  type MessageForm,
+  type FrameMetadata,
+  type MessageEncoding,
   ReplayWindow,
 } from '@askee/keys'
 
@@ -56,19 +56,19 @@ export async function createMarkerNode(
 /** One direction of a session, with replay protection. */
 export class Channel {
   readonly #time: VirtualTime
-  readonly #to: MessageForm
+  readonly #to: MessageEncoding
   readonly #window = new ReplayWindow(1024)
-  readonly from: MessageForm
+  readonly from: MessageEncoding
   #seq = 0
 
-  constructor(time: VirtualTime, from: MessageForm, to: MessageForm) {
+  constructor(time: VirtualTime, from: MessageEncoding, to: MessageEncoding) {
     this.#time = time
     this.from = from
     this.#to = to
   }
 
   /** The frame position of the next message. */
-  next(kind: FrameKind = FRAME_KINDS.request): FramePlace {
+  next(kind: FrameKind = FRAME_KINDS.request): FrameMetadata {
     return { kind, seq: ++this.#seq, ts: this.#time.now(), checkpoint: false }
   }
 
@@ -76,12 +76,15 @@ export class Channel {
    * Delivers a message.
    * @throws AskeeError for a replayed message, as a real session does
    */
-  deliver(place: FramePlace, bytes: Uint8Array): void {
+  deliver(place: FrameMetadata, bytes: Uint8Array): void {
     this.#window.claim(place.seq)
     this.#to.read(place, bytes)
   }
 
-  send(content: FrameContent, kind?: FrameKind): { readonly place: FramePlace; readonly bytes: Uint8Array } {
+  send(
+    content: FrameContent,
+    kind?: FrameKind,
+  ): { readonly place: FrameMetadata; readonly bytes: Uint8Array } {
     const place = this.next(kind)
     const bytes = this.from.write(content, place)
     this.deliver(place, bytes)
