@@ -1,9 +1,9 @@
-/** Generates docs/api-reference.md from the route table. Run it after you change a route or its schemas. */
+/** Generates docs/reference/api-reference.md from the route table. Run it after you change a route or its schemas. */
 import { writeFileSync } from 'node:fs'
 import { ROUTES_BY_FEATURE, type Route } from '@askee/client'
 import { type JsonSchema, jsonSchema } from '../apps/agent/src/http/openapi.ts'
 
-export const REFERENCE_PAGE = new URL('../docs/api-reference.md', import.meta.url)
+export const REFERENCE_PAGE = new URL('../docs/reference/api-reference.md', import.meta.url)
 
 const INTRODUCTION = `# Control API reference
 
@@ -19,7 +19,7 @@ curl --unix-socket DATA/control.sock http://askee/v1/pause -H 'content-type: app
 - Bodies are JSON unless noted. Times are milliseconds since 1970, 64-bit numbers are decimal strings, and bytes are base64.
 - An error is \`application/problem+json\` (RFC 9457) with a stable \`code\` and a \`detail\` for people.
 - This page lists top-level fields; \`?\` marks an optional one. \`GET /v1/openapi.json\` has the complete schemas with their limits.
-- "Client" names the method of [\`@askee/client\`](../packages/client/README.md).`
+- "Client" names the method of [\`@askee/client\`](../../packages/client/README.md).`
 
 const FORMATS = {
   bytes: '`application/octet-stream`',

@@ -42,7 +42,7 @@ else {
   if (command === 'check') missing.push(`linking for Windows: no ${MINGW}`)
 }
 for (const reason of missing) log(`not done   ${reason}`)
-log('Compiled is not run: docs/containment.md says what to run on macOS and Windows.')
+log('Compiled is not run: docs/security/containment.md says what to run on macOS and Windows.')
 process.exit(failed || (missing.length > 0 && !isOptional) ? 1 : 0)
 
 function checkTarget(cargo: string, target: Target): void {

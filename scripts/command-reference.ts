@@ -1,11 +1,11 @@
-/** Generates docs/command-reference.md from the definitions of the commands. Run it after you change a command or option. */
+/** Generates docs/reference/command-reference.md from the definitions of the commands. Run it after you change a command or option. */
 import { writeFileSync } from 'node:fs'
 import { defaultDataDirectory } from '../apps/cli/src/commands/options.ts'
 import { createProgram } from '../apps/cli/src/program.ts'
 
 type Command = ReturnType<typeof createProgram>
 
-export const REFERENCE_PAGE = new URL('../docs/command-reference.md', import.meta.url)
+export const REFERENCE_PAGE = new URL('../docs/reference/command-reference.md', import.meta.url)
 
 const INTRODUCTION = `# Command reference
 

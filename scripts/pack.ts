@@ -1,6 +1,6 @@
 /**
  * Builds the `askee` package as a tarball for `npm install -g`, and prints its path: the first argument, or a file in
- * dist. `ASKEE_RELEASE_ROOT` names the root of trust for updates (docs/updates.md). Without it, `askee update` asks
+ * dist. `ASKEE_RELEASE_ROOT` names the root of trust for updates (docs/operators/updates.md). Without it, `askee update` asks
  * for one.
  */
 import { spawnSync } from 'node:child_process'

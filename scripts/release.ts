@@ -1,5 +1,5 @@
 /**
- * The maintainers' release tool: manages signing keys and the repository that `askee update` reads (docs/updates.md).
+ * The maintainers' release tool: manages signing keys and the repository that `askee update` reads (docs/operators/updates.md).
  * `npm run release -- keys|passphrase|root|publish|sign …`
  */
 import { parseArgs } from 'node:util'

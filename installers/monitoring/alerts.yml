@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/behavior.md explains how to export the metrics.
+# Alert rules for Prometheus. docs/operators/behavior.md explains how to export the metrics.
 groups:
   - name: askee
     rules:

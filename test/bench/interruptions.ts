@@ -10,7 +10,7 @@ import { LongTask } from './long-task.ts'
 import { lostTime } from './lost-time.ts'
 import type { Log, Measure } from './measure.ts'
 
-/** FastTree's scale for one native CPU minute, on the machine of docs/measurements.md. */
+/** FastTree's scale for one native CPU minute, on the machine of docs/reference/measurements.md. */
 const SCALE_PER_MINUTE = 16
 const PAUSE_MS = 10_000
 /** CPU time before the first interruption: enough that losing it all fails the minimum for a clean stop. */

@@ -11,7 +11,7 @@ export interface Reference {
 
 /** One row of the table that `npm run bench` prints. `--json` prints these fields as they are. */
 export interface Measure {
-  /** Its number in docs/measurements.md. */
+  /** Its number in docs/reference/measurements.md. */
   readonly id: string
   readonly what: string
   readonly value: number

@@ -11,7 +11,7 @@ describe('the protocol test vectors', () => {
   })
 
   it('NET-6 come with documentation of every field of every message between requester and worker', () => {
-    const page = readFileSync(new URL('../../docs/protocol.md', import.meta.url), 'utf8')
+    const page = readFileSync(new URL('../../docs/reference/protocol.md', import.meta.url), 'utf8')
     const [, fields = ''] = page.split('### Fields of requests')
     const requests = {
       offer: messages.offerSchema,

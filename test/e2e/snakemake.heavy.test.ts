@@ -23,7 +23,7 @@ it.skipIf(reason !== null)(
     } catch (error) {
       return skip(`no Snakemake here: ${(error as Error).message}`)
     }
-    const page = readFileSync(join(ROOT, 'docs/programs.md'), 'utf8')
+    const page = readFileSync(join(ROOT, 'docs/researchers/programs.md'), 'utf8')
     const workflow = at('my-task')
     writeFileSync(join(workflow, 'Snakefile'), /```python\n(names = .*?)```/s.exec(page)?.[1] ?? '')
     mkdirSync(join(workflow, 'data'))

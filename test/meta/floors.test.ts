@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { projectFiles } from '../../scripts/test-names.ts'
 
-/** The house of docs/architecture.md: a package imports only from floors below its own. */
+/** The house of docs/internals/architecture.md: a package imports only from floors below its own. */
 const FLOORS: Readonly<Record<string, number>> = {
   core: 0,
   keys: 1,

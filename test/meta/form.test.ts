@@ -47,7 +47,7 @@ describe('the form of the code', () => {
   it('has a README in every package and a floor in the architecture page', () => {
     const folders = new Set(packageSources.map((file) => file.split('/').slice(0, 2).join('/')))
     expect([...folders].filter((folder) => !existsSync(`${folder}/README.md`))).toEqual([])
-    const architecture = readFileSync('docs/architecture.md', 'utf8')
+    const architecture = readFileSync('docs/internals/architecture.md', 'utf8')
     expect([...folders].filter((folder) => !architecture.includes(`\`${folder.split('/')[1]}\``))).toEqual([])
   })
 

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { namedTests } from '../../scripts/test-names.ts'
 
-const page = readFileSync('docs/threat-model.md', 'utf8')
+const page = readFileSync('docs/security/threat-model.md', 'utf8')
 
 /** The body rows of the STRIDE tables, as cells: threat, mitigation, remaining risk, code, tests. */
 const threats = page
@@ -11,7 +11,7 @@ const threats = page
   .filter((line) => line.startsWith('| ') && !/^\| (Threat|---) /.test(line))
   .map((line) => line.split('|').slice(1, -1))
 
-describe('docs/threat-model.md', () => {
+describe('docs/security/threat-model.md', () => {
   it('names an existing package for every threat', () => {
     const exists = (name: string) => ['packages', 'apps', '.'].some((root) => existsSync(`${root}/${name}`))
     const broken = threats.filter(([, , , code = '']) => !(code.match(/[\w-]+/g)?.every(exists) ?? false))

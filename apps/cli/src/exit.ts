@@ -1,6 +1,6 @@
 import { AskeeError, errorCode } from '@askee/core'
 
-/** Exit codes of every command (docs/cli.md). */
+/** Exit codes of every command (docs/reference/cli.md). */
 export const EXIT = {
   ok: 0,
   failure: 1,

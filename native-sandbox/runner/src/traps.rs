@@ -1,4 +1,4 @@
-//! Maps wasmtime's traps to the trap codes of docs/determinism.md.
+//! Maps wasmtime's traps to the trap codes of docs/reference/determinism.md.
 
 use crate::host::HostTrap;
 use wasmtime::{Trap, WasmBacktrace};

@@ -1,4 +1,4 @@
-//! Traps of wasmtime by the names of docs/determinism.md.
+//! Traps of wasmtime by the names of docs/reference/determinism.md.
 
 use askee_native_tests::{FAULT, Limits, module, outcome_of, result, run};
 

@@ -57,7 +57,7 @@ export interface CampaignSpec {
   readonly provisional?: number
   /**
    * A checker module that verifies each result on the requester's machine. One node computes each task, and a result
-   * that passes is final. Cannot be combined with `adaptive` or `diverse`. See docs/checkers.md.
+   * that passes is final. Cannot be combined with `adaptive` or `diverse`. See docs/researchers/checkers.md.
    */
   readonly check?: Uint8Array
   /**

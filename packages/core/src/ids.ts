@@ -14,7 +14,7 @@ export type CampaignId = Brand<string, 'CampaignId'>
 export type TaskId = Brand<string, 'TaskId'>
 /** Identifies the assignment of one task replica to one node: 128 random bits in hexadecimal. */
 export type LeaseId = Brand<string, 'LeaseId'>
-/** Unit of work done by instrumented WebAssembly; see docs/determinism.md. */
+/** Unit of work done by instrumented WebAssembly; see docs/reference/determinism.md. */
 export type Fuel = Brand<bigint, 'Fuel'>
 /** A span of time in milliseconds. */
 export type Milliseconds = number

@@ -22,7 +22,7 @@ import { createSandboxedV8Executor } from './v8/executor.ts'
  */
 export type ExecutorPolicy = 'best' | 'native' | 'v8' | 'portable'
 
-/** Environment variable with the absolute path of the parent cgroup (v2) for tasks. See docs/containment.md. */
+/** Environment variable with the absolute path of the parent cgroup (v2) for tasks. See docs/security/containment.md. */
 const CGROUP_VARIABLE = 'ASKEE_CGROUP'
 
 export interface ChooseExecutorInit {

@@ -12,7 +12,7 @@ export type ContainmentTier = 'contained' | 'process'
 
 /** One containment layer and whether it was verified to be active. */
 export interface LayerReport {
-  /** The layer's name in docs/containment.md. */
+  /** The layer's name in docs/security/containment.md. */
   readonly name: string
   readonly state: 'enforced' | 'missing'
   /** Why it is missing, or to what degree it is enforced; may be empty. */
@@ -25,7 +25,7 @@ export interface EngineDescription {
   readonly engine: 'v8' | 'wasmtime'
   readonly engineVersion: string
   readonly tier: ContainmentTier
-  /** Active containment layers, named as in docs/containment.md. */
+  /** Active containment layers, named as in docs/security/containment.md. */
   readonly layers: readonly string[]
   /** All layers that this executor knows, including the missing ones. */
   readonly report?: readonly LayerReport[]

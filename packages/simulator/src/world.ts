@@ -6,7 +6,7 @@ import type { SeededRandom } from './random.ts'
 /** The index of a node. A requester's index follows those of its volunteers. */
 export type NodeIndex = number
 
-/** The requests of docs/protocol.md, without signatures and encodings. */
+/** The requests of docs/reference/protocol.md, without signatures and encodings. */
 export type Message =
   /** A volunteer came online and connected to its requester. */
   | { readonly type: 'hello' }

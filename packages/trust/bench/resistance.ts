@@ -1,4 +1,4 @@
-/** Prints the table of attacks in docs/trust.md (TRU-5). Run `node packages/trust/bench/resistance.ts`. */
+/** Prints the table of attacks in docs/researchers/trust.md (TRU-5). Run `node packages/trust/bench/resistance.ts`. */
 import { seededRandom } from '@askee/core/testing'
 import { ATTACKS, type Attack, type CampaignModel, type CampaignOutcome, modelCampaign } from './campaign.ts'
 

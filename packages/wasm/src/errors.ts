@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 
-/** Why a module is refused. The meaning of each code is a table in docs/determinism.md. */
+/** Why a module is refused. The meaning of each code is a table in docs/reference/determinism.md. */
 export const WASM_ERROR_CODES = [
   'wasm/malformed',
   'wasm/invalid',

@@ -1,6 +1,6 @@
 /**
  * Deterministic WebAssembly: admission checks, and the instrumentation pass that makes every engine give the same
- * output, trap and fuel. Nothing here runs a module. The specification is docs/determinism.md.
+ * output, trap and fuel. Nothing here runs a module. The specification is docs/reference/determinism.md.
  */
 export * from './constants.ts'
 export * from './deprecated.ts'

@@ -45,7 +45,7 @@ export function check(bytes: Uint8Array, options: PassOptions = {}): Admission {
 }
 
 /**
- * Adds fuel metering, a stack limit and NaN canonicalization to a module, as specified in docs/determinism.md. The
+ * Adds fuel metering, a stack limit and NaN canonicalization to a module, as specified in docs/reference/determinism.md. The
  * output is deterministic and at most `LIMITS.instrumentedBytes` long.
  *
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset

@@ -42,7 +42,7 @@ interface Line {
 
 type Flag = '--v8' | '--no-seccomp' | '--no-seal' | '--no-containment'
 
-/** Executable memory and the clock, which V8 needs. docs/containment.md lists these as gaps. */
+/** Executable memory and the clock, which V8 needs. docs/security/containment.md lists these as gaps. */
 const ALLOWED_FOR_V8: readonly number[] = [29, 30]
 
 /** Names of all attempts, such as `19-read`. */

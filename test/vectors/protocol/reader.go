@@ -1,4 +1,4 @@
-// Reads vectors.json with what docs/protocol.md says and Go's standard library: no code of Askee. Run: go run reader.go vectors.json
+// Reads vectors.json with what docs/reference/protocol.md says and Go's standard library: no code of Askee. Run: go run reader.go vectors.json
 package main
 
 import (

@@ -78,7 +78,7 @@ export function agentCommand(): Command {
     .addOption(
       new Option(
         '--behavior <policy>',
-        "detect impostors that have a partner node's keys but behave differently: watch reports them, enforce also ends their conversations (docs/behavior.md)",
+        "detect impostors that have a partner node's keys but behave differently: watch reports them, enforce also ends their conversations (docs/operators/behavior.md)",
       )
         .choices(['watch', 'enforce', 'off'])
         .default('watch'),
@@ -89,7 +89,7 @@ export function agentCommand(): Command {
     )
     .option(
       '--fleet-code-file <path>',
-      'file with a fleet code; the agent joins that fleet without asking (docs/operators.md)',
+      'file with a fleet code; the agent joins that fleet without asking (docs/operators/operators.md)',
     )
     .addOption(
       new Option('--log-level <level>', 'lowest level logged (default: info, or warn on a terminal)').choices(

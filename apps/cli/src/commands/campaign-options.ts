@@ -44,12 +44,12 @@ export function campaignOptions(command: Command, defaults: 'fixed' | 'invitatio
     .addOption(assuranceOption())
     .option(
       '--check <module>',
-      'your own checker: this computer runs it on each answer, and one volunteer computes each task (docs/checkers.md)',
+      'your own checker: this computer runs it on each answer, and one volunteer computes each task (docs/researchers/checkers.md)',
     )
     .addOption(
       new Option(
         '--prove <what>',
-        'one volunteer computes each task and proves that it knows the answer, without showing it: factors of a number. A proof takes a few minutes (docs/checkers.md#proofs)',
+        'one volunteer computes each task and proves that it knows the answer, without showing it: factors of a number. A proof takes a few minutes (docs/researchers/checkers.md#proofs)',
       )
         .choices(['factors'])
         .conflicts('check'),
@@ -62,13 +62,13 @@ export function campaignOptions(command: Command, defaults: 'fixed' | 'invitatio
     )
     .option(
       '--min-reputation <number>',
-      'send work only to computers with at least this reputation, 0 to 1; above 0 newcomers get none (docs/trust.md)',
+      'send work only to computers with at least this reputation, 0 to 1; above 0 newcomers get none (docs/researchers/trust.md)',
       decimal(0, 1),
       0,
     )
     .option(
       '--attested',
-      'use only computers that attest that they sandbox tasks and run this version of Askee or a newer one (docs/protocol.md)',
+      'use only computers that attest that they sandbox tasks and run this version of Askee or a newer one (docs/reference/protocol.md)',
     )
     .addOption(defaults === 'fixed' ? deadline.default(60) : deadline)
     .option('--data <directory>', 'data directory of the agent')

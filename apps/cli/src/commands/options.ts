@@ -91,7 +91,7 @@ export function toleratedOption(): Option {
 export function enginesOption(): Option {
   return new Option(
     '--engines <policy>',
-    'diverse: every result must come from nodes with at least two engines (docs/protocol.md)',
+    'diverse: every result must come from nodes with at least two engines (docs/reference/protocol.md)',
   )
     .choices(['any', 'diverse'] satisfies EnginePolicy[])
     .default('any')
@@ -101,7 +101,7 @@ export function enginesOption(): Option {
 export function assuranceOption(): Option {
   return new Option(
     '--assurance <kind>',
-    'strict: 2f+1 volunteers compute each task; adaptive: f+1, or one that has proved right so far (docs/protocol.md)',
+    'strict: 2f+1 volunteers compute each task; adaptive: f+1, or one that has proved right so far (docs/reference/protocol.md)',
   )
     .choices(['strict', 'adaptive'] satisfies Assurance[])
     .default('strict')

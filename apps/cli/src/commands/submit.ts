@@ -38,7 +38,7 @@ export function submitCommand(): Command {
     .description('send a campaign: several volunteers run the module on each input')
     .argument(
       '<module>',
-      'WebAssembly module: a program for WASI preview 1, or a task as docs/determinism.md says',
+      'WebAssembly module: a program for WASI preview 1, or a task as docs/reference/determinism.md says',
     )
     .option(
       '--input <file...>',

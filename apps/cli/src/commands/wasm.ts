@@ -33,7 +33,7 @@ async function prepared(
 /** `askee wasm`: admission and instrumentation, as a node does them before it runs a module. */
 export function wasmCommand(): Command {
   const wasm = new Command('wasm').description(
-    'check and instrument WebAssembly modules (docs/determinism.md)',
+    'check and instrument WebAssembly modules (docs/reference/determinism.md)',
   )
   wasm
     .command('check <file>')

@@ -41,7 +41,7 @@ export interface SandboxedEngine {
   /** Name of the executor. */
   readonly name: string
   readonly engine: EngineDescription['engine']
-  /** The engine's own containment layers, named as in docs/containment.md. The warden's layers follow them. */
+  /** The engine's own containment layers, named as in docs/security/containment.md. The warden's layers follow them. */
   readonly layers: readonly string[]
   readonly overheadBytes: number
   /** Returns the engine's POLICY lines. Called once at start-up. */

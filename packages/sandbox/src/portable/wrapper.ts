@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 
 /**
- * A command prefix that applies Linux restrictions to the runner, with the layers (docs/containment.md) that it adds.
+ * A command prefix that applies Linux restrictions to the runner, with the layers (docs/security/containment.md) that it adds.
  */
 export interface Wrapper {
   readonly command: readonly string[]

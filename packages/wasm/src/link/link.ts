@@ -31,7 +31,7 @@ export interface LinkPlan {
   readonly maxPages: number
   /**
    * The library's exported i32 global that is given `maxPages`. The module then exports `memory_guard_<maxPages>`, a promise to trap
-   * when it is refused memory below that (docs/protocol.md, "Long campaigns").
+   * when it is refused memory below that (docs/reference/protocol.md, "Long campaigns").
    */
   readonly guard?: string
 }

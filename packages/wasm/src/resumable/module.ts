@@ -29,7 +29,7 @@ const HELPER = { pushFrame: 0, popFrame: 1, dispatch: 2, step: 3, count: 4 } as 
 
 /**
  * Converts a task with `run` into a metered task with `step`. Each step runs one slice of fuel and then unwinds the call stack into
- * state that an executor can read. docs/checkpoints.md describes the design.
+ * state that an executor can read. docs/internals/checkpoints.md describes the design.
  * @throws AskeeError `wasm/*` when the module is invalid, or cannot be converted within the limits
  */
 export function resumableModule(module: Module, admission: Admission, sliceFuel: number): Uint8Array {

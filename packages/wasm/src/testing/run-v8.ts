@@ -30,7 +30,7 @@ export interface RunResult {
 }
 
 /**
- * Runs a module, instrumented or not, in this process by the rules of docs/determinism.md. There is no sandbox, so use
+ * Runs a module, instrumented or not, in this process by the rules of docs/reference/determinism.md. There is no sandbox, so use
  * it only for trusted modules in tests.
  *
  * @throws Error if the engine itself fails, for example by exhausting the native stack

@@ -2,7 +2,7 @@
 const BY_WASMTIME =
   'not possible with V8; wasmtime has this layer: npm run build:native in the checkout builds it'
 
-/** Remedies for missing containment layers, by prefix of the layer's name. The terms are those of docs/containment.md. */
+/** Remedies for missing containment layers, by prefix of the layer's name. The terms are those of docs/security/containment.md. */
 const REMEDIES: readonly (readonly [string, string])[] = [
   [
     'kernel isolation',
@@ -10,7 +10,7 @@ const REMEDIES: readonly (readonly [string, string])[] = [
   ],
   [
     'cgroup-idle',
-    'give tasks a cgroup that is a sibling of your programs\' cgroup and does not contain the agent, and name it in ASKEE_CGROUP (docs/containment.md, "The foreground wins")',
+    'give tasks a cgroup that is a sibling of your programs\' cgroup and does not contain the agent, and name it in ASKEE_CGROUP (docs/security/containment.md, "The foreground wins")',
   ],
   ['cgroup-io', 'nothing to do: a task has no files, so it needs no disk limit'],
   [
@@ -40,5 +40,5 @@ export function remedyFor(layer: string): string {
   const known = REMEDIES.find(([start]) => layer.startsWith(start))
   if (known !== undefined) return known[1]
   if (NAMESPACES.test(layer)) return 'it comes with user namespaces: allow unprivileged ones'
-  return 'see docs/containment.md'
+  return 'see docs/security/containment.md'
 }

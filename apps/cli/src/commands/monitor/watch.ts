@@ -8,7 +8,10 @@ export function watchCommand(): Command {
     .description(
       'read a folder of telemetry as it grows, and say which source behaves oddly, since when and why',
     )
-    .argument('<folder>', 'folder with .json and .jsonl files; subfolders are read too (docs/behavior.md)')
+    .argument(
+      '<folder>',
+      'folder with .json and .jsonl files; subfolders are read too (docs/operators/behavior.md)',
+    )
     .option('--once', 'read what is new, report every source, and exit')
     .option('--state <file>', 'file for the baselines and read positions (default: a file for each folder)')
     .option(
