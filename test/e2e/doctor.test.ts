@@ -80,7 +80,7 @@ describe('askee doctor', () => {
       /^executor {4}portable: v8 \d/m,
       /^tier {8}process$/m,
       /^engines {5}no wasmtime: ASKEE_NATIVE_DIR is/m,
-      /^ {12}v8 \d.*, process: askee agent --executor v8$/m,
+      /^ {12}v8 \d.*, process: askee agent --data \S+ --executor v8$/m,
       /^why {9}native containment is missing/m,
       /^agent {7}not running$/m,
       /^✗ .*kernel isolation/m,

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { encode, systemTimers } from '@askee/core'
+import { digestOf, encode, systemTimers } from '@askee/core'
 import { decorate } from '@askee/core/testing'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -207,12 +207,15 @@ describe('campaign cancellation over the mesh', () => {
   })
 
   it('CMP-4 discards a checkpoint that was in transit when the campaign was cancelled', async () => {
+    const checkpoint = Uint8Array.of(1, 2)
     const [asked, resumeSavedTasks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const requester = await cluster.requester(':memory:', {}, (mesh) =>
       decorate(mesh, {
         getBlock: async (digest, options) => {
           asked.resolve()
           await resumeSavedTasks.promise
+          // The nodes of the cluster share one store, so the block appears there only now.
+          await cluster.blocks.put(checkpoint)
           return mesh.getBlock(digest, options)
         },
       }),
@@ -222,7 +225,7 @@ describe('campaign cancellation over the mesh', () => {
     const id = await requester.submit({ ...spec, resources: { ...spec.resources, wallTime: 400_000 } })
     await expect.poll(() => worker.status().leases).toHaveLength(1)
     const lease = worker.status().leases[0]?.lease
-    const saved = { checkpoint: await cluster.blocks.put(Uint8Array.of(1, 2)), bytes: 2, spent: 1 }
+    const saved = { checkpoint: digestOf(checkpoint), bytes: 2, spent: 1 }
     const body = encode({ v: 1, campaign: id, lease, saved })
     await mesh.request(requester.mesh.self, PROTOCOLS.checkpoint, body)
     await asked.promise
