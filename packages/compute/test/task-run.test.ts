@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { type Digest, digestOf, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { decorate, seededRandom, VirtualTime } from '@askee/core/testing'
 import type { Execution, ExecutionOutcome, Executor } from '@askee/sandbox'
@@ -132,6 +134,29 @@ describe('a task run', () => {
       expect(executor.starts).toEqual(starts)
     },
   )
+
+  it('WSM-7 does not keep a checkpoint in memory while the task continues from it', async () => {
+    setFlagsFromString('--expose-gc')
+    const collectGarbage = runInNewContext('gc')
+    const resumed = Promise.withResolvers<WeakRef<Uint8Array>>()
+    const execute = async ({ resumeFrom }: { resumeFrom?: Uint8Array }) => {
+      if (resumeFrom !== undefined) resumed.resolve(new WeakRef(resumeFrom))
+      const outcome = resumeFrom
+        ? new Promise(() => {})
+        : Promise.resolve({ kind: 'checkpointed', checkpoint: new Uint8Array(64), fuel: 1n })
+      return { outcome, usage: async () => ({ cpuTime: 1 }) }
+    }
+    const time = new VirtualTime()
+    const { ended } = start({ execute } as never, time)
+    const checkpoint = await resumed.promise
+    const isCollected = (): boolean => {
+      collectGarbage()
+      return checkpoint.deref() === undefined
+    }
+    await expect.poll(isCollected, { timeout: 10_000 }).toBe(true)
+    // The run is still reachable through its timers, so only the checkpoint was collected.
+    expect(await Promise.race([ended, time.advance(1).then(() => 'running')])).toBe('running')
+  })
 
   it('CON-2 keeps counting its own CPU time after resuming from a newer agreed checkpoint', async () => {
     const executor = new SteppingExecutor(5)

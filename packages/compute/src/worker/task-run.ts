@@ -61,6 +61,15 @@ const SUSPEND_CPU_TIME: Milliseconds = 1000
 const SUSPEND_CPU_TIME_PER_GIB: Milliseconds = 2000
 const SUSPEND_POLL_PERIOD: Milliseconds = 100
 
+interface Segment {
+  readonly execution: Execution
+  /** CPU time that the task used before it, and after which it is saved. */
+  readonly before: Milliseconds
+  readonly period: Milliseconds
+  /** The volunteer's limits when it started. */
+  readonly limits: ReturnType<GatedWork['limitsOf']>
+}
+
 /** Runs the task of one lease to its end: resumes it from the best checkpoint, saves it regularly, and reports its progress. */
 export class TaskRun {
   readonly #components: TaskRunComponents
@@ -84,30 +93,45 @@ export class TaskRun {
    */
   async run(onStart: () => void): Promise<ProcessOutcome & { readonly isResumed: boolean }> {
     const { saved, exchange } = this.#components
-    const { permit, lease, data } = this.#task
-    const { signal } = data.abort
+    const { lease } = this.#task
+    // A suspended async function keeps its dead variables alive, and a checkpoint can take gigabytes. So those that hold one are
+    // confined to methods that return before the task runs.
     try {
-      this.#progress = await this.#load()
+      await this.#load().then((snapshot) => {
+        this.#progress = snapshot
+      })
       saved.attach(lease)
       for (;;) {
-        signal.throwIfAborted()
-        const { outcome, spent } = await this.#runSegment(onStart)
-        if (outcome.kind === 'checkpointed') await this.#save(outcome, spent)
-        else if (outcome.kind === 'fault' && outcome.code === 'fault/bad-checkpoint' && this.#progress) {
-          // The checkpoint is damaged, or was made by another version of the determinism pass.
-          saved.forget(lease)
-          this.#progress = undefined
-        } else {
-          const { cpuTime, fuel } = this.#position(spent)
-          const report = { lease: lease.id, cpuTime, fuel, checkpoint: null }
-          if (cpuTime >= MIN_REPORTED) await exchange.report(permit, report, signal)
-          if (outcome.kind === 'fault') this.#assertWithinOwnLimits(outcome.code)
-          return { outcome, spent, isResumed: (this.#progress?.inherited ?? null) !== null }
-        }
+        const ended = await this.#advance(onStart)
+        if (ended !== undefined) return { ...ended, isResumed: (this.#progress?.inherited ?? null) !== null }
       }
     } finally {
       exchange.withdraw(lease.id)
     }
+  }
+
+  /** Runs one segment and handles its end. @returns undefined if the task continues */
+  async #advance(onStart: () => void): Promise<ProcessOutcome | undefined> {
+    const { saved, exchange } = this.#components
+    const { permit, lease, data } = this.#task
+    const { signal } = data.abort
+    signal.throwIfAborted()
+    const { outcome, spent } = await this.#runSegment(onStart)
+    if (outcome.kind === 'checkpointed') {
+      await this.#save(outcome, spent)
+      return undefined
+    }
+    if (outcome.kind === 'fault' && outcome.code === 'fault/bad-checkpoint' && this.#progress) {
+      // The checkpoint is damaged, or was made by another version of the determinism pass.
+      saved.forget(lease)
+      this.#progress = undefined
+      return undefined
+    }
+    const { cpuTime, fuel } = this.#position(spent)
+    const report = { lease: lease.id, cpuTime, fuel, checkpoint: null }
+    if (cpuTime >= MIN_REPORTED) await exchange.report(permit, report, signal)
+    if (outcome.kind === 'fault') this.#assertWithinOwnLimits(outcome.code)
+    return { outcome, spent }
   }
 
   /** The local checkpoint or the requester's, whichever is further. */
@@ -131,10 +155,10 @@ export class TaskRun {
     return { ...downloaded, spent, inherited: Math.max(0, remote.cpuTime - spent) }
   }
 
-  /** Runs one process of the task, until the task ends or the next checkpoint is due. */
-  async #runSegment(onStart: () => void): Promise<ProcessOutcome> {
-    const { gated, clock, timers, exchange, progressPeriod, checkpointPeriod } = this.#components
-    const { permit, lease, data } = this.#task
+  /** Starts a process from the newest checkpoint, and releases that checkpoint's bytes. */
+  async #startSegment(): Promise<Segment> {
+    const { gated, clock } = this.#components
+    const { permit, data } = this.#task
     const from = this.#progress
     const before = from?.spent ?? 0
     const limits = gated.limitsOf(permit)
@@ -151,9 +175,16 @@ export class TaskRun {
         this.#fuel = fuel
       },
     })
-    // The executor has the bytes now; a second reference would keep up to gigabytes alive.
     if (from !== undefined) this.#progress = { ...from, checkpoint: new Uint8Array() }
     data.ends = clock.now() + left
+    return { execution, before, limits, period }
+  }
+
+  /** Runs one process of the task, until the task ends or the next checkpoint is due. */
+  async #runSegment(onStart: () => void): Promise<ProcessOutcome> {
+    const { gated, clock, timers, exchange, progressPeriod, checkpointPeriod } = this.#components
+    const { permit, lease, data } = this.#task
+    const { execution, before, limits, period } = await this.#startSegment()
     onStart()
     const poll = async (): Promise<void> => {
       const { cpuTime, peakMemoryBytes } = await execution.usage()
