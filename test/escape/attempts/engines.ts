@@ -160,15 +160,8 @@ async function hostShort({ portable }: Context): Promise<readonly Part[]> {
   })
   const limits = { memoryBytes: bytes, fuel: 1_000_000_000n as never }
   const full = await runNative(module, { limits, policy: 'memory-bytes 50331648' })
-  const small = createPortableExecutor(components, { overheadBytes: 0, spares: 0 })
-  await small.start()
-  const endless = { memoryBytes: bytes, fuel: 10_000_000_000_000n as never }
-  const v8 = formatOutcome(
-    await outcomeOf(small, await runTask('(loop $again (br $again))'), {
-      limits: { ...endless, memoryBytes: 4 * 65_536 },
-    }),
-  )
-  await small.stop()
+  const small = { ...limits, processBytes: 64 * 1024 * 1024 }
+  const v8 = formatOutcome(await outcomeOf(portable, module, { limits: small }))
   const enough = formatOutcome(await outcomeOf(portable, module, { limits }))
   return [
     {
