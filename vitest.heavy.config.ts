@@ -10,6 +10,9 @@ const ALONE = [
   'test/e2e/standby.heavy.test.ts',
 ]
 
+/** They test optional programs of others and take minutes, which CI does not have. `npm run test:heavy` runs them. */
+const NOT_IN_CI = ['test/e2e/proofs.heavy.test.ts', 'test/e2e/snakemake.heavy.test.ts']
+
 /**
  * Of those that run side by side the ones that take longest, in the order in which they begin: always one that waits, as closed laptops
  * do, beside two that compute. All others follow.
@@ -61,7 +64,7 @@ export default defineConfig({
           ...common,
           name: 'side by side',
           include: ['{packages,apps}/*/test/**/*.heavy.test.ts', 'test/**/*.heavy.test.ts'],
-          exclude: [...ALONE, '**/node_modules/**'],
+          exclude: [...ALONE, ...(process.env.CI === 'true' ? NOT_IN_CI : []), '**/node_modules/**'],
           maxWorkers: 3,
           sequence: { groupOrder: 0 },
         },
