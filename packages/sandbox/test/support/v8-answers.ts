@@ -4,6 +4,7 @@
  * `--raw` to leave the pass out (fuel is −1 then).
  */
 import { runInV8 } from '@askee/wasm/testing'
+import { readModuleShape } from '../../src/module-shape.ts'
 import { answerOf, generatedModule, generatedRequest } from './generated.ts'
 
 const first = Number(process.argv[2])
@@ -13,8 +14,8 @@ const isRaw = process.argv.includes('--raw')
 function answerTo(seed: number): string {
   const { module, input, limits } = generatedRequest(seed)
   const { fuel, outputBytes } = limits
-  const entry = seed % 2 === 0 ? 'run' : 'step'
   const ran = isRaw ? generatedModule(seed) : module
+  const { entry } = isRaw ? { entry: seed % 2 === 0 ? 'run' : 'step' } : readModuleShape(module)
   try {
     const result = runInV8(ran, { entry, input, fuel, outputBytes })
     return answerOf(ran, `${Buffer.from(result.output).toString('hex')} ${result.trap} ${result.fuel}`)
