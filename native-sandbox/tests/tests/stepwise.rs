@@ -63,6 +63,7 @@ fn portable(state: Option<&[u8]>, interrupt: Option<Duration>) -> Option<(u8, Ve
     if !node.exists() {
         return None;
     }
+    #[allow(clippy::zombie_processes, reason = "the loop below ends only by waiting for the child, or by a panic")]
     let mut child = Command::new(node)
         .arg(repository.join("packages/sandbox/child/main.cjs"))
         .stdin(Stdio::piped())
