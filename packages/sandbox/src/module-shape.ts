@@ -21,7 +21,13 @@ export interface ModuleShape {
 }
 
 const PAGE_BYTES = 65_536
-const HOST_FUNCTIONS: ReadonlySet<string> = new Set(['input_size', 'input_read', 'output_write', 'log'])
+const HOST_FUNCTIONS: ReadonlySet<string> = new Set([
+  'input_size',
+  'input_read',
+  'shared_read',
+  'output_write',
+  'log',
+])
 /** Upper bound, above that of any admitted module. */
 const MAX_STATE_WORDS = 65_536
 const I32 = 0x7f

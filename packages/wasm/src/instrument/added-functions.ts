@@ -14,6 +14,7 @@ const I64_TYPE = 0x7e
 /** Position of the length among the parameters of an imported function. */
 const LENGTH_PARAMETER: ReadonlyMap<string, number> = new Map([
   ['input_read', 2],
+  ['shared_read', 2],
   ['output_write', 1],
   ['log', 1],
 ])

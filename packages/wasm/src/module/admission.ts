@@ -1,6 +1,6 @@
 import { DEEP_STACK_EXPORT } from '../constants.ts'
 import { quoted, refuse } from '../errors.ts'
-import { I32, V128 } from '../opcodes/types.ts'
+import { I32, I64, V128 } from '../opcodes/types.ts'
 import {
   EXTERNAL_FUNCTION,
   EXTERNAL_MEMORY,
@@ -31,14 +31,19 @@ export const RESERVED_PREFIX = 'askee_'
 export const ABI_MODULE = 'askee'
 const PAGE_BYTES = 65_536
 
-/** Functions a task may import, with their parameters and results (all i32). */
-export const ABI_IMPORTS: ReadonlyMap<string, { readonly params: number; readonly results: number }> =
-  new Map([
-    ['input_size', { params: 0, results: 1 }],
-    ['input_read', { params: 3, results: 1 }],
-    ['output_write', { params: 2, results: 0 }],
-    ['log', { params: 2, results: 0 }],
-  ])
+interface Signature {
+  readonly params: readonly number[]
+  readonly results: readonly number[]
+}
+
+/** Functions that a task may import. */
+export const ABI_IMPORTS: ReadonlyMap<string, Signature> = new Map([
+  ['input_size', { params: [], results: [I32] }],
+  ['input_read', { params: [I32, I32, I32], results: [I32] }],
+  ['shared_read', { params: [I32, I64, I32], results: [I32] }],
+  ['output_write', { params: [I32, I32], results: [] }],
+  ['log', { params: [I32, I32], results: [] }],
+])
 
 /** Checks a decoded module against the interface `abi`. @throws AskeeError `wasm/*` */
 export function admit(module: Module, abi: Abi): Admission {
@@ -74,7 +79,7 @@ function admitImports(module: Module): string[] {
     const expected = from === ABI_MODULE ? ABI_IMPORTS.get(name) : undefined
     const type = module.types[typeIndex]
     const known = expected !== undefined && kind === EXTERNAL_FUNCTION && type !== undefined
-    if (!known || !isI32Only(type, expected.params, expected.results)) {
+    if (!known || !hasSignature(type, expected)) {
       refuse('wasm/unknown-import', offset, `import ${quoted(`${from}.${name}`)}`)
     }
     names.add(name)
@@ -82,13 +87,8 @@ function admitImports(module: Module): string[] {
   return [...names]
 }
 
-function isI32Only(type: FunctionType, params: number, results: number): boolean {
-  return (
-    type.params.length === params &&
-    type.results.length === results &&
-    type.params.every((param) => param === I32) &&
-    type.results.every((result) => result === I32)
-  )
+function hasSignature(type: FunctionType, { params, results }: Signature): boolean {
+  return type.params.join() === params.join() && type.results.join() === results.join()
 }
 
 function admitEntry(module: Module): 'run' | 'step' {
@@ -100,13 +100,17 @@ function admitEntry(module: Module): 'run' | 'step' {
   const found = run ?? step
   if (found === undefined)
     return refuse('wasm/missing-export', module.bytes.byteLength, 'neither run nor step')
-  admitEntryType(module, found, found === step ? 1 : 0)
+  admitEntryType(module, found, found === step ? [I32] : [])
   return found === step ? 'step' : 'run'
 }
 
-function admitEntryType(module: Module, found: ModuleExport, results: number): void {
+function admitEntryType(module: Module, found: ModuleExport, results: readonly number[]): void {
   const type = module.types[module.functions[found.index] ?? -1]
-  if (found.kind !== EXTERNAL_FUNCTION || type === undefined || !isI32Only(type, 0, results)) {
+  if (
+    found.kind !== EXTERNAL_FUNCTION ||
+    type === undefined ||
+    !hasSignature(type, { params: [], results })
+  ) {
     refuse('wasm/missing-export', found.offset, `export ${found.name} of the wrong type`)
   }
 }

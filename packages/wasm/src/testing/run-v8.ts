@@ -37,7 +37,13 @@ export interface RunResult {
  */
 export function runInV8(
   bytes: Uint8Array,
-  options: { entry?: string; input?: Uint8Array; fuel?: bigint; outputBytes?: number } = {},
+  options: {
+    entry?: string
+    input?: Uint8Array
+    shared?: Uint8Array
+    fuel?: bigint
+    outputBytes?: number
+  } = {},
 ): RunResult {
   const { entry = 'run', input = new Uint8Array(0), fuel = 10_000_000n, outputBytes = 65_536 } = options
   const module = new ENGINE.Module(bytes)
@@ -49,15 +55,16 @@ export function runInV8(
       throw new ENGINE.RuntimeError('memory access out of bounds')
     return all.subarray(at >>> 0, (at >>> 0) + (length >>> 0))
   }
+  const read = (source: Uint8Array, target: number, offset: number, length: number): number => {
+    const part = source.subarray(offset, offset + (length >>> 0))
+    span(target, length).set(part)
+    return part.byteLength
+  }
   const askee = {
     input_size: () => input.byteLength,
-    input_read(target: number, offset: number, length: number): number {
-      const part = input.subarray(Math.min(offset >>> 0, input.byteLength))
-      const place = span(target, length)
-      const count = Math.min(part.byteLength, place.byteLength)
-      place.set(part.subarray(0, count))
-      return count
-    },
+    input_read: (target: number, offset: number, length: number) => read(input, target, offset >>> 0, length),
+    shared_read: (target: number, offset: bigint, length: number) =>
+      read(options.shared ?? new Uint8Array(0), target, Number(BigInt.asUintN(64, offset)), length),
     output_write(at: number, length: number): void {
       const part = span(at, length)
       if (output.length + part.byteLength > outputBytes) throw new OutputTooLarge()
