@@ -1,0 +1,125 @@
+import { AskeeError, utf8 } from '@askee/core'
+import { isInnerPath } from './input.ts'
+
+/** A shared file. */
+export interface ImageFile {
+  /**
+   * Path with `/` separators. A relative path starts at the program's working directory. An absolute path, such as
+   * `/usr/local/lib/x.zip`, does not appear when the program lists that directory.
+   */
+  readonly path: string
+  /** Size in bytes. */
+  readonly size: number
+}
+
+/** Where everything lies in an image. Bytes that belong neither to the index nor to a file are zero. */
+export interface ImageLayout {
+  /** The first bytes of the image. */
+  readonly index: Uint8Array
+  /** The offset of each file, in the order in which the files were given. Offsets are not ascending. */
+  readonly offsets: number[]
+  /** Size of the whole image in bytes. */
+  readonly size: number
+}
+
+/** Files of at least this size are aligned. The padding then adds at most a quarter. */
+const LARGE_FILE_BYTES = 4 * 2 ** 20
+const ALIGNMENT = 2 ** 20
+
+/** The format of the index. Must match assembly/image.ts. */
+const MAGIC = 'AskeeIm1'
+const ENTRY_BYTES = 24
+const DIRECTORY = 3
+const FILE = 4
+const MAX_NAME_BYTES = 1024
+
+interface Entry {
+  readonly name: Uint8Array
+  /** Undefined for a file. */
+  readonly children: Map<string, Entry> | undefined
+  /** Position of a file in the caller's list. */
+  readonly position: number
+  hidden: boolean
+  /** A file's offset, or the number of a directory's first child. */
+  start: number
+  /** A file's size, or the number of a directory's children. */
+  size: number
+}
+
+/**
+ * Lays out shared files as one read-only byte range, which a program reads on demand. The layout does not depend on the
+ * order of `files`. Large files come last and start at multiples of 1 MiB, so their chunks are the same in every image.
+ *
+ * The index is: magic, entries, names. Entry 0 is the root. The children of a directory are consecutive entries, sorted
+ * by the bytes of their names for binary search. An entry is: name offset (u32), name length (u16), type (u8), hidden
+ * (u8), start (u64), size (u64), all little-endian.
+ *
+ * @throws AskeeError `wasi/input` for a path that is invalid, given twice, or both a file and a folder
+ */
+export function layoutImage(files: readonly ImageFile[]): ImageLayout {
+  const entries = [buildTree(files)]
+  for (const entry of entries) {
+    if (entry.children === undefined) continue
+    entry.start = entries.length
+    entry.size = entry.children.size
+    for (const child of [...entry.children.values()].sort((a, b) => Buffer.compare(a.name, b.name)))
+      entries.push(child)
+  }
+  const namesStart = MAGIC.length + entries.length * ENTRY_BYTES
+  const index = new Uint8Array(entries.reduce((sum, { name }) => sum + name.byteLength, namesStart))
+
+  const offsets = files.map(() => 0)
+  let size = index.byteLength
+  for (const large of [false, true]) {
+    for (const entry of entries) {
+      if (entry.children !== undefined || entry.size >= LARGE_FILE_BYTES !== large) continue
+      entry.start = large ? Math.ceil(size / ALIGNMENT) * ALIGNMENT : size
+      offsets[entry.position] = entry.start
+      size = entry.start + entry.size
+    }
+  }
+
+  const view = new DataView(index.buffer)
+  index.set(utf8(MAGIC))
+  let nameOffset = namesStart
+  entries.forEach((entry, number) => {
+    const at = MAGIC.length + number * ENTRY_BYTES
+    view.setUint32(at, nameOffset, true)
+    view.setUint16(at + 4, entry.name.byteLength, true)
+    view.setUint8(at + 6, entry.children === undefined ? FILE : DIRECTORY)
+    view.setUint8(at + 7, Number(entry.hidden))
+    view.setBigUint64(at + 8, BigInt(entry.start), true)
+    view.setBigUint64(at + 16, BigInt(entry.size), true)
+    index.set(entry.name, nameOffset)
+    nameOffset += entry.name.byteLength
+  })
+  return { index, offsets, size }
+}
+
+function buildTree(files: readonly ImageFile[]): Entry {
+  const root: Entry = { name: utf8(''), children: new Map(), position: 0, hidden: false, start: 0, size: 0 }
+  files.forEach(({ path, size }, position) => {
+    const refuse = (expected: string): never => {
+      throw new AskeeError('wasi/input', `expected ${expected}, received the shared file ${path}`)
+    }
+    const isAbsolute = path.startsWith('/')
+    const inner = isAbsolute ? path.slice(1) : path
+    if (!isInnerPath(inner)) refuse('a path without ".", ".." or a backslash')
+    if (!Number.isSafeInteger(size) || size < 0) refuse('a size in whole bytes')
+    const parts = inner.split('/')
+    let parent = root
+    parts.forEach((part, depth) => {
+      const isFile = depth === parts.length - 1
+      let entry = parent.children?.get(part)
+      if (entry === undefined) {
+        const children = isFile ? undefined : new Map()
+        entry = { name: utf8(part), children, position, hidden: depth === 0, start: 0, size }
+        if (entry.name.byteLength > MAX_NAME_BYTES) refuse(`names of at most ${MAX_NAME_BYTES} bytes`)
+        parent.children?.set(part, entry)
+      } else if (isFile || entry.children === undefined) refuse('each path to name one file or folder')
+      if (!isAbsolute) entry.hidden = false
+      parent = entry
+    })
+  })
+  return root
+}
