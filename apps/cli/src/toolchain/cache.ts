@@ -1,0 +1,68 @@
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+const LOCK_POLL_MS = 200
+
+/** The folder for downloaded tools and what is built from them. Deleting it is safe. `ASKEE_CACHE` overrides it. */
+export function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {
+  if (env.ASKEE_CACHE) return resolve(env.ASKEE_CACHE)
+  if (process.platform === 'darwin') return join(homedir(), 'Library', 'Caches', 'askee')
+  if (process.platform === 'win32')
+    return join(env.LOCALAPPDATA || join(homedir(), 'AppData', 'Local'), 'askee-cache')
+  return join(env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'askee')
+}
+
+/**
+ * Returns the cache's subfolder `name`. If it is missing, `fill` creates its content in a scratch folder that is then
+ * renamed, so an interrupted attempt never looks complete. Concurrent callers, as under `make -j`, wait for the first.
+ */
+export async function cached(name: string, fill: (folder: string) => Promise<void>): Promise<string> {
+  const folder = join(cacheFolder(), name)
+  const lock = `${folder}.lock`
+  while (!existsSync(folder)) {
+    await mkdir(cacheFolder(), { recursive: true })
+    if (!(await tryLock(lock))) {
+      await sleep(LOCK_POLL_MS)
+      continue
+    }
+    const scratch = await mkdtemp(`${folder}.partial-`)
+    try {
+      if (existsSync(folder)) break
+      await fill(scratch)
+      await rename(scratch, folder)
+    } catch (error) {
+      // The lock only saves work: another machine that shares the cache may have finished first.
+      if (!existsSync(folder)) throw error
+    } finally {
+      await rm(scratch, { recursive: true, force: true })
+      await rm(lock, { force: true })
+    }
+  }
+  return folder
+}
+
+/** Creates the lock file, or takes it over if the process that holds it has ended. */
+async function tryLock(path: string): Promise<boolean> {
+  try {
+    await writeFile(path, String(process.pid), { flag: 'wx' })
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+  }
+  // The holder may not have written its process id yet.
+  await sleep(LOCK_POLL_MS)
+  const holder = Number(await readFile(path, 'utf8').catch(() => ''))
+  if (!isRunning(holder)) await rm(path, { force: true })
+  return false
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return pid > 0 && process.kill(pid, 0)
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,62 @@
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { AskeeError } from '@askee/core'
+import { printNote } from '../terminal/output.ts'
+import { cached } from './cache.ts'
+
+/** A release of a Python package, pinned by the hashes of its wheels. */
+export interface PinnedWheel {
+  readonly name: string
+  readonly version: string
+  /** SHA-256 of each acceptable wheel, in hexadecimal. Packages with native code have one for each platform. */
+  readonly sha256: readonly string[]
+  /** What the user is told is being downloaded, such as `the C compiler (90 MB)`. */
+  readonly description: string
+}
+
+const PIP_COMMANDS = [
+  ['python3', '-m', 'pip'],
+  ['python', '-m', 'pip'],
+  ['py', '-m', 'pip'],
+  ['pip3'],
+  ['pip'],
+]
+
+/**
+ * Returns the folder with a wheel's unpacked files, and downloads it on first use. pip does the download, so the user's
+ * index, proxy and certificate settings apply, and its progress goes to standard error. No code of the wheel is run.
+ *
+ * @throws AskeeError `cli/download` if pip is missing, the download fails or the hash differs
+ */
+export function fetchWheel({ name, version, sha256, description }: PinnedWheel): Promise<string> {
+  return cached(`${name}-${version}`, async (folder) => {
+    const [command, ...pip] = PIP_COMMANDS.find(isInstalled) ?? []
+    if (command === undefined) {
+      const remedy = 'Install Python with pip (Debian, Ubuntu: sudo apt-get install python3-pip).'
+      throw new AskeeError('cli/download', `cannot download ${description}: pip is missing. ${remedy}`)
+    }
+    printNote(`Downloading ${description} with pip: ${name} ${version}. This happens only once.`)
+    const requirements = join(folder, 'requirements.txt')
+    await writeFile(
+      requirements,
+      `${name}==${version} ${sha256.map((hash) => `--hash=sha256:${hash}`).join(' ')}\n`,
+    )
+    const args = [
+      ...[...pip, 'install', '--require-hashes', '--requirement', requirements, '--target', folder],
+      ...['--only-binary', ':all:', '--no-deps', '--no-compile', '--ignore-requires-python'],
+    ]
+    // These settings concern installations into a Python environment, and would refuse `--target`.
+    const env = { ...process.env, PIP_USER: '0', PIP_REQUIRE_VIRTUALENV: '0', PIP_ROOT_USER_ACTION: 'ignore' }
+    const [code] = await once(spawn(command, args, { env, stdio: ['ignore', 2, 2] }), 'close')
+    if (code !== 0) {
+      const text = `cannot download ${description}: pip could not install ${name} ${version}, for the reason above`
+      throw new AskeeError('cli/download', text)
+    }
+  })
+}
+
+function isInstalled([command = '', ...args]: readonly string[]): boolean {
+  return spawnSync(command, [...args, '--version'], { stdio: 'ignore' }).status === 0
+}
