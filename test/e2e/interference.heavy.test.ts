@@ -1,8 +1,8 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import type { Condition } from '../../apps/cli/src/interference/conditions.ts'
-import type { MeasuredInterference } from '../../apps/cli/src/interference/measure.ts'
+import type { Condition } from '../../packages/scenarios/src/interference/conditions.ts'
+import type { MeasuredInterference } from '../../packages/scenarios/src/interference/measure.ts'
 import { ended, startAskee } from './askee.ts'
 import { until } from './mesh.ts'
 

@@ -40,8 +40,9 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
       'apps/agent/src/features/campaigns/routes.ts': 'what the owner hands in',
       'apps/cli/src/commands/send-campaign.ts': 'what the owner hands in',
       'apps/cli/src/simulate/campaigns.ts': 'what the simulation hands in',
-      'apps/cli/src/simulate/revoke/scenario.ts': 'what the simulation hands in',
-      'apps/cli/src/interference/stage.ts': 'the task of agents of its own, which it starts to measure',
+      'packages/scenarios/src/revoke/scenario.ts': 'what the simulation hands in',
+      'packages/scenarios/src/interference/testbed.ts':
+        'the task of agents of its own, which it starts to measure',
     },
   ],
 ]

@@ -3,6 +3,14 @@ import { describe, expect, it } from 'vitest'
 import { namedTests, projectFiles } from '../../scripts/test-names.ts'
 
 const MAX_LINES = 500
+/** The adapters of the ports, and code that times real processes or TLS connections. */
+const REAL_TIME = [
+  'packages/core/src/adapters/',
+  'packages/scenarios/src/foreground/',
+  'packages/scenarios/src/interference/',
+  'packages/scenarios/src/revoke/',
+  'packages/fleet/src/connection.ts',
+]
 
 const files = projectFiles().filter((file) => existsSync(file))
 const code = files.filter((file) => /\.(ts|tsx|rs|js|mjs)$/.test(file))
@@ -22,7 +30,7 @@ describe('the form of the code', () => {
     const forbidden =
       /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bMath\.random\b|\brandomBytes\b|\brandomInt\b|\brandomFill\w*\b|\bhrtime\b|\brandomUUID\b|\bgetRandomValues\b|\bset(?:Timeout|Interval|Immediate)\(|\bAbortSignal\.timeout\(|node:timers/
     const offenders = packageSources
-      .filter((file) => !file.startsWith('packages/core/src/adapters/'))
+      .filter((file) => !REAL_TIME.some((path) => file.startsWith(path)))
       .filter((file) => forbidden.test(withoutComments(file)))
     expect(offenders).toEqual([])
   })

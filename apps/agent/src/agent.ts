@@ -1,7 +1,17 @@
 import type { Requester, Worker } from '@askee/compute'
 import type { Mesh, NodeId, Startable } from '@askee/core'
 import { errorCode, fileError, startAll } from '@askee/core'
+import { type AgentPaths, agentPaths, assertCanReopen, type Closable, stateFile } from '@askee/data-directory'
 import { createDomains } from '@askee/discovery'
+import { createFleetMembership } from '@askee/fleet/membership'
+import { openPersonality } from '@askee/personality/node'
+import {
+  backUpSecrets,
+  type LeaderLease,
+  openBackupHosting,
+  openBackupService,
+  openLeaderLease,
+} from '@askee/recovery/node'
 import { createProofExchange, createReportExchange } from '@askee/trust'
 import { openAuditService } from './features/audit/service.ts'
 import { openMarkers } from './features/behavior/markers.ts'
@@ -9,7 +19,6 @@ import { isolateByTier } from './features/behavior/tiers.ts'
 import { createExecutors } from './features/compute/executors.ts'
 import { type AgentDecorators, createComputeService } from './features/compute/service.ts'
 import { openDomainWatch } from './features/domains/service.ts'
-import { createFleetMembership } from './features/fleet/membership.ts'
 import { createActivity, storedActivitySchema } from './features/governor/activity.ts'
 import { createGovernorService } from './features/governor/service.ts'
 import { openInvitations } from './features/invitations/service.ts'
@@ -18,21 +27,13 @@ import { openKeyUsageMonitor } from './features/keys/usage-monitor.ts'
 import { createBlockAccess } from './features/network/block-access.ts'
 import { createKnownPeers } from './features/network/known-peers.ts'
 import { createAgentMesh } from './features/network/mesh.ts'
-import { openPersonality } from './features/personality/service.ts'
-import { openBackupHosting } from './features/recovery/backup-hosting.ts'
-import { backUpSecrets } from './features/recovery/key-backup.ts'
-import { type LeaderLease, openLeaderLease } from './features/recovery/leader-lease.ts'
-import { openBackupService } from './features/recovery/service.ts'
 import { createTrustRouting, openTrust, PROOF_KINDS } from './features/trust/service.ts'
 import { openUpdateService } from './features/updates/service.ts'
 import { createControlServer, type StopRequest } from './http/server.ts'
-import { type Closable, openContext } from './runtime/context.ts'
+import { openContext } from './runtime/context.ts'
 import { lockDataDirectory, prepareDataDirectory } from './runtime/data-directory.ts'
-import { assertCanReopen } from './runtime/device-key.ts'
 import { type AgentEnvironment, systemEnvironment } from './runtime/environment.ts'
 import type { AgentInit } from './runtime/init.ts'
-import { type AgentPaths, agentPaths } from './runtime/paths.ts'
-import { stateFile } from './runtime/state-file.ts'
 import { openStores } from './runtime/stores.ts'
 import { VERSION } from './version.ts'
 
@@ -225,6 +226,8 @@ async function compose(
   })
   const membership = createFleetMembership(context, {
     ...stores,
+    version: VERSION,
+    codeFile: init.fleetCodeFile,
     mesh,
     invitations,
     executor,

@@ -2,7 +2,7 @@
 /** @deprecated Use {@link checkDataCompatibility}. */
 export { checkDataCompatibility as tryData } from './agent.ts'
 /** @deprecated Use {@link waitingForLeaseError}. */
-export { waitingForLeaseError as waiting } from './features/recovery/backup-state.ts'
+export { waitingForLeaseError as waiting } from '@askee/recovery/node'
 /** @deprecated Use {@link PreflightProblem}. */
 export type { PreflightProblem as Hindrance } from './runtime/preflight.ts'
 /** @deprecated Use {@link runPreflightChecks}. */

@@ -5,12 +5,11 @@ import { join } from 'node:path'
 import { AUDIT_MIGRATIONS } from '@askee/audit'
 import { createControlClient } from '@askee/client'
 import { silentLogger, systemRandom } from '@askee/core'
+import { agentPaths, openSecrets } from '@askee/data-directory'
 import { openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { type ControlServerParts, createControlServer } from '../src/http/server.ts'
 import { DEFAULT_INIT, startAgent } from '../src/index.ts'
-import { agentPaths } from '../src/runtime/paths.ts'
-import { openSecrets } from '../src/runtime/secrets.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-stop-'))
 afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))

@@ -1,4 +1,4 @@
-// Simulates the user's programs during `askee interference measure`: see src/foreground/main.ts.
+// Simulates the user's programs during `askee interference measure`.
 import { run } from './bundle.js'
 
-await run('apps/cli/src/foreground/main.ts')
+await run('packages/scenarios/src/foreground/main.ts')

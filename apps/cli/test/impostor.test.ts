@@ -1,7 +1,7 @@
 import { cases } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { formatImpostors } from '../src/simulate/impostor/report.ts'
-import { simulateImpostors } from '../src/simulate/impostor/scenario.ts'
+import { simulateImpostors } from '../../../packages/scenarios/src/impostor/scenario.ts'
+import { formatImpostors } from '../src/simulate/impostor-report.ts'
 
 describe('the impostor scenario', () => {
   it('BEH-4 BEH-5 detects every kind of impostor without false alarms for genuine partners', async () => {

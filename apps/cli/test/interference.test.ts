@@ -1,10 +1,10 @@
 import { seededRandom } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
+import { FOREGROUNDS, type Foreground } from '../../../packages/scenarios/src/foreground/workloads.ts'
+import { CONDITIONS, type Condition } from '../../../packages/scenarios/src/interference/conditions.ts'
+import { judgeInterference, type Round } from '../../../packages/scenarios/src/interference/report.ts'
+import { p99Slowdown, slowdown, verdictOf } from '../../../packages/scenarios/src/interference/statistics.ts'
 import { interferenceText } from '../src/commands/interference.ts'
-import { FOREGROUNDS, type Foreground } from '../src/foreground/workloads.ts'
-import { CONDITIONS, type Condition } from '../src/interference/conditions.ts'
-import { judgeInterference, type Round } from '../src/interference/report.ts'
-import { p99Slowdown, slowdown, verdictOf } from '../src/interference/statistics.ts'
 
 const ROUNDS = 20
 const random = seededRandom(7)

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import {
-  formatRevocations,
   judgeRevocations,
   quantiles,
   type RevocationRound,
-} from '../src/simulate/revoke/report.ts'
+} from '../../../packages/scenarios/src/revoke/report.ts'
+import { formatRevocations } from '../src/simulate/revocation-report.ts'
 
 const ROUND: RevocationRound = {
   worker: 'w',

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
+import { interruptedAfter } from '../../../packages/scenarios/src/revoke/report.ts'
 import { expandHelpCommand, wantsJson } from '../src/arguments.ts'
-import { interruptedAfter } from '../src/simulate/revoke/report.ts'
 import { withAgentNamed } from '../src/terminal/hints.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))

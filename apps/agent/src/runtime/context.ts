@@ -1,22 +1,12 @@
-import { createLogger, type Logger } from '@askee/core'
+import { createLogger } from '@askee/core'
+import type { AgentPaths } from '@askee/data-directory'
+import { type Closable, type NodeContext, openSecrets } from '@askee/data-directory'
 import type { AgentEnvironment } from './environment.ts'
 import type { AgentInit } from './init.ts'
-import type { AgentPaths } from './paths.ts'
-import { openSecrets, type Secrets } from './secrets.ts'
-
-/** A resource that is closed when the agent stops or fails to start. */
-export interface Closable {
-  close(): unknown
-}
 
 /** The configuration, keys and system ports that every feature receives. */
-export interface AgentContext extends AgentEnvironment {
+export interface AgentContext extends AgentEnvironment, NodeContext {
   readonly init: AgentInit
-  readonly paths: AgentPaths
-  readonly secrets: Secrets
-  readonly logger: Logger
-  /** The resources to close, in the order in which they were opened. */
-  readonly opened: Closable[]
 }
 
 /**

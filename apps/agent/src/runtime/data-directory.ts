@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs'
 import { chmod, mkdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError, errorCode, fileError } from '@askee/core'
+import { waitingForLeaseError } from '@askee/recovery/node'
 import { lockDirectory } from '@askee/store'
-import { waitingForLeaseError } from '../features/recovery/backup-state.ts'
 
 /**
  * Creates the data directory, or restricts an existing one to its owner. Anyone with write access could replace the socket or

@@ -1,5 +1,5 @@
+import type { DeviceKeyChoice } from '@askee/data-directory'
 import type { ExecutorPolicy } from '@askee/sandbox'
-import type { DeviceKeyChoice } from './device-key.ts'
 
 /** The configuration of an agent. */
 export interface AgentInit {

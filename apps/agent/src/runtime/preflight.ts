@@ -1,8 +1,8 @@
 import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { AskeeError, errorCode, fileError } from '@askee/core'
+import { agentPaths } from '@askee/data-directory'
 import { assertOwnedByUser, lockDataDirectory } from './data-directory.ts'
-import { agentPaths } from './paths.ts'
 
 /** With less free space, the growing databases and the programs of tasks soon fill the disk. */
 const MIN_FREE_BYTES = 100e6

@@ -13,11 +13,10 @@ import {
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { errorCode, systemRandom } from '@askee/core'
+import { agentPaths, keychainAccounts, openDeviceKey, readSecretFile } from '@askee/data-directory'
 import { lockDirectory } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { DEFAULT_INIT, startAgent } from '../../src/index.ts'
-import { keychainAccounts, openDeviceKey, readSecretFile } from '../../src/runtime/device-key.ts'
-import { agentPaths } from '../../src/runtime/paths.ts'
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'askee-agent-device-key-')))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -3,12 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CONSENT_MIGRATIONS } from '@askee/consent'
 import { errorCode, type Random, systemRandom } from '@askee/core'
+import { type AgentPaths, agentPaths, openSecrets } from '@askee/data-directory'
 import { openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
-import { acceptRestored } from '../../src/features/recovery/accept-restored.ts'
-import { backUpSecrets, restoreBackup } from '../../src/features/recovery/key-backup.ts'
-import { type AgentPaths, agentPaths } from '../../src/runtime/paths.ts'
-import { openSecrets } from '../../src/runtime/secrets.ts'
+import { acceptRestored } from '../../../../packages/recovery/src/node/accept-restored.ts'
+import { backUpSecrets, restoreBackup } from '../../../../packages/recovery/src/node/key-backup.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-older-keys-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -1,9 +1,8 @@
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
+import type { ConditionReport, MeasuredInterference, SlowdownRow } from '@askee/scenarios/interference'
 import { Command } from 'commander'
 import { EXIT, usageError } from '../exit.ts'
-import type { MeasuredInterference } from '../interference/measure.ts'
-import type { ConditionReport, SlowdownRow } from '../interference/report.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { executorOption } from './options.ts'
@@ -36,14 +35,15 @@ export function interferenceCommand(): Command {
 async function measure({ quick, json, executor }: MeasureOptions): Promise<void> {
   if (process.platform === 'win32')
     throw usageError('this command must suspend processes, which it cannot do on Windows')
-  const { measureInterference } = await import('../interference/measure.ts')
+  const { measureInterference } = await import('@askee/scenarios/interference')
+  const { launcher } = await import('../simulate/launcher.ts')
   const plan = quick === true ? QUICK : FULL
   const interrupted = new AbortController()
   const stop = (): void =>
     interrupted.abort(new AskeeError('interference/interrupted', 'interrupted; there is no verdict'))
   process.once('SIGINT', stop).once('SIGTERM', stop)
   printNote('Leave the computer alone meanwhile, and close busy programs.')
-  const report = await measureInterference({ ...plan, executor }, interrupted.signal, (round) =>
+  const report = await measureInterference(launcher, { ...plan, executor }, interrupted.signal, (round) =>
     printNote(`${round} of ${plan.rounds} rounds`),
   ).catch((error: unknown) => {
     // Ctrl-C also stops the agents, so any later error is reported as the interruption.

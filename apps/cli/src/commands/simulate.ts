@@ -192,10 +192,7 @@ async function runVirtual(given: SimulateOptions, command: Command): Promise<voi
 }
 
 async function runDay({ seed, json }: SimulateOptions): Promise<void> {
-  const [{ simulateDay }, { formatDay }] = await Promise.all([
-    import('../simulate/day/scenario.ts'),
-    import('../simulate/day/report.ts'),
-  ])
+  const { simulateDay, formatDay } = await import('@askee/scenarios/day')
   const report = simulateDay(seed)
   if (json === true) printJson(report)
   else printData(formatDay(report))
@@ -204,8 +201,8 @@ async function runDay({ seed, json }: SimulateOptions): Promise<void> {
 
 async function runImpostors({ seed, json }: SimulateOptions): Promise<void> {
   const [{ simulateImpostors }, { formatImpostors }] = await Promise.all([
-    import('../simulate/impostor/scenario.ts'),
-    import('../simulate/impostor/report.ts'),
+    import('@askee/scenarios/impostor'),
+    import('../simulate/impostor-report.ts'),
   ])
   const report = await simulateImpostors({ seed, trials: IMPOSTORS, messages: GENUINE_MESSAGES })
   if (json === true) printJson(report)
@@ -214,12 +211,13 @@ async function runImpostors({ seed, json }: SimulateOptions): Promise<void> {
 }
 
 async function runRevocations(given: SimulateOptions, signal: AbortSignal): Promise<void> {
-  const [{ simulateRevocations }, { formatRevocations }] = await Promise.all([
-    import('../simulate/revoke/scenario.ts'),
-    import('../simulate/revoke/report.ts'),
+  const [{ simulateRevocations }, { formatRevocations }, { launcher }] = await Promise.all([
+    import('@askee/scenarios/revoke'),
+    import('../simulate/revocation-report.ts'),
+    import('../simulate/launcher.ts'),
   ])
   const { nodes = DEFAULT_AGENTS, rounds = REVOCATIONS, seed, executor } = given
-  const report = await simulateRevocations({ nodes, rounds, seed, executor }, signal)
+  const report = await simulateRevocations(launcher, { nodes, rounds, seed, executor }, signal)
   if (given.json === true) printJson(report)
   else printData(formatRevocations(report))
   process.exitCode = report.passed ? EXIT.ok : EXIT.failure

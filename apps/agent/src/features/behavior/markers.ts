@@ -1,6 +1,6 @@
 import { createMarkers, type Markers, type MarkersComponents, partnersSchema } from '@askee/behavior'
+import { stateFile } from '@askee/data-directory'
 import type { AgentContext } from '../../runtime/context.ts'
-import { stateFile } from '../../runtime/state-file.ts'
 
 /** Opens the behavioral markers by which partners recognize each other. Returns null if they are turned off. */
 export function openMarkers(

@@ -1,12 +1,9 @@
-/** The operator's side of a fleet: its folder and its server. The machine's side is in `membership.ts`. */
-export { type FleetPolicy, readCode } from './documents.ts'
-export {
-  type FleetMachine,
-  initFleet,
-  makeCode,
-  moveFleet,
-  openFleet,
-  publishPolicy,
-  removeMachine,
-} from './folder.ts'
-export { type FleetService, serveFleet } from './server.ts'
+import { serveFleet as serve } from '@askee/fleet'
+import { sendProblem } from '../../http/errors.ts'
+
+export * from '@askee/fleet'
+
+/** Starts a fleet's server, which reports errors in the format of the control API. */
+export function serveFleet(init: Parameters<typeof serve>[0], logger: Parameters<typeof serve>[1]) {
+  return serve(init, logger, sendProblem)
+}

@@ -1,6 +1,6 @@
 import type { fleetRoutes } from '@askee/client'
+import type { FleetMembership } from '@askee/fleet/membership'
 import type { Handlers } from '../../http/register-routes.ts'
-import type { FleetMembership } from './membership.ts'
 
 export interface FleetRouteParts {
   readonly membership: FleetMembership

@@ -7,6 +7,7 @@ import {
   type NodeId,
   type Timestamp,
 } from '@askee/core'
+import { OWNER_ROOT } from '@askee/data-directory'
 import {
   type Identity,
   type IdentityRevocation,
@@ -49,8 +50,6 @@ export interface OwnerRoot {
   publish(document: Uint8Array): Promise<IdentityRevocation>
 }
 
-/** The key store name of the binding, which backups include. */
-export const OWNER_ROOT = 'owner-root'
 const MAX_BYTES = 4096
 const storedSchema = z.strictObject({
   v: z.literal(1),

@@ -1,10 +1,10 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { errorText } from '@askee/core'
+import { stateFile } from '@askee/data-directory'
 import { DEFAULT_RULES } from '@askee/governor/rules'
 import type { Signals } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
-import { stateFile } from '../../runtime/state-file.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 
 const HOUR: Milliseconds = 3_600_000

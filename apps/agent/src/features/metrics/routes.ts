@@ -1,10 +1,10 @@
 import type { Markers } from '@askee/behavior'
 import type { nodeRoutes } from '@askee/client'
+import type { PersonalityService } from '@askee/personality/node'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { BehaviorRouteParts } from '../behavior/routes.ts'
 import { backupSummary, type NodeRouteParts } from '../node/routes.ts'
 import type { PersonalityRouteParts } from '../personality/routes.ts'
-import type { PersonalityService } from '../personality/service.ts'
 
 export interface MetricsRouteParts extends NodeRouteParts, PersonalityRouteParts, BehaviorRouteParts {}
 

@@ -1,8 +1,8 @@
 import type { personalityRoutes } from '@askee/client'
 import type { NodeId } from '@askee/core'
 import { publicKeyFromNodeId } from '@askee/keys'
+import type { PersonalityService } from '@askee/personality/node'
 import type { Handlers } from '../../http/register-routes.ts'
-import type { PersonalityService } from './service.ts'
 
 export interface PersonalityRouteParts {
   readonly personality: PersonalityService

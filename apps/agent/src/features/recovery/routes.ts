@@ -1,7 +1,6 @@
 import type { RecoveryView, recoveryRoutes } from '@askee/client'
+import type { BackupHosting, BackupService } from '@askee/recovery/node'
 import type { Handlers } from '../../http/register-routes.ts'
-import type { BackupHosting } from './backup-hosting.ts'
-import type { BackupService } from './service.ts'
 
 export interface RecoveryRouteParts {
   readonly backups: BackupService

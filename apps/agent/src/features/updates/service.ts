@@ -3,9 +3,9 @@ import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type UpdateView, updateCheckSchema } from '@askee/client'
 import { errorText, type Milliseconds, type Startable } from '@askee/core'
+import { stateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
-import { stateFile } from '../../runtime/state-file.ts'
 
 const HOUR: Milliseconds = 3_600_000
 const DAY: Milliseconds = 24 * HOUR

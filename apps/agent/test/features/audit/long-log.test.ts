@@ -5,11 +5,10 @@ import { AUDIT_MIGRATIONS, createAuditLog } from '@askee/audit'
 import { type ControlClient, createControlClient } from '@askee/client'
 import { textDigest } from '@askee/consent'
 import { systemClock, systemRandom, systemTimers } from '@askee/core'
+import { agentPaths, openSecrets } from '@askee/data-directory'
 import { createVault, openDatabase } from '@askee/store'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
-import { agentPaths } from '../../../src/runtime/paths.ts'
-import { openSecrets } from '../../../src/runtime/secrets.ts'
 
 /** Enough entries that reading them all takes several hundred event loop turns. */
 const ENTRIES = 1_000

@@ -5,11 +5,10 @@ import { AUDIT_MIGRATIONS, createAuditLog, leafHash, verifyInclusion } from '@as
 import { CONSENT_MIGRATIONS, createConsentRegistry } from '@askee/consent'
 import { grantForTest, TEST_TERMS } from '@askee/consent/testing'
 import { silentLogger, systemClock, systemRandom, systemTimers, toHex } from '@askee/core'
+import { agentPaths, openSecrets } from '@askee/data-directory'
 import { createIdentity } from '@askee/keys'
 import { createVault, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
-import { agentPaths } from '../../../src/runtime/paths.ts'
-import { openSecrets } from '../../../src/runtime/secrets.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-history-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

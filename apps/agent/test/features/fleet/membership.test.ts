@@ -7,17 +7,17 @@ import { silentLogger, systemRandom, toHex } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
-import { askeeAgain } from '../../../../../test/e2e/askee.ts'
-import { termsOf } from '../../../src/features/consents/terms.ts'
-import { readCode, writeCode } from '../../../src/features/fleet/documents.ts'
+import { readCode, writeCode } from '../../../../../packages/fleet/src/documents.ts'
 import {
   initFleet,
   makeCode,
   moveFleet,
   publishPolicy,
   removeMachine,
-} from '../../../src/features/fleet/folder.ts'
-import { type FleetService, serveFleet } from '../../../src/features/fleet/server.ts'
+} from '../../../../../packages/fleet/src/folder.ts'
+import { askeeAgain } from '../../../../../test/e2e/askee.ts'
+import { termsOf } from '../../../src/features/consents/terms.ts'
+import { type FleetService, serveFleet } from '../../../src/features/fleet/index.ts'
 import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-membership-'))

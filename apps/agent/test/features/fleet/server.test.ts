@@ -7,22 +7,22 @@ import { silentLogger, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { requestCertificate } from '@askee/keys/authority'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { callFleetServer } from '../../../src/features/fleet/connection.ts'
+import { callFleetServer } from '../../../../../packages/fleet/src/connection.ts'
 import {
   answerSchema,
   certificateSchema,
   readCode,
   readPolicy,
   signPolicy,
-} from '../../../src/features/fleet/documents.ts'
+} from '../../../../../packages/fleet/src/documents.ts'
 import {
   initFleet,
   makeCode,
   openFleet,
   publishPolicy,
   removeMachine,
-} from '../../../src/features/fleet/folder.ts'
-import { type FleetService, serveFleet } from '../../../src/features/fleet/server.ts'
+} from '../../../../../packages/fleet/src/folder.ts'
+import { type FleetService, serveFleet } from '../../../src/features/fleet/index.ts'
 
 const report = { host: 'lab-1', version: '0.1.0', state: 'waiting', reason: null, problems: [], policy: 0 }
 

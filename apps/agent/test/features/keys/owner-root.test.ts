@@ -2,12 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type AuditEvent, errorCode, systemClock, systemRandom } from '@askee/core'
+import { agentPaths, openSecrets, type Secrets } from '@askee/data-directory'
 import { certifyNode, createIdentity, type Identity, signAdoption, verifyAdoption } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
+import { backUpSecrets, restoreBackup } from '../../../../../packages/recovery/src/node/key-backup.ts'
 import { openOwnerRoot } from '../../../src/features/keys/owner-root.ts'
-import { backUpSecrets, restoreBackup } from '../../../src/features/recovery/key-backup.ts'
-import { agentPaths } from '../../../src/runtime/paths.ts'
-import { openSecrets, type Secrets } from '../../../src/runtime/secrets.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-owner-root-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -11,12 +11,14 @@ import {
 } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { errorCode, systemClock, systemRandom, systemTimers } from '@askee/core'
+import { type AgentPaths, agentPaths, openSecrets } from '@askee/data-directory'
 import { createIdentity } from '@askee/keys'
 import { createVault, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import { acceptRestored, type FoundDatabase } from '../../../src/features/recovery/accept-restored.ts'
-import { type AgentPaths, agentPaths } from '../../../src/runtime/paths.ts'
-import { openSecrets } from '../../../src/runtime/secrets.ts'
+import {
+  acceptRestored,
+  type FoundDatabase,
+} from '../../../../../packages/recovery/src/node/accept-restored.ts'
 
 /** Called after each rename, which is how the store commits a complete file. */
 const renames = vi.hoisted(() => ({ heard: (): void => {} }))

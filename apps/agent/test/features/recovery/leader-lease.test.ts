@@ -2,20 +2,20 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmdirSync, rmSync, writ
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { utf8 } from '@askee/core'
+import type { Closable } from '@askee/data-directory'
+import { agentPaths, RECOVERY_KEY } from '@askee/data-directory'
 import { backupSealing, findAppointment, folderTarget } from '@askee/recovery'
 import { afterAll, expect, it, vi } from 'vitest'
 import {
   backupStateFile,
   initialBackupState,
   initialTargetState,
-} from '../../../src/features/recovery/backup-state.ts'
-import { openLeaderLease } from '../../../src/features/recovery/leader-lease.ts'
-import { leaseFile } from '../../../src/features/recovery/lease-file.ts'
-import { RECOVERY_KEY } from '../../../src/features/recovery/recovery-key.ts'
+} from '../../../../../packages/recovery/src/node/backup-state.ts'
+import { openLeaderLease } from '../../../../../packages/recovery/src/node/leader-lease.ts'
+import { leaseFile } from '../../../../../packages/recovery/src/node/lease-file.ts'
 import { DEFAULT_INIT } from '../../../src/index.ts'
-import { type Closable, openContext } from '../../../src/runtime/context.ts'
+import { openContext } from '../../../src/runtime/context.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
-import { agentPaths } from '../../../src/runtime/paths.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-tenure-'))
 const opened: Closable[] = []

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
+import { agentPaths } from '@askee/data-directory'
 import { afterAll, expect, it } from 'vitest'
 import { openUpdateService } from '../../../src/features/updates/service.ts'
 import type { AgentContext } from '../../../src/runtime/context.ts'
-import { agentPaths } from '../../../src/runtime/paths.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-releases-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

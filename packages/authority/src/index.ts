@@ -1,0 +1,247 @@
+import { X509Certificate } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { AskeeError, errorCode, errorText, shellQuote, systemClock, systemRandom } from '@askee/core'
+import {
+  type AuthorityState,
+  type Certificate,
+  type CertificateRevocationReason,
+  type CertificateSigner,
+  issueIntermediate,
+  issueRoot,
+  toPem,
+} from '@askee/keys/authority'
+import { writeDurably } from '@askee/store'
+import {
+  type AuthorityCertificates,
+  type AuthorityName,
+  certificatePath,
+  certificatesOf,
+  type Intermediate,
+  intermediateName,
+  intermediatesOf,
+  newestOf,
+  serialOf,
+  stillListed,
+} from './files.ts'
+import { authorityOf, type OpenAuthority } from './issuer.ts'
+import {
+  type AuthorityInit,
+  assertKeyOf,
+  newIntermediateKey,
+  type OpenKeys,
+  withAuthorityKeys,
+} from './keys.ts'
+import {
+  type ListLocation,
+  lastPublished,
+  publishedRevoked,
+  recoverFrom,
+  takeOver,
+} from './revocation-lists.ts'
+
+export type { IssuedCertificate, OpenAuthority } from './issuer.ts'
+export { withAuthorityKeys } from './keys.ts'
+export { verifyIssued } from './verify.ts'
+export type { AuthorityInit }
+
+const parts = { clock: systemClock, random: systemRandom }
+
+/** The state of an authority after `recoverAuthority`. */
+export interface RecoveredAuthority {
+  /** The number of the root's new list, and how many certificates it revokes. */
+  readonly root: { readonly number: number; readonly revoked: number }
+  /** The number of the newest intermediate's list, and how many node certificates all current lists revoke. */
+  readonly intermediate: { readonly number: number; readonly revoked: number }
+}
+
+/**
+ * Creates an authority: a root, an intermediate, and their first revocation lists.
+ * @param init.name the organisation's name, at most 40 characters
+ * @param init.keys `take` reuses existing keys and continues their revocation lists, as after an interrupted init. The default,
+ * `new`, refuses existing keys, which belong to an authority in another folder
+ * @throws AskeeError `agent/authority-exists`, `agent/authority-keys-held`, `agent/authority-list-older` if published lists are
+ * missing, and the errors of opening the keys
+ */
+export async function initAuthority(
+  init: AuthorityInit & { readonly name: string; readonly keys?: 'new' | 'take' },
+): Promise<void> {
+  const { directory, name, keys = 'new' } = init
+  await withAuthorityKeys(init, keys === 'new' ? 'new' : 'either', async (opened) => {
+    if (existsSync(certificatePath(directory, 'root'))) throw authorityExists(directory)
+    const signer = await opened.signer('root').catch((error: unknown) => refuseExistingKeys(error, directory))
+    await opened.signer('intermediate').catch((error: unknown) => refuseExistingKeys(error, directory))
+    const existing = await intermediatesOf(directory)
+    if (keys === 'new' && existing.length > 0) throw authorityExists(directory)
+    const root = await issueRoot(parts, signer, { name })
+    const [first, ...others] = existing
+    // Never reissue an intermediate's certificate, because the root may have revoked it.
+    for (const { certificate } of existing) assertIssuedBy(root, certificate, directory)
+    const intermediates: AuthorityCertificates['intermediates'] =
+      first === undefined
+        ? [await makeIntermediate(opened, { signer, certificate: root }, 1)]
+        : [first, ...others]
+    const start = async (location: ListLocation): Promise<AuthorityState> => {
+      if (keys === 'new') return { listNumber: 0, revoked: [] }
+      const state = await takeOver(location, systemClock.now())
+      if (location.which === 'root' && first === undefined && state.revoked.length > 0) {
+        throw intermediatesLost(directory)
+      }
+      return state
+    }
+    await authorityOf(directory, opened, { root, intermediates }, start).publishLists()
+    if (first === undefined) publishCertificate(directory, 'intermediate', intermediates[0].certificate)
+    // Written last, so that its presence means that the authority is complete.
+    publishCertificate(directory, 'root', root)
+  })
+}
+
+async function makeIntermediate(
+  opened: OpenKeys,
+  root: { readonly signer: CertificateSigner; readonly certificate: Certificate },
+  ordinal: number,
+): Promise<Intermediate> {
+  const name = intermediateName(ordinal)
+  const certificate = await issueIntermediate(parts, root, await opened.signer(name), { ordinal })
+  return { name, ordinal, certificate }
+}
+
+function publishCertificate(directory: string, which: AuthorityName, certificate: Certificate): void {
+  writeDurably(certificatePath(directory, which), Buffer.from(toPem(certificate)))
+}
+
+function assertIssuedBy(root: Certificate, certificate: Certificate, directory: string): void {
+  const [above, below] = [new X509Certificate(root), new X509Certificate(certificate)]
+  if (below.issuer === above.subject && below.verify(above.publicKey)) return
+  throw new AskeeError(
+    'agent/authority-key',
+    `an intermediate in ${directory} belongs to a different root or name than the one being created. Use the original name and keys, or choose an empty directory.`,
+    { directory },
+  )
+}
+
+function authorityExists(directory: string): AskeeError {
+  return new AskeeError(
+    'agent/authority-exists',
+    `${directory} already holds an authority, which is not replaced. Choose an empty directory.`,
+    { directory },
+  )
+}
+
+function intermediatesLost(directory: string): AskeeError {
+  return new AskeeError(
+    'agent/authority-list-older',
+    `the root's revocation list in ${directory} names revoked intermediates, but all their certificates are missing. A new intermediate could reuse a revoked key. Put back root.pem and the intermediates' published certificates, then run: askee authority recover ${shellQuote(directory)}`,
+    { directory },
+  )
+}
+
+function refuseExistingKeys(error: unknown, directory: string): never {
+  if (errorCode(error) !== 'keys/key-held') throw error
+  throw new AskeeError(
+    'agent/authority-keys-held',
+    `${errorText(error)}. They belong to an authority whose folder is elsewhere: use that folder. If it is lost, put root.pem, the intermediates' certificates and the newest published revocation lists into ${directory}, then run: askee authority recover ${shellQuote(directory)}. After an interrupted init: askee authority init --take-keys`,
+    { directory },
+    { cause: error },
+  )
+}
+
+/**
+ * Opens an authority, calls `use`, and closes it again.
+ * @throws AskeeError `agent/no-authority`, `agent/authority-key`, `store/in-use`, `keys/*`, and `agent/authority-state-missing`
+ * or `agent/authority-list-older` if its revocations are uncertain
+ */
+export async function openAuthority<T>(
+  init: AuthorityInit,
+  use: (authority: OpenAuthority) => Promise<T>,
+): Promise<T> {
+  const certificates = await certificatesOf(init.directory)
+  return withAuthorityKeys(init, 'held', (opened) =>
+    use(authorityOf(init.directory, opened, certificates, lastPublished)),
+  )
+}
+
+/**
+ * Rebuilds a lost authority state from the revocation lists in the folder, which the operator confirms to be the newest.
+ * @param init.loss `accept` also allows outdated or missing lists
+ * @throws AskeeError `agent/no-authority`, `agent/authority-list-older`, `agent/authority-key`, `store/in-use`, `keys/*`
+ */
+export async function recoverAuthority(
+  init: AuthorityInit & { readonly loss?: 'refuse' | 'accept' },
+): Promise<RecoveredAuthority> {
+  const { directory, loss = 'refuse' } = init
+  const certificates = await certificatesOf(directory)
+  const { root, intermediates } = certificates
+  return withAuthorityKeys(init, 'held', async (opened) => {
+    const locationOf = (which: AuthorityName, issuer: Certificate): ListLocation => {
+      return { directory, which, store: opened.store, issuer }
+    }
+    const now = systemClock.now()
+    const above = locationOf('root', root)
+    const from = new Map<AuthorityName, AuthorityState>([['root', await recoverFrom(above, now, loss)]])
+    const revoked = new Set(from.get('root')?.revoked.map(({ serial }) => serial))
+    const listed = stillListed({ intermediates }, revoked, now)
+    for (const { name, certificate } of listed) {
+      from.set(name, await recoverFrom(locationOf(name, certificate), now, loss))
+    }
+    const start = async ({ which }: ListLocation): Promise<AuthorityState> =>
+      from.get(which) as AuthorityState
+    await authorityOf(directory, opened, certificates, start).publishLists()
+    const states = await Promise.all(
+      listed.map(({ name, certificate }) => lastPublished(locationOf(name, certificate))),
+    )
+    return {
+      root: { number: (await lastPublished(above)).listNumber, revoked: revoked.size },
+      intermediate: {
+        number: states.at(-1)?.listNumber ?? 0,
+        revoked: states.reduce((sum, state) => sum + state.revoked.length, 0),
+      },
+    }
+  })
+}
+
+/** The result of `renewIntermediate`. */
+export interface RenewedIntermediate {
+  /** The serial number in hexadecimal. `notAfter` is the expiry, in milliseconds since 1970. */
+  readonly serial: string
+  readonly notAfter: number
+  /** The base name of its certificate and list files. */
+  readonly name: string
+  readonly old: { readonly serial: string; readonly isRevoked: boolean }
+}
+
+/**
+ * Creates a new intermediate with a new key. The previous one stops issuing, and its list is published until its certificates
+ * expire. If it is revoked, they are invalid at once.
+ * @param init.revokeOld the reason for revoking the previous intermediate. Default: it is not revoked
+ * @throws AskeeError as `openAuthority`
+ */
+export async function renewIntermediate(
+  init: AuthorityInit & { readonly revokeOld?: CertificateRevocationReason },
+): Promise<RenewedIntermediate> {
+  const { directory, revokeOld } = init
+  const certificates = await certificatesOf(directory)
+  const { root, intermediates } = certificates
+  return withAuthorityKeys(init, 'held', async (opened) => {
+    const signer = await opened.signer('root')
+    assertKeyOf(root, signer, certificatePath(directory, 'root'))
+    const old = newestOf(certificates)
+    const serial = serialOf(old.certificate)
+    const before = authorityOf(directory, opened, certificates, lastPublished)
+    // Revoke first: after an interruption it is still the newest, so the command can be repeated.
+    if (revokeOld !== undefined) await before.revoke(serial, revokeOld)
+    const ordinal = await newIntermediateKey(opened, old.ordinal + 1)
+    const made = await makeIntermediate(opened, { signer, certificate: root }, ordinal)
+    const start = async (): Promise<AuthorityState> => ({ listNumber: 0, revoked: [] })
+    const after = { root, intermediates: [...intermediates, made] as const }
+    await authorityOf(directory, opened, after, start).publishList(made.name)
+    // Written last, because its presence makes it the issuer of node certificates.
+    publishCertificate(directory, made.name, made.certificate)
+    const location = { directory, which: 'root' as const, issuer: root }
+    return {
+      serial: serialOf(made.certificate),
+      notAfter: new X509Certificate(made.certificate).validToDate.getTime(),
+      name: made.name,
+      old: { serial, isRevoked: (await publishedRevoked(location)).has(serial) },
+    }
+  })
+}

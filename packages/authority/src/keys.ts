@@ -1,0 +1,113 @@
+import { X509Certificate } from 'node:crypto'
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { AskeeError, bytesEqual, errorCode, systemRandom } from '@askee/core'
+import { type DeviceKeyChoice, keyPaths, openDeviceKey, readSecretFile } from '@askee/data-directory'
+import { type KeyStore, openKeyStore } from '@askee/keys'
+import {
+  type Certificate,
+  type CertificateSigner,
+  openPkcs11Signer,
+  openSoftwareSigner,
+  type WantedKey,
+} from '@askee/keys/authority'
+import { lockDirectory } from '@askee/store'
+import { type AuthorityName, intermediateName } from './files.ts'
+
+export interface AuthorityInit {
+  /** The folder with the public certificates and revocation lists, and with the keys unless they are in a token. */
+  readonly directory: string
+  /** With `pkcs11`, the root and intermediate keys are generated in the token and never leave it. */
+  readonly deviceKey: DeviceKeyChoice
+}
+
+/** The authority's keys, unlocked for one operation. */
+export interface OpenKeys {
+  readonly store: KeyStore
+  /**
+   * Opens an issuer's key on first use.
+   * @param wanted whether the key must be new or must exist. Default: the value passed to `withAuthorityKeys`
+   */
+  signer(which: AuthorityName, wanted?: WantedKey): Promise<CertificateSigner>
+}
+
+/** Locks the folder, unlocks the authority's keys and calls `use`. Everything is closed afterwards, also on failure. */
+export async function withAuthorityKeys<T>(
+  init: AuthorityInit,
+  wanted: WantedKey,
+  use: (opened: OpenKeys) => Promise<T>,
+): Promise<T> {
+  const { directory, deviceKey: choice } = init
+  await mkdir(directory, { recursive: true, mode: 0o700 })
+  const release = lockDirectory(directory)
+  const opened: { close(): Promise<void> }[] = []
+  try {
+    const paths = { directory, ...keyPaths(join(directory, 'keys')) }
+    const deviceKey = await openDeviceKey(choice, paths, systemRandom)
+    opened.push(deviceKey)
+    const store = await openKeyStore({ directory: paths.secrets, deviceKey, random: systemRandom })
+    const signers = new Map<AuthorityName, CertificateSigner>()
+    const signer = async (which: AuthorityName, other = wanted): Promise<CertificateSigner> => {
+      const opening = signers.get(which) ?? (await openSigner(choice, store, which, other))
+      if (!signers.has(which)) opened.push(opening)
+      signers.set(which, opening)
+      return opening
+    }
+    return await use({ store, signer })
+  } finally {
+    for (const part of opened.reverse()) await part.close()
+    release()
+  }
+}
+
+function openSigner(
+  choice: DeviceKeyChoice,
+  store: KeyStore,
+  which: AuthorityName,
+  wanted: WantedKey,
+): Promise<CertificateSigner> {
+  if (choice.provider !== 'pkcs11') return openSoftwareSigner(store, `authority-${which}`, wanted)
+  return openPkcs11Signer({
+    module: choice.module,
+    tokenLabel: choice.token,
+    pin: () => readSecretFile(choice.pinFile),
+    keyLabel: `askee authority ${which.replace('-', ' ')}`,
+    wanted,
+    random: systemRandom,
+  })
+}
+
+const MAX_UNKNOWN_KEYS = 100
+
+/**
+ * Creates the key of the next intermediate and returns its ordinal. An existing key is skipped: it stems from an interrupted
+ * renewal or is newer than a restored folder, and may have signed certificates.
+ * @param from the first ordinal to try
+ * @throws AskeeError `keys/key-held` if a hundred ordinals are taken
+ */
+export async function newIntermediateKey({ signer }: OpenKeys, from: number): Promise<number> {
+  for (let ordinal = from; ; ordinal++) {
+    try {
+      await signer(intermediateName(ordinal), 'new')
+      return ordinal
+    } catch (error) {
+      if (errorCode(error) !== 'keys/key-held' || ordinal - from >= MAX_UNKNOWN_KEYS) throw error
+    }
+  }
+}
+
+/** The certificate's public key as an uncompressed curve point. */
+export function publicKeyOf(certificate: Certificate): Uint8Array {
+  const { x = '', y = '' } = new X509Certificate(certificate).publicKey.export({ format: 'jwk' })
+  return Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buffer.from(y, 'base64url')])
+}
+
+/** @throws AskeeError `agent/authority-key` */
+export function assertKeyOf(certificate: Certificate, { publicKey }: CertificateSigner, path: string): void {
+  if (bytesEqual(publicKeyOf(certificate), publicKey)) return
+  throw new AskeeError(
+    'agent/authority-key',
+    `the opened key does not match ${path}. Choose the device key or token with which this authority was made.`,
+    { path },
+  )
+}

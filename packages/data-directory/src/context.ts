@@ -1,0 +1,20 @@
+import type { Clock, Logger, Random, Timers } from '@askee/core'
+import type { AgentPaths } from './paths.ts'
+import type { Secrets } from './secrets.ts'
+
+/** A resource that is closed when the agent stops or fails to start. */
+export interface Closable {
+  close(): unknown
+}
+
+/** An unlocked data directory and the system ports: what a service needs to run on a node. */
+export interface NodeContext {
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly logger: Logger
+  readonly paths: AgentPaths
+  readonly secrets: Secrets
+  /** The resources to close, in the order in which they were opened. */
+  readonly opened: Closable[]
+}

@@ -1,0 +1,145 @@
+import { existsSync } from 'node:fs'
+import { AskeeError, type Random } from '@askee/core'
+import { type DeviceKey, type Identity, type KeyStore, openKeyStore } from '@askee/keys'
+import { type Generations, openGenerations, openStoreKey, type Sealing } from '@askee/store'
+import { type DeviceKeyChoice, openDeviceKey } from './device-key.ts'
+import { keyFiles } from './key-files.ts'
+import type { AgentPaths } from './paths.ts'
+import { openVaultKey, type VaultKey } from './vault-key.ts'
+
+/** The unlocked keys of a data directory. */
+export interface Secrets {
+  readonly deviceKey: DeviceKey
+  readonly keyStore: KeyStore
+  /** The node's identity in the mesh. */
+  readonly node: Identity
+  /** The identity of the machine's user. */
+  readonly owner: Identity
+  /** Authenticates cached compiled modules. Only this agent's wardens receive it. */
+  readonly compiledKey: Uint8Array
+  /** Pseudonymizes the subjects in the audit log's index. */
+  readonly subjectKey: Uint8Array
+  /** Wraps the keys of the audit log's vault. */
+  readonly vaultKey: VaultKey
+  /** The store key and rollback record for all databases and the block store. */
+  readonly sealing: Sealing & { readonly generations: Generations }
+  /**
+   * Key files that were rolled back; empty unless `olderKeys` is `report`. If there are any, changes to secrets are
+   * not recorded.
+   */
+  readonly olderKeys: readonly string[]
+  /** Accepts the rolled-back key files at the next start. */
+  readonly takeOlderKeys: () => void
+}
+
+const KEY_BYTES = 32
+/**
+ * Secrets that are created before the first database. If one is missing later, recreating it would make this another
+ * node.
+ */
+const FIRST = ['node', 'owner', 'audit-subjects'] as const
+
+export interface SecretsInit {
+  /**
+   * What to do if keys exist but the generations file is missing. `make` is for a user who restored the databases:
+   * it is then written with the first of them. Default: `refuse`.
+   */
+  readonly lostGenerations?: 'refuse' | 'make'
+  /**
+   * What to do if key files were rolled back. `report` opens them anyway, so that the user can be asked. Default:
+   * `refuse`.
+   */
+  readonly olderKeys?: 'refuse' | 'report'
+}
+
+/**
+ * Unlocks the secrets of a data directory, or creates them all if it is new. Plaintext seeds of an earlier version
+ * are migrated once, if no database was ever opened.
+ *
+ * A wiped directory differs from a new one because the generations file is written before the first secret, and
+ * records each database and secret before it is created. Deleting everything gives a new node and owner.
+ * @throws AskeeError `keys/*`, `store/wrong-key`, `store/damaged`, `agent/secret-file`, `agent/keys-missing` if data
+ * exists without its keys, `agent/generations-missing` if keys exist without that file, `store/rolled-back` if a
+ * secret is outdated, missing or resurrected
+ */
+export async function openSecrets(
+  choice: DeviceKeyChoice,
+  paths: AgentPaths,
+  random: Random,
+  init: SecretsInit = {},
+): Promise<Secrets> {
+  return openSecretsWith(await openDeviceKey(choice, paths, random), paths, random, init)
+}
+
+/** Like `openSecrets`, with an open device key. It closes the key on failure; otherwise the caller must. */
+export async function openSecretsWith(
+  deviceKey: DeviceKey,
+  paths: AgentPaths,
+  random: Random,
+  init: SecretsInit,
+): Promise<Secrets> {
+  try {
+    return await openWith(deviceKey, paths, random, init)
+  } catch (error) {
+    await deviceKey.close().catch(() => undefined)
+    throw error
+  }
+}
+
+async function openWith(
+  deviceKey: DeviceKey,
+  paths: AgentPaths,
+  random: Random,
+  { lostGenerations = 'refuse', olderKeys = 'refuse' }: SecretsInit,
+): Promise<Secrets> {
+  const unrecorded = await openKeyStore({ directory: paths.secrets, deviceKey, random })
+  const held = await unrecorded.names()
+  const isNew = !existsSync(paths.generations)
+  if (isNew && held.length > 0 && lostGenerations === 'refuse') throw generationsMissing(paths)
+  if (!existsSync(paths.storeKey) && (!isNew || held.length > 0)) throw keysMissing(paths, ['store'])
+  const key = await openStoreKey({ deviceKey, random }, { path: paths.storeKey })
+  const generations = openGenerations({ random }, { path: paths.generations, key })
+  // With `make`, the file is written only after the user confirms.
+  if (isNew && lostGenerations === 'refuse') generations.persist()
+  if (generations.names().length > 0 || (isNew && held.length > 0)) {
+    const missing = FIRST.filter((name) => !held.includes(name))
+    if (missing.length > 0) throw keysMissing(paths, missing)
+  }
+  // Write nothing before the user has confirmed.
+  const files =
+    isNew && lostGenerations === 'make'
+      ? undefined
+      : await keyFiles({ deviceKey, random, generations }, paths, unrecorded)
+  const older = olderKeys === 'report' ? ((await files?.older()) ?? []) : []
+  const keys = files === undefined || older.length > 0 ? unrecorded : await files.open()
+  await keys.adopt('node', paths.rawNodeKey)
+  await keys.adopt('owner', paths.rawOwnerKey)
+  return {
+    deviceKey,
+    keyStore: keys,
+    node: await keys.identity('node'),
+    owner: await keys.identity('owner'),
+    compiledKey: await keys.secret('compiled', KEY_BYTES),
+    subjectKey: await keys.secret('audit-subjects', KEY_BYTES),
+    vaultKey: openVaultKey(deviceKey, await keys.secret('vault', KEY_BYTES), random),
+    sealing: { key, generations },
+    olderKeys: older,
+    takeOlderKeys: () => files?.forget(),
+  }
+}
+
+function keysMissing(paths: AgentPaths, missing: readonly string[]): AskeeError {
+  return new AskeeError(
+    'agent/keys-missing',
+    `${paths.keys} lacks the keys ${missing.join(', ')} for the data in ${paths.directory}. Put them back, or restore them from a backup with askee keys restore. To start as a new node, use another data directory.`,
+    { missing },
+  )
+}
+
+function generationsMissing({ generations, directory }: AgentPaths): AskeeError {
+  return new AskeeError(
+    'agent/generations-missing',
+    `${generations} is missing. This file detects a rollback of the databases in ${directory}. Somebody emptied the directory or restored an old copy of it. Put the file back. If you did this yourself and want to accept the data as it is: askee data accept-restored`,
+    { path: generations },
+  )
+}

@@ -1,0 +1,332 @@
+import { createHash } from 'node:crypto'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
+import { type AuthorityInit, initAuthority, withAuthorityKeys } from '@askee/authority'
+import {
+  AskeeError,
+  errorCode,
+  errorText,
+  fileError,
+  type NodeId,
+  shellQuote,
+  systemClock,
+  systemRandom,
+  systemTimers,
+  toHex,
+  utf8,
+} from '@askee/core'
+import type { Identity } from '@askee/keys'
+import { writeDurably } from '@askee/store'
+import { z } from 'zod'
+import {
+  type FleetPolicy,
+  isAddress,
+  type MachineReport,
+  readPolicy,
+  reportSchema,
+  SECRET_BYTES,
+  signPolicy,
+  writeCode,
+} from './documents.ts'
+
+const HOUR = 3_600_000
+/** How long to wait for another process to release the keys. */
+const LOCK_TIMEOUT = 20_000
+const LOCK_RETRY_INTERVAL = 100
+const MAX_NAME_LENGTH = 40
+
+const settingsSchema = z.strictObject({
+  name: z.string(),
+  at: z.string(),
+  service: z.string(),
+  /** Whether machines that joined at another address should switch to this one. */
+  moved: z.boolean().default(false),
+})
+const codeSchema = z.strictObject({ left: z.number().int(), until: z.number() })
+const lastReport = {
+  /** Null until its first report. */
+  seen: z.number().nullable(),
+  report: reportSchema.nullable(),
+}
+/** Earlier versions stored the last report in this file. */
+const machineSchema = z.strictObject({ node: z.string(), joined: z.number(), ...lastReport })
+const lastReportSchema = z.strictObject(lastReport)
+export interface FleetMachine extends z.output<typeof machineSchema> {
+  readonly removed: boolean
+}
+
+/**
+ * A fleet's state, stored in the folder of its certificate authority. Each item has its own file, so that the server and the
+ * operator's commands never write the same one concurrently.
+ */
+export interface FleetFolder {
+  readonly name: string
+  readonly at: string
+  readonly service: NodeId
+  /** The policy in signed and parsed form. Undefined until one is published. */
+  policy(): { readonly bytes: Uint8Array; readonly policy: FleetPolicy } | undefined
+  machines(): FleetMachine[]
+  machine(node: string): FleetMachine | undefined
+  /** The address to which machines should switch, or undefined if the server has not moved. */
+  movedTo(): string | undefined
+  /** Stores a machine's report. A removal is in a separate file, so no report can undo it. */
+  keepReport(node: string, report: MachineReport): void
+  /** Registers a machine that joined with a code, even if it was removed before. */
+  letIn(node: NodeId): void
+  /**
+   * Validates a join code. @param use `join` also consumes one of its uses
+   * @throws AskeeError `fleet/code` if it is unknown, expired or used up
+   */
+  useCode(secret: Uint8Array, use: 'look' | 'join'): void
+}
+
+/**
+ * Creates a certificate authority, and a fleet in its folder.
+ * @param init.at host and port at which machines reach the service
+ */
+export async function initFleet(
+  init: AuthorityInit & { readonly name: string; readonly at: string },
+): Promise<void> {
+  const { directory, name, at } = init
+  // Both are part of every join code, and machines reject a code with invalid values.
+  if (name.length > MAX_NAME_LENGTH) {
+    throw new AskeeError(
+      'fleet/name',
+      `The name has ${name.length} characters. Shorten it to ${MAX_NAME_LENGTH}.`,
+    )
+  }
+  assertAddress(at)
+  await initAuthority(init)
+  const service = await withIdentity(init, async ({ id }) => id)
+  writeJson(settingsPath(directory), { name, at, service })
+}
+
+/** Calls `use` with the server's key, which also signs policies. */
+export function withIdentity<T>(init: AuthorityInit, use: (service: Identity) => Promise<T>): Promise<T> {
+  return retryWhileLocked(() =>
+    withAuthorityKeys(init, 'held', async ({ store }) => use(await store.identity('fleet'))),
+  )
+}
+
+/** Retries `work` while another process, such as the server or an operator's command, has the keys open. */
+export async function retryWhileLocked<T>(work: () => Promise<T>): Promise<T> {
+  const deadline = systemClock.monotonic() + LOCK_TIMEOUT
+  for (;;) {
+    try {
+      return await work()
+    } catch (error) {
+      if (errorCode(error) !== 'store/in-use' || systemClock.monotonic() > deadline) throw error
+      await systemTimers.sleep(LOCK_RETRY_INTERVAL)
+    }
+  }
+}
+
+/** The server runs as the folder's owner, who could not read files written by root. */
+function assertNotRootForOtherUser(directory: string): void {
+  const { uid } = statSync(directory)
+  if (uid === 0 || process.geteuid?.() !== 0) return
+  throw new AskeeError(
+    'fleet/owner',
+    `${directory} belongs to user ${uid}, who runs the fleet service. Run the command as that user: sudo -u '#${uid}' askee fleet …`,
+    { directory },
+  )
+}
+
+/** @throws AskeeError `fleet/none`, `fleet/owner` */
+export function openFleet(directory: string): FleetFolder {
+  const settings = readJson(settingsPath(directory), settingsSchema)
+  if (settings === undefined) {
+    throw new AskeeError(
+      'fleet/none',
+      `${directory} is not the folder of a fleet. Make one: askee fleet init ${shellQuote(directory)} --name NAME --at HOST:PORT`,
+    )
+  }
+  assertNotRootForOtherUser(directory)
+  const service = settings.service as NodeId
+  const machineFile = (node: string): string => join(directory, 'fleet', 'machines', `${node}.json`)
+  const reportFile = (node: string): string => join(directory, 'fleet', 'reports', `${node}.json`)
+  const machine = (node: string): FleetMachine | undefined => {
+    const known = readJson(machineFile(node), machineSchema)
+    const removed = existsSync(removalPath(directory, node))
+    return known && { ...known, ...readReport(reportFile(node)), removed }
+  }
+  return {
+    name: settings.name,
+    at: settings.at,
+    service,
+    movedTo() {
+      const { at, moved } = readJson(settingsPath(directory), settingsSchema) ?? settings
+      return moved ? at : undefined
+    },
+    policy() {
+      const path = policyPath(directory)
+      if (!existsSync(path)) return undefined
+      const bytes = new Uint8Array(readFileSync(path))
+      return { bytes, policy: readPolicy(bytes, service) }
+    },
+    machines: () =>
+      filesIn(join(directory, 'fleet', 'machines')).flatMap((file) => machine(file.slice(0, -5)) ?? []),
+    machine,
+    keepReport: (node, report) => writeReport(reportFile(node), { seen: systemClock.now(), report }),
+    letIn(node) {
+      writeJson(machineFile(node), { node, joined: systemClock.now(), seen: null, report: null })
+      rmSync(reportFile(node), { force: true })
+      rmSync(removalPath(directory, node), { force: true })
+    },
+    useCode(secret, use) {
+      const path = codePath(directory, secret)
+      const code = readJson(path, codeSchema)
+      if (code === undefined || code.until <= systemClock.now()) {
+        throw new AskeeError(
+          'fleet/code',
+          'This code is used up or too old. Ask for a new one: askee fleet code',
+        )
+      }
+      if (use === 'look') return
+      if (code.left > 1) writeJson(path, { ...code, left: code.left - 1 })
+      else rmSync(path)
+    },
+  }
+}
+
+/**
+ * Changes the fleet's address. New join codes contain it, and machines learn it at their next check-in.
+ * @throws AskeeError `fleet/address`, `fleet/none`
+ */
+export function moveFleet(directory: string, at: string): void {
+  const { name, service } = openFleet(directory)
+  assertAddress(at)
+  writeJson(settingsPath(directory), { name, at, service, moved: true })
+}
+
+function assertAddress(at: string): void {
+  if (isAddress(at)) return
+  throw new AskeeError('fleet/address', `${at} is not a host and port, such as fleet.example.org:7443.`)
+}
+
+/** Creates a join code that admits up to `machines` machines within `hours`. */
+export function makeCode(directory: string, machines: number, hours: number): string {
+  const { name, at, service } = openFleet(directory)
+  const secret = systemRandom.bytes(SECRET_BYTES)
+  writeJson(codePath(directory, secret), { left: machines, until: systemClock.now() + hours * HOUR })
+  return writeCode({ name, at, service, secret })
+}
+
+/** Signs and stores the next policy, which the server then distributes. */
+export async function publishPolicy(
+  init: AuthorityInit,
+  content: Omit<FleetPolicy, 'number' | 'at'>,
+): Promise<FleetPolicy> {
+  const fleet = openFleet(init.directory)
+  return withIdentity(init, async (service) => {
+    const last = fleet.policy()?.policy ?? { number: 0, at: 0 }
+    // Machines accept only a later time, so it must increase even if the clock was set back.
+    const at = Math.max(systemClock.now(), last.at + 1)
+    const policy = { number: last.number + 1, at, ...content }
+    const bytes = signPolicy(service, policy)
+    // Verify it as the machines, the server and the next publication will.
+    try {
+      readPolicy(bytes, fleet.service)
+    } catch (cause) {
+      throw new AskeeError(
+        'fleet/too-large',
+        `No machine would accept this policy: ${errorText(cause)}. Name fewer invitations or peers, or shorten the rules.`,
+        {},
+        { cause },
+      )
+    }
+    writeDurably(policyPath(init.directory), bytes)
+    return policy
+  })
+}
+
+/**
+ * Removes a machine. It receives no more policies or certificates, and leaves the fleet at its next check-in.
+ * @throws AskeeError `fleet/unknown-machine`
+ */
+export function removeMachine(directory: string, node: string): FleetMachine {
+  const fleet = openFleet(directory)
+  const found = fleet.machines().filter((one) => one.node === node || one.node.endsWith(node))
+  const [machine] = found
+  if (machine === undefined || found.length > 1) {
+    throw new AskeeError(
+      'fleet/unknown-machine',
+      `${found.length === 0 ? 'No machine' : 'More than one machine'} of this fleet has the id ${node}. To list them: askee fleet machines ${shellQuote(directory)}`,
+    )
+  }
+  writeJson(removalPath(directory, machine.node), { at: systemClock.now() })
+  return { ...machine, removed: true }
+}
+
+function settingsPath(directory: string): string {
+  return join(directory, 'fleet', 'fleet.json')
+}
+
+function removalPath(directory: string, node: string): string {
+  return join(directory, 'fleet', 'removed', `${node}.json`)
+}
+
+function policyPath(directory: string): string {
+  return join(directory, 'fleet', 'policy.signed')
+}
+
+/** The file is named by the secret's digest, so that a directory listing reveals no code. */
+function codePath(directory: string, secret: Uint8Array): string {
+  return join(
+    directory,
+    'fleet',
+    'codes',
+    `${toHex(createHash('sha256').update(secret).digest()).slice(0, 32)}.json`,
+  )
+}
+
+function filesIn(directory: string): string[] {
+  return existsSync(directory) ? readdirSync(directory).filter((name) => name.endsWith('.json')) : []
+}
+
+function readJson<S extends z.ZodType>(path: string, schema: S): z.output<S> | undefined {
+  try {
+    return schema.parse(JSON.parse(readFileSync(path, 'utf8')))
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    const fileProblem = fileError(cause, path)
+    if (fileProblem !== undefined) throw fileProblem
+    throw new AskeeError(
+      'fleet/damaged',
+      `${path} cannot be read. Put it back from a copy, or remove it.`,
+      { path },
+      { cause },
+    )
+  }
+}
+
+/**
+ * Writes without fsync, because thousands of machines report every minute. The next report replaces one that a power failure
+ * lost or truncated.
+ */
+function writeReport(path: string, report: z.output<typeof lastReportSchema>): void {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+  writeFileSync(`${path}.tmp`, JSON.stringify(report), { mode: 0o600 })
+  renameSync(`${path}.tmp`, path)
+}
+
+function readReport(path: string): z.output<typeof lastReportSchema> | undefined {
+  try {
+    return lastReportSchema.parse(JSON.parse(readFileSync(path, 'utf8')))
+  } catch {
+    return undefined
+  }
+}
+
+function writeJson(path: string, value: unknown): void {
+  writeDurably(path, utf8(`${JSON.stringify(value)}\n`))
+}

@@ -1,0 +1,185 @@
+import type { TLSSocket } from 'node:tls'
+import { type AuthorityInit, type OpenAuthority, openAuthority, verifyIssued } from '@askee/authority'
+import {
+  AskeeError,
+  errorText,
+  fileErrorReason,
+  type Logger,
+  type NodeId,
+  parse,
+  systemClock,
+  systemTimers,
+} from '@askee/core'
+import { type Identity, signerOf } from '@askee/keys'
+import { identityToPem, requestCertificate, toPem } from '@askee/keys/authority'
+import fastify, { type FastifyReply } from 'fastify'
+import { certificateRequestSchema, MAX_POLICY_BYTES, reportSchema } from './documents.ts'
+import { openFleet, retryWhileLocked, withIdentity } from './folder.ts'
+
+const HOUR = 3_600_000
+/** Revocation lists are valid for one day, and the server's certificate for three. */
+const RENEWAL_INTERVAL = 8 * HOUR
+const SERVER_CERTIFICATE_HOURS = 72
+
+export interface FleetService {
+  readonly port: number
+  close(): Promise<void>
+}
+
+/**
+ * Serves certificates and the policy to a fleet's machines over mutual TLS 1.3. A machine without a valid certificate can only
+ * request one, with a join code or as a registered machine.
+ * @throws AskeeError `fleet/none`, `fleet/owner`, `fleet/cannot-listen`
+ */
+export async function serveFleet(
+  init: AuthorityInit & { readonly host: string; readonly port: number },
+  logger: Logger,
+  sendProblem: (reply: FastifyReply, error: unknown) => FastifyReply,
+): Promise<FleetService> {
+  const { directory } = init
+  const fleet = openFleet(directory)
+  const identity = await withIdentity(init, async (service) => service)
+  const withAuthority = sharedAuthority(init)
+  const tlsOptions = async () => ({
+    key: identityToPem(identity),
+    cert: await issueServerCertificate(init, identity),
+    // Each request checks the client against the root, the revocation lists and the registered machines.
+    requestCert: true,
+    rejectUnauthorized: false,
+    minVersion: 'TLSv1.3' as const,
+  })
+  const server = fastify({
+    https: await tlsOptions(),
+    logger: false,
+    bodyLimit: MAX_POLICY_BYTES,
+    forceCloseConnections: true,
+    connectionTimeout: 30_000,
+    requestTimeout: 30_000,
+  })
+  server.setErrorHandler((error, request, reply) => {
+    logger.info({ path: request.routeOptions.url, error: errorText(error) }, 'a machine was refused')
+    return sendProblem(reply, error)
+  })
+
+  server.post('/v1/certificate', async ({ body }) => {
+    const { request, secret } = parse(body, certificateRequestSchema)
+    const admit = (node: NodeId, use: 'look' | 'join'): void => {
+      const machine = fleet.machine(node)
+      if (machine !== undefined && !machine.removed) return
+      if (secret === undefined) throw machine === undefined ? unknownMachine() : removedMachine()
+      fleet.useCode(Buffer.from(secret, 'hex'), use)
+      if (use === 'look') return
+      fleet.letIn(node)
+      logger.info({ machine: node }, 'a machine has joined')
+    }
+    // Check before unlocking the keys, or anyone could trigger that expensive step with a signed request.
+    admit(signerOf(request), 'look')
+    const { pem } = await withAuthority((authority) =>
+      authority.issue(request, (node) => {
+        admit(node, 'join')
+        return ['compute']
+      }),
+    )
+    return { certificate: pem }
+  })
+
+  server.post('/v1/check-in', async ({ body, raw }) => {
+    const report = parse(body, reportSchema)
+    const certificate = (raw.socket as TLSSocket).getPeerCertificate().raw
+    if (certificate === undefined) throw unknownMachine()
+    const { node } = await verifyIssued(directory, toPem(certificate), 'compute')
+    const machine = fleet.machine(node)
+    if (machine === undefined) throw unknownMachine()
+    if (machine.removed) throw removedMachine()
+    fleet.keepReport(node, report)
+    const policy = fleet.policy()
+    const isNewPolicy = policy !== undefined && policy.policy.number !== report.policy
+    return { policy: isNewPolicy ? Buffer.from(policy.bytes).toString('base64') : null, at: fleet.movedTo() }
+  })
+
+  const { host, port } = init
+  await server.listen({ host, port }).catch((cause: unknown) => {
+    throw new AskeeError(
+      'fleet/cannot-listen',
+      `The service cannot listen at ${host}:${port} (${fileErrorReason(cause)}): another program uses this port, or you cannot bind this address. Choose another with --listen.`,
+      {},
+      { cause },
+    )
+  })
+  const renewal = systemTimers.every(RENEWAL_INTERVAL, () => {
+    tlsOptions().then(
+      (context) => server.server.setSecureContext(context),
+      (error: unknown) => logger.error({ error: errorText(error) }, 'certificates could not be renewed'),
+    )
+  })
+  const address = server.server.address()
+  return {
+    port: typeof address === 'object' && address !== null ? address.port : init.port,
+    async close() {
+      renewal()
+      await server.close()
+    },
+  }
+}
+
+/** Issues the server's certificate and publishes current revocation lists, without which no certificate verifies. */
+async function issueServerCertificate(init: AuthorityInit, identity: Identity): Promise<string> {
+  const { pem } = await retryWhileLocked(() =>
+    openAuthority(init, async (authority) => {
+      await authority.publishLists()
+      const now = systemClock.now()
+      const request = requestCertificate(identity, {
+        capabilities: ['operate'],
+        hours: SERVER_CERTIFICATE_HOURS,
+        now,
+      })
+      return authority.issue(request, ['operate'])
+    }),
+  )
+  return pem
+}
+
+/**
+ * Unlocking the keys may take a second, so concurrent requests share one unlock. After a power failure all machines ask at
+ * once.
+ */
+function sharedAuthority(
+  init: AuthorityInit,
+): <T>(work: (authority: OpenAuthority) => Promise<T>) => Promise<T> {
+  interface Waiting {
+    work(authority: OpenAuthority): Promise<void>
+    fail(error: unknown): void
+  }
+  const waiting: Waiting[] = []
+  let isOpen = false
+  const serve = async (): Promise<void> => {
+    if (isOpen) return
+    isOpen = true
+    try {
+      await retryWhileLocked(() =>
+        openAuthority(init, async (authority) => {
+          for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
+            await next.work(authority)
+        }),
+      )
+    } catch (error) {
+      for (const one of waiting.splice(0)) one.fail(error)
+    } finally {
+      isOpen = false
+    }
+    if (waiting.length > 0) await serve()
+  }
+  return (work) =>
+    new Promise((resolve, fail) => {
+      waiting.push({ fail, work: (authority) => work(authority).then(resolve, fail) })
+      void serve()
+    })
+}
+
+function unknownMachine(): AskeeError {
+  return new AskeeError('fleet/unknown-machine', 'This machine is not in the fleet. Join with a code.')
+}
+
+function removedMachine(): AskeeError {
+  return new AskeeError('fleet/removed', 'The operator took this machine out of the fleet.')
+}

@@ -1,0 +1,179 @@
+import type { PersonalityView } from '@askee/client'
+import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
+import type { NodeContext } from '@askee/data-directory'
+import { PERSONALITY } from '@askee/data-directory'
+import { createFragmentPublisher, type FragmentPlacement } from '@askee/fragments'
+import { z } from 'zod'
+import {
+  type Announcement,
+  type BehaviorSummary,
+  CONTINENTS,
+  createAnnouncer,
+  createGenesis,
+  decodeGenesis,
+  decodeRelationshipFragment,
+  deriveKey,
+  encodeGenesis,
+  encodeRelationshipFragment,
+  type Genesis,
+  genesisHash,
+  type Interaction,
+  interactionsOf,
+  MAX_FRAGMENT_RELATIONSHIPS,
+  quirksOf,
+  type Relationship,
+  type Relationships,
+  relationshipFragmentSchema,
+  signingIdentityOf,
+  type Traits,
+  traitsOf,
+} from '../index.ts'
+
+export interface OwnPersonalityComponents
+  extends Pick<NodeContext, 'clock' | 'timers' | 'random' | 'logger'> {
+  readonly mesh: Mesh
+  readonly relationships: Relationships
+  /** Whether fragments may leave this machine. */
+  readonly isActive: () => boolean
+}
+
+/** The data that was recovered from fragments after a loss. */
+export interface Recalled {
+  readonly life: Partial<Pick<Genesis, 'birth' | 'place'>>
+  readonly relationships: readonly Relationship[]
+}
+
+/** This node's own personality, with the fragments of it that peers store. */
+export interface OwnPersonality {
+  readonly genesis: Genesis
+  readonly traits: Traits
+  view(): Omit<PersonalityView, 'fragments' | 'recovery'>
+  placements(): readonly FragmentPlacement[]
+  /** Announces the personality and distributes any fragments that are missing or outdated. */
+  refresh(): void
+  /** Records an interaction as recent activity. */
+  acted(interaction: Interaction): void
+  /** The part of its behavior that a requester may see. */
+  behavior(): BehaviorSummary
+  announcementOf(node: NodeId): Promise<Announcement | undefined>
+  /**
+   * Fetches the fragments that peers still store.
+   * @throws AskeeError `personality/alive` if the personality is active on another node
+   */
+  recall(): Promise<Recalled>
+  start(): Promise<void>
+  stop(): Promise<void>
+}
+
+/** How long an interaction counts as recent activity. */
+const RECENT_WINDOW: Milliseconds = 30_000
+
+const lifeSchema = z.strictObject({
+  birth: z.number().int().nullable(),
+  place: z.enum(CONTINENTS).nullable(),
+})
+const coreSchema = z.looseObject({ life: lifeSchema })
+const behaviorSchema = z.strictObject({ now: z.looseObject({ node: z.string().max(64) }) })
+
+/**
+ * Loads the genesis record, the permanent part of the personality, or creates it at the first start.
+ * @throws AskeeError `codec/*`, `keys/*`
+ */
+export async function openGenesis(base: Pick<NodeContext, 'secrets' | 'random' | 'clock'>): Promise<Genesis> {
+  const stored = await base.secrets.keyStore.read(PERSONALITY)
+  if (stored !== undefined) return decodeGenesis(stored)
+  const genesis = createGenesis(base.random, base.clock.now())
+  await storeGenesis(base, genesis)
+  return genesis
+}
+
+export async function storeGenesis(
+  { secrets }: Pick<NodeContext, 'secrets'>,
+  genesis: Genesis,
+): Promise<void> {
+  await secrets.keyStore.replace(PERSONALITY, encodeGenesis(genesis))
+}
+
+export function createOwnPersonality(components: OwnPersonalityComponents, genesis: Genesis): OwnPersonality {
+  const { mesh, relationships, isActive, clock, logger } = components
+  const { seed, birth, place } = genesis
+  const voice = signingIdentityOf(seed)
+  const traits = traitsOf(seed)
+  const quirks = quirksOf(seed)
+  const announcer = createAnnouncer({ mesh, clock, logger })
+  let recent: { readonly since: number; readonly counts: Partial<Record<Interaction, number>> } | null = null
+  const currentActivity = (): typeof recent =>
+    recent !== null && clock.now() - recent.since <= RECENT_WINDOW ? recent : null
+
+  const fragments = createFragmentPublisher({
+    ...components,
+    owner: voice,
+    secret: deriveKey(seed, 'fragments'),
+    fields: {
+      core: () => (isActive() ? { traits, quirks, life: { birth, place } } : null),
+      relationships() {
+        const partners = isActive() ? relationships.recent(MAX_FRAGMENT_RELATIONSHIPS) : []
+        return partners.length === 0 ? null : encodeRelationshipFragment(partners)
+      },
+      behavior() {
+        const done = currentActivity()
+        if (!isActive() || done === null) return null
+        const now = { node: mesh.self, ...done }
+        recent = null
+        return { now }
+      },
+    },
+  })
+  return {
+    genesis,
+    traits,
+    view: () => ({ id: voice.id, hash: genesisHash(seed), birth, place, traits, quirks }),
+    placements: () => fragments.placements(),
+    refresh() {
+      fragments.changed('core')
+      fragments.changed('relationships')
+      if (mesh.peers().length > 0) void announcer.announce(genesis)
+    },
+    acted(interaction) {
+      // Discard stale activity that was never published, as after a sleep. It would otherwise block later activity.
+      const { since, counts } = currentActivity() ?? { since: clock.now(), counts: {} }
+      recent = { since, counts: { ...counts, [interaction]: (counts[interaction] ?? 0) + 1 } }
+      fragments.changed('behavior')
+    },
+    behavior() {
+      return {
+        interactions: interactionsOf(currentActivity() ?? { counts: {} }),
+        patience: Math.round(4 * traits.patience) / 4,
+      }
+    },
+    announcementOf: (node) => announcer.find(node),
+    async recall() {
+      const found = async <S extends z.ZodType>(
+        kind: FragmentPlacement['kind'],
+        schema: S,
+      ): Promise<z.output<S> | undefined> =>
+        fragments.find(kind, schema).catch((error: unknown) => {
+          logger.info({ kind, error: errorText(error) }, 'a fragment was not found again')
+          return undefined
+        })
+      const alive = (await found('behavior', behaviorSchema))?.now.node
+      if (alive !== undefined && alive !== mesh.self) {
+        throw new AskeeError(
+          'personality/alive',
+          `this personality acted on the node ${alive} within the last minute, and lives on one node. Stop that agent, wait a minute, and restore again.`,
+          { node: alive },
+        )
+      }
+      const [core, known] = await Promise.all([
+        found('core', coreSchema),
+        found('relationships', relationshipFragmentSchema),
+      ])
+      return {
+        life: core?.life ?? {},
+        relationships: known === undefined ? [] : decodeRelationshipFragment(known),
+      }
+    },
+    start: () => fragments.start(),
+    stop: () => fragments.stop(),
+  }
+}

@@ -1,0 +1,310 @@
+import type { AuditLog } from '@askee/audit'
+import {
+  type AnnouncedPersonalityView,
+  type FragmentExchangeRequest,
+  fragmentExchangeSchema,
+  type PartnerHistoryView,
+  type PartnerView,
+  type PersonalityView,
+} from '@askee/client'
+import type { ConsentRegistry } from '@askee/consent'
+import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId, type Startable } from '@askee/core'
+import type { NodeContext } from '@askee/data-directory'
+import { stateFile } from '@askee/data-directory'
+import { createFragmentHolder, FRAGMENT_KINDS, MAX_STORED_FRAGMENT_BYTES } from '@askee/fragments'
+import { combineOwnerRoot, identityFromSeed, type ShareCount, splitSeed } from '@askee/keys'
+import { openDatabase } from '@askee/store'
+import {
+  type Continent,
+  createGreeter,
+  createRelationships,
+  familiarityOf,
+  type Interaction,
+  PERSONALITY_MIGRATIONS,
+  type Relationship,
+  type Relationships,
+  signAnnouncement,
+  type Traits,
+  trustOf,
+} from '../index.ts'
+import { createOwnPersonality, openGenesis, storeGenesis } from './own-personality.ts'
+import { createPersonalityRecovery } from './recovery.ts'
+
+/** This agent's personality: its identity, its partners, and the fragments of it that other machines store. */
+export interface PersonalityService extends Startable {
+  view(): PersonalityView
+  counts(): PersonalityCounts
+  traits(): Traits
+  /**
+   * Looks up the personality that another node announced.
+   * @throws AskeeError `personality/unknown`, `mesh/*`
+   */
+  of(node: NodeId): Promise<AnnouncedPersonalityView>
+  /** Sets whether fragments are exchanged with other nodes, and records it in the audit log. */
+  exchange(setting: FragmentExchangeRequest['setting']): Promise<void>
+  /** Sets the personality's continent, or null to state none. */
+  settle(place: Continent | null): Promise<void>
+  /** Records an interaction with another node. */
+  observe(partner: NodeId, interaction: Interaction): void
+  /** Sets the source of this node's credit per requester. Each increase counts as a settled interaction. */
+  observeCredit(source: () => ReadonlyMap<NodeId, bigint>): void
+  /** Lists partners, most recently seen first. */
+  partners(): PartnerView[]
+  /**
+   * @param id a node ID, or a part of one
+   * @throws AskeeError `personality/unknown-partner`, `personality/ambiguous-partner`
+   */
+  partner(id: string): PartnerHistoryView
+  /**
+   * Splits the seed into secret shares, and records it in the audit log.
+   * @throws AskeeError `keys/share-count`
+   */
+  split(count: ShareCount): Promise<readonly string[]>
+  /**
+   * Replaces this node's personality with the one in the shares, and asks its former partners for their recollections.
+   * @throws AskeeError `keys/share*`, `personality/in-use`, `personality/alive`
+   */
+  restore(shares: readonly string[]): Promise<void>
+}
+
+/** Metrics since the agent started. */
+export interface PersonalityCounts {
+  /** Relationship lookups, by the storage tier that answered them. */
+  readonly found: ReturnType<Relationships['use']>
+  /** The number of updates to relationships. */
+  readonly changes: number
+  /** How long loading the personality took, in seconds. */
+  readonly loading: number
+}
+
+/** The interval for checking for new consents and settled work. */
+const POLL_INTERVAL: Milliseconds = 10_000
+/** How long credit is polled after a task has started. */
+const SETTLEMENT_TIMEOUT: Milliseconds = 3_600_000
+/** The initial delay before retrying a failed greeting. It doubles on each retry. */
+const GREETING_RETRY_DELAY: Milliseconds = 60_000
+/** Once the delay exceeds this, the greeting is retried only at the next interaction. */
+const MAX_GREETING_DELAY: Milliseconds = 12 * 3_600_000
+/** The maximum number of partners that `partners` returns. */
+const MAX_LISTED = 1000
+
+/**
+ * Opens this node's personality, or creates it at the first start.
+ * @throws AskeeError `codec/*`, `keys/*`, `store/*`
+ */
+export async function openPersonality(
+  base: NodeContext,
+  { audit, consents }: { readonly audit: AuditLog; readonly consents: ConsentRegistry },
+  mesh: Mesh,
+): Promise<PersonalityService> {
+  const { clock, timers, random, logger, secrets, paths, opened } = base
+  const begun = clock.monotonic()
+  const file = stateFile(base, 'fragments', fragmentExchangeSchema)
+  const database = openDatabase(paths.personality, PERSONALITY_MIGRATIONS, { ...secrets.sealing, late: true })
+  opened.push(database)
+  const relationships = createRelationships({
+    database,
+    temper: () => own.traits,
+    clock,
+    timers,
+    logger,
+  })
+
+  // If the settings file is damaged, store no fragments until the user allows it again.
+  const stored = file.read()
+  let setting = stored === 'damaged' ? 'off' : (stored?.setting ?? 'with-consent')
+  const isActive = (): boolean =>
+    setting === 'on' || (setting === 'with-consent' && consents.list().some(({ live }) => live))
+
+  const holder = createFragmentHolder({ mesh, clock, timers, mayKeep: isActive })
+  const fromGenesis = (genesis: Awaited<ReturnType<typeof openGenesis>>) =>
+    createOwnPersonality({ ...base, mesh, relationships, isActive }, genesis)
+  let own = fromGenesis(await openGenesis(base))
+  const loading = (clock.monotonic() - begun) / 1000
+  let changes = 0
+  /** Whether the node is a requester whose live consent permits resource monitoring. */
+  const isCoordinator = (node: NodeId): boolean =>
+    consents
+      .list()
+      .some(
+        ({ live, manifest, terms }) =>
+          live && manifest.requester === node && terms.permissions.monitoring.resourceMonitoring,
+      )
+  const greeting = createGreeter({
+    mesh,
+    relationships,
+    announcement: (to) => signAnnouncement(own.genesis, mesh.self, to),
+    behaviorFor: (node) => (isCoordinator(node) ? own.behavior() : null),
+    // Without a live consent, only existing partners get an answer.
+    mayAnswer: (isPartner) => isActive() || (isPartner && setting !== 'off'),
+    audit,
+    clock,
+  })
+  const recovery = createPersonalityRecovery({
+    ...base,
+    mesh,
+    greeting,
+    async onBirth(birth) {
+      if (own.genesis.birth === null) await updateGenesis({ birth })
+    },
+  })
+  /** The retry schedule for partners whose personality may still be unknown. */
+  const greeted = new Map<NodeId, { readonly at: Milliseconds; readonly pause: Milliseconds }>()
+  const greet = (partner: NodeId): void => {
+    const now = clock.monotonic()
+    const { at, pause } = greeted.get(partner) ?? { at: now, pause: GREETING_RETRY_DELAY }
+    if (setting === 'off' || at > now) return
+    if (pause > MAX_GREETING_DELAY || relationships.get(partner)?.personality != null) {
+      greeted.delete(partner)
+      return
+    }
+    greeted.set(partner, { at: now + pause, pause: 2 * pause })
+    greeting.greet(partner).catch((error: unknown) => {
+      // Older agents do not support greetings.
+      logger.debug({ partner, error: errorText(error) }, 'a partner was not greeted')
+    })
+  }
+
+  /** Updates the birth time or continent. The seed stays the same. */
+  const updateGenesis = async (
+    known: Partial<Pick<typeof own.genesis, 'birth' | 'place'>>,
+  ): Promise<void> => {
+    const genesis = { ...own.genesis, ...known }
+    await storeGenesis(base, genesis)
+    await replace(fromGenesis(genesis))
+  }
+  const replace = async (next: typeof own): Promise<void> => {
+    await own.stop()
+    own = next
+    await own.start()
+  }
+
+  let credit = (): ReadonlyMap<NodeId, bigint> => new Map()
+  let settled: ReadonlyMap<NodeId, bigint> | undefined
+  let workedAt = clock.monotonic()
+  const poll = (): void => {
+    if (clock.monotonic() - workedAt <= SETTLEMENT_TIMEOUT) {
+      const now = new Map(credit())
+      for (const [requester, fuel] of settled === undefined ? [] : now) {
+        if (fuel > (settled?.get(requester) ?? 0n)) observe(requester, 'settled')
+      }
+      settled = now
+    }
+    for (const partner of greeted.keys()) greet(partner)
+    if (isActive()) own.refresh()
+    else holder.clear()
+  }
+  const observe = (partner: NodeId, interaction: Interaction): void => {
+    if (interaction === 'asked') workedAt = clock.monotonic()
+    relationships.observe(partner, interaction)
+    changes++
+    own.acted(interaction)
+  }
+  let subscriptions: readonly (() => void)[] = []
+
+  return {
+    observe,
+    observeCredit(source) {
+      credit = source
+    },
+    traits: () => own.traits,
+    counts: () => ({ found: relationships.use(), changes, loading }),
+    view: () => ({
+      ...own.view(),
+      recovery: recovery.view(),
+      fragments: {
+        setting,
+        active: isActive(),
+        own: own.placements().map(({ kind, holders, at }) => ({
+          kind,
+          holders: [...holders],
+          wanted: FRAGMENT_KINDS[kind].copies,
+          at,
+        })),
+        others: { ...holder.holds(), maxBytes: MAX_STORED_FRAGMENT_BYTES },
+      },
+    }),
+    async of(node) {
+      const found = await own.announcementOf(node)
+      if (found === undefined) {
+        throw new AskeeError(
+          'personality/unknown',
+          `${node} has announced no personality: it runs an older version, exchanges no fragments, or does not exist`,
+        )
+      }
+      const { personality: id, hash, birth } = found
+      // The node may be offline or refuse to answer.
+      const response = await greeting.greet(node).catch(() => ({ known: null, behavior: null }))
+      const remembers =
+        response.known === null
+          ? null
+          : { since: response.known.since, interactions: response.known.interactions }
+      return { id, node, hash, birth, remembers, behavior: response.behavior }
+    },
+    async exchange(next) {
+      const content = { setting: next }
+      await audit.append({ action: 'fragments.exchange-set', subject: 'system', outcome: 'done', content })
+      setting = next
+      poll()
+      file.write({ setting })
+    },
+    settle: (place) => updateGenesis({ place }),
+    partners: () => relationships.recent(MAX_LISTED).map(viewOf),
+    partner(id) {
+      const relationship = relationships.find(id)
+      return { ...viewOf(relationship), history: [...relationships.history(relationship.partner)] }
+    },
+    async split(count) {
+      const shares = await splitSeed('personality', identityFromSeed(own.genesis.seed), count, random)
+      const content = { total: count.total, threshold: count.threshold }
+      await audit.append({ action: 'personality.split', subject: 'system', outcome: 'done', content })
+      return shares
+    },
+    async restore(shares) {
+      const { root } = await combineOwnerRoot(shares, 'personality')
+      if (relationships.recent(1).length > 0) {
+        throw new AskeeError(
+          'personality/in-use',
+          'this agent has partners who know it under its own personality. Restore on a new data directory, before it works.',
+        )
+      }
+      const next = fromGenesis({ seed: root.exportSeed(), birth: null, since: clock.now(), place: null })
+      const found = await next.recall()
+      const content = { personality: next.view().id }
+      await audit.append({ action: 'personality.restored', subject: 'system', outcome: 'done', content })
+      const genesis = { ...next.genesis, ...found.life }
+      await storeGenesis(base, genesis)
+      for (const relationship of found.relationships) relationships.recall(relationship)
+      await replace(fromGenesis(genesis))
+      recovery.begin()
+    },
+    async start(signal) {
+      await relationships.start()
+      await holder.start(signal)
+      await greeting.start(signal)
+      await own.start()
+      await recovery.start(signal)
+      subscriptions = [
+        timers.every(POLL_INTERVAL, poll),
+        consents.onEnded(poll),
+        relationships.onStranger(greet),
+      ]
+    },
+    async stop() {
+      for (const unsubscribe of subscriptions) unsubscribe()
+      subscriptions = []
+      await recovery.stop()
+      await own.stop()
+      await greeting.stop()
+      await holder.stop()
+      await relationships.stop()
+    },
+  }
+
+  function viewOf(relationship: Relationship): PartnerView {
+    const { partner, personality, since, seen, counts } = relationship
+    const now = clock.now()
+    const [comfort, trust] = [familiarityOf(relationship, now), trustOf(relationship, now)]
+    return { node: partner, personality, since, seen, counts, comfort, trust }
+  }
+}

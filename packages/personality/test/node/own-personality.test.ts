@@ -1,0 +1,29 @@
+import { type Clock, silentLogger, systemRandom, systemTimers } from '@askee/core'
+import { createMemoryMeshNetwork } from '@askee/core/testing'
+import { expect, it } from 'vitest'
+import { createGenesis, type Relationships } from '../../src/index.ts'
+import { createOwnPersonality } from '../../src/node/own-personality.ts'
+
+it('PER-2 publishes recent activity after the machine slept with unpublished activity', () => {
+  let now = 1_800_000_000_000
+  const clock: Clock = { now: () => now, monotonic: () => now }
+  const genesis = createGenesis(systemRandom, now)
+  const self = createOwnPersonality(
+    {
+      mesh: createMemoryMeshNetwork().node('one' as never, { topics: new Map() }),
+      relationships: {} as Relationships,
+      isActive: () => true,
+      clock,
+      timers: systemTimers,
+      random: systemRandom,
+      logger: silentLogger,
+    },
+    genesis,
+  )
+  self.acted('asked')
+  expect(self.behavior().interactions).toBe(1)
+  now += 3_600_000
+  expect(self.behavior().interactions).toBe(0)
+  self.acted('asked')
+  expect(self.behavior().interactions).toBe(1)
+})

@@ -1,0 +1,66 @@
+import { AskeeError, type Random, shellQuote, type Timestamp, toHex } from '@askee/core'
+import type { NodeContext } from '@askee/data-directory'
+import { type StateFile, stateFile } from '@askee/data-directory'
+import { z } from 'zod'
+
+export const MAX_TARGETS = 16
+
+const time = z.number().min(0)
+const placeSchema = z.strictObject({
+  place: z.string().max(4096),
+  /** When the target was added. */
+  since: time,
+  /** The last known backup on the target. */
+  last: z.strictObject({ at: time, bytes: z.number(), sent: z.number() }).nullable(),
+  /** Why the last attempt failed. */
+  problem: z.string().nullable(),
+  /** The last restore drill from the target. */
+  drill: z.strictObject({ at: time, problem: z.string().nullable() }).nullable(),
+})
+const keptSchema = z.strictObject({
+  /** Identifies this data directory among all that the node has had. */
+  machine: z.strictObject({ id: z.string().max(64), since: time }),
+  /** When the node was restored on another machine, which runs it since. */
+  superseded: time.nullable(),
+  places: z.array(placeSchema).max(MAX_TARGETS),
+})
+
+export type TargetState = z.output<typeof placeSchema>
+export type BackupState = z.output<typeof keptSchema>
+
+/** The state file of this machine's backups. */
+export function backupStateFile(
+  base: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
+): StateFile<BackupState> {
+  return stateFile(base, 'backups', keptSchema)
+}
+
+/**
+ * The initial backup state.
+ * @param since when the data directory was created or restored
+ */
+export function initialBackupState(random: Random, since: Timestamp): BackupState {
+  return { machine: { id: toHex(random.bytes(16)), since }, superseded: null, places: [] }
+}
+
+export function initialTargetState(place: string, since: Timestamp): TargetState {
+  return { place, since, last: null, problem: null, drill: null }
+}
+
+/** The error of an agent that is waiting to learn whether its standby has taken over. */
+export function waitingForLeaseError(directory: string): AskeeError {
+  return new AskeeError(
+    'agent/waits',
+    `A standby is appointed: this machine waits until it is sure that the standby did not take over. That takes a few minutes and needs access to the backup places. If no standby runs: askee recovery dismiss --alone --data ${shellQuote(directory)}`,
+    { directory },
+  )
+}
+
+/** The error of an agent whose node was restored on another machine. */
+export function superseded(directory: string, since: Timestamp): AskeeError {
+  return new AskeeError(
+    'agent/superseded',
+    `The node of ${directory} was restored on another machine at ${new Date(since).toISOString()} and now belongs there. A node never runs on two machines. To move it back here, stop that agent and restore the newest backup into another folder: askee recovery restore`,
+    { directory, since },
+  )
+}

@@ -1,0 +1,47 @@
+/** The worker thread of drill.ts: it restores one temporary copy and reports the result. */
+import { rmSync } from 'node:fs'
+import { parentPort, workerData } from 'node:worker_threads'
+import { errorCode, errorText, systemRandom } from '@askee/core'
+import { identityFromSeed } from '@askee/keys'
+import { type BackupTarget, backupSealing, type FoundBackup, findDamage, findNewestBackup } from '../index.ts'
+import type { DrillReport, DrillTask } from './drill.ts'
+import { restoreFrom } from './restore.ts'
+import { openTargets } from './targets.ts'
+
+const { seed, place, directory: dataDirectory } = workerData as DrillTask
+const key = identityFromSeed(seed)
+const sealing = backupSealing(key, systemRandom)
+
+const report = async (): Promise<DrillReport> => {
+  let found: FoundBackup | undefined
+  const visited = await openTargets([place], key)
+  const answered = (problem: string | null, damaged: readonly string[] = []): DrillReport => ({
+    backup: found?.generation.at ?? null,
+    problem,
+    damaged,
+  })
+  try {
+    found = await findNewestBackup(visited.places, sealing)
+    // The copy contains all keys, so its device key must not be written to disk beside it.
+    const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
+    const init = { dataDirectory, deviceKey, key, places: [place] }
+    await restoreFrom(found, init, 'read')
+    return answered(null)
+  } catch (error) {
+    const isDamaged = ['recovery/damaged', 'recovery/nothing'].includes(errorCode(error) ?? '')
+    // Find all damaged pieces, so that the next backup uploads them again.
+    const damaged = isDamaged ? await damageOf(visited.places[0] as BackupTarget) : []
+    if (damaged.length === 0) return answered(errorText(error))
+    return answered(`${place} lost or changed ${damaged.length} of the pieces`, damaged)
+  } finally {
+    await visited.close()
+  }
+}
+
+/** Returns none if the table of contents is unreadable; the next backup writes a new one. */
+const damageOf = (from: BackupTarget): Promise<readonly string[]> => findDamage(from, sealing).catch(() => [])
+
+rmSync(dataDirectory, { recursive: true, force: true })
+const answer = await report()
+rmSync(dataDirectory, { recursive: true, force: true })
+parentPort?.postMessage(answer)

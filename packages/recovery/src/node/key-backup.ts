@@ -1,0 +1,153 @@
+import { existsSync } from 'node:fs'
+import { mkdir, readdir, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { AskeeError, type NodeId, systemClock, systemRandom } from '@askee/core'
+import {
+  agentPaths,
+  beginKeyFiles,
+  type DeviceKeyChoice,
+  keyPaths,
+  OWNER_ROOT,
+  openDeviceKey,
+  PERSONALITY,
+  RECOVERY_KEY,
+} from '@askee/data-directory'
+import {
+  backUpKeys,
+  type DeviceKey,
+  type KeyStore,
+  openKeyStore,
+  PUBLISHED_REVOCATIONS_SECRET,
+  REVOKED_IDENTITY_SECRETS,
+  restartChains,
+  restoreKeys,
+} from '@askee/keys'
+import { lockDirectory, openGenerations, openStoreKey, saveStoreKey } from '@askee/store'
+
+/**
+ * The long-lived secrets, without which a node loses its identity or its data. Rotating keys are excluded, because a restored
+ * one would decrypt messages from before its destruction.
+ */
+const REQUIRED_SECRETS = ['node', 'owner', 'store', 'vault', 'audit-subjects', 'compiled'] as const
+/**
+ * Secrets that are backed up if they exist. Identity revocations of unknown peers are excluded: they do not fit, and peers
+ * rebroadcast them within an hour.
+ */
+const OPTIONAL_SECRETS = [
+  OWNER_ROOT,
+  PERSONALITY,
+  RECOVERY_KEY,
+  PUBLISHED_REVOCATIONS_SECRET,
+  REVOKED_IDENTITY_SECRETS.known,
+] as const
+/** The name of the store key in a backup. On disk it has its own file. */
+const STORE = 'store'
+
+/** @throws AskeeError `keys/passphrase-size` */
+export async function backUpSecrets(
+  store: KeyStore,
+  storeKey: Uint8Array,
+  passphrase: string,
+): Promise<Uint8Array> {
+  const withStoreKey: KeyStore = {
+    ...store,
+    read: async (name) => (name === STORE ? Uint8Array.from(storeKey) : store.read(name)),
+  }
+  const present = await store.names()
+  const names = [...REQUIRED_SECRETS, ...OPTIONAL_SECRETS.filter((name) => present.includes(name))]
+  return backUpKeys(withStoreKey, names, passphrase, systemRandom)
+}
+
+export interface RestoreInit {
+  readonly dataDirectory: string
+  /** The provider of the new device key, which may differ from the old one. */
+  readonly deviceKey: DeviceKeyChoice
+  readonly backup: Uint8Array
+  readonly passphrase: string
+}
+
+/**
+ * Restores the keys of a data directory from a key backup, completely or not at all. They decrypt the databases of the lost
+ * directory. Rotating keys are created anew, and the lost ones are revoked at the first start.
+ * @throws AskeeError `agent/restore-occupied` when keys are there, `store/in-use` when an agent runs on it,
+ * `keys/wrong-passphrase`, `keys/locked-file` when the backup was changed or damaged, `agent/backup-incomplete`, and what
+ * opening the device key throws
+ */
+export async function restoreBackup(init: RestoreInit): Promise<NodeId> {
+  await mkdir(init.dataDirectory, { recursive: true, mode: 0o700 })
+  const release = lockDirectory(init.dataDirectory)
+  const final = agentPaths(init.dataDirectory, 'control.sock')
+  const draft = join(init.dataDirectory, 'keys.restoring')
+  try {
+    await assertEmpty(final.keys)
+    await rm(draft, { recursive: true, force: true })
+    await mkdir(draft, { mode: 0o700 })
+    const node = await restoreInto(draft, init)
+    // `assertEmpty` has checked that this is at most an empty folder.
+    await rm(final.keys, { recursive: true, force: true })
+    await rename(draft, final.keys)
+    return node
+  } finally {
+    await rm(draft, { recursive: true, force: true })
+    release()
+  }
+}
+
+async function assertEmpty(folder: string): Promise<void> {
+  const entries = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return []
+    throw error
+  })
+  if (entries.length === 0) return
+  throw new AskeeError(
+    'agent/restore-occupied',
+    `${folder} already holds keys, which are not overwritten. Restore into an empty data directory, or move that folder away first.`,
+    { folder },
+  )
+}
+
+async function restoreInto(folder: string, init: RestoreInit): Promise<NodeId> {
+  const paths = { ...agentPaths(init.dataDirectory, 'control.sock'), ...keyPaths(folder) }
+  const deviceKey = await openDeviceKey(init.deviceKey, paths, systemRandom)
+  try {
+    const store = await openKeyStore({ directory: paths.secrets, deviceKey, random: systemRandom })
+    await restoreKeys(
+      withStoreKeyFile(store, deviceKey, paths.storeKey),
+      init.backup,
+      init.passphrase,
+      systemRandom,
+    )
+    const missing = await missingOf(store)
+    if (missing.length > 0) {
+      throw new AskeeError(
+        'agent/backup-incomplete',
+        `the backup lacks ${missing.join(', ')}; nothing was restored`,
+      )
+    }
+    // Read the store key back, to detect an incomplete write.
+    const key = await openStoreKey({ deviceKey, random: systemRandom }, { path: paths.storeKey })
+    await restartChains(store, systemClock.now())
+    await beginKeyFiles(store)
+    // Keys without a generations file look like a wiped directory. Here the user starts without databases or restores them.
+    if (!existsSync(paths.generations)) {
+      openGenerations({ random: systemRandom }, { path: paths.generations, key }).persist()
+    }
+    return (await store.identity('node')).id
+  } finally {
+    await deviceKey.close()
+  }
+}
+
+/** Wraps a key store so that the store key is written to its own file. */
+function withStoreKeyFile(store: KeyStore, deviceKey: DeviceKey, path: string): KeyStore {
+  return {
+    ...store,
+    replace: (name, bytes) =>
+      name === STORE ? saveStoreKey(deviceKey, path, bytes) : store.replace(name, bytes),
+  }
+}
+
+async function missingOf(store: KeyStore): Promise<string[]> {
+  const present = new Set([...(await store.names()), STORE])
+  return REQUIRED_SECRETS.filter((name) => !present.has(name))
+}

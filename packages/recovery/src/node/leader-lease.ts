@@ -1,0 +1,374 @@
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import type { RecoveryView } from '@askee/client'
+import { AskeeError, errorCode, errorText, type Mesh, type Milliseconds, type Timestamp } from '@askee/core'
+import type { NodeContext } from '@askee/data-directory'
+import { RECOVERY_KEY } from '@askee/data-directory'
+import type { Identity } from '@askee/keys'
+import {
+  type Appointment,
+  acquireLease,
+  type BackupTarget,
+  backupSealing,
+  findAppointment,
+  isMajority,
+  type LeaseTerms,
+  type Machine,
+  nodeOfTarget,
+  readHeartbeat,
+  readLeaseRecord,
+  renewedLeaseExpiry,
+  type StandbyHeartbeat,
+  writeDismissal,
+  writeLeaseRecord,
+} from '../index.ts'
+import { backupStateFile, superseded, waitingForLeaseError } from './backup-state.ts'
+import { awake, bootId, type LeaseState, leaseFile } from './lease-file.ts'
+import { type OpenTargets, openTargets, placeOf } from './targets.ts'
+
+/**
+ * Decides whether this machine is the primary. Without a standby it always is. With one, it is only while it renews its lease
+ * on a majority of the shared backup targets; otherwise the standby takes over.
+ */
+export interface LeaderLease {
+  /** The node's key, which refuses to sign while this machine does not hold the lease. */
+  readonly identity: Identity
+  /**
+   * Resolves when this machine is the primary. After a reboot that takes two to three lease periods.
+   * @throws AskeeError `agent/superseded`
+   */
+  begin(signal?: AbortSignal): Promise<void>
+  /** @throws AskeeError `recovery/place` if no majority of the targets is reachable */
+  appoint(appointment: Appointment): Promise<void>
+  /** Adds the agent's mesh as a fallback for reaching targets that are peers. */
+  reachBy(mesh: Mesh): void
+  /** @throws AskeeError `recovery/no-standby`, `recovery/place` */
+  dismiss(): Promise<void>
+  /** Dismisses a stale appointment on a target that this machine does not know of, because a standby would follow it. */
+  clear(place: BackupTarget): Promise<void>
+  view(): RecoveryView['standby']
+  close(): Promise<void>
+}
+
+interface ActiveLease {
+  readonly appointment: Appointment
+  readonly terms: LeaseTerms
+  readonly machine: Machine
+  readonly visited: OpenTargets
+  readonly endTicking: () => void
+}
+
+/** The interval for retrying the targets that record the appointment. */
+const RETRY_PERIOD: Milliseconds = 60_000
+
+const NONE: LeaseState = { appointment: null, renewed: null, isOver: false }
+
+const termsOf = ({ lease, places }: Appointment): LeaseTerms => ({ lease, places: places.length })
+
+/** @param end stops the agent; called when the lease has expired, so that another machine may be the primary */
+export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease {
+  const { paths, secrets, clock, timers, random, logger } = base
+  const { node, keyStore } = secrets
+  const file = leaseFile(base)
+  const problems = new Map<string, string>()
+  const renewing = new Set<BackupTarget>()
+  let active: ActiveLease | null = null
+  let until: Milliseconds = Number.POSITIVE_INFINITY
+  let nextRenewal = 0
+  let seen: StandbyHeartbeat | null = null
+  let hasEnded = false
+  let lastProblem = ''
+  const closed = new AbortController()
+  let mesh: Mesh | undefined
+
+  const sealingOf = async () => backupSealing(await keyStore.identity(RECOVERY_KEY), random)
+  const openByName = async (names: readonly string[]) =>
+    openTargets(names, await keyStore.identity(RECOVERY_KEY))
+  const readBackupState = () => {
+    const stored = backupStateFile(base).read()
+    if (stored !== undefined && stored !== 'damaged') return stored
+    throw new AskeeError(
+      'recovery/place',
+      'the file that says where the backups are is damaged. Once the agent runs, name the places again: askee recovery use PLACE',
+    )
+  }
+
+  const isPrimary = (): boolean => {
+    // Without a standby, avoid the system call.
+    if (until === Number.POSITIVE_INFINITY || awake() < until) return true
+    if (!hasEnded) {
+      hasEnded = true
+      logger.error(
+        { places: Object.fromEntries(problems) },
+        'this machine did not tell most of the places in time that it runs. Its standby may take over, so it does nothing more until it knows',
+      )
+      end()
+    }
+    return false
+  }
+
+  const renew = async (
+    place: BackupTarget,
+    at: number,
+    sent: Milliseconds,
+    count: () => number,
+  ): Promise<void> => {
+    if (active === null || renewing.has(place)) return
+    const { appointment, terms, machine } = active
+    renewing.add(place)
+    try {
+      const sealing = await sealingOf()
+      const record = { appointment, at, machine, isNode: true }
+      await writeLeaseRecord(place, sealing, record).catch(async (error: unknown) => {
+        // Only the agent's own mesh can find a peer whose address has changed.
+        if (mesh === undefined || nodeOfTarget(place.name) === undefined) throw error
+        const key = await keyStore.identity(RECOVERY_KEY)
+        await writeLeaseRecord(placeOf(place.name, key, { mesh, clock, timers }), sealing, record)
+      })
+      // The appointment was replaced meanwhile, possibly with another lease period.
+      if (active?.appointment !== appointment) return
+      until = renewedLeaseExpiry(terms, until, { sent, taken: count(), now: awake() })
+      problems.delete(place.name)
+      const heartbeat = await readHeartbeat(place, sealing)
+      // An older heartbeat is this machine's own, from when it was the standby.
+      if (heartbeat !== undefined && heartbeat.at > (seen?.at ?? machine.since)) seen = heartbeat
+    } catch (error) {
+      problems.set(place.name, errorText(error))
+    } finally {
+      renewing.delete(place)
+    }
+  }
+  const tick = (): void => {
+    const now = awake()
+    if (active === null || !isPrimary() || now < nextRenewal) return
+    nextRenewal = now + active.appointment.lease / 5
+    let taken = 0
+    for (const [at, place] of active.visited.places.entries()) void renew(place, at, now, () => ++taken)
+  }
+  const activate = (appointment: Appointment, targets: OpenTargets, to: Milliseconds): void => {
+    until = to
+    nextRenewal = 0
+    const endTicking = timers.every(appointment.lease / 20, tick)
+    active = {
+      appointment,
+      terms: termsOf(appointment),
+      machine: readBackupState().machine,
+      visited: targets,
+      endTicking,
+    }
+    tick()
+  }
+  const deactivate = async (): Promise<void> => {
+    active?.endTicking()
+    await active?.visited.close()
+    active = null
+  }
+  /** @param ended the appointment to dismiss. Default: the one that each target records, if any */
+  const dismissAt = async (places: readonly BackupTarget[], ended?: Appointment): Promise<number> => {
+    const sealing = await sealingOf()
+    const outcome = await Promise.allSettled(
+      places.map(async (place) => {
+        const known = (await readLeaseRecord(place, sealing))?.word?.appointment
+        // A target stores one dismissal. Do not overwrite that of a later appointment.
+        if (ended !== undefined && known !== undefined && known.at > ended.at) return
+        await writeDismissal(place, sealing, (ended ?? known)?.id ?? 'none')
+      }),
+    )
+    const [failed] = outcome.filter(({ status }) => status === 'rejected')
+    const problem = failed?.status === 'rejected' ? errorText(failed.reason) : ''
+    if (problem !== '' && problem !== lastProblem) logger.warn({ error: problem }, 'a place was not told')
+    lastProblem = problem
+    return outcome.filter(({ status }) => status === 'fulfilled').length
+  }
+  /** Retries until a majority has the dismissal. Otherwise a standby could take over from a live primary. */
+  const publishDismissal = async (appointment: Appointment, targets: OpenTargets): Promise<void> => {
+    try {
+      file.write({ appointment, renewed: null, isOver: true })
+      while (!isMajority(await dismissAt(targets.places, appointment), termsOf(appointment))) {
+        await timers.sleep(appointment.lease, closed.signal)
+      }
+      if (active === null) file.write(NONE)
+    } catch (error) {
+      if (!closed.signal.aborted)
+        logger.warn({ error: errorText(error) }, 'a standby may not know that it was dismissed')
+    } finally {
+      await targets.close()
+    }
+  }
+  const noMajority = (): AskeeError =>
+    new AskeeError('recovery/place', 'most of the places with backups cannot be reached: see the agent log')
+
+  /**
+   * The current appointment, read from the targets if the lease file is damaged.
+   * @throws AskeeError if it cannot be determined
+   */
+  const readAppointment = async (): Promise<Appointment | null> => {
+    const stored = file.read()
+    if (stored === undefined || (stored !== 'damaged' && (stored.isOver || stored.appointment === null)))
+      return stored?.appointment ?? null
+    // Needed in any case, because it also holds this machine's ID.
+    const { places } = readBackupState()
+    if (stored !== 'damaged') return stored.appointment
+    const targets = await openByName(places.map(({ place }) => place))
+    try {
+      const sealing = await sealingOf()
+      const records = await Promise.allSettled(targets.places.map((place) => readLeaseRecord(place, sealing)))
+      const found = records.filter((one) => one.status === 'fulfilled' && one.value !== undefined)
+      // An unmounted target has no record, and one that was offline has an old one. The appointment covers all targets, or all
+      // but one.
+      if (2 * found.length < records.length) throw noMajority()
+      return (await findAppointment(targets.places, sealing)) ?? null
+    } finally {
+      await targets.close()
+    }
+  }
+  /** @returns undefined if the user confirms meanwhile that no standby runs */
+  const waitUnlessOverridden = async <T>(
+    wait: (signal: AbortSignal) => Promise<T>,
+    signal: AbortSignal | undefined,
+  ): Promise<T | undefined> => {
+    const outcome = new AbortController()
+    // A confirmation from before this wait does not count.
+    rmSync(paths.alone, { force: true })
+    const stopPolling = timers.every(1000, () => {
+      if (existsSync(paths.alone)) outcome.abort()
+    })
+    writeFileSync(paths.unsure, '')
+    try {
+      return await wait(signal === undefined ? outcome.signal : AbortSignal.any([signal, outcome.signal]))
+    } catch (error) {
+      if (!outcome.signal.aborted) throw error
+      return undefined
+    } finally {
+      stopPolling()
+      rmSync(paths.unsure, { force: true })
+    }
+  }
+  /** Like `readAppointment`, but waits while it cannot be determined, because a standby may have taken over. */
+  const awaitAppointment = async (signal: AbortSignal | undefined): Promise<Appointment | null> => {
+    try {
+      return await readAppointment()
+    } catch (error) {
+      logger.error({ error: errorText(error) }, waitingForLeaseError(paths.directory).message)
+    }
+    const found = await waitUnlessOverridden(async (ended) => {
+      for (;;) {
+        await timers.sleep(RETRY_PERIOD, ended)
+        const again = await readAppointment().catch(() => undefined)
+        if (again !== undefined) return again
+      }
+    }, signal)
+    if (found !== undefined) return found
+    const stored = file.read()
+    file.write(stored === undefined || stored === 'damaged' ? NONE : { ...stored, isOver: true })
+    rmSync(paths.alone, { force: true })
+    return readAppointment()
+  }
+  /** Competes for the lease, and returns when it expires. */
+  const reacquire = async (
+    appointment: Appointment,
+    { places }: OpenTargets,
+    signal: AbortSignal | undefined,
+  ): Promise<Milliseconds> => {
+    const stored = readBackupState()
+    const sealing = await sealingOf()
+    logger.warn(
+      { minutes: Math.ceil((2.6 * appointment.lease) / 60_000) },
+      waitingForLeaseError(paths.directory).message,
+    )
+    const until = await waitUnlessOverridden(async (ended) => {
+      try {
+        const contest = { appointment, places, sealing, awake, timers, signal: ended }
+        return await acquireLease(contest, stored.machine)
+      } catch (error) {
+        if (errorCode(error) === 'recovery/dismissed') return Number.POSITIVE_INFINITY
+        if (errorCode(error) !== 'recovery/elsewhere') throw error
+        const { since } = (error as AskeeError<string, { since: Timestamp }>).details
+        backupStateFile(base).write({ ...stored, superseded: since })
+        throw superseded(paths.directory, since)
+      }
+    }, signal)
+    return until ?? Number.POSITIVE_INFINITY
+  }
+
+  const dismiss = async (): Promise<void> => {
+    if (active === null) throw new AskeeError('recovery/no-standby', 'no standby is appointed')
+    const { terms, visited: targets, appointment } = active
+    if (!isMajority(await dismissAt(targets.places, appointment), terms) || !isPrimary()) throw noMajority()
+    until = Number.POSITIVE_INFINITY
+    await deactivate()
+    file.write(NONE)
+  }
+
+  return {
+    identity: {
+      ...node,
+      sign(message) {
+        const refuse = (): never => {
+          throw new AskeeError('agent/not-the-node', 'another machine may be this node now')
+        }
+        if (!isPrimary()) refuse()
+        const signature = node.sign(message)
+        // Check again, because the machine may have slept while signing.
+        return isPrimary() ? signature : refuse()
+      },
+    },
+    async begin(signal) {
+      const appointment = await awaitAppointment(signal)
+      if (appointment === null) return
+      const stored = file.read()
+      const renewed = stored === undefined || stored === 'damaged' ? null : stored.renewed
+      const targets = await openByName(appointment.places)
+      const wasEnded = stored !== undefined && stored !== 'damaged' && stored.isOver
+      if (wasEnded) return void publishDismissal(appointment, targets)
+      try {
+        const isSame = renewed?.boot === bootId() && renewed?.machine === readBackupState().machine.id
+        // A restarted container may reset its uptime and keep the same boot ID.
+        const isPast = renewed !== null && renewed.at <= awake()
+        const rest = isSame && isPast ? renewed.at + appointment.lease : 0
+        const to = rest > awake() ? rest : await reacquire(appointment, targets, signal)
+        if (to !== Number.POSITIVE_INFINITY) return activate(appointment, targets, to)
+        void publishDismissal(appointment, targets)
+        rmSync(paths.alone, { force: true })
+      } catch (error) {
+        await targets.close()
+        throw error
+      }
+    },
+    async appoint(appointment) {
+      // Dismiss the old appointment first, or its standby would keep watching the old targets.
+      if (active !== null) await dismiss()
+      const targets = await openByName(appointment.places)
+      // This tests write access, and stops a standby from following an earlier appointment until the new one is written.
+      if (!isMajority(await dismissAt(targets.places), termsOf(appointment))) {
+        await targets.close()
+        throw noMajority()
+      }
+      file.write({ appointment, renewed: null, isOver: false })
+      activate(appointment, targets, awake() + appointment.lease)
+    },
+    reachBy(own) {
+      mesh = own
+    },
+    dismiss,
+    async clear(place) {
+      if (active !== null) return
+      // A backup host with an older version does not support standbys.
+      const found = await readLeaseRecord(place, await sealingOf()).catch(() => undefined)
+      if (found !== undefined) await dismissAt([place])
+    },
+    view: () =>
+      active === null
+        ? null
+        : { places: [...active.appointment.places], leaseMs: active.appointment.lease, seen },
+    async close() {
+      closed.abort()
+      const boot = bootId()
+      if (active !== null && boot !== undefined && awake() < until) {
+        const { appointment } = active
+        const renewed = { at: until - appointment.lease, boot, machine: active.machine.id }
+        file.write({ appointment, renewed, isOver: false })
+      }
+      await deactivate()
+    },
+  }
+}

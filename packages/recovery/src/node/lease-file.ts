@@ -1,0 +1,40 @@
+import { readFileSync } from 'node:fs'
+import { uptime } from 'node:os'
+import type { Milliseconds } from '@askee/core'
+import type { NodeContext } from '@askee/data-directory'
+import { type StateFile, stateFile } from '@askee/data-directory'
+import { z } from 'zod'
+import { appointmentSchema } from '../index.ts'
+
+const leaseStateSchema = z.strictObject({
+  /** Null when the standby was dismissed. */
+  appointment: appointmentSchema.nullable(),
+  /** The last lease renewal before the agent stopped. A quick restart resumes from it. */
+  renewed: z
+    .strictObject({ at: z.number(), boot: z.string().max(64), machine: z.string().max(64) })
+    .nullable(),
+  /** The user ended the appointment while too few targets were reachable to record it. */
+  isOver: z.boolean().default(false),
+})
+export type LeaseState = z.output<typeof leaseStateSchema>
+
+/** The state file of the standby appointment and lease. */
+export function leaseFile(
+  base: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
+): StateFile<LeaseState> {
+  return stateFile(base, 'standby', leaseStateSchema)
+}
+
+/** Time since boot, which includes suspend and ignores changes of the clock. */
+export function awake(): Milliseconds {
+  return uptime() * 1000
+}
+
+/** The ID of the current boot, or undefined if the system provides none. */
+export function bootId(): string | undefined {
+  try {
+    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,242 @@
+import { existsSync, statfsSync } from 'node:fs'
+import { mkdir, open, readdir } from 'node:fs/promises'
+import { basename, join, resolve } from 'node:path'
+import {
+  AskeeError,
+  type BlockStore,
+  isDigest,
+  type NodeId,
+  silentLogger,
+  systemClock,
+  systemRandom,
+  type Timestamp,
+} from '@askee/core'
+import type { DeviceKeyChoice } from '@askee/data-directory'
+import { type AgentPaths, agentPaths, eraseData, openSecrets } from '@askee/data-directory'
+import { type Identity, keyForPaper } from '@askee/keys'
+import { createBlockStore, lockDirectory } from '@askee/store'
+import {
+  type Appointment,
+  type BackupEntry,
+  backupSealing,
+  type FoundBackup,
+  findAppointment,
+  findNewestBackup,
+  readEntry,
+} from '../index.ts'
+import { type AcceptedState, acceptRestored } from './accept-restored.ts'
+import { BACKUP_HOSTING_FILE } from './backup-hosting.ts'
+import { backupStateFile, initialBackupState, initialTargetState, MAX_TARGETS } from './backup-state.ts'
+import { restoreBackup } from './key-backup.ts'
+import { leaseFile } from './lease-file.ts'
+import { databasePaths, KEYS, type Part } from './snapshot.ts'
+import { openTargets } from './targets.ts'
+
+/** The list of nodes whose backups this one hosts. It is not restored, because the user may have withdrawn it since. */
+const KEPT_FOR = `remembered/${BACKUP_HOSTING_FILE}.sealed`
+
+export interface RestoreAllInit {
+  /** Must be empty or missing. */
+  readonly dataDirectory: string
+  /** The provider of the new device key, which may differ from the old one. */
+  readonly deviceKey: DeviceKeyChoice
+  /** The recovery key. */
+  readonly key: Identity
+  /** Backup targets: folders, node IDs or addresses. */
+  readonly places: readonly string[]
+  /** Set if this machine is a standby that is taking over. */
+  readonly appointment?: Appointment
+}
+
+export interface RestoredAll {
+  readonly node: NodeId
+  /** The time of the backup. Later changes are lost. */
+  readonly at: Timestamp
+  /** Consents that the user must resume, because any of them may have been revoked after the backup. */
+  readonly suspended: AcceptedState['suspended']
+  /** Messages about problems with the backup targets. */
+  readonly problems: readonly string[]
+}
+
+/**
+ * Recreates a lost data directory from the newest backup, completely or not at all.
+ * @throws AskeeError `agent/restore-occupied`, `recovery/alive`, `recovery/nothing`, `recovery/damaged`,
+ * `store/in-use`, and what opening the device key throws
+ */
+export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
+  await assertEmpty(init.dataDirectory)
+  const visited = await openTargets(init.places, init.key)
+  try {
+    const sealing = backupSealing(init.key, systemRandom)
+    const found = await findNewestBackup(visited.places, sealing)
+    // A standby needs no liveness check, because the lease already excludes other machines.
+    if (init.appointment !== undefined) return await restoreFrom(found, init)
+    for (const place of found.places) {
+      if (!(await place.seesOwner())) continue
+      throw new AskeeError(
+        'recovery/alive',
+        `${found.generation.node} runs on another machine now: ${place.name} is connected to it. A node never runs on two machines. Stop that agent. If that machine is lost, try again in a few minutes.`,
+      )
+    }
+    // Adopt the appointment, so that this machine competes for the lease with any standby. A host with an older
+    // version does not support that request.
+    const appointment = await findAppointment(found.places, sealing).catch(() => undefined)
+    return await restoreFrom(found, { ...init, ...(appointment && { appointment }) })
+  } finally {
+    await visited.close()
+  }
+}
+
+/**
+ * Restores a given backup, without checking whether the node runs elsewhere.
+ * @param blocks `read` for a drill, which only verifies inputs and results, because a second copy may not fit on the
+ * disk
+ */
+export async function restoreFrom(
+  found: FoundBackup,
+  init: RestoreAllInit,
+  blocks: 'write' | 'read' = 'write',
+): Promise<RestoredAll> {
+  const { dataDirectory, key } = init
+  // No socket is opened, and a drill's longer path might exceed the limit for socket paths.
+  const paths = agentPaths(dataDirectory, 'control.sock')
+  const sealing = backupSealing(key, systemRandom)
+  const problems = new Set(found.problems)
+  const read = (entry: BackupEntry): AsyncGenerator<Uint8Array> =>
+    readEntry(found, sealing, entry, (_place, _piece, { message }) => problems.add(message))
+  // Check again, because an agent may have started there during the search.
+  await assertEmpty(dataDirectory)
+  const release = lockDirectory(dataDirectory)
+  try {
+    try {
+      assertRoom(paths.directory, found)
+      await writeFiles(paths, found, read)
+    } finally {
+      release()
+    }
+    if (found.generation.entries.some(({ name }) => name === KEPT_FOR)) {
+      problems.add(
+        'the restored node no longer keeps backups for other nodes, because you may have revoked that since the backup. To keep them again: askee recovery keep-for NODE',
+      )
+    }
+    const keys = found.generation.entries.find(({ name }) => name === KEYS)
+    const backup = new Uint8Array(Buffer.concat(keys === undefined ? [] : await Array.fromAsync(read(keys))))
+    const node = await restoreBackup({ ...init, backup, passphrase: keyForPaper(key) })
+    await writeRest(init, paths, found, read, blocks)
+    const accepted = await acceptRestored({
+      ...init,
+      reason: `restored from the backup of ${new Date(found.generation.at).toISOString()}`,
+      confirm: async () => true,
+    })
+    const suspended = accepted?.suspended ?? []
+    return { node, at: found.generation.at, suspended, problems: [...problems] }
+  } catch (error) {
+    // The directory was empty, so erase the partial restore. This is refused if an agent has locked it since.
+    eraseData(resolve(dataDirectory))
+    throw error
+  }
+}
+
+export async function assertEmpty(folder: string): Promise<void> {
+  if (!existsSync(folder) || (await readdir(folder)).length === 0) return
+  throw new AskeeError(
+    'agent/restore-occupied',
+    `${folder} is not empty, and nothing is overwritten. Restore into another folder, or move that one away first.`,
+    { folder },
+  )
+}
+
+/**
+ * Requires twice the size of the databases, for checking and rewriting them, so that a drill cannot fill the agent's
+ * disk.
+ */
+function assertRoom(folder: string, found: FoundBackup): void {
+  const needed = 2 * partsOf(found, 'database').reduce((sum, [, { bytes }]) => sum + bytes, 0)
+  const { bavail, bsize } = statfsSync(folder)
+  const free = bavail * bsize
+  if (free >= needed) return
+  const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`
+  throw new AskeeError(
+    'file/disk-full',
+    `${folder}: the databases of the backup need ${megabytes(needed)} on this disk, and ${megabytes(free)} are free. Free some space.`,
+  )
+}
+
+type Read = (entry: BackupEntry) => AsyncIterable<Uint8Array>
+
+function* partsOf(
+  { generation }: FoundBackup,
+  part: Part,
+): Generator<readonly [name: string, entry: BackupEntry]> {
+  for (const entry of generation.entries) {
+    if (entry.name.startsWith(`${part}/`)) yield [entry.name.slice(part.length + 1), entry]
+  }
+}
+
+/** Writes the databases and state files, which are still encrypted with the store key. */
+async function writeFiles(paths: AgentPaths, found: FoundBackup, read: Read): Promise<void> {
+  const known = databasePaths(paths).map((path) => basename(path))
+  for (const [name, entry] of partsOf(found, 'database')) {
+    // Skip databases of a newer version.
+    if (known.includes(name)) await writeFile(join(paths.directory, name), read(entry))
+  }
+  for (const part of ['remembered', 'peers'] as const) {
+    await mkdir(paths[part], { recursive: true, mode: 0o700 })
+    for (const [name, entry] of partsOf(found, part)) {
+      if (entry.name !== KEPT_FOR) await writeFile(join(paths[part], basename(name)), read(entry))
+    }
+  }
+}
+
+async function writeFile(path: string, pieces: AsyncIterable<Uint8Array>): Promise<void> {
+  const file = await open(path, 'wx', 0o600)
+  try {
+    await file.writeFile(pieces)
+    await file.sync()
+  } finally {
+    await file.close()
+  }
+}
+
+/** Restores the inputs of running campaigns, large results and the list of backup targets. */
+async function writeRest(
+  { deviceKey, places, appointment }: RestoreAllInit,
+  paths: AgentPaths,
+  found: FoundBackup,
+  read: Read,
+  blocks: 'write' | 'read',
+): Promise<void> {
+  const secrets = await openSecrets(deviceKey, paths, systemRandom)
+  try {
+    for (const part of ['blocks', 'results'] as const) {
+      const store: BlockStore = await createBlockStore(
+        { clock: systemClock },
+        {
+          directory: paths[part],
+          maxBytes: Number.POSITIVE_INFINITY,
+          sealing: { key: secrets.sealing.key, random: systemRandom },
+        },
+      )
+      for (const [digest, entry] of partsOf(found, part)) {
+        // An empty entry was deleted during the backup, because its campaign had ended.
+        if (!isDigest(digest) || entry.bytes === 0) continue
+        if (blocks === 'write') await store.receive(digest, entry.bytes, read(entry))
+        else for await (const _ of read(entry));
+      }
+    }
+    const base = { paths, secrets, random: systemRandom, logger: silentLogger }
+    if (appointment !== undefined) leaseFile(base).write({ appointment, renewed: null, isOver: false })
+    const file = backupStateFile(base)
+    const before = file.read()
+    const known = before === undefined || before === 'damaged' ? [] : before.places.map(({ place }) => place)
+    const all = [...new Set([...places, ...known])].slice(0, MAX_TARGETS)
+    // Later than the lost machine, even if its clock was ahead.
+    const since = Math.max(systemClock.now(), found.generation.machine.since + 1)
+    file.write({
+      ...initialBackupState(systemRandom, since),
+      places: all.map((place) => initialTargetState(place, since)),
+    })
+  } finally {
+    await secrets.deviceKey.close()
+  }
+}

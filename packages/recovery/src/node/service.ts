@@ -1,0 +1,355 @@
+import { realpath, rm } from 'node:fs/promises'
+import type { AuditLog } from '@askee/audit'
+import type { RecoveryView } from '@askee/client'
+import type { Requester } from '@askee/compute'
+import type { BlockStore } from '@askee/core'
+import {
+  AskeeError,
+  errorCode,
+  errorText,
+  type Mesh,
+  type Milliseconds,
+  type Startable,
+  shellQuote,
+  type Timestamp,
+  toHex,
+} from '@askee/core'
+import type { NodeContext } from '@askee/data-directory'
+import { RECOVERY_KEY } from '@askee/data-directory'
+import { type Identity, keyForPaper } from '@askee/keys'
+import { assertNotSuperseded, backupSealing, nodeOfTarget, writeGeneration } from '../index.ts'
+import { backupAlarms, standbyAlarms } from './alarms.ts'
+import {
+  backupStateFile,
+  initialBackupState,
+  initialTargetState,
+  MAX_TARGETS,
+  superseded,
+  type TargetState,
+} from './backup-state.ts'
+import { drill } from './drill.ts'
+import { backUpSecrets } from './key-backup.ts'
+import type { LeaderLease } from './leader-lease.ts'
+import { takeSnapshot } from './snapshot.ts'
+import { placeOf } from './targets.ts'
+
+/** Backs up this agent's data to its backup targets, and verifies those backups. */
+export interface BackupService extends Startable {
+  view(): Pick<RecoveryView, 'places' | 'alarms' | 'standby'>
+  /** Returns the recovery key in its paper form, and records that in the audit log. */
+  paperKey(): Promise<string>
+  /**
+   * Adds a backup target and makes the first backup. @throws AskeeError `recovery/place` if the target is unusable, or if the
+   * first backup fails, which is then retried
+   */
+  use(place: string): Promise<void>
+  /** @throws AskeeError `recovery/unknown-place` */
+  forget(place: string): Promise<void>
+  /** Backs up to every target. `view` reports the results. */
+  backUp(): Promise<void>
+  /**
+   * Lets a standby take over automatically once this machine has not reached a majority of the targets for `leaseMs`.
+   * @throws AskeeError `recovery/place`
+   */
+  appointStandby(leaseMs: Milliseconds): Promise<void>
+  /** @throws AskeeError `recovery/no-standby`, `recovery/place` */
+  dismissStandby(): Promise<void>
+  /** Tests a restore from every target. `view` reports the results. */
+  drill(): Promise<void>
+}
+
+/** The interval for checking whether a backup or drill is due, and whether the node was restored on another machine. */
+const POLL_INTERVAL: Milliseconds = 300_000
+const HOUR: Milliseconds = 3_600_000
+const DAY: Milliseconds = 24 * HOUR
+
+/**
+ * Opens the service. Nothing is backed up before it is started.
+ * @param end stops the agent; called when the node was restored on another machine
+ * @throws AskeeError `agent/superseded` if that happened earlier
+ */
+export function openBackupService(
+  base: NodeContext,
+  {
+    audit,
+    blocks,
+    results,
+  }: { readonly audit: AuditLog; readonly blocks: BlockStore; readonly results: BlockStore },
+  requester: Pick<Requester, 'needs' | 'list'>,
+  mesh: Mesh,
+  leaderLease: Pick<LeaderLease, 'appoint' | 'clear' | 'dismiss' | 'view'>,
+  end: () => void,
+): BackupService {
+  const { paths, secrets, clock, timers, random, logger } = base
+  const { keyStore, sealing, node } = secrets
+  const file = backupStateFile(base)
+  const read = file.read()
+  let state = read === undefined || read === 'damaged' ? initialBackupState(random, clock.now()) : read
+  if (state.superseded !== null) throw superseded(paths.directory, state.superseded)
+  let stopping = new AbortController()
+  let stopPolling = (): void => {}
+  let queue: Promise<unknown> = Promise.resolve()
+  /** When each reachable target last rejected a backup. */
+  const refused = new Map<string, Timestamp>()
+
+  const save = (changes: Partial<typeof state>): void => {
+    state = { ...state, ...changes }
+    file.write(state)
+  }
+  const updateTarget = (place: string, changes: Partial<TargetState>): void =>
+    save({ places: state.places.map((one) => (one.place === place ? { ...one, ...changes } : one)) })
+  const logEvent = (
+    action: `recovery.${string}`,
+    problem: string | null,
+    content: Record<string, string | number | null>,
+  ) =>
+    audit.append({
+      action,
+      subject: 'system',
+      outcome: problem === null ? 'done' : 'failed',
+      content: problem === null ? content : { ...content, problem: problem.slice(0, 1000) },
+    })
+  /** Runs operations one at a time. */
+  const enqueue = <T>(work: () => Promise<T>): Promise<T> => {
+    const result = queue.then(work)
+    queue = result.catch(() => undefined)
+    return result
+  }
+  /**
+   * @returns the error message, or null on success
+   * @throws if the agent is stopping or was superseded
+   */
+  const attempt = async (place: string, work: () => Promise<void>): Promise<string | null> => {
+    try {
+      await work()
+      return null
+    } catch (error) {
+      stopping.signal.throwIfAborted()
+      if (errorCode(error) === 'recovery/elsewhere') {
+        const { since } = (error as AskeeError<string, { since: Timestamp }>).details
+        save({ superseded: since })
+        logger.error({ place }, superseded(paths.directory, since).message)
+        end()
+        throw error
+      }
+      logger.warn({ place, error: errorText(error) }, 'a backup failed')
+      return error instanceof AskeeError ? error.message : 'see the agent log'
+    }
+  }
+  const targetContext = (place: string, key: Identity) => ({
+    place: placeOf(place, key, { mesh, clock, timers }, stopping.signal),
+    sealing: backupSealing(key, random),
+    machine: state.machine,
+  })
+
+  /** Probes the targets, and returns each with its current problem. */
+  const checkTargets = async (places: readonly TargetState[]): Promise<TargetState[]> => {
+    const checked: TargetState[] = []
+    for (const one of places) {
+      const key = await keyStore.identity(RECOVERY_KEY)
+      const problem = await attempt(one.place, async () => {
+        const newest = await assertNotSuperseded(targetContext(one.place, key))
+        const isFolder = nodeOfTarget(one.place) === undefined
+        if (newest === undefined && one.last !== null && isFolder) throw notMounted(one.place)
+      })
+      checked.push({ ...one, problem })
+    }
+    return checked
+  }
+  const record = async (place: string, changes: Partial<TargetState> & Pick<TargetState, 'problem'>) => {
+    const before = state.places.find((one) => one.place === place)?.problem
+    // Log a persistent problem, such as an unplugged disk, only once.
+    const isKnown = changes.problem !== null && changes.problem === before
+    if (isKnown && changes.last === undefined) return
+    updateTarget(place, changes)
+    if (!isKnown) await logEvent('recovery.backed-up', changes.problem, { place })
+  }
+  /** Backs up to the usable targets, and records the problems of the others. */
+  const backUpTo = async (checked: readonly TargetState[]): Promise<void> => {
+    for (const { place, problem } of checked) if (problem !== null) await record(place, { problem })
+    const usable = checked.filter(({ problem }) => problem === null)
+    if (usable.length === 0) return
+    const key = await keyStore.identity(RECOVERY_KEY)
+    const at = Math.floor(clock.now())
+    const snapshot = await takeSnapshot({
+      paths,
+      key: sealing.key,
+      requester,
+      blocks,
+      results,
+      timers,
+      backUpKeys: () => backUpSecrets(keyStore, sealing.key, keyForPaper(key)),
+    })
+    try {
+      for (const { place, last: before } of usable) {
+        let last = before
+        const problem = await attempt(place, async () => {
+          const about = { ...targetContext(place, key), at, node: node.id, signal: stopping.signal }
+          const { unreadable, ...written } = await writeGeneration({ ...about, sources: snapshot.sources })
+          last = written
+          if (unreadable !== undefined) throw unreadable
+        })
+        if (problem === null) refused.delete(place)
+        else refused.set(place, clock.now())
+        await record(place, { last, problem })
+      }
+    } finally {
+      snapshot.release()
+    }
+  }
+
+  const drillFrom = async ({ place, last }: TargetState): Promise<void> => {
+    const key = await keyStore.identity(RECOVERY_KEY)
+    const report = await drill({ key, place, directory: paths.drill }, stopping.signal)
+    const isOld = report.backup !== null && last !== null && report.backup < last.at
+    const problem = isOld ? 'it gives back an older backup than it was given' : report.problem
+    updateTarget(place, { drill: { at: clock.now(), problem } })
+    await logEvent('recovery.drilled', problem, {
+      place,
+      backup: report.backup,
+      damaged: report.damaged.length,
+    })
+    if (report.damaged.length === 0) return
+    // Delete the damaged pieces, because a backup skips pieces that exist.
+    await placeOf(place, key, { mesh, clock, timers }, stopping.signal).remove(report.damaged)
+    await backUpTo(await checkTargets(state.places.filter((one) => one.place === place)))
+  }
+  const drillAll = async (which: (place: TargetState) => boolean): Promise<void> => {
+    try {
+      for (const place of state.places.filter(which)) await drillFrom(place)
+    } finally {
+      await rm(paths.drill, { recursive: true, force: true })
+    }
+  }
+
+  const hasElapsed = (at: Timestamp | undefined, period: Milliseconds): boolean =>
+    at === undefined || Math.abs(clock.now() - at) >= period
+  const poll = (): void => {
+    enqueue(async () => {
+      const checked = await checkTargets(state.places)
+      const reachable = checked.filter(({ problem }) => problem === null)
+      // Back up more often while campaigns run: there is more to lose, and a standby resumes from the last backup.
+      const busy = leaderLease.view() === null ? HOUR : POLL_INTERVAL
+      const period = requester.list().some((campaign) => campaign.state === 'running') ? busy : DAY
+      const isDue = ({ last }: TargetState): boolean => hasElapsed(last?.at, period)
+      const accepting = reachable.filter(({ place }) => hasElapsed(refused.get(place), HOUR))
+      const unreachable = checked.filter((one) => one.problem !== null && isDue(one))
+      // Back up to all targets together, so that each can replace another.
+      await backUpTo([...unreachable, ...(accepting.some(isDue) ? accepting : [])])
+      await drillAll(
+        ({ place, last, drill: past }) =>
+          last !== null &&
+          reachable.some((one) => one.place === place) &&
+          hasElapsed(past?.at, past?.problem === null ? 7 * DAY : DAY),
+      )
+    }).catch((error: unknown) => {
+      if (!stopping.signal.aborted) logger.warn({ error: errorText(error) }, 'backups were not looked after')
+    })
+  }
+
+  return {
+    view: () => ({
+      places: state.places.map(({ since: _, ...place }) => place),
+      alarms: [
+        ...(read === 'damaged' && state.places.length === 0
+          ? ['where the backups are cannot be read any more: name the places again']
+          : []),
+        ...backupAlarms(state, clock.now()),
+        ...standbyAlarms(leaderLease.view(), clock.now()),
+      ],
+      standby: leaderLease.view(),
+    }),
+    async paperKey() {
+      await logEvent('recovery.key-shown', null, {})
+      return keyForPaper(await keyStore.identity(RECOVERY_KEY))
+    },
+    use: (named) =>
+      enqueue(async () => {
+        const place = await knownSpelling(named, state.places)
+        const why =
+          nodeOfTarget(place) === place
+            ? 'by its id alone a new machine could not find it. Name its address, which askee recovery keep-for prints there'
+            : state.places.length >= MAX_TARGETS
+              ? `there are ${MAX_TARGETS} places already: forget one first`
+              : null
+        if (why !== null) throw new AskeeError('recovery/place', why)
+        const checked = await checkTargets([initialTargetState(place, clock.now())])
+        for (const { problem } of checked)
+          if (problem !== null) throw new AskeeError('recovery/place', problem)
+        // Save the target before the first backup, which may take days, so that a retry resumes it.
+        save({ places: [...state.places.filter((one) => one.place !== place), ...checked] })
+        await logEvent('recovery.place-used', null, { place })
+        await leaderLease.clear(targetContext(place, await keyStore.identity(RECOVERY_KEY)).place)
+        await backUpTo(checked)
+        const used = state.places.find((one) => one.place === place)
+        if (used?.last !== null) return
+        throw new AskeeError('recovery/place', `${used.problem}. It is tried again every hour`)
+      }),
+    forget: (named) =>
+      enqueue(async () => {
+        const place = await knownSpelling(named, state.places)
+        if (!state.places.some((one) => one.place === place)) {
+          throw new AskeeError('recovery/unknown-place', `nothing is backed up to ${place}`)
+        }
+        if (leaderLease.view()?.places.includes(place) === true) {
+          throw new AskeeError(
+            'recovery/place',
+            'the standby watches this place. First dismiss it: askee recovery dismiss',
+          )
+        }
+        save({ places: state.places.filter((one) => one.place !== place) })
+        await logEvent('recovery.place-forgotten', null, { place })
+      }),
+    appointStandby: (leaseMs) =>
+      enqueue(async () => {
+        const all = state.places.filter(({ last }) => last !== null).map(({ place }) => place)
+        // Use an odd number: a majority of two needs both, which is less available than one.
+        const places = all.slice(0, all.length - ((all.length + 1) % 2))
+        if (places.length === 0) {
+          throw new AskeeError(
+            'recovery/place',
+            'a standby needs a place with a backup. First name one that both machines reach: askee recovery use PLACE',
+          )
+        }
+        await leaderLease.appoint({ id: toHex(random.bytes(16)), at: clock.now(), lease: leaseMs, places })
+        await logEvent('recovery.standby-appointed', null, { places: places.length, leaseMs })
+        // Put the appointment into every backup, so that a manual restore from any target also competes for the lease.
+        await backUpTo(await checkTargets(state.places))
+      }),
+    dismissStandby: () =>
+      enqueue(async () => {
+        await leaderLease.dismiss()
+        await logEvent('recovery.standby-dismissed', null, {})
+      }),
+    backUp: () => enqueue(async () => backUpTo(await checkTargets(state.places))),
+    drill: () => enqueue(() => drillAll(() => true)),
+    async start() {
+      stopping = new AbortController()
+      stopPolling = timers.every(POLL_INTERVAL, poll)
+      // After a restore, the first backup marks this machine as the node's current one.
+      poll()
+    },
+    async stop() {
+      stopPolling()
+      stopping.abort(new AskeeError('recovery/stopped', 'the agent stops'))
+      await queue
+    },
+  }
+}
+
+/** The name under which a folder is already listed, if any. Listed twice, one disk would count as two backups. */
+async function knownSpelling(place: string, known: readonly TargetState[]): Promise<string> {
+  const names = known.map((one) => one.place)
+  if (names.includes(place) || nodeOfTarget(place) !== undefined) return place
+  const resolved = (path: string): Promise<string> => realpath(path).catch(() => path)
+  const targets = await Promise.all(names.map(resolved))
+  return names[targets.indexOf(await resolved(place))] ?? place
+}
+
+/** The error for an unmounted disk, whose mount point is an empty folder on the disk that is being backed up. */
+function notMounted(folder: string): AskeeError {
+  return new AskeeError(
+    'recovery/place',
+    `${folder} held backups and holds none now. Is the disk mounted? To begin anew there: askee recovery use ${shellQuote(folder)}`,
+  )
+}

@@ -1,0 +1,133 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { open } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import type { Requester } from '@askee/compute'
+import { AskeeError, type BlockStore, type Digest, type Milliseconds, type Timers } from '@askee/core'
+import type { AgentPaths } from '@askee/data-directory'
+import { type FrozenDatabase, freezeDatabaseFiles } from '@askee/store'
+import type { BackupSource } from '../index.ts'
+
+/** The name of the keys entry in a backup. */
+export const KEYS = 'keys'
+export const PARTS = ['database', 'remembered', 'peers', 'blocks', 'results'] as const
+export type Part = (typeof PARTS)[number]
+
+/** Size of each read. */
+const READ_BYTES = 1024 * 1024
+const RETRY_AFTER: Milliseconds = 200
+const ATTEMPTS = 25
+
+export interface SnapshotComponents {
+  readonly paths: AgentPaths
+  /** The store key. */
+  readonly key: Uint8Array
+  readonly requester: Pick<Requester, 'needs'>
+  readonly blocks: BlockStore
+  readonly results: BlockStore
+  readonly timers: Timers
+  /** Returns the long-lived secrets, encrypted. */
+  readonly backUpKeys: () => Promise<Uint8Array>
+}
+
+/** A consistent snapshot of a running agent's data. */
+export interface Snapshot {
+  readonly sources: readonly BackupSource[]
+  /** Ends the snapshot, after which the sources may change. */
+  release(): void
+}
+
+/** The paths of all databases of an agent. */
+export function databasePaths(paths: AgentPaths): string[] {
+  const { audit, witness, consents, journal, ledger, trust, personality } = paths
+  return [audit, witness, consents, journal, ledger, trust, personality]
+}
+
+/**
+ * Takes a snapshot of this node's own data. Blocks of other requesters are excluded, because this node may not copy
+ * them.
+ * @throws AskeeError `store/busy`
+ */
+export async function takeSnapshot(components: SnapshotComponents): Promise<Snapshot> {
+  const { paths, requester, blocks, results, backUpKeys } = components
+  const keys = await backUpKeys()
+  const databases = await holdDatabases(components)
+  // No await in between, so that these match the frozen journal.
+  const needed = requester.needs()
+  const release = (): void => {
+    for (const database of databases) database.release()
+  }
+  const files = (part: Part, folder: string): BackupSource[] =>
+    existsSync(folder)
+      ? readdirSync(folder)
+          // Other names are temporary files.
+          .filter((name) => name.endsWith('.sealed'))
+          .map((name) => {
+            // These small files may be rewritten at any time, so read them now and every target gets the same bytes.
+            const bytes = new Uint8Array(readFileSync(join(folder, name)))
+            return { name: `${part}/${name}`, read: () => once(bytes) }
+          })
+      : []
+  try {
+    const sources = [
+      { name: KEYS, read: () => once(keys) },
+      ...databases.map(({ path }) => databaseSource(path)),
+      ...files('remembered', paths.remembered),
+      ...files('peers', paths.peers),
+      ...needed.blocks.map((digest) => blockSource('blocks', blocks, digest)),
+      ...needed.results.map((digest) => blockSource('results', results, digest)),
+    ]
+    return { sources, release }
+  } catch (error) {
+    release()
+    throw error
+  }
+}
+
+async function holdDatabases({ paths, key, timers }: SnapshotComponents): Promise<readonly FrozenDatabase[]> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return freezeDatabaseFiles(databasePaths(paths).filter(existsSync), key)
+    } catch (error) {
+      // A paged query is in progress.
+      const isBusy = error instanceof AskeeError && error.code === 'store/busy'
+      if (!isBusy || attempt === ATTEMPTS) throw error
+      await timers.sleep(RETRY_AFTER)
+    }
+  }
+}
+
+async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes
+}
+
+function databaseSource(path: string): BackupSource {
+  return {
+    name: `database/${basename(path)}`,
+    async *read() {
+      const file = await open(path)
+      try {
+        for (;;) {
+          const { bytesRead, buffer } = await file.read(new Uint8Array(READ_BYTES), 0, READ_BYTES)
+          if (bytesRead === 0) return
+          yield buffer.subarray(0, bytesRead)
+        }
+      } finally {
+        await file.close()
+      }
+    },
+  }
+}
+
+/** A block that was deleted meanwhile, because its campaign ended, reads as empty. */
+function blockSource(part: Part, store: BlockStore, digest: Digest): BackupSource {
+  return {
+    name: `${part}/${digest}`,
+    async *read() {
+      for (let at = 0; ; at += READ_BYTES) {
+        const range = await store.readRange(digest, at, READ_BYTES)
+        if (range === undefined || range.byteLength === 0) return
+        yield range
+      }
+    },
+  }
+}

@@ -1,0 +1,134 @@
+import { resolve } from 'node:path'
+import {
+  AskeeError,
+  errorCode,
+  errorText,
+  type Milliseconds,
+  silentLogger,
+  systemClock,
+  systemRandom,
+  systemTimers,
+} from '@askee/core'
+import { agentPaths, eraseData, openSecrets } from '@askee/data-directory'
+import {
+  type Appointment,
+  acquireLease,
+  awaitLeaseExpiry,
+  backupSealing,
+  findAppointment,
+  isMajority,
+  writeHeartbeat,
+} from '../index.ts'
+import { backupStateFile } from './backup-state.ts'
+import { awake, bootId, leaseFile } from './lease-file.ts'
+import { assertEmpty, type RestoreAllInit, type RestoredAll, restoreAll } from './restore.ts'
+import { type OpenTargets, openTargets } from './targets.ts'
+
+export interface StandByInit extends Omit<RestoreAllInit, 'appointment'> {
+  /** This machine's name, which is shown on the primary. */
+  readonly name: string
+  readonly signal: AbortSignal
+  /** Receives a message whenever the status changes. */
+  readonly tell: (news: string) => void
+}
+
+const PRESENCE_PERIOD: Milliseconds = 300_000
+const RETRY_AFTER: Milliseconds = 10_000
+
+/**
+ * Waits until the primary is gone, then restores the node here. When this resolves it holds the lease, so the agent
+ * must start at once.
+ * @throws AskeeError `agent/restore-occupied`, `recovery/place` for an invalid target, and the reason of `signal`
+ */
+export async function standBy(init: StandByInit): Promise<RestoredAll> {
+  await assertEmpty(init.dataDirectory)
+  let last = ''
+  const tell = (news: string): void => {
+    if (news !== last) init.tell(news)
+    last = news
+  }
+  for (;;) {
+    try {
+      const appointment = await lookFor(init)
+      if (appointment !== undefined) return await standByFor(appointment, { ...init, tell })
+      tell('no standby is appointed yet. On the node’s machine, run: askee recovery appoint')
+    } catch (error) {
+      init.signal.throwIfAborted()
+      if (errorCode(error) === 'agent/restore-occupied') throw error
+      tell(`still standing by: ${errorText(error)}`)
+    }
+    await systemTimers.sleep(RETRY_AFTER, init.signal)
+  }
+}
+
+async function lookFor({ places, key }: StandByInit): Promise<Appointment | undefined> {
+  const visited = await openTargets(places, key)
+  try {
+    return await findAppointment(visited.places, backupSealing(key, systemRandom))
+  } finally {
+    await visited.close()
+  }
+}
+
+async function standByFor(appointment: Appointment, init: StandByInit): Promise<RestoredAll> {
+  const { key, name, signal, tell } = init
+  const sealing = backupSealing(key, systemRandom)
+  const visited = await openTargets(appointment.places, key)
+  const show = async (): Promise<void> => {
+    const presence = { name, at: systemClock.now() }
+    const left = await Promise.allSettled(
+      visited.places.map((place) => writeHeartbeat(place, sealing, presence)),
+    )
+    const failed = left.filter((one) => one.status === 'rejected')
+    const terms = { lease: appointment.lease, places: left.length }
+    tell(
+      isMajority(left.length - failed.length, terms)
+        ? 'standing by'
+        : `this machine cannot take over, because it cannot write to ${failed.length} of ${left.length} places: ${errorText(failed[0]?.reason)}`,
+    )
+  }
+  const endShowing = systemTimers.every(PRESENCE_PERIOD, show)
+  try {
+    void show()
+    const contest = { appointment, places: visited.places, sealing, awake, timers: systemTimers, signal }
+    await awaitLeaseExpiry(contest)
+    endShowing()
+    tell('the node is silent: restoring its newest backup')
+    const restored = await restoreAll({ ...init, appointment })
+    try {
+      await takeOver(init, appointment, visited)
+      return restored
+    } catch (error) {
+      // This machine did not get the lease, so its copy must not remain.
+      eraseData(resolve(init.dataDirectory))
+      throw error
+    }
+  } finally {
+    endShowing()
+    await visited.close()
+  }
+}
+
+/** Acquires the lease and stores it for the agent of the data directory. */
+async function takeOver(
+  { dataDirectory, deviceKey, key, signal }: StandByInit,
+  appointment: Appointment,
+  { places }: OpenTargets,
+): Promise<void> {
+  const paths = agentPaths(dataDirectory, 'control.sock')
+  const secrets = await openSecrets(deviceKey, paths, systemRandom)
+  try {
+    const base = { paths, secrets, random: systemRandom, logger: silentLogger }
+    const kept = backupStateFile(base).read()
+    if (kept === undefined || kept === 'damaged')
+      throw new AskeeError('recovery/damaged', 'nothing was restored')
+    const sealing = backupSealing(key, systemRandom)
+    const contest = { appointment, places, sealing, awake, timers: systemTimers, signal }
+    const at = (await acquireLease(contest, kept.machine)) - appointment.lease
+    const boot = bootId()
+    const renewed = boot === undefined ? null : { at, boot, machine: kept.machine.id }
+    leaseFile(base).write({ appointment, renewed, isOver: false })
+  } finally {
+    await secrets.deviceKey.close()
+  }
+}

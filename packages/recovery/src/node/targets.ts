@@ -1,0 +1,66 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { isAbsolute, join } from 'node:path'
+import { AskeeError, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
+import { createIdentity, type Identity } from '@askee/keys'
+import { createLibp2pMesh } from '@askee/network'
+import { createBlockStore } from '@askee/store'
+import {
+  type BackupTarget,
+  folderTarget,
+  nodeOfTarget,
+  type PeerTargetComponents,
+  peerTarget,
+} from '../index.ts'
+
+/**
+ * Opens a backup target from a peer's ID or address, or from an absolute folder path.
+ * @throws AskeeError `recovery/place`
+ */
+export function placeOf(
+  name: string,
+  key: Identity,
+  components: PeerTargetComponents,
+  signal?: AbortSignal,
+): BackupTarget {
+  if (nodeOfTarget(name) !== undefined) return peerTarget(components, name, key, signal)
+  if (isAbsolute(name)) return folderTarget(name, key.id)
+  throw new AskeeError('recovery/place', `expected the path of a folder, or a node, received ${name}`)
+}
+
+/** Backup targets opened without an agent. Peers are contacted under a temporary identity. */
+export interface OpenTargets {
+  readonly places: readonly BackupTarget[]
+  close(): Promise<void>
+}
+
+/**
+ * Opens backup targets without an agent.
+ * @param names as for `placeOf`
+ * @throws AskeeError `recovery/place`
+ */
+export async function openTargets(names: readonly string[], key: Identity): Promise<OpenTargets> {
+  // The mesh requires a block store, which stays empty.
+  const directory = await mkdtemp(join(tmpdir(), 'askee-visit-'))
+  const components = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
+  const mesh = createLibp2pMesh(
+    {
+      ...components,
+      identity: createIdentity(systemRandom),
+      blocks: await createBlockStore(components, { directory, maxBytes: 0 }),
+    },
+    { network: 'public', topics: new Map(), mdns: 'off', upnp: 'off', autonat: 'off', dht: 'client' },
+  )
+  const close = async (): Promise<void> => {
+    await mesh.stop()
+    await rm(directory, { recursive: true, force: true })
+  }
+  try {
+    const places = names.map((name) => placeOf(name, key, { ...components, mesh }))
+    if (names.some((name) => nodeOfTarget(name) !== undefined)) await mesh.start()
+    return { places, close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}

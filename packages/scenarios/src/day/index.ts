@@ -1,0 +1,2 @@
+export { formatDay } from './report.ts'
+export { simulateDay } from './scenario.ts'

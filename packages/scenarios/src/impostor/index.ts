@@ -1,0 +1,2 @@
+export type { AttackerKind } from './attackers.ts'
+export { type ImpostorReport, simulateImpostors } from './scenario.ts'

@@ -1,0 +1,151 @@
+import type { Milliseconds, Random } from '@askee/core'
+import { FOREGROUNDS, type Foreground } from '../foreground/workloads.ts'
+import { CONDITIONS, type Condition, DEFAULT_RULE_CONDITIONS } from './conditions.ts'
+import {
+  combineVerdicts,
+  p99Slowdown,
+  quantile,
+  type Slowdown,
+  slowdown,
+  type Verdict,
+  verdictOf,
+} from './statistics.ts'
+import type { ConditionSample } from './testbed.ts'
+
+/** The maximum allowed slowdown of a foreground workload (requirement M-7). */
+const LIMIT = 0.05
+/**
+ * The 99th percentile may grow by this much regardless of the percentage, because a half-full frame is still on time. In a
+ * short run that percentile is the first iteration after the user returns, while tasks are being frozen. Requirement M-6
+ * limits that delay.
+ */
+const P99_ALLOWANCE: Milliseconds = 4
+/** If tasks used a smaller percentage of all CPUs, they hardly ran, and the measurement proves nothing. */
+const MIN_TASK_CPU_PERCENT = 5
+
+/** One measurement of each condition, taken in random order. */
+export type Round = Readonly<Record<Condition, ConditionSample>>
+
+const STATISTICS = ['median', 'p99'] as const
+
+export interface SlowdownRow extends Slowdown {
+  readonly foreground: Foreground
+  readonly statistic: (typeof STATISTICS)[number]
+  readonly verdict: Verdict
+}
+
+export interface ConditionReport {
+  readonly condition: Exclude<Condition, 'alone'>
+  readonly verdict: Verdict
+  /**
+   * The percentage of all CPUs used by the agent and its tasks (`own`), and by unrelated processes (`others`); null if
+   * unknown.
+   */
+  readonly own: number | null
+  readonly others: number | null
+  readonly rows: readonly SlowdownRow[]
+}
+
+export interface InterferenceReport {
+  /** The verdict for `frozen` and `returning`. It is never `pass` if a control caused no slowdown or the tasks hardly ran. */
+  readonly verdict: Verdict
+  /** Why the verdict is `inconclusive`; otherwise null. */
+  readonly reason: string | null
+  readonly limit: number
+  readonly conditions: readonly ConditionReport[]
+}
+
+/**
+ * @param autogroup whether the kernel divides CPU time between sessions first (sched_autogroup). Only then does a nice
+ * program in its own session cause a slowdown.
+ */
+export function judgeInterference(
+  rounds: readonly Round[],
+  autogroup: boolean,
+  random: Random,
+): InterferenceReport {
+  const others = CONDITIONS.filter((name) => name !== 'alone')
+  const again = comparedWithAlone(rounds, 'alone-again', random)
+  const conditions = others.map((name) => conditionReport(rounds, name, again, random))
+  const of = (names: readonly Condition[]): ConditionReport[] =>
+    conditions.filter(({ condition }) => names.includes(condition))
+  const controls: Condition[] = autogroup ? ['control-normal', 'control-nice'] : ['control-normal']
+  const ineffective = of(controls).filter(({ verdict }) => verdict !== 'fail')
+  const verdict = combineVerdicts(of(DEFAULT_RULE_CONDITIONS).map((one) => one.verdict))
+  const own = of(['returning'])[0]?.own ?? null
+  const reason =
+    ineffective.length > 0
+      ? `${ineffective.map(({ condition }) => condition).join(' and ')} should have caused a slowdown, but did not, so the measurement is not reliable`
+      : own !== null && own < MIN_TASK_CPU_PERCENT
+        ? 'the tasks got hardly any processor time: other programs used it'
+        : verdict === 'inconclusive'
+          ? 'the two baseline measurements differ too much: other programs are running, or the run was too short'
+          : null
+  return {
+    verdict: reason === null ? verdict : 'inconclusive',
+    reason,
+    limit: LIMIT,
+    conditions,
+  }
+}
+
+type Comparison = Omit<SlowdownRow, 'verdict'>
+
+/** The slowdown of each workload under `condition` against the baseline, for each statistic. */
+function comparedWithAlone(
+  rounds: readonly Round[],
+  condition: Condition,
+  random: Random,
+): readonly Comparison[] {
+  const samples = (name: Condition, foreground: Foreground) =>
+    rounds.map((round) => round[name].times[foreground])
+  return FOREGROUNDS.flatMap((foreground) => {
+    const [alone, beside] = [samples('alone', foreground), samples(condition, foreground)]
+    return STATISTICS.map((statistic) => ({
+      foreground,
+      statistic,
+      ...(statistic === 'p99'
+        ? p99Slowdown(alone, beside, random)
+        : slowdown(alone.map(median), beside.map(median), random)),
+    }))
+  })
+}
+
+/** @param again the apparent slowdown of the repeated baseline, which estimates the noise */
+function conditionReport(
+  rounds: readonly Round[],
+  condition: Exclude<Condition, 'alone'>,
+  again: readonly Comparison[],
+  random: Random,
+): ConditionReport {
+  const compared = condition === 'alone-again' ? again : comparedWithAlone(rounds, condition, random)
+  const rows = compared.map((row, index): SlowdownRow => {
+    const slowest = quantile(
+      rounds.flatMap((round) => round.alone.times[row.foreground]),
+      0.99,
+    )
+    const limit = row.statistic === 'p99' ? Math.max(LIMIT, P99_ALLOWANCE / slowest) : LIMIT
+    return { ...row, verdict: verdictOf(row, again[index] as Comparison, limit) }
+  })
+  const average = (key: 'own' | 'others'): number | null => {
+    const shares = rounds.map((round) => round[condition][key]).filter((share) => share !== null)
+    return shares.length === 0 ? null : shares.reduce((sum, share) => sum + share, 0) / shares.length
+  }
+  return {
+    condition,
+    verdict: verdictOfRows(rows),
+    own: average('own'),
+    others: average('others'),
+    rows,
+  }
+}
+
+function median(samples: readonly number[]): number {
+  return quantile(samples, 0.5)
+}
+
+/** All medians must pass. A 99th percentile rests on few samples, so it can fail a condition but need not pass. */
+function verdictOfRows(rows: readonly SlowdownRow[]): Verdict {
+  const judged = rows.filter(({ statistic, verdict }) => statistic === 'median' || verdict === 'fail')
+  return combineVerdicts(judged.map(({ verdict }) => verdict))
+}

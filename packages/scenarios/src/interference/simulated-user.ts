@@ -1,0 +1,120 @@
+import { type ChildProcess, execFile, fork } from 'node:child_process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { AskeeError, type Milliseconds } from '@askee/core'
+import { SIMULATED_INPUT_SIGNAL } from '@askee/freezer'
+import type { ForegroundMessage, MeasureRequest, WorkloadTimings } from '../foreground/main.ts'
+
+/** How long to wait for the input watcher, which starts slowly on a busy machine. */
+const WATCHER_TIMEOUT: Milliseconds = 30_000
+const POLL: Milliseconds = 200
+
+/** Simulates a user: their foreground programs and their keyboard input. */
+export class SimulatedUser {
+  readonly #programs: ChildProcess
+  #agent = 0
+  /** The pid of the agent's input watcher. */
+  #watcher = 0
+  #lastInput: Milliseconds = Number.NEGATIVE_INFINITY
+
+  private constructor(programs: ChildProcess) {
+    this.#programs = programs
+  }
+
+  static async start(script: string): Promise<SimulatedUser> {
+    // Detached into its own session, like a real user's programs.
+    const programs = fork(script, { execPath: process.execPath, detached: true })
+    await messageOf(programs)
+    return new SimulatedUser(programs)
+  }
+
+  /** The pid of the foreground process. */
+  get pid(): number {
+    return this.#programs.pid ?? 0
+  }
+
+  /** The time of the last simulated input, on the clock of `performance.now()`. */
+  get lastInput(): Milliseconds {
+    return this.#lastInput
+  }
+
+  /**
+   * @param agent the pid of the agent whose input watcher receives the simulated input
+   * @param stoppedPids processes that must be resumed if this process is killed
+   */
+  async attach(agent: number, stoppedPids: readonly number[]): Promise<void> {
+    this.#send({ stoppedPids })
+    this.#agent = agent
+    this.#watcher = await watcherOf(agent)
+  }
+
+  touch(): void {
+    this.#lastInput = performance.now()
+    try {
+      process.kill(this.#watcher, SIMULATED_INPUT_SIGNAL)
+    } catch {
+      // The watcher exited with its agent. The next request to that agent reports it.
+    }
+  }
+
+  /** Runs the foreground workloads and returns the duration of each iteration. */
+  async work(request: MeasureRequest): Promise<Partial<WorkloadTimings>> {
+    const answer = messageOf(this.#programs)
+    this.#send(request)
+    return (await answer) as Partial<WorkloadTimings>
+  }
+
+  /** Like {@link work}, but simulates input at the moment when timing starts. */
+  async workAfterInput(request: MeasureRequest): Promise<Partial<WorkloadTimings>> {
+    // The watcher exits after a while without tasks, and a new one starts with the next task.
+    this.#watcher = await watcherOf(this.#agent)
+    const times = await this.work({ ...request, watcherPid: this.#watcher })
+    this.#lastInput = performance.now() - request.span
+    return times
+  }
+
+  stop(): void {
+    this.#programs.kill('SIGKILL')
+  }
+
+  #send(message: ForegroundMessage): void {
+    this.#programs.send(message)
+  }
+}
+
+function messageOf(child: ChildProcess): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const ended = (): void =>
+      reject(
+        new AskeeError(
+          'interference/foreground',
+          'the process that simulates the foreground programs has exited',
+        ),
+      )
+    child.once('exit', ended)
+    child.once('message', (message) => {
+      child.off('exit', ended)
+      resolve(message)
+    })
+  })
+}
+
+/** Finds the agent's input watcher. It starts with the first task and sets its process title once it can receive signals. */
+async function watcherOf(agent: number): Promise<number> {
+  const deadline = performance.now() + WATCHER_TIMEOUT
+  for (;;) {
+    try {
+      const { stdout } = await promisify(execFile)('pgrep', ['-P', String(agent), '-f', '^askee-freezer'])
+      return Number(stdout.trim())
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT')
+        throw new AskeeError(
+          'interference/pgrep',
+          'pgrep is needed, and missing (Debian: apt install procps)',
+        )
+      if (performance.now() > deadline)
+        throw new AskeeError('interference/watcher', 'the input watcher is not running: no task has started')
+    }
+    await sleep(POLL)
+  }
+}

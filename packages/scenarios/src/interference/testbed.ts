@@ -1,0 +1,277 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { availableParallelism, setPriority } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Milliseconds } from '@askee/core'
+import type { Profile } from '@askee/governor/rules'
+import { type CpuTicks, readCpuTicks } from '@askee/profile'
+import type { ExecutorPolicy } from '@askee/sandbox'
+import { loadModule } from '@askee/workloads'
+import type { WorkloadTimings } from '../foreground/main.ts'
+import { FOREGROUNDS } from '../foreground/workloads.ts'
+import type { Fleet, FleetAgent, Launcher } from '../launcher.ts'
+import type { Condition } from './conditions.ts'
+import { SimulatedUser } from './simulated-user.ts'
+
+/** Time for caches and CPU frequencies to adapt to a new condition. */
+const SETTLE: Milliseconds = 300
+/** How long to wait for tasks to start, and to resume. On an overloaded machine they do neither, which the report shows. */
+const START_TIMEOUT: Milliseconds = 30_000
+const RESUME_TIMEOUT: Milliseconds = 2000
+const POLL: Milliseconds = 50
+/** The interval between simulated inputs of an active user. */
+const INPUT_INTERVAL: Milliseconds = 1000
+/** How long after a `returning` measurement the user counts as away again. */
+const AWAY_MARGIN: Milliseconds = 200
+const NICEST = 19
+/** A busy loop for the controls. It ends by itself in case it is never killed. */
+const HOG = 'for (const end = Date.now() + 30_000; Date.now() < end; );'
+/** Rules with the limits disabled. `FREEZE_RULES` adds a memory limit that can never be met. */
+const UNLIMITED_RULES = 'metered: work\nprocessor: off\nnetwork: off\nbattery: off\ntemperature: off\n'
+const FREEZE_RULES = `${UNLIMITED_RULES}memory: 0 %`
+/** An empty rules file selects the default rules. */
+const DEFAULTS = ''
+/** Counting primes up to here takes hours. */
+const FIRST = 10n ** 11n
+const LAST = 10n ** 12n
+
+const PROFILE_BY_CONDITION = {
+  'computing-quiet': 'quiet',
+  'computing-normal': 'normal',
+  computing: 'full',
+} as const satisfies Partial<Record<Condition, Profile>>
+
+/** Rules that allow the CPU share of `profile` whether or not the user is active. */
+function alwaysRules(profile: Profile): string {
+  return `${UNLIMITED_RULES}memory: off\nhere: ${profile}\naway: ${profile}\naway after: 0 min`
+}
+
+/** Rules that allow all CPUs after `away` without input. */
+function whenAwayRules(away: Milliseconds): string {
+  return `${UNLIMITED_RULES}memory: off\naway: full\naway after: ${away / 1000} s`
+}
+
+export interface ConditionSample {
+  readonly times: WorkloadTimings
+  /**
+   * The percentage of all CPUs used by the agent and its tasks (`own`), and by unrelated processes (`others`); null except
+   * on Linux.
+   */
+  readonly own: number | null
+  readonly others: number | null
+}
+
+/** The processes of the benchmark: three real agents, one of them with a task for each CPU, and a simulated user. */
+export class Testbed {
+  readonly #fleet: Fleet
+  readonly #user: SimulatedUser
+  readonly #idle: FleetAgent
+  readonly #volunteer: FleetAgent
+  readonly #requester: FleetAgent
+
+  /** The name of the volunteer's executor. */
+  readonly executor: string
+
+  private constructor(
+    fleet: Fleet,
+    user: SimulatedUser,
+    agents: { idle: FleetAgent; requester: FleetAgent; volunteer: FleetAgent },
+    executor: string,
+  ) {
+    this.#fleet = fleet
+    this.#user = user
+    this.#idle = agents.idle
+    this.#requester = agents.requester
+    this.#volunteer = agents.volunteer
+    this.executor = executor
+  }
+
+  static async open(launcher: Launcher, executor: ExecutorPolicy, signal: AbortSignal): Promise<Testbed> {
+    const user = await SimulatedUser.start(launcher.foreground)
+    const fleet = await launcher.createFleet()
+    try {
+      const plan = { bootstrap: [], faults: [], seed: 0, executor }
+      const idle = await fleet.launch({ ...plan, name: 'idle', attended: { slots: 1 } })
+      const requester = await fleet.launch({ ...plan, name: 'requester' })
+      const slots = availableParallelism()
+      const { addresses: bootstrap } = requester
+      const volunteer = await fleet.launch({ ...plan, name: 'volunteer', bootstrap, attended: { slots } })
+      await volunteer.client.setRules({ text: alwaysRules('full') })
+      await launcher.grantTo(volunteer, requester.node)
+      await launcher.untilMet(requester, 1, signal)
+      await submitPrimes(requester, slots, launcher.purpose)
+      const { name } = (await volunteer.client.status()).executor
+      const testbed = new Testbed(fleet, user, { idle, requester, volunteer }, name)
+      await testbed.#untilComputing(START_TIMEOUT, signal)
+      await user.attach(
+        volunteer.pid,
+        fleet.agents.map(({ pid }) => pid),
+      )
+      await testbed.#rest()
+      process.kill(idle.pid, 'SIGSTOP')
+      return testbed
+    } catch (error) {
+      user.stop()
+      await fleet.stop()
+      throw error
+    }
+  }
+
+  /** Times the foreground workloads under one condition. */
+  async measure(condition: Condition, span: Milliseconds, signal: AbortSignal): Promise<ConditionSample> {
+    const end = await this.#enter(condition, signal)
+    try {
+      await sleep(SETTLE, undefined, { signal })
+      // A real requester runs on another machine, so it must not use CPU time here.
+      process.kill(this.#requester.pid, 'SIGSTOP')
+      const readTicks = (): readonly CpuTicks[] =>
+        [this.#volunteer.pid, this.#user.pid].map(readCpuTicks).filter((ticks) => ticks !== null)
+      const before = readTicks()
+      const each = span / FOREGROUNDS.length
+      const times =
+        condition === 'returning'
+          ? await this.#measureReturn(each, signal)
+          : await this.#user.work({ foregrounds: FOREGROUNDS, span: each })
+      return { times: times as WorkloadTimings, ...sharesOf(before, readTicks()) }
+    } finally {
+      await end()
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#user.stop()
+    for (const { pid } of this.#fleet.agents) {
+      try {
+        process.kill(pid, 'SIGCONT')
+      } catch {
+        // Ctrl-C also reaches the agents, and this one has already exited.
+      }
+    }
+    await this.#fleet.stop()
+  }
+
+  /** Sets up a condition and returns the function that ends it. Between conditions, all agents and tasks are stopped. */
+  async #enter(condition: Condition, signal: AbortSignal): Promise<() => Promise<void>> {
+    switch (condition) {
+      case 'alone':
+      case 'alone-again':
+        return async () => undefined
+      case 'idle':
+        process.kill(this.#idle.pid, 'SIGCONT')
+        return async () => void process.kill(this.#idle.pid, 'SIGSTOP')
+      case 'frozen': {
+        this.#wake()
+        this.#user.touch()
+        await this.#volunteer.client.setRules({ text: DEFAULTS })
+        const touches = setInterval(() => this.#user.touch(), INPUT_INTERVAL)
+        return () => {
+          clearInterval(touches)
+          return this.#rest()
+        }
+      }
+      case 'returning':
+        this.#wake()
+        return () => this.#rest()
+      case 'computing-quiet':
+      case 'computing-normal':
+      case 'computing':
+        this.#wake()
+        await this.#compute(alwaysRules(PROFILE_BY_CONDITION[condition]), signal)
+        return () => this.#rest()
+      case 'control-normal':
+      case 'control-nice': {
+        const hogs = Array.from({ length: availableParallelism() }, () => hog(condition))
+        return async () => {
+          for (const one of hogs) one.kill('SIGKILL')
+        }
+      }
+      default:
+        return condition satisfies never
+    }
+  }
+
+  /** Times each workload from a simulated input that arrives while all tasks are running. */
+  async #measureReturn(span: Milliseconds, signal: AbortSignal): Promise<Partial<WorkloadTimings>> {
+    const away = Math.ceil(span + AWAY_MARGIN)
+    const times: Partial<WorkloadTimings>[] = []
+    for (const foreground of FOREGROUNDS) {
+      await sleep(Math.max(0, this.#user.lastInput + away - performance.now()), undefined, { signal })
+      await this.#compute(whenAwayRules(away), signal)
+      await sleep(SETTLE, undefined, { signal })
+      times.push(await this.#user.workAfterInput({ foregrounds: [foreground], span }))
+    }
+    return Object.assign({}, ...times) as Partial<WorkloadTimings>
+  }
+
+  get #mesh(): readonly FleetAgent[] {
+    return [this.#volunteer, this.#requester]
+  }
+
+  #wake(): void {
+    for (const { pid } of this.#mesh) process.kill(pid, 'SIGCONT')
+  }
+
+  async #compute(text: string, signal: AbortSignal): Promise<void> {
+    await this.#volunteer.client.setRules({ text })
+    await this.#untilComputing(RESUME_TIMEOUT, signal)
+  }
+
+  async #rest(): Promise<void> {
+    await this.#volunteer.client.setRules({ text: FREEZE_RULES })
+    for (const { pid } of this.#mesh) process.kill(pid, 'SIGSTOP')
+  }
+
+  async #untilComputing(timeout: Milliseconds, signal: AbortSignal): Promise<void> {
+    const deadline = performance.now() + timeout
+    while (performance.now() < deadline) {
+      const { state, running } = await this.#volunteer.client.state()
+      if (state === 'working' && running.length >= availableParallelism()) return
+      await sleep(POLL, undefined, { signal })
+    }
+  }
+}
+
+/** Starts a process that keeps one CPU busy, at normal or at the lowest priority. */
+function hog(condition: 'control-normal' | 'control-nice'): ChildProcess {
+  const isNice = condition === 'control-nice'
+  const child = spawn(process.execPath, ['--eval', HOG], { stdio: 'ignore', detached: isNice })
+  if (isNice && child.pid !== undefined) setPriority(child.pid, NICEST)
+  return child
+}
+
+async function submitPrimes({ client }: FleetAgent, slots: number, purpose: string): Promise<void> {
+  const step = (LAST - FIRST) / BigInt(slots)
+  const inputs = Array.from({ length: slots }, (_, index) => {
+    const range = Buffer.alloc(16)
+    range.writeBigUInt64LE(FIRST + step * BigInt(index))
+    range.writeBigUInt64LE(LAST, 8)
+    return client.putBlock(range)
+  })
+  await client.submit({
+    purpose,
+    kind: 'scientific-compute',
+    module: await client.putBlock(await loadModule('primes')),
+    inputs: await Promise.all(inputs),
+    resources: {
+      fuel: '9000000000000000000',
+      memoryBytes: 4_194_304,
+      outputBytes: 64,
+      wallTimeMs: 3_000_000,
+    },
+    f: 0,
+    deadlineMs: 3_600_000,
+    minReputation: 0,
+  })
+}
+
+/** @param before CPU times of the volunteer and the foreground process; empty if the system does not provide them */
+function sharesOf(
+  before: readonly CpuTicks[],
+  after: readonly CpuTicks[],
+): Pick<ConditionSample, 'own' | 'others'> {
+  const [[agent, foreground], [agentNow, foregroundNow]] = [before, after]
+  if (!agent || !foreground || !agentNow || !foregroundNow) return { own: null, others: null }
+  const all = agentNow.all - agent.all
+  const own = agentNow.own - agent.own
+  const others = agentNow.busy - agent.busy - own - (foregroundNow.own - foreground.own)
+  return { own: (100 * own) / all, others: (100 * Math.max(0, others)) / all }
+}
