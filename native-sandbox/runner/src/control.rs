@@ -3,7 +3,8 @@
 //! Under a warden they come from a shared page that only the warden can write, so no system call or
 //! clock is needed. Without a warden, two threads provide them.
 
-use std::io::Read;
+use crate::frames::{self, DATA};
+use crate::shared;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
@@ -73,7 +74,7 @@ impl Control {
         Ok(Self { ticks, suspend, last_tick: 0, is_asked: false })
     }
 
-    /// Hands stdin to a thread: any input means SUSPEND, and end of file ends the process.
+    /// Hands stdin to a thread: it passes on SUSPEND and DATA, and end of file ends the process.
     pub fn of_threads() -> Self {
         static TICKS: AtomicU32 = AtomicU32::new(0);
         static SUSPEND: AtomicU32 = AtomicU32::new(0);
@@ -83,10 +84,14 @@ impl Control {
                 TICKS.fetch_add(1, Ordering::Relaxed);
             }
         });
-        std::thread::spawn(|| {
-            let mut bytes = [0; 8];
-            while std::io::stdin().read_exact(&mut bytes).is_ok() {
-                SUSPEND.store(1, Ordering::Relaxed);
+        let data = shared::forward();
+        std::thread::spawn(move || {
+            while let Ok((kind, payload)) = frames::read(&[frames::SUSPEND, DATA]) {
+                if kind == frames::SUSPEND {
+                    SUSPEND.store(1, Ordering::Relaxed);
+                } else if data.send(payload).is_err() {
+                    break;
+                }
             }
             std::process::exit(0);
         });

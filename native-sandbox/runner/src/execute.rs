@@ -4,6 +4,7 @@ use crate::control::Control;
 use crate::fault::{Fault, FaultCode};
 use crate::frames::{self, CHECKPOINT, COMPILED, GO, HELLO, INPUT, LOAD, READY, RESULT};
 use crate::host::{self, Counters, Host};
+use crate::shared::SharedReader;
 use crate::state::{self, Words};
 use crate::task::Task;
 use crate::traps::{self, TrapCode};
@@ -118,6 +119,7 @@ fn load_module(engine: &Engine, module: &Module, task: &Task) -> Result<Start, F
     let wrong = |text: String| Fault::new(FaultCode::Module, text);
     let host = Host {
         input: Vec::new(),
+        shared: SharedReader::default(),
         output: Vec::new(),
         output_limit: task.output_bytes,
         log_left: task.log_bytes,
@@ -186,7 +188,11 @@ fn run(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>, mode: Mode) -
     let ended = loop {
         match drive(loaded, stop_at) {
             // Without a warden, a thread owns stdin by now.
-            Ok(Stop::Due) if mode == Mode::Confined => stop_at = stop_at_of(frames::read(&[GO])?.1),
+            Ok(Stop::Due) if mode == Mode::Confined => {
+                stop_at = stop_at_of(frames::read(&[GO])?.1);
+                // A checkpoint does not identify the shared data, so it may be another image from now on.
+                loaded.store.data_mut().shared = SharedReader::default();
+            }
             Ok(Stop::Due | Stop::Suspended) => return Ok(Ending::Checkpoint),
             Ok(Stop::Finished) => break None,
             Err(error) => break Some(error),
@@ -238,7 +244,7 @@ fn end_code(loaded: &mut Loaded, error: Option<wasmtime::Error>, module: &[u8]) 
     let trap = match &error {
         None => 0,
         Some(error) if error.is::<std::collections::TryReserveError>() => {
-            return Err(Fault::memory("this machine has no room for the output"));
+            return Err(Fault::memory("this machine has no room for the output or the shared data"));
         }
         Some(error) => match traps::code_of(error, module) {
             Some(code) => code as u8,

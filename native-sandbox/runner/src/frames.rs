@@ -9,10 +9,13 @@ pub const LOAD: u8 = 2;
 pub const INPUT: u8 = 3;
 pub const CHECKPOINT: u8 = 4;
 pub const GO: u8 = 5;
+pub const SUSPEND: u8 = 6;
 pub const PROGRESS: u8 = 7;
 pub const LOG: u8 = 8;
 pub const RESULT: u8 = 9;
 pub const FAULT: u8 = 10;
+pub const READ: u8 = 11;
+pub const DATA: u8 = 12;
 /// From the warden: a compiled module.
 pub const COMPILED: u8 = 32;
 /// To the warden: the final seccomp filter is installed.
@@ -21,6 +24,7 @@ pub const READY: u8 = 33;
 pub const MODULE: u8 = 34;
 
 pub const MAX_CHECKPOINT_BYTES: usize = 4095 * MIB;
+pub const MAX_DATA_BYTES: usize = MIB;
 const MIB: usize = 1024 * 1024;
 const START: [u8; 3] = [0x41, 0x4b, 1];
 /// Exit code used when the parent violates the protocol.
@@ -28,10 +32,11 @@ const BROKEN_RULE: i32 = 2;
 
 fn cap(kind: u8) -> usize {
     match kind {
-        LOAD | MODULE => 65 * MIB,
+        LOAD | MODULE => 513 * MIB,
         INPUT => 256 * MIB,
         CHECKPOINT => MAX_CHECKPOINT_BYTES,
         GO => 8,
+        DATA => MAX_DATA_BYTES,
         COMPILED => 512 * MIB,
         _ => 0,
     }

@@ -1,7 +1,8 @@
-//! The four host functions that a task may import, and their state.
+//! The host functions that a task may import, and their state.
 
 use crate::control::Control;
 use crate::frames::{self, LOG, PROGRESS};
+use crate::shared::SharedReader;
 use crate::traps::TrapCode;
 use wasmtime::{AsContext, AsContextMut, Caller, Extern, Func, Global, Memory, Module, Store, StoreLimits, Val};
 
@@ -40,6 +41,7 @@ impl Counters {
 
 pub struct Host {
     pub input: Vec<u8>,
+    pub shared: SharedReader,
     pub output: Vec<u8>,
     pub output_limit: usize,
     pub log_left: usize,
@@ -75,6 +77,7 @@ pub fn imports(store: &mut Store<Host>, module: &Module) -> Result<Vec<Extern>, 
         let function = match (import.module(), import.name()) {
             ("askee", "input_size") => Func::wrap(&mut *store, input_size),
             ("askee", "input_read") => Func::wrap(&mut *store, input_read),
+            ("askee", "shared_read") => Func::wrap(&mut *store, shared_read),
             ("askee", "output_write") => Func::wrap(&mut *store, output_write),
             ("askee", "log") => Func::wrap(&mut *store, log),
             (from, name) => return Err(format!("expected an import of the host, received {from}.{name}")),
@@ -122,13 +125,25 @@ fn input_read(
     Ok(count as u32)
 }
 
+fn shared_read(
+    mut caller: Caller<'_, Host>,
+    pointer: u32,
+    offset: u64,
+    length: u32,
+) -> Result<u32, wasmtime::Error> {
+    let (target, host) = range(&mut caller, pointer, length)?;
+    let count = host.shared.read(target, offset)?;
+    progress(&mut caller);
+    Ok(count as u32)
+}
+
 fn output_write(mut caller: Caller<'_, Host>, pointer: u32, length: u32) -> Result<(), wasmtime::Error> {
     let (source, host) = range(&mut caller, pointer, length)?;
     if host.output.len() + source.len() > host.output_limit {
         return Err(trap(TrapCode::OutputTooLarge));
     }
     // A failed allocation on the host is a fault, not a trap.
-    host.output.try_reserve(source.len())?;
+    host.output.try_reserve(source.len()).or_else(|_| host.output.try_reserve_exact(source.len()))?;
     host.output.extend_from_slice(source);
     progress(&mut caller);
     Ok(())

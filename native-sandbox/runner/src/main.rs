@@ -12,6 +12,7 @@ mod frames;
 mod host;
 #[cfg(not(target_os = "linux"))]
 mod seal;
+mod shared;
 mod state;
 mod task;
 mod traps;

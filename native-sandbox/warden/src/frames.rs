@@ -30,6 +30,8 @@ pub mod inner {
     pub const LOG: u8 = 8;
     pub const RESULT: u8 = 9;
     pub const FAULT: u8 = 10;
+    pub const READ: u8 = 11;
+    pub const DATA: u8 = 12;
     /// Warden to runner: the compiled module, before LOAD. Compiler to warden: its output.
     pub const COMPILED: u8 = 32;
     /// Runner to warden: the last seccomp filter is installed.

@@ -136,7 +136,7 @@ impl Policy {
             "cpu-percent" => self.cpu_percent = number(name, value, 1, 100)? as u32,
             "memory-bytes" => self.memory_bytes = number(name, value, 16 * MIB, 1 << 40)?,
             "pids" => self.pids = number(name, value, 1, 1024)? as u32,
-            "output-bytes" => self.output_bytes = number(name, value, 0, 256 * MIB)?,
+            "output-bytes" => self.output_bytes = number(name, value, 0, 1024 * MIB)?,
             "io-bytes-per-second" => {
                 self.io_bytes_per_second = Some(number(name, value, 4096, 1 << 40)?);
             }

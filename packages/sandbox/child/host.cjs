@@ -1,10 +1,13 @@
 'use strict'
-/** The four host functions of a task, and the names of V8's traps. */
+/** The host functions of a task, and the names of V8's traps. */
 const pipes = require('./pipes.cjs')
+const { createSharedReader } = require('./shared.cjs')
 
 const MAX_LOG_LINE_BYTES = 4096
 /** Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines. */
 const MIN_LOG_LINE_CHARGE = 16
+/** The output is stored in pieces that double up to this size, so that it is never copied. */
+const MAX_PIECE_BYTES = 16 * 1024 * 1024
 /** 1 + index in TRAP_CODES of @askee/wasm. */
 const TRAPS = {
   unreachable: 1,
@@ -55,7 +58,10 @@ function createHost(task, run) {
   const { input } = task
   let memory = null
   let logLeft = task.logBytes
-  let output = Buffer.alloc(0)
+  let readShared = createSharedReader()
+  const pieces = []
+  /** The unused end of the last piece. */
+  let free = Buffer.alloc(0)
   let used = 0
 
   /** Returns a range of the task's memory. Both numbers are unsigned, and their sum may exceed 2^32. */
@@ -67,14 +73,17 @@ function createHost(task, run) {
   }
 
   function append(bytes) {
-    const needed = used + bytes.length
-    if (needed > output.length) {
-      const grown = Buffer.alloc(Math.min(task.outputBytes, Math.max(needed, output.length * 2, 4096)))
-      output.copy(grown, 0, 0, used)
-      output = grown
+    for (let at = 0; at < bytes.length; ) {
+      if (free.length === 0) {
+        free = Buffer.allocUnsafeSlow(Math.min(MAX_PIECE_BYTES, Math.max(used, bytes.length - at, 4096)))
+        pieces.push(free)
+      }
+      const part = bytes.subarray(at, at + free.length)
+      free.set(part)
+      free = free.subarray(part.length)
+      at += part.length
+      used += part.length
     }
-    output.set(bytes, used)
-    used = needed
   }
 
   return {
@@ -87,6 +96,11 @@ function createHost(task, run) {
         target.set(part)
         run.progress()
         return part.length
+      },
+      shared_read(pointer, offset, length) {
+        const count = readShared(range(pointer, length), Number(BigInt.asUintN(64, offset)))
+        run.progress()
+        return count
       },
       output_write(pointer, length) {
         const bytes = range(pointer, length)
@@ -102,10 +116,18 @@ function createHost(task, run) {
         pipes.write('log', Buffer.from(line))
       },
     },
-    output: () => output.subarray(0, used),
+    /** The output so far, in pieces. */
+    output: () =>
+      pieces.map((piece, i) =>
+        i < pieces.length - 1 ? piece : piece.subarray(0, piece.length - free.length),
+      ),
+    /** Takes the output of a checkpoint, before the task writes any. */
     setOutput(bytes) {
-      used = 0
-      append(bytes)
+      pieces.push(bytes)
+      used = bytes.length
+    },
+    forgetSharedData() {
+      readShared = createSharedReader()
     },
     setMemory(value) {
       memory = value

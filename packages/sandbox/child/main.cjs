@@ -147,7 +147,7 @@ function sendResult(run, host, trap) {
   header.writeUInt8(trap, 0)
   header.writeBigUInt64LE(run.fuelUsed(), 1)
   writeUsage(header, 9)
-  pipes.write('result', header, host.output())
+  pipes.write('result', header, ...host.output())
 }
 
 /**
@@ -191,6 +191,8 @@ async function runTask(load) {
       if (!writeState(exports, host, run.fuelUsed())) continue
       if (!(await pipes.isNextPossible())) return false
       task.stopAt = readGo()
+      // A checkpoint does not identify the shared data, so it may be another image from now on.
+      host.forgetSharedData()
       pipes.listen()
     }
   } catch (caught) {

@@ -13,12 +13,14 @@ const TYPES = {
   log: 8,
   result: 9,
   fault: 10,
+  read: 11,
+  data: 12,
   /** Sent only to a warden. */
   ready: 33,
 }
 const NAMES = Object.fromEntries(Object.entries(TYPES).map(([name, type]) => [type, name]))
 const MiB = 1024 * 1024
-const CAPS = { load: 65 * MiB, input: 256 * MiB, checkpoint: 4095 * MiB, go: 8, suspend: 0 }
+const CAPS = { load: 513 * MiB, input: 256 * MiB, checkpoint: 4095 * MiB, go: 8, suspend: 0, data: MiB }
 /** Node reads and writes less than 2 GiB in one call. */
 const MAX_CALL_BYTES = 1024 * MiB
 const HEADER_BYTES = 8
@@ -104,27 +106,38 @@ function begin(name, length) {
   writeAll(header(name, length))
 }
 
-/** Cell 0: 1 when the main thread left stdin to the watcher. Cell 1: 1 when SUSPEND came. */
-const cells = WATCH ? new Int32Array(new SharedArrayBuffer(8)) : null
+/** Cell 0: 1 when the main thread left stdin to the watcher. Cell 1: 1 when SUSPEND came. Cell 2: 1 + the length of DATA. */
+const cells = WATCH ? new Int32Array(new SharedArrayBuffer(12)) : null
+const watchedData = WATCH ? new Uint8Array(new SharedArrayBuffer(CAPS.data)) : null
 const WATCHER = `
 const fs = require('node:fs')
-const { workerData: cells } = require('node:worker_threads')
+const { cells, data } = require('node:worker_threads').workerData
+function fill(buffer) {
+  for (let filled = 0; filled < buffer.length; ) {
+    let count = 0
+    try { count = fs.readSync(0, buffer.subarray(filled)) } catch (error) { if (error.code === 'EAGAIN') continue }
+    if (count === 0) process.kill(process.pid, 'SIGKILL')
+    filled += count
+  }
+  return buffer
+}
 Atomics.wait(cells, 0, 0)
-const buffer = Buffer.alloc(64)
 for (;;) {
-  let count = 0
-  try { count = fs.readSync(0, buffer, 0, 64, null) } catch (error) { if (error.code === 'EAGAIN') continue }
-  if (count === 0) process.kill(process.pid, 'SIGKILL')
-  Atomics.store(cells, 1, 1)
+  const header = fill(Buffer.alloc(${HEADER_BYTES}))
+  if (header[3] === ${TYPES.data}) {
+    Atomics.store(cells, 2, 1 + fill(data.subarray(0, header.readUInt32LE(4))).length)
+    Atomics.notify(cells, 2)
+  } else Atomics.store(cells, 1, 1)
 }`
 
 if (WATCH) {
   const { Worker } = require('node:worker_threads')
-  new Worker(WATCHER, { eval: true, workerData: cells, stdin: false })
+  new Worker(WATCHER, { eval: true, workerData: { cells, data: watchedData }, stdin: false })
 }
 
 let suspended = false
-let isListening = false
+/** The header whose first byte a thread of the pool is waiting for, if any. */
+let pending = null
 let onEarly = () => undefined
 
 /** Reads until a frame other than SUSPEND arrives or stdin ends. */
@@ -134,13 +147,13 @@ function listen() {
     Atomics.notify(cells, 0)
     return
   }
-  if (isListening) return
-  isListening = true
+  if (pending !== null || early !== null) return
   const header = Buffer.alloc(HEADER_BYTES)
-  fs.read(0, header, 0, HEADER_BYTES, null, (error, count) => {
+  pending = header
+  fs.read(0, header, 0, 1, null, (error, count) => {
     if (error !== null || count === 0) die()
-    fill(header.subarray(count))
-    isListening = false
+    if (pending !== header) return
+    completePending()
     if (header[3] === TYPES.suspend) {
       suspended = true
       listen()
@@ -151,10 +164,50 @@ function listen() {
   })
 }
 
+function completePending() {
+  const header = pending
+  pending = null
+  fill(header.subarray(1))
+  return header
+}
+
+/**
+ * Takes stdin back from `listen` in the middle of a step, when its callback cannot run. A pending read cannot be cancelled,
+ * so this waits until it has stored its byte, which is never 0.
+ */
+function takeOverPending() {
+  const sleeper = new Int32Array(new SharedArrayBuffer(4))
+  for (let ms = 0.02; Atomics.load(pending, 0) === 0; ms = Math.min(1.3 * ms, 20))
+    Atomics.wait(sleeper, 0, 0, ms)
+  early = completePending()
+}
+
+/** Sends READ and waits for DATA. @returns how many bytes of `target` were filled */
+function requestData(offset, target) {
+  const request = Buffer.alloc(12)
+  request.writeBigUInt64LE(BigInt(offset), 0)
+  request.writeUInt32LE(target.length, 8)
+  write('read', request)
+  if (WATCH) {
+    Atomics.wait(cells, 2, 0)
+    const length = Atomics.exchange(cells, 2, 0) - 1
+    target.set(watchedData.subarray(0, length))
+    return length
+  }
+  if (pending !== null) takeOverPending()
+  for (;;) {
+    const { name, length } = readHeader()
+    if (name === 'data' && length <= target.length) return fill(target.subarray(0, length)).length
+    if (name !== 'suspend') process.exit(2)
+    suspended = true
+  }
+}
+
 /** Waits for the next frame after a result or checkpoint. No further task is possible if a thread watches stdin. */
 async function isNextPossible() {
   if (WATCH) return false
-  if (isListening) {
+  listen()
+  if (early === null) {
     await new Promise((resolve) => {
       onEarly = resolve
     })
@@ -165,6 +218,7 @@ async function isNextPossible() {
 /** Whether SUSPEND came since the last call. */
 async function suspendRequested() {
   if (WATCH) return Atomics.exchange(cells, 1, 0) === 1
+  listen()
   await new Promise((resolve) => setImmediate(resolve))
   const was = suspended
   suspended = false
@@ -174,7 +228,7 @@ async function suspendRequested() {
 /** After the last frame, waits until the parent kills this process or closes stdin. */
 function waitForDeath() {
   if (WATCH) listen()
-  if (WATCH || isListening) return
+  if (WATCH || pending !== null) return
   fill(Buffer.alloc(1))
   waitForDeath()
 }
@@ -188,6 +242,7 @@ module.exports = {
   read,
   readBytes,
   readHeader,
+  requestData,
   suspendRequested,
   waitForDeath,
   write,

@@ -35,21 +35,25 @@ function findRuns(memory) {
   return runs
 }
 
+function lengthOf(parts) {
+  return parts.reduce((sum, part) => sum + part.length, 0)
+}
+
 /** Sends CHECKPOINT. @returns false, and sends nothing, when the state is over the cap */
 function writeState(exports, host, fuelUsed) {
   const memory = new Uint8Array(exports.memory.buffer)
   const output = host.output()
   const outputLength = Buffer.alloc(4)
-  outputLength.writeUInt32LE(output.length, 0)
+  outputLength.writeUInt32LE(lengthOf(output), 0)
   const pages = Buffer.alloc(4)
   pages.writeUInt32LE(memory.length / PAGE_BYTES, 0)
-  const start = Buffer.concat([encodeScalars(exports, fuelUsed), outputLength, output, pages])
+  const start = [encodeScalars(exports, fuelUsed), outputLength, ...output, pages]
   const runs = findRuns(memory)
-  const length = runs.reduce((sum, run) => sum + 8 + run.data * BLOCK_BYTES, start.length)
+  const length = runs.reduce((sum, run) => sum + 8 + run.data * BLOCK_BYTES, lengthOf(start))
   if (length > pipes.CAPS.checkpoint) return false
 
   pipes.begin('checkpoint', length)
-  pipes.writeAll(start)
+  for (const part of start) pipes.writeAll(part)
   let offset = 0
   for (const { zeros, data } of runs) {
     const pair = Buffer.alloc(8)

@@ -15,6 +15,9 @@ const SEALING_STEP = 8 * 1024 * 1024
 /** Checkpoints that have never left this process. A task continues from one every minute, and need not hash it again. */
 const sealedHere = new WeakMap<Checkpoint, { readonly module: Uint8Array; readonly input: Uint8Array }>()
 
+/** Hashing a large module takes a noticeable time, and its tasks save a checkpoint every minute. */
+const moduleDigests = new WeakMap<Uint8Array, Uint8Array>()
+
 /** Limits that a saved state must satisfy to be resumed. */
 export interface StateBounds {
   /** Number of 64-bit state words that are always present. Saved call frames may add up to `frameWords` more. */
@@ -55,7 +58,7 @@ export async function sealInSteps(
 
 function* sealing(module: Uint8Array, input: Uint8Array, state: Uint8Array): Generator<void, Checkpoint> {
   const checkpoint = new Uint8Array(HEADER_BYTES + state.byteLength + DIGEST_BYTES)
-  checkpoint.set([...MAGIC, VERSION, 0, ...sha256(module), ...sha256(input)])
+  checkpoint.set([...MAGIC, VERSION, 0, ...moduleDigest(module), ...sha256(input)])
   const hash = createHash('sha256').update(checkpoint.subarray(0, HEADER_BYTES))
   for (let at = 0; at < state.byteLength; at += SEALING_STEP) {
     if (at > 0) yield
@@ -93,7 +96,7 @@ function checkEnvelope(checkpoint: Checkpoint, module: Uint8Array, input: Uint8A
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength)
   if (!same(content.subarray(0, 8), MAGIC)) throw bad('expected the magic ASKEECKP')
   if (view.getUint16(8, true) !== VERSION) throw bad(`expected version ${VERSION}`)
-  if (!same(content.subarray(10, 42), sha256(module))) throw bad('it belongs to another module')
+  if (!same(content.subarray(10, 42), moduleDigest(module))) throw bad('it belongs to another module')
   if (!same(content.subarray(42, 74), sha256(input))) throw bad('it belongs to another input')
 }
 
@@ -184,6 +187,12 @@ class Cursor {
   expectEnd(): void {
     if (this.#offset !== this.#bytes.byteLength) throw bad('bytes follow its end')
   }
+}
+
+function moduleDigest(module: Uint8Array): Uint8Array {
+  const digest = moduleDigests.get(module) ?? sha256(module)
+  moduleDigests.set(module, digest)
+  return digest
 }
 
 function sha256(bytes: Uint8Array): Uint8Array {

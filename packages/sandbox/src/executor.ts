@@ -61,10 +61,19 @@ export const MIN_PROCESS_BYTES = 64 * 1024 * 1024
 /** A task's state between two steps. It is opaque outside executors, and identical on every engine. */
 export type Checkpoint = Uint8Array
 
+/** A campaign's shared files as one read-only range of bytes, the image. */
+export interface SharedData {
+  readonly size: number
+  /** Resolves to `length` bytes, or to fewer at the end of the image. */
+  read(offset: number, length: number): Promise<Uint8Array>
+}
+
 export interface ExecutionRequest {
   /** The output of `instrument` from @askee/wasm. Never pass a module as received from a peer. */
   readonly module: Uint8Array
   readonly input: Uint8Array
+  /** What `shared_read` reads. Checkpoints do not contain it, so a resumed task needs it too. Default: empty. */
+  readonly shared?: SharedData
   readonly limits: ExecutionLimits
   /** Whether the compiled module may be cached on disk, if the executor has a cache. Default `kept`. */
   readonly compiled?: 'kept' | 'not-kept'
@@ -105,6 +114,7 @@ export type FaultCode =
   | 'fault/bad-checkpoint'
   | 'fault/start'
   | 'fault/module'
+  | 'fault/shared-data'
 
 export type ExecutionOutcome =
   | { readonly kind: 'completed'; readonly result: TaskResult }

@@ -17,6 +17,8 @@ export const FRAME_TYPES = {
   log: 8,
   result: 9,
   fault: 10,
+  read: 11,
+  data: 12,
 } as const
 
 export type FrameName = keyof typeof FRAME_TYPES

@@ -9,6 +9,7 @@ export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './
 export { enforcesCpuLimit } from './cpu-limit.ts'
 export * from './deprecated.ts'
 export * from './executor.ts'
+export { MAX_OUTPUT_BYTES } from './messages.ts'
 export type { CompiledCacheInit } from './native/compiled-cache.ts'
 export {
   createNativeExecutor,
@@ -26,5 +27,6 @@ export {
   type PortableExecutorComponents,
   type PortableExecutorInit,
 } from './portable/executor.ts'
+export { MAX_SHARED_BYTES, MAX_SHARED_FILES, type SharedPart, sharedDataOf } from './shared-data.ts'
 export { INITIAL_THROTTLE, nextThrottleState, type ThrottleState } from './throttle.ts'
 export { createSandboxedV8Executor, type SandboxedV8ExecutorInit } from './v8/executor.ts'

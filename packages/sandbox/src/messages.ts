@@ -4,9 +4,9 @@ import type { FaultCode, TaskResult } from './executor.ts'
 import type { FrameCaps } from './frames.ts'
 
 /** Size limits from FRAMES.md, in bytes. */
-export const MAX_MODULE_BYTES = 64 * 1024 * 1024
+export const MAX_MODULE_BYTES = 512 * 1024 * 1024
 export const MAX_INPUT_BYTES = 256 * 1024 * 1024
-export const MAX_OUTPUT_BYTES = 256 * 1024 * 1024
+export const MAX_OUTPUT_BYTES = 1024 * 1024 * 1024
 const MAX_STATE_BYTES = 4095 * 1024 * 1024
 const MAX_LOG_LINE_BYTES = 4096
 /** Total log size of one task: enough for debugging, too little to fill a disk. */
@@ -15,6 +15,8 @@ export const MAX_LOG_BYTES = 64 * 1024
 export const MIN_LOG_LINE_CHARGE = 16
 const HELLO_BYTES = 4096
 const PROGRESS_BYTES = 24
+const READ_BYTES = 12
+const MAX_DATA_BYTES = 1024 * 1024
 const RESULT_HEADER_BYTES = 25
 const FAULT_BYTES = 1024
 
@@ -27,6 +29,7 @@ export const HELLO_CAPS: FrameCaps = { hello: HELLO_BYTES }
 export function runningCaps(outputBytes: number): FrameCaps {
   return {
     progress: PROGRESS_BYTES,
+    read: READ_BYTES,
     log: MAX_LOG_LINE_BYTES,
     result: RESULT_HEADER_BYTES + outputBytes,
     checkpoint: MAX_STATE_BYTES,
@@ -78,6 +81,18 @@ export function encodeGo(stopAt: bigint | undefined): Uint8Array {
 export function decodeProgress(payload: Uint8Array, limit: bigint): { fuel: Fuel; self: SelfReport } {
   const view = viewOf(payload, PROGRESS_BYTES)
   return { fuel: fuelAt(view, 0, limit), self: selfReportAt(view, 8) }
+}
+
+export function decodeRead(payload: Uint8Array): { offset: number; length: number } {
+  const view = viewOf(payload, READ_BYTES)
+  const length = view.getUint32(8, true)
+  if (length > MAX_DATA_BYTES) {
+    throw new AskeeError(
+      'sandbox/frame',
+      `expected a read of at most ${MAX_DATA_BYTES} bytes, received ${length}`,
+    )
+  }
+  return { offset: Number(view.getBigUint64(0, true)), length }
 }
 
 export function decodeResult(payload: Uint8Array, limit: bigint): { result: TaskResult; self: SelfReport } {

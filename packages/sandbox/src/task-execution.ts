@@ -8,6 +8,7 @@ import { linearMemoryLimit } from './memory-limit.ts'
 import {
   decodeFault,
   decodeProgress,
+  decodeRead,
   decodeResult,
   encodeGo,
   encodeLoadHeader,
@@ -26,6 +27,12 @@ const PROGRESS_PERIOD = 100
 /** Frame rate limit: a well-behaved runner sends all its log lines plus about twenty progress reports a second. */
 const FRAMES_AT_ONCE = MAX_LOG_BYTES / MIN_LOG_LINE_CHARGE + 100
 const FRAMES_PER_SECOND = 20
+/**
+ * Estimated CPU time, in milliseconds, that this process spends on a read of shared data. It counts as the task's, which
+ * could otherwise evade its CPU limit by reading.
+ */
+const READ_COST = 0.1
+const READ_COST_PER_BYTE = 1 / (1024 * 1024)
 
 export interface TaskExecutionComponents {
   readonly timers: Timers
@@ -57,6 +64,8 @@ export class TaskExecution implements Execution {
   #freezing: Promise<void> | null = null
   #isSuspending = false
   #isSealing = false
+  #isReading = false
+  #readCost = 0
   #frames = 0
   #lastProgress: number
   #self: SelfReport = { cpuMilliseconds: 0, peakMemoryBytes: 0 }
@@ -75,7 +84,8 @@ export class TaskExecution implements Execution {
     this.#timeLimit = new TimeLimit(components.timers, {
       limit: request.limits.wallTime,
       // Where the system does not report CPU time, the time during which the task was not frozen stands in for it.
-      used: async () => (await this.#process.usage())?.cpuTime ?? this.#stopwatch.running(),
+      used: async () =>
+        ((await this.#process.usage())?.cpuTime ?? this.#stopwatch.running()) + this.#readCost,
       isFrozen: () => this.#freezing !== null,
       onExceeded: (message) => this.#fault('fault/wall-time', message),
     })
@@ -139,7 +149,7 @@ export class TaskExecution implements Execution {
   async usage(): Promise<UsageReport> {
     const counted = await this.#process.usage()
     return {
-      cpuTime: counted?.cpuTime ?? this.#self.cpuMilliseconds,
+      cpuTime: (counted?.cpuTime ?? this.#self.cpuMilliseconds) + Math.floor(this.#readCost),
       wallTime: this.#stopwatch.running(),
       frozenTime: this.#stopwatch.frozen(),
       peakMemoryBytes: counted?.peakMemoryBytes ?? this.#self.peakMemoryBytes,
@@ -148,6 +158,11 @@ export class TaskExecution implements Execution {
 
   #onFrame(frame: Frame): void {
     if (this.#decided || this.#isSealing) return
+    if (this.#isReading) throw new AskeeError('sandbox/frame', `expected no ${frame.name} before DATA`)
+    if (frame.name === 'read') {
+      void this.#onRead(decodeRead(frame.payload))
+      return
+    }
     this.#frames += 1
     const seconds = (this.#stopwatch.running() + this.#stopwatch.frozen()) / 1000
     if (this.#frames > FRAMES_AT_ONCE + FRAMES_PER_SECOND * seconds) {
@@ -164,6 +179,22 @@ export class TaskExecution implements Execution {
       const { result, self } = decodeResult(frame.payload, limits.fuel)
       this.#self = self
       this.#decide({ kind: 'completed', result })
+    }
+  }
+
+  async #onRead({ offset, length }: { offset: number; length: number }): Promise<void> {
+    const { shared } = this.#init.request
+    const count = Math.max(0, Math.min(length, (shared?.size ?? 0) - offset))
+    this.#readCost += READ_COST + count * READ_COST_PER_BYTE
+    this.#isReading = true
+    try {
+      const bytes = (count > 0 ? await shared?.read(offset, count) : undefined) ?? new Uint8Array()
+      // The task would take a short answer for the end of the image, and return a wrong result.
+      if (bytes.byteLength !== count) throw new Error(`expected ${count} bytes, received ${bytes.byteLength}`)
+      this.#isReading = false
+      if (!this.#decided) this.#process.send('data', bytes)
+    } catch (error) {
+      this.#fault('fault/shared-data', errorText(error))
     }
   }
 

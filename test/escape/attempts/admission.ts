@@ -141,7 +141,7 @@ async function unknownImport(context: Context): Promise<readonly Part[]> {
 /** The frame size limit is independent of admission: an oversized LOAD frame terminates the warden. */
 async function oversizedModule(): Promise<readonly Part[]> {
   const bytes = oversized()
-  const huge = new Uint8Array(64 * 1024 * 1024 + 128 * 1024)
+  const huge = new Uint8Array(512 * 1024 * 1024 + 128 * 1024)
   const ending = await runNative(huge, { timeout: 20_000 })
   return [
     {

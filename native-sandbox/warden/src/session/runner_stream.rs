@@ -50,6 +50,7 @@ impl RunnerStream {
             (Stage::Loading, inner::READY) => Some(0),
             (Stage::Loading | Stage::Running, inner::FAULT) => Some(1024),
             (Stage::Running, inner::PROGRESS) => Some(24),
+            (Stage::Running, inner::READ) => Some(12),
             (Stage::Running, inner::LOG) => Some(4096),
             (Stage::Running, inner::RESULT) => Some(RESULT_HEADER_BYTES + output_bytes),
             (Stage::Running, inner::CHECKPOINT) => Some(CHECKPOINT_BYTES),

@@ -5,9 +5,10 @@ use crate::frames::{Piece, Splitter, header, inner};
 use std::collections::VecDeque;
 
 const MIB: usize = 1024 * 1024;
-const LOAD_BYTES: usize = 64 * MIB + 64 * 1024;
+const LOAD_BYTES: usize = 512 * MIB + 64 * 1024;
 const INPUT_BYTES: usize = 256 * MIB;
 const CHECKPOINT_BYTES: usize = 4095 * MIB;
+const DATA_BYTES: usize = MIB;
 /// The fuel at which the task is to stop.
 const GO_BYTES: usize = 8;
 
@@ -33,6 +34,7 @@ impl Stage {
             (Self::CheckpointOrGo, inner::CHECKPOINT) => Some(CHECKPOINT_BYTES),
             (Self::CheckpointOrGo | Self::Go | Self::Paused, inner::GO) => Some(GO_BYTES),
             (Self::Running | Self::Done | Self::Paused, inner::SUSPEND) => Some(0),
+            (Self::Running | Self::Suspending, inner::DATA) => Some(DATA_BYTES),
             _ => None,
         }
     }
@@ -109,6 +111,7 @@ impl TaskStream {
                         inner::INPUT => Stage::CheckpointOrGo,
                         inner::CHECKPOINT => Stage::Go,
                         inner::GO => Stage::Running,
+                        inner::DATA => self.stage,
                         _ => Stage::Suspending,
                     };
                     self.stage = stage;
@@ -248,6 +251,7 @@ mod tests {
             encode(inner::GO, b""),
             encode(inner::COMPILED, b""),
             [encode(inner::LOAD, b""), encode(inner::LOAD, b"")].concat(),
+            [encode(inner::LOAD, b""), encode(inner::INPUT, b""), encode(inner::DATA, b"")].concat(),
             [encode(inner::LOAD, b""), encode(inner::INPUT, b""), encode(inner::SUSPEND, b"")].concat(),
             [encode(inner::LOAD, b""), encode(inner::INPUT, b""), encode(inner::GO, &[0; 9])].concat(),
         ] {

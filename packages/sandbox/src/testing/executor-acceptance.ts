@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Executor } from '../executor.ts'
 import { describeControl } from './acceptance-control.ts'
 import { describeLimits } from './acceptance-limits.ts'
+import { describeSharedData } from './acceptance-shared.ts'
 import { describeStepwise } from './acceptance-stepwise.ts'
 import { formatOutcome, outcomeOf, requestOf } from './run.ts'
 import { TRAP_CASES } from './trap-cases.ts'
@@ -29,6 +30,7 @@ export function executorAcceptance(
       describeResults(executor)
       describeStepwise(executor)
     }
+    describeSharedData(executor)
     describeLimits(executor)
     describeControl(executor, makeExecutor)
   })

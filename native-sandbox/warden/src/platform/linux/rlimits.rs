@@ -93,7 +93,7 @@ impl ResourceLimits {
 /// The warden's memory allowance for I/O buffers, including a task's pending output.
 const WARDEN_BYTES: u64 = 64 * 1024 * 1024;
 /// The allowance for a LOAD frame and the MODULE frame copied from it.
-const MODULES_BYTES: u64 = 2 * 65 * 1024 * 1024;
+const MODULES_BYTES: u64 = 2 * 513 * 1024 * 1024;
 
 /// Limits the warden's own memory, in which it buffers its children's output. Each buffer is also bounded; if such
 /// a bound fails, the warden and its task die before the machine runs out of memory. Only the soft limit is set,

@@ -1,0 +1,77 @@
+import { open } from 'node:fs/promises'
+import { AskeeError, errorText } from '@askee/core'
+import type { SharedData } from './executor.ts'
+
+/** Limits on the shared data of one campaign. */
+export const MAX_SHARED_BYTES = 16 * 1024 ** 3
+export const MAX_SHARED_FILES = 250_000
+
+/** A part of an image: bytes in memory, or a file of a known size. */
+export type SharedPart = { readonly offset: number } & (
+  | { readonly bytes: Uint8Array }
+  | { readonly path: string; readonly size: number }
+)
+
+/** Files that are open at once during one read. */
+const CONCURRENT_FILES = 16
+
+/**
+ * Presents parts that do not overlap as one image, with zeros between them. Files are read on demand; a read rejects with
+ * `sandbox/shared-file` if a file is unreadable or its size has changed.
+ */
+export function sharedDataOf(size: number, parts: readonly SharedPart[]): SharedData {
+  const sorted = parts.filter((part) => sizeOf(part) > 0).sort((a, b) => a.offset - b.offset)
+  return {
+    size,
+    async read(offset, length) {
+      const target = new Uint8Array(Math.max(0, Math.min(length, size - offset)))
+      const end = offset + target.byteLength
+      let next = firstEndingAfter(sorted, offset)
+      const copyParts = async (): Promise<void> => {
+        for (let part = sorted[next++]; part !== undefined && part.offset < end; part = sorted[next++]) {
+          const start = Math.max(offset, part.offset)
+          const range = target.subarray(start - offset, part.offset + sizeOf(part) - offset)
+          await copyPart(part, start - part.offset, range)
+        }
+      }
+      await Promise.all(Array.from({ length: CONCURRENT_FILES }, copyParts))
+      return target
+    },
+  }
+}
+
+function sizeOf(part: SharedPart): number {
+  return 'bytes' in part ? part.bytes.byteLength : part.size
+}
+
+function firstEndingAfter(sorted: readonly SharedPart[], offset: number): number {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    const part = sorted[middle] as SharedPart
+    if (part.offset + sizeOf(part) > offset) high = middle
+    else low = middle + 1
+  }
+  return low
+}
+
+async function copyPart(part: SharedPart, position: number, target: Uint8Array): Promise<void> {
+  if ('bytes' in part) return target.set(part.bytes.subarray(position, position + target.byteLength))
+  try {
+    const file = await open(part.path, 'r')
+    try {
+      const { size } = await file.stat()
+      if (size !== part.size) throw new Error(`its size changed from ${part.size} to ${size} bytes`)
+      for (let at = 0; at < target.byteLength; ) {
+        const { bytesRead } = await file.read(target, at, target.byteLength - at, position + at)
+        if (bytesRead === 0) throw new Error('it became shorter')
+        at += bytesRead
+      }
+    } finally {
+      await file.close()
+    }
+  } catch (cause) {
+    const text = `the shared file ${part.path} cannot be read: ${errorText(cause)}`
+    throw new AskeeError('sandbox/shared-file', text, { path: part.path }, { cause })
+  }
+}
