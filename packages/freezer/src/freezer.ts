@@ -164,7 +164,8 @@ class ProcessFreezer implements Freezer {
       cwd: '/',
       // A separate session has its own scheduling group, so load in the agent's session cannot delay freezing.
       detached: process.platform !== 'win32',
-      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+      // On Windows, a process that inherits a stream shares the console, or opens one if the agent has none.
+      stdio: ['ignore', 'ignore', process.platform === 'win32' ? 'ignore' : 'inherit', 'ipc'],
       windowsHide: true,
     })
     const gone = (why: string): void => {

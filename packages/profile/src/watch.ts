@@ -12,6 +12,7 @@ import { readBattery, readTemperature } from './linux/power.ts'
 import { runningPrograms } from './linux/programs.ts'
 import { type TrafficComponents, watchTraffic } from './linux/traffic.ts'
 import { type Signals, unknownSignals } from './signals.ts'
+import { systemSensors } from './system/index.ts'
 
 export interface SignalWatchComponents extends TrafficComponents {
   readonly clock: Clock
@@ -41,6 +42,10 @@ export function createSignalWatch(components: SignalWatchComponents): SignalWatc
       adapters = reading.adapters
       const at = clock.now()
       const known = { ...unknownSignals(at), input: reading.input }
+      if (systemSensors !== null) {
+        const { battery, temperature, metered } = systemSensors
+        return { ...known, battery: battery(), temperature: temperature(), metered: metered() }
+      }
       if (!isLinux) return known
       const ticks = readCpuTicks(process.pid)
       const last = before

@@ -2,9 +2,10 @@ import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { availableParallelism, loadavg } from 'node:os'
 import { fileURLToPath } from 'node:url'
+import { openProcess } from '@askee/freezer'
 import { describe, expect, it } from 'vitest'
 import { locateNative } from '../src/index.ts'
-import { isStopped } from '../src/portable/process-sample.ts'
+
 import { locateV8 } from './support/held-v8.ts'
 
 /**
@@ -20,7 +21,7 @@ async function killAgent(wrapper: string): Promise<{ children: number[]; frozen:
     agent.stdout.once('data', (data) => resolve(String(data))),
   )
   const children = line.trim().split(' ').map(Number)
-  const frozen = children.filter((pid) => isStopped(pid)).length
+  const frozen = children.filter((pid) => openProcess(pid)?.isRunning() === false).length
   const start = performance.now()
   agent.kill('SIGKILL')
   while (children.some((pid) => isAlive(pid)) && performance.now() - start < 4000) {

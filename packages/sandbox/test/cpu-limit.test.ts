@@ -11,10 +11,9 @@ async function isHeldBy(init: ChooseExecutorInit): Promise<boolean> {
 }
 
 describe('enforcesCpuLimit', () => {
-  it('GOV-7 is true for the portable executor if the system reports CPU usage', async () => {
-    const isLinux = process.platform === 'linux'
-    expect(await isHeldBy({ policy: 'portable' })).toBe(isLinux)
-    expect(await isHeldBy({ policy: 'best', native: { missing: 'a test' } })).toBe(isLinux)
+  it('GOV-7 is true for the portable executor', async () => {
+    expect(await isHeldBy({ policy: 'portable' })).toBe(true)
+    expect(await isHeldBy({ policy: 'best', native: { missing: 'a test' } })).toBe(true)
   })
 
   it.skipIf('missing' in locateNative())(

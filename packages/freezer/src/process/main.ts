@@ -5,6 +5,7 @@
 import { systemClock, systemTimers } from '@askee/core/system'
 import { openDevices } from '../input/devices.ts'
 import type { InputSource, OpenInput } from '../input/source.ts'
+import { openSystemInput } from '../input/system.ts'
 import { openX11 } from '../input/x11.ts'
 import {
   type InputSourceStatus,
@@ -18,7 +19,8 @@ import { monitorWakeLatency } from './wake-latency.ts'
 
 /** Delay before reopening a lost source. The user may log in again or plug a device back in. */
 const REOPEN_MS = 10_000
-const OPENERS: readonly OpenInput[] = [openX11, openDevices]
+const OPENERS: readonly OpenInput[] =
+  process.platform === 'win32' || process.platform === 'darwin' ? [openSystemInput] : [openX11, openDevices]
 
 const tasks = new TaskProcesses(systemTimers)
 const emit = (event: WatcherEvent): void => void process.send?.(event, undefined, {}, () => undefined)

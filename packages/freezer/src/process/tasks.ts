@@ -1,11 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Milliseconds, Timers } from '@askee/core'
+import { openProcess } from '../control/open-process.ts'
+import type { ProcessControl } from '../control/process-control.ts'
 import type { TaskProcess } from '../messages.ts'
 import { restorePriority } from '../restore-priority.ts'
 
 interface Task extends TaskProcess {
-  /** The process's start time, which detects pid reuse. Null if the system does not report it. */
-  readonly startTime: string | null
+  /** Null for a warden, which is signaled instead. */
+  readonly control: ProcessControl | null
   isFrozen: boolean
 }
 
@@ -15,7 +17,6 @@ const WARDEN = { frozen: 'SIGURG', thawed: 'SIGWINCH' } as const
 const FREEZE_SIGNAL_BIT = 1n << 22n
 /** Delay before retrying to thaw a warden. */
 const THAW_RETRY_MS: Milliseconds = 10
-const RUNNER = { frozen: 'SIGSTOP', thawed: 'SIGCONT' } as const
 
 /** Tracks task processes and freezes them all together, or runners individually. */
 export class TaskProcesses {
@@ -33,12 +34,15 @@ export class TaskProcesses {
 
   /** Registers a process, and freezes it if all tasks are frozen. */
   add(process: TaskProcess): void {
-    const task = { ...process, startTime: startTimeOf(process.pid), isFrozen: false }
+    this.remove(process.pid)
+    const control = process.kind === 'runner' ? openProcess(process.pid) : null
+    const task = { ...process, control, isFrozen: false }
     this.#tasks.set(process.pid, task)
     if (this.#allFrozen) this.#signal(task)
   }
 
   remove(pid: number): void {
+    this.#tasks.get(pid)?.control?.close()
     this.#tasks.delete(pid)
   }
 
@@ -56,24 +60,25 @@ export class TaskProcesses {
 
   /** Kills all runners after the agent has exited. A warden kills its own children. */
   killRunners(): void {
-    for (const task of this.#tasks.values()) {
-      if (task.kind !== 'runner') continue
-      send(task, 'SIGKILL')
-      if (startTimeOf(task.pid) === task.startTime) restorePriority(task.pid)
+    for (const { pid, control } of this.#tasks.values()) {
+      if (control?.sample()) restorePriority(pid)
+      control?.kill()
     }
   }
 
   #signal(task: Task): void {
-    const signals = task.kind === 'warden' ? WARDEN : RUNNER
     const shouldFreeze = this.#allFrozen || task.isFrozen
-    if (!shouldFreeze && task.kind === 'warden' && hasPendingFreeze(task.pid)) {
+    if (task.kind === 'runner') {
+      if (shouldFreeze) task.control?.suspend()
+      else task.control?.resume()
+    } else if (shouldFreeze) {
+      signalWarden(task.pid, WARDEN.frozen)
+      stopChildren(task.pid)
+    } else if (hasPendingFreeze(task.pid)) {
       this.#timers.after(THAW_RETRY_MS, () => {
         if (this.#tasks.get(task.pid) === task) this.#signal(task)
       })
-      return
-    }
-    send(task, shouldFreeze ? signals.frozen : signals.thawed)
-    if (shouldFreeze && task.kind === 'warden') stopChildren(task.pid)
+    } else signalWarden(task.pid, WARDEN.thawed)
   }
 }
 
@@ -108,20 +113,10 @@ function stopChildren(warden: number): void {
   }
 }
 
-function send({ pid, kind, startTime }: Task, signal: NodeJS.Signals): void {
+function signalWarden(pid: number, signal: NodeJS.Signals): void {
   try {
-    if (kind === 'warden' || startTimeOf(pid) === startTime) process.kill(pid, signal)
+    process.kill(pid, signal)
   } catch {
-    // The process has exited, and the agent will release it.
-  }
-}
-
-/** Returns the process's start time: field 22 of /proc/pid/stat. Field 2 may contain spaces. */
-function startTimeOf(pid: number): string | null {
-  try {
-    const line = readFileSync(`/proc/${pid}/stat`, 'latin1')
-    return line.slice(line.lastIndexOf(')') + 2).split(' ')[19] ?? null
-  } catch {
-    return null
+    // The warden has exited, or this is Windows, where the agent freezes it through its pipe.
   }
 }

@@ -1,9 +1,9 @@
 import type { Clock, Timers, Timestamp } from '@askee/core'
+import { systemSensors } from '../system/index.ts'
 import type { Input, InputAdapter } from './adapter.ts'
 import { Bus } from './bus.ts'
 import { gnomeInput } from './gnome.ts'
 import { logindInput } from './logind.ts'
-import { macInput, windowsInput } from './other-systems.ts'
 import { swayidleInput } from './swayidle.ts'
 import { x11Input } from './x11.ts'
 
@@ -34,13 +34,24 @@ function adaptersOf(
   platform: NodeJS.Platform,
   env: Environment,
 ): readonly InputAdapter[] {
-  if (platform === 'win32') return [windowsInput()]
-  if (platform === 'darwin') return [macInput()]
+  if (platform === 'win32') return [systemInput('GetLastInputInfo')]
+  if (platform === 'darwin') return [systemInput('iohid')]
   const { DISPLAY = '', WAYLAND_DISPLAY = '' } = env
   const own =
     WAYLAND_DISPLAY !== '' ? [gnomeInput(new Bus('session', timers)), swayidleInput(() => clock.now())] : []
   const x11 = WAYLAND_DISPLAY === '' && LOCAL_DISPLAY.test(DISPLAY) ? [x11Input(DISPLAY, timers)] : []
   return [...own, ...x11, logindInput(new Bus('system', timers))]
+}
+
+function systemInput(name: string): InputAdapter {
+  return {
+    name,
+    async read(now) {
+      const idle = systemSensors?.idleTime() ?? null
+      return idle === null ? null : now - idle
+    },
+    close() {},
+  }
 }
 
 /** Watches the time of the last user input across all adapters. */

@@ -1,4 +1,5 @@
 import { AskeeError, type Milliseconds } from '@askee/core'
+import { processCapabilities } from '@askee/freezer'
 import { V8_STACK_KB } from '@askee/wasm'
 import type { EngineDescription, Execution, ExecutionRequest, Executor, LayerReport } from '../executor.ts'
 import { processMemoryLimit } from '../memory-limit.ts'
@@ -41,15 +42,24 @@ const ISOLATION: LayerReport = {
   state: 'missing',
   detail: 'no namespaces, empty root, Landlock or system call filter: the engine is the only barrier',
 }
-/** CPU throttling needs /proc to read CPU time. */
-const SHARE: LayerReport =
-  process.platform === 'linux'
-    ? { name: 'duty-cycle', state: 'enforced', detail: 'by the agent, ten times a second' }
-    : {
-        name: 'duty-cycle',
-        state: 'missing',
-        detail: 'this system does not report the processor time of a task',
-      }
+
+/** The limits that depend on the system's process calls. */
+function supervision(): LayerReport[] {
+  const { suspends, measures } = processCapabilities()
+  const layer = (name: string, isEnforced: boolean, how: string, why: string): LayerReport =>
+    isEnforced ? { name, state: 'enforced', detail: how } : { name, state: 'missing', detail: why }
+  const polled = 'by the agent, ten times a second'
+  return [
+    layer(
+      'duty-cycle',
+      suspends && measures,
+      polled,
+      'the CPU share is not enforced: CPU time cannot be read',
+    ),
+    layer('memory-watch', measures, polled, "only the task's own memory is limited, not the engine's"),
+    layer('freeze', suspends, '', 'tasks are ended instead of frozen'),
+  ]
+}
 
 /**
  * Runs each task in V8, in a Node process that has only two pipes. Only the engine separates a task from the user's
@@ -100,18 +110,20 @@ class PortableExecutor implements Executor {
       'WebAssembly (V8) with four imported functions',
       'pipes only, empty environment',
       "Node's permission model (no protection against a broken engine)",
-      'memory, time and output limits by the agent',
+      'time and output limits by the agent',
       ...(this.#started?.wrapper.layers ?? []),
     ]
+    const limits = supervision()
+    const enforced = limits.filter(({ state }) => state === 'enforced').map(({ name }) => name)
     return {
       name: 'portable',
       engine: 'v8',
       engineVersion: process.versions.v8,
       tier: 'process',
-      layers: [...layers, 'lowest priority', ...(SHARE.state === 'enforced' ? [SHARE.name] : [])],
+      layers: [...layers, 'lowest priority', ...enforced],
       report: [
         ...layers.map((name): LayerReport => ({ name, state: 'enforced', detail: '' })),
-        SHARE,
+        ...limits,
         ISOLATION,
       ],
     }

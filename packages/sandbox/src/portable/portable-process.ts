@@ -1,5 +1,11 @@
 import { AskeeError, type Clock, type Timers } from '@askee/core'
-import type { Freezer, TaskHandle } from '@askee/freezer'
+import {
+  type Freezer,
+  openProcess,
+  type ProcessControl,
+  type ProcessSample,
+  type TaskHandle,
+} from '@askee/freezer'
 import type { FrameCaps, FrameName } from '../frames.ts'
 import {
   type ProcessUsage,
@@ -8,7 +14,6 @@ import {
   registerWithFreezer,
 } from '../task-process.ts'
 import { INITIAL_THROTTLE, nextThrottleState, type ThrottleState } from '../throttle.ts'
-import { isStopped, type ProcessSample, sampleProcess } from './process-sample.ts'
 import type { RunnerProcess } from './runner-process.ts'
 
 /** Interval for polling a task's memory and CPU time. A task can exceed its limits for that long. */
@@ -22,13 +27,15 @@ export interface PortableLimits {
   readonly cpuPercent: number
 }
 
-/** A runner that this process supervises, using signals and polling its memory and CPU time. */
+/** A runner that this process supervises, by suspending it and by polling its memory and CPU time. */
 export class PortableProcess implements ReusableProcess {
   readonly exited: Promise<void>
   readonly #timers: Timers
   readonly #clock: Clock
   readonly #runner: RunnerProcess
   readonly #limits: PortableLimits
+  /** Null where the system calls are unavailable. */
+  readonly #control: ProcessControl | null
   readonly #baseline: ProcessSample | null
   /** The freezer's handle, which blocks resuming while the user is active. */
   readonly #hold: TaskHandle | undefined
@@ -52,7 +59,9 @@ export class PortableProcess implements ReusableProcess {
     this.#sampledAt = clock.monotonic()
     this.exited = runner.exited
     this.#hold = registerWithFreezer(freezer, runner, 'runner')
-    this.#baseline = sampleProcess(runner.pid ?? -1)
+    this.#control = runner.pid === undefined ? null : openProcess(runner.pid)
+    void runner.exited.then(() => this.#control?.close())
+    this.#baseline = this.#control?.sample() ?? null
     this.#sample = this.#baseline
     this.#counted = this.#baseline?.cpuTime ?? 0
   }
@@ -80,11 +89,8 @@ export class PortableProcess implements ReusableProcess {
   }
 
   freeze(): Promise<void> {
-    if (process.platform === 'win32') {
-      throw new AskeeError(
-        'sandbox/unsupported',
-        'Windows cannot freeze a process from Node; kill it instead',
-      )
+    if (this.#control === null) {
+      throw new AskeeError('sandbox/unsupported', 'this system cannot freeze a process; kill it instead')
     }
     this.#isFrozen = true
     this.#turn()
@@ -120,17 +126,18 @@ export class PortableProcess implements ReusableProcess {
   }
 
   async #untilStopped(): Promise<void> {
-    while (this.#isFrozen && !this.#runner.isGone && isStopped(this.#runner.pid ?? -1) === false) {
+    while (this.#isFrozen && !this.#runner.isGone && this.#control?.isRunning()) {
       await this.#timers.sleep(STOP_POLL)
     }
   }
 
   /** Runs the process unless the agent has frozen it or the throttle has paused it. */
   #turn(): void {
+    if (this.#runner.isGone) return
     if (this.#isFrozen || this.#pace.stands) {
-      this.#runner.signal('SIGSTOP')
+      this.#control?.suspend()
       this.#hold?.freeze()
-    } else if (this.#hold === undefined) this.#runner.signal('SIGCONT')
+    } else if (this.#hold === undefined) this.#control?.resume()
     else this.#hold.thaw()
   }
 
@@ -151,17 +158,16 @@ export class PortableProcess implements ReusableProcess {
     const [elapsed, spent] = [now - this.#sampledAt, used - this.#counted]
     this.#sampledAt = now
     this.#counted = used
-    if (cpuPercent >= 100 || process.platform === 'win32') return
+    if (cpuPercent >= 100) return
     const { stands } = this.#pace
     this.#pace = nextThrottleState(this.#pace, elapsed, spent, cpuPercent / 100)
     if (this.#pace.stands !== stands) this.#turn()
   }
 
   #takeSample(): void {
-    const { pid } = this.#runner
-    if (pid === undefined || this.#runner.isGone) return
-    const sample = sampleProcess(pid)
-    // /proc shows no memory for a process that has just exited, so keep the previous sample.
+    if (this.#runner.isGone) return
+    const sample = this.#control?.sample() ?? null
+    // A process that has just exited shows no memory, so keep the previous sample.
     if (sample !== null && sample.peakBytes > 0) this.#sample = sample
   }
 }

@@ -86,15 +86,12 @@ export class RunnerProcess {
     stdin.uncork()
   }
 
-  signal(name: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
-    if (this.#isGone) return
-    this.#child.kill(name)
-    if (name === 'SIGKILL' && this.pid !== undefined) restorePriority(this.pid)
-  }
-
   /** Ends the process; resolves when it is gone. Works on a frozen one too. */
   async kill(): Promise<void> {
-    this.signal('SIGKILL')
+    if (!this.#isGone && this.pid !== undefined) {
+      this.#child.kill('SIGKILL')
+      restorePriority(this.pid)
+    }
     await this.exited
   }
 

@@ -1,0 +1,30 @@
+import { createRequire } from 'node:module'
+
+/** A C library of the operating system. */
+export interface SystemLibrary {
+  /** Binds the function with this C prototype. Pointers to structures are passed as buffers. */
+  // biome-ignore lint/suspicious/noExplicitAny: the prototype determines the result's type
+  func(prototype: string): (...args: unknown[]) => any
+}
+
+export type LoadLibrary = (path: string) => SystemLibrary
+
+/** @throws if the library is missing, or koffi has no build for this system */
+export const loadLibrary: LoadLibrary = (path) => {
+  // Loaded on first use, because Linux does not need it.
+  const koffi: typeof import('koffi') = createRequire(import.meta.url)('koffi')
+  return koffi.load(path)
+}
+
+/** Returns a function that binds system calls on first use, and returns null from then on if that failed. */
+export function bindOnce<T>(bind: () => T): () => T | null {
+  let bound: T | null | undefined
+  return () => {
+    try {
+      if (bound === undefined) bound = bind()
+    } catch {
+      bound = null
+    }
+    return bound
+  }
+}
