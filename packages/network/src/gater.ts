@@ -2,6 +2,7 @@ import type { NodeId } from '@askee/core'
 import type { ConnectionGater, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Offences } from './offences.ts'
+import { peerIn } from './reach/addresses.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
 /** Maximum trusted addresses and peers. A hostile host on the local network could announce any number. */
@@ -22,8 +23,13 @@ export class TrustedAddresses {
     addCapped(this.#peers, peer.toString())
   }
 
+  /** Whether the peer was discovered by mDNS, and is thus on the local network. */
+  isNeighbor(peer: string | undefined): boolean {
+    return peer !== undefined && this.#peers.has(peer)
+  }
+
   allows(address: Multiaddr, peer: string | undefined): boolean {
-    return this.#addresses.has(withoutPeer(address)) || (peer !== undefined && this.#peers.has(peer))
+    return this.#addresses.has(withoutPeer(address)) || this.isNeighbor(peer)
   }
 }
 
@@ -42,20 +48,13 @@ export function connectionGater(
     network === 'public' && mayBePrivate(address) && !trusted.allows(address, peer)
   return {
     denyDialPeer: blocked,
-    denyDialMultiaddr: (address) => unwanted(address, peerOf(address)),
+    denyDialMultiaddr: (address) => unwanted(address, peerIn(address)),
     denyInboundEncryptedConnection: blocked,
     denyInboundRelayReservation: blocked,
     denyInboundRelayedConnection: (_relay, remote) => blocked(remote),
     // Returning true keeps the address.
     filterMultiaddrForPeer: (peer, address) => !unwanted(address, peer.toString()),
   }
-}
-
-function peerOf(address: Multiaddr): string | undefined {
-  return address
-    .getComponents()
-    .filter((component) => component.name === 'p2p')
-    .at(-1)?.value
 }
 
 /** Strips the peer id and any circuit suffix, so that a relayed address is trusted if its relay is. */

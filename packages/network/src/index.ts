@@ -3,8 +3,11 @@
  * persistent peer store and per-peer limits. libp2p is loaded on `start`, so importing this package is cheap.
  */
 export * from './deprecated.ts'
-export type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit, Switch } from './init.ts'
+export { explainDialFailure } from './dial-failures.ts'
+export type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit, Switch, TlsCertificate } from './init.ts'
 export type { ListenFailure } from './listen-failures.ts'
 export { createLibp2pMesh } from './mesh.ts'
 export type { MeshStorage, MeshStorageCipher } from './sealed-file.ts'
-export { hasPublicAddress, isPrivateHost, mayBePrivate } from './special-addresses.ts'
+export { hasPublicAddress, isNamedWebSocket, isPrivateHost, mayBePrivate } from './special-addresses.ts'
+export { connectTls } from './transports/connect.ts'
+export { proxyFromEnvironment } from './transports/proxy-settings.ts'

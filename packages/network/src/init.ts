@@ -13,8 +13,10 @@ import type {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { BlockThrottle } from './blocks/serving.ts'
+import type { FirstPeer } from './dial-failures.ts'
 import type { ListenFailure } from './listen-failures.ts'
 import type { MeshStorage } from './sealed-file.ts'
+import type { ProxySettings } from './transports/proxy-settings.ts'
 
 /** Dependencies of the libp2p mesh. */
 export interface Libp2pMeshComponents {
@@ -38,6 +40,12 @@ export interface RelayPath {
   readonly isUsed: boolean
 }
 
+/** A certificate chain and its private key, in PEM format. */
+export interface TlsCertificate {
+  readonly cert: string
+  readonly key: string
+}
+
 export interface Libp2pMeshInit {
   /**
    * `local`: one network of trusted hosts; private addresses are used and announced. `public`: private
@@ -57,6 +65,10 @@ export interface Libp2pMeshInit {
   readonly listen?: readonly string[]
   /** Addresses to announce in addition to the discovered ones. */
   readonly announce?: readonly string[]
+  /** The certificate for listen addresses that end in `/tls/ws`. */
+  readonly tls?: TlsCertificate | undefined
+  /** The HTTP proxy for connections that leave the local network. Default: none. */
+  readonly proxy?: ProxySettings | undefined
   /** Multiaddrs of the bootstrap peers, each ending in `/p2p/<id>`. */
   readonly bootstrap?: readonly string[]
   /** Persistent storage for peers, own records and listen ports. Without it nothing survives a restart. */
@@ -114,6 +126,8 @@ export interface Libp2pMesh extends Mesh {
    * port makes `start` throw `mesh/cannot-listen` instead.
    */
   listenFailures?(): readonly ListenFailure[]
+  /** The peers that the user named, each with the reason why it is not connected. */
+  firstPeers?(): readonly FirstPeer[]
 }
 
 /** Totals of a node's outgoing requests and their responses since it started. Only the requester counts a message. */

@@ -17,7 +17,6 @@ import type {
 import { type KadDHT, kadDHT, passthroughMapper, removePrivateAddressesMapper } from '@libp2p/kad-dht'
 import { mdns } from '@libp2p/mdns'
 import { type Ping, ping } from '@libp2p/ping'
-import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Datastore } from 'interface-datastore'
@@ -51,7 +50,10 @@ import {
   withoutPings,
 } from './reach/libp2p-workarounds.ts'
 import { recordValidation } from './records/validator.ts'
-import { mayBePrivate } from './special-addresses.ts'
+import { isNamedWebSocket, mayBePrivate } from './special-addresses.ts'
+import type { DialPolicy } from './transports/dial-options.ts'
+import { tcpTransport } from './transports/tcp.ts'
+import { webSocketTransport } from './transports/websocket.ts'
 
 export type AskeeServices = {
   dht: KadDHT
@@ -76,12 +78,14 @@ export interface NodeComponents {
   readonly clock: Clock
   readonly datastore: Datastore
   readonly gater: ConnectionGater
+  /** Default: no proxy, and no private addresses behind names. */
+  readonly dialPolicy?: DialPolicy
   readonly topics: ReadonlyMap<TopicName, TopicRules>
   /** The WebRTC transport for NAT traversal, if the system and the network mode support it. */
   readonly direct?: TransportFactory | undefined
   /** Called for every peer discovered by mDNS. */
   readonly onMulticast: (peer: PeerInfo) => void
-  /** Called when a TCP address cannot be bound. */
+  /** Called when a TCP or WebSocket address cannot be bound. */
   readonly onListenError?: (address: Multiaddr, error: unknown) => void
 }
 
@@ -110,7 +114,16 @@ export async function nodeOptions(
   const upnp = on(init.upnp, open) ? (await import('@libp2p/upnp-nat')).uPnPNAT() : undefined
   const relayClient = usesRelays(init)
   const dht = init.dht ?? (open ? 'automatic' : 'server')
-  const { identity, direct } = components
+  const {
+    identity,
+    direct,
+    dialPolicy = () => ({ proxy: undefined, allowPrivate: false }),
+    onListenError,
+  } = components
+  const announce = init.announce ?? []
+  // A certificate names a host, so a TLS listener is announced by that name if there is one.
+  const isReplaced = (address: Multiaddr): boolean =>
+    announce.some(isNamedWebSocket) && /^\/ip[46]\/[^/]+\/tcp\/\d+\/tls\/ws\//.test(`${address}`)
   return {
     privateKey: signingAs(identity),
     datastore: components.datastore,
@@ -120,13 +133,16 @@ export async function nodeOptions(
     addresses: {
       listen: [...(init.listen ?? DEFAULT_LISTEN), ...(direct === undefined ? [] : ['/webrtc'])],
       announceFilter: (addresses) =>
-        addresses.filter(
-          (address) => !isRelayed(address) || !(lacksRelayHost(address) || (open && mayBePrivate(address))),
+        addresses.filter((address) =>
+          isRelayed(address)
+            ? !(lacksRelayHost(address) || (open && mayBePrivate(address)))
+            : !isReplaced(address),
         ),
-      appendAnnounce: [...(init.announce ?? [])],
+      appendAnnounce: [...announce],
     },
     transports: [
-      reportingTcp(components.onListenError),
+      reportingBindErrors(tcpTransport(dialPolicy), onListenError),
+      reportingBindErrors(webSocketTransport(dialPolicy, init.tls), onListenError),
       ...(relayClient || on(init.relayServer, false)
         ? [
             withDirectFirst(
@@ -211,10 +227,13 @@ export async function createNode(components: NodeComponents, init: Libp2pMeshIni
   return createLibp2p({ ...(await nodeOptions(components, init)), start: false })
 }
 
-/** The TCP transport, reporting failed binds. libp2p discards those errors when it is allowed to start anyway. */
-function reportingTcp(onError: NodeComponents['onListenError']): TransportFactory {
+/** Makes a transport report failed binds. libp2p discards those errors when it is allowed to start anyway. */
+function reportingBindErrors(
+  create: TransportFactory,
+  onError: NodeComponents['onListenError'],
+): TransportFactory {
   return (components) => {
-    const transport = tcp()(components)
+    const transport = create(components)
     const createListener = transport.createListener.bind(transport)
     transport.createListener = (options) => {
       const listener = createListener(options)

@@ -10,8 +10,8 @@ export interface ListenFailure {
   readonly message: string
 }
 
-/** Matches a TCP multiaddr and captures its family, host and port. */
-export const TCP_ADDRESS = /^\/(ip4|ip6)\/([^/]+)\/tcp\/(\d+)$/
+/** Matches a TCP or WebSocket multiaddr and captures its family, host and port. */
+export const TCP_ADDRESS = /^\/(ip4|ip6)\/([^/]+)\/tcp\/(\d+)(?:\/ws|\/wss|\/tls\/ws)?$/
 
 function failure(address: string, cause: ListenFailure['cause'], reason: string): ListenFailure {
   return { address, cause, message: `cannot listen at ${address}: ${reason}.` }
@@ -49,7 +49,11 @@ export function bindFailure(address: string, error: unknown): ListenFailure | un
 
 /** The failure for an address that no enabled transport can listen on. */
 export function unsupportedAddress(address: string): ListenFailure {
-  return failure(address, 'unsupported', 'expected a TCP address such as /ip4/0.0.0.0/tcp/4001')
+  return failure(
+    address,
+    'unsupported',
+    'expected a TCP address such as /ip4/0.0.0.0/tcp/4001, which may end in /ws',
+  )
 }
 
 /** Binds the port and releases it again. Returns the error if the bind fails. */

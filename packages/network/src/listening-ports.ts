@@ -43,12 +43,12 @@ export class ListeningPorts {
     return addresses
   }
 
-  /** Saves the port of the first bound address of each family. */
+  /** Saves the port of the first bound TCP address of each family. */
   async save(listening: readonly string[]): Promise<void> {
     const ports: Ports = {}
     for (const address of listening) {
       const [, family, , number] = TCP_ADDRESS.exec(address) ?? []
-      if (family !== undefined) ports[family as Family] ??= Number(number)
+      if (family !== undefined && !/wss?$/.test(address)) ports[family as Family] ??= Number(number)
     }
     try {
       await this.#file.write(encode({ version: 1, ...ports }))

@@ -12,6 +12,7 @@ import {
   type SignedRecord,
   type TopicName,
 } from '@askee/core'
+import type { FirstPeer } from './dial-failures.ts'
 import { Gossip } from './gossip.ts'
 import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit, RequestStats } from './init.ts'
 import type { ListenFailure } from './listen-failures.ts'
@@ -79,6 +80,10 @@ class MeshOverLibp2p implements Libp2pMesh {
 
   listenFailures(): readonly ListenFailure[] {
     return this.#running?.listenFailures ?? []
+  }
+
+  firstPeers(): readonly FirstPeer[] {
+    return this.#running?.firstPeers.list(new Set(this.peers())) ?? []
   }
 
   peers(): NodeId[] {

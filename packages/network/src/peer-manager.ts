@@ -9,7 +9,7 @@ import {
   type Timers,
 } from '@askee/core'
 import { KEEP_ALIVE, type Libp2p, type PeerId } from '@libp2p/interface'
-import type { Multiaddr } from '@multiformats/multiaddr'
+import { isMultiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from './deadline.ts'
 import {
   DIAL_TIMEOUT_MS,
@@ -20,7 +20,9 @@ import {
   SLEEP_GAP_MS,
   WAKE_PING_TIMEOUT_MS,
 } from './defaults.ts'
-import { type KnownPeers, peerOf } from './known-peers.ts'
+import type { FirstPeers } from './first-peers.ts'
+import { type KnownPeers, peerKey, peerOf } from './known-peers.ts'
+import { dialOrder, peerIn } from './reach/addresses.ts'
 
 /** Tag of pinned peers, which are never pruned and always redialled. */
 const PINNED_TAG = `${KEEP_ALIVE}-askee`
@@ -34,6 +36,7 @@ export interface PeerManagerInit {
 export interface PeerManagerComponents {
   readonly libp2p: Libp2p
   readonly known: KnownPeers
+  readonly firstPeers: FirstPeers
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
@@ -204,15 +207,30 @@ export class PeerManager {
     return found
   }
 
+  /** The address under which a dial is reported to the user: a bootstrap address, or the first of a pinned peer. */
+  async #reportedAddress(target: PeerId | Multiaddr): Promise<Multiaddr | undefined> {
+    if (isMultiaddr(target)) return target
+    const { libp2p, known } = this.#components
+    if (!known.priority(peerKey(target)).kept) return undefined
+    const { addresses } = await libp2p.peerStore.get(target).catch(() => ({ addresses: [] }))
+    const address = addresses.toSorted(dialOrder())[0]?.multiaddr
+    return address === undefined || peerIn(address) === target.toString()
+      ? address
+      : address.encapsulate(`/p2p/${target}`)
+  }
+
   async #dial(name: string, target: PeerId | Multiaddr): Promise<void> {
-    const { libp2p, timers, clock, random } = this.#components
+    const { libp2p, firstPeers, timers, clock, random } = this.#components
+    const reported = await this.#reportedAddress(target)
     try {
       const connection = await withDeadline(timers, DIAL_TIMEOUT_MS, this.#stopping.signal, (signal) =>
         libp2p.dial(target, { signal }),
       )
       this.#backoffs.delete(name)
-      if (name.startsWith('/')) await this.pin(connection.remotePeer)
+      if (reported !== undefined) firstPeers.succeeded(reported, connection.remotePeer.toString())
+      if (isMultiaddr(target)) await this.pin(connection.remotePeer)
     } catch (error) {
+      if (reported !== undefined) firstPeers.failed(reported, error)
       const failures = (this.#backoffs.get(name)?.failures ?? 0) + 1
       const wait = Math.min(REDIAL_MAX_MS, REDIAL_BASE_MS * 2 ** (failures - 1))
       // Jitter, so that the whole network does not redial at the same moment.
@@ -221,13 +239,6 @@ export class PeerManager {
       this.#components.logger.debug({ target: name, failures, error: errorText(error) }, 'a dial failed')
     }
   }
-}
-
-function peerIn(address: Multiaddr): string | undefined {
-  return address
-    .getComponents()
-    .filter(({ name }) => name === 'p2p')
-    .at(-1)?.value
 }
 
 function interfaceAddresses(): string {

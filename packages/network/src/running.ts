@@ -1,4 +1,4 @@
-import { AskeeError, errorText, type NodeId } from '@askee/core'
+import { errorText, type NodeId } from '@askee/core'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -18,7 +18,8 @@ import {
   REQUEST_PROTOCOL,
 } from './defaults.ts'
 import { discoverPeers, limitAdvertisedPeers } from './dht-discovery.ts'
-import { dialError } from './errors.ts'
+import { dialAddress } from './dial-address.ts'
+import { FirstPeers } from './first-peers.ts'
 import { connectionGater, TrustedAddresses } from './gater.ts'
 import type { Gossip } from './gossip.ts'
 import { createGossipStreamRepair } from './gossip-streams.ts'
@@ -36,7 +37,7 @@ import type { Offences } from './offences.ts'
 import { PeerManager } from './peer-manager.ts'
 import { PeerStoreFile } from './peer-store-file.ts'
 import { AddressAnnouncer } from './reach/address-announcer.ts'
-import { isDirect, preferRelaysInUse, stunServersIn } from './reach/addresses.ts'
+import { isDirect, peerIn, preferRelaysInUse, stunServersIn } from './reach/addresses.ts'
 import { DirectConnections } from './reach/direct.ts'
 import { DirectTraffic } from './reach/direct-traffic.ts'
 import { RelayFailover } from './reach/relay-failover.ts'
@@ -71,6 +72,7 @@ export interface RunningMesh {
   readonly maintenance: RecordMaintenance
   readonly traffic: Pick<DirectTraffic, 'bytes'>
   readonly listenFailures: readonly ListenFailure[]
+  readonly firstPeers: FirstPeers
   closestKnown(key: Uint8Array, count: number): NodeId[]
   closestPeers(key: Uint8Array, count: number, signal: AbortSignal | undefined): Promise<NodeId[]>
   dial(address: string, signal: AbortSignal | undefined): Promise<NodeId>
@@ -97,6 +99,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const trusted = new TrustedAddresses()
     const bootstrap = (init.bootstrap ?? []).map((address) => multiaddr(address))
     for (const address of bootstrap) trusted.addAddress(address)
+    const firstPeers = new FirstPeers(bootstrap, clock)
     const known = new KnownPeers(identity.id)
     const datastore = new GuardedDatastore(clock, identity.id, known)
     if (init.memory !== undefined) await removeStaleFiles(init.memory)
@@ -119,6 +122,10 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         clock,
         datastore,
         gater: connectionGater(init.network, offences, trusted),
+        dialPolicy: (address) => ({
+          proxy: trusted.isNeighbor(peerIn(address)) ? undefined : init.proxy,
+          allowPrivate: init.network === 'local' || trusted.allows(address, peerIn(address)),
+        }),
         topics: init.topics,
         direct: webRTC,
         onListenError: (address, error) => {
@@ -174,6 +181,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       {
         libp2p: node,
         known,
+        firstPeers,
         clock,
         timers,
         random,
@@ -283,6 +291,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       maintenance,
       traffic,
       listenFailures,
+      firstPeers,
       reroute() {
         if (!usesRelays(init)) return
         void relays.refresh()
@@ -291,22 +300,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       announceAddresses: () => announcer.announce(),
       closestKnown: (key, count) => closestKnown(lookups, key, count),
       closestPeers: (key, count, limit) => closestPeers(lookups, key, count, limit),
-      async dial(address, dialSignal) {
-        try {
-          const target = multiaddr(address)
-          trusted.addAddress(target)
-          const connection = await withDeadline(timers, DIAL_TIMEOUT_MS, dialSignal, (limit) =>
-            node.dial(target, { signal: limit }),
-          )
-          await peerManager.pin(connection.remotePeer)
-          return connection.remotePeer.toString() as NodeId
-        } catch (error) {
-          dialSignal?.throwIfAborted()
-          throw error instanceof AskeeError && error.code === 'mesh/timeout'
-            ? new AskeeError('mesh/unreachable', `${address} does not answer`)
-            : dialError(address, error)
-        }
-      },
+      dial: (address, limit) =>
+        dialAddress({ libp2p: node, trusted, firstPeers, peerManager, timers }, address, limit),
       stop,
     }
   } catch (error) {

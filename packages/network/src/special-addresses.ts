@@ -59,17 +59,52 @@ export function isPrivateHost(host: string): boolean {
   return family === 4 ? ipv4.check(host, 'ipv4') : family === 6 ? ipv6.check(host, 'ipv6') : true
 }
 
+const local = new BlockList()
+for (const range of [
+  '0.0.0.0/8',
+  '10.0.0.0/8',
+  '100.64.0.0/10',
+  '127.0.0.0/8',
+  '169.254.0.0/16',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '::/127',
+  'fc00::/7',
+  'fe80::/9',
+]) {
+  const [network = '', prefix] = range.split('/')
+  local.addSubnet(network, Number(prefix), isIP(network) === 4 ? 'ipv4' : 'ipv6')
+}
+/** Names without a dot, and those in domains that are reserved for local use. */
+const LOCAL_NAME = /^[^.]*\.?$|\.(localhost|local|internal|lan|home\.arpa)\.?$/i
+
+/** Whether an IP address or a name denotes this machine or its local network. */
+export function isLocalHost(host: string): boolean {
+  const family = isIP(host)
+  return family === 0 ? LOCAL_NAME.test(host) : local.check(host, family === 4 ? 'ipv4' : 'ipv6')
+}
+
+/** Resolvers read a name that ends in a number as an IP address, so the last label must begin with a letter. */
+const NAMED_WEBSOCKET = /^\/dns[46]?\/([a-z0-9.-]+\.[a-z][a-z0-9-]*)\/tcp\/\d+\/(?:tls\/ws|wss)(?:\/|$)/i
+
+/** Whether an address begins with a secure WebSocket at a public DNS name, the kind that passes most firewalls. */
+export function isNamedWebSocket(address: Multiaddr | string): boolean {
+  const name = NAMED_WEBSOCKET.exec(address.toString())?.[1]
+  return name !== undefined && !isLocalHost(name)
+}
+
 /** Multiaddr components that are resolved at dial time. */
 const NAMES = new Set(['dns', 'dns4', 'dns6', 'dnsaddr', 'unix', 'memory'])
 
 /**
  * Whether an address could lead to a private network: it contains a special-purpose IP address, or a name, which its
- * owner can point at the home network at any time.
+ * owner can point at the home network at any time. The name of a secure WebSocket is exempt, because that transport
+ * checks what it resolves to.
  */
 export function mayBePrivate(address: Multiaddr): boolean {
-  return address.getComponents().some(({ name, value }) => {
+  return address.getComponents().some(({ name, value }, index) => {
     if (name === 'ip4' || name === 'ip6') return value === undefined || isPrivateHost(value)
-    return NAMES.has(name)
+    return NAMES.has(name) && !(index === 0 && isNamedWebSocket(address))
   })
 }
 

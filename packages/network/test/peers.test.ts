@@ -25,6 +25,7 @@ import {
   MAX_STORED_PEERS,
   PEER_STORE_WRITE_DELAY_MS,
 } from '../src/defaults.ts'
+import { FirstPeers } from '../src/first-peers.ts'
 import type { Libp2pMesh } from '../src/init.ts'
 import { KnownPeers, peerKey, peerOf } from '../src/known-peers.ts'
 import { PeerManager } from '../src/peer-manager.ts'
@@ -185,7 +186,13 @@ describe('reconnecting to peers', () => {
     const parts = { clock: time, timers: time, random: systemRandom, logger: silentLogger }
     const asking = { ping: async () => {}, discoverPeers: async () => {} }
     const peerManager = new PeerManager(
-      { libp2p, known: new KnownPeers(randomNodeId()), ...parts, ...asking },
+      {
+        libp2p,
+        known: new KnownPeers(randomNodeId()),
+        firstPeers: new FirstPeers([], parts.clock),
+        ...parts,
+        ...asking,
+      },
       { bootstrap: [multiaddr('/ip4/127.0.0.1/tcp/1')], minimumPeers: 0, period: 1000 },
     )
     peerManager.start()

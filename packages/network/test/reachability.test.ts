@@ -116,7 +116,7 @@ describe('enabled libp2p services', () => {
     const { options, names } = await services({})
     expect(names).toEqual(expect.arrayContaining(['upnp', 'autonat', 'dht', 'pubsub', 'identify', 'ping']))
     expect(names).not.toContain('relay')
-    expect(options.transports).toHaveLength(2)
+    expect(options.transports).toHaveLength(3)
     expect(options.peerDiscovery).toHaveLength(1)
     expect(options.connectionManager).toMatchObject({
       maxConnections: 80,
@@ -129,7 +129,7 @@ describe('enabled libp2p services', () => {
     const { options, names } = await services({ network: 'local' })
     expect(names).not.toContain('upnp')
     expect(names).not.toContain('autonat')
-    expect(options.transports).toHaveLength(1)
+    expect(options.transports).toHaveLength(2)
   })
 
   it('NET-1 lets options override the default of each service', async () => {

@@ -1,4 +1,5 @@
 import type { DeviceKeyChoice } from '@askee/data-directory'
+import type { TlsCertificate } from '@askee/network'
 import type { ExecutorPolicy } from '@askee/sandbox'
 
 /** The configuration of an agent. */
@@ -7,6 +8,10 @@ export interface AgentInit {
   readonly dataDirectory: string
   /** Multiaddrs to listen on. */
   readonly listen: readonly string[]
+  /** Public multiaddrs that lead to this node, such as that of a reverse proxy or a forwarded port. */
+  readonly announce?: readonly string[]
+  /** The certificate for listen addresses that end in `/tls/ws`. */
+  readonly tls?: TlsCertificate
   /** Multiaddrs of bootstrap peers, each ending in `/p2p/<id>`. */
   readonly bootstrap: readonly string[]
   /** Unix socket (or Windows pipe) of the control API. Default: `control.sock` in the data directory. */

@@ -3,6 +3,7 @@ import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
 import { asTyped } from '../terminal/hints.ts'
 import { printable, printData, printJson } from '../terminal/output.ts'
+import { firstPeerLines } from './first-peers.ts'
 import { controlClient } from './options.ts'
 
 /** Lines of one kind, at most. */
@@ -46,6 +47,7 @@ function statusLines(
       : ['MODE      paranoid: nothing is computed or requested until askee keys paranoid leave']),
     `keys      ${deviceKey.provider}, ${deviceKey.protects}`,
     `peers     ${status.peers.length}`,
+    ...firstPeerLines(status, 10),
     ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${printable(problem)}`),
     `executor  ${executor.name}: ${executor.engine} ${executor.engineVersion}, containment "${executor.tier}"`,
     ...(executor.reason === undefined ? [] : [`          ${executor.reason}`]),

@@ -22,7 +22,7 @@ export const ownInvitationSchema = z.object({
   id: z.string(),
   /** `askee://join/…` with the signed manifest and bootstrap peers, so that it can be reviewed offline. */
   link: z.string(),
-  /** The short link for a QR code, under 200 bytes: digest of the manifest and one address to fetch it from. */
+  /** The short link for a QR code: digest of the manifest and one address to fetch it from. */
   code: z.string(),
   /** Where the code's address is reachable from. A volunteer elsewhere needs another address. */
   reach: z.enum(['internet', 'network', 'machine']),

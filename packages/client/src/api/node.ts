@@ -22,6 +22,19 @@ export const statusSchema = z.object({
   /** Why the agent does not listen on some of its configured addresses, each with a next step. Missing in older agents. */
   listenProblems: z.array(z.string()).optional(),
   peers: z.array(z.string()),
+  /** The bootstrap peers and those of invitations. Older agents omit it. */
+  firstPeers: z
+    .array(
+      z.object({
+        address: z.string(),
+        state: z.enum(['connected', 'connecting', 'failed']),
+        /** If it failed: a stable name for the cause, such as `timeout` or `proxy-refused`. */
+        cause: z.string().optional(),
+        error: z.string().optional(),
+        remedy: z.string().optional(),
+      }),
+    )
+    .optional(),
   /** This node's requests and their responses since the agent started, and their size. Older agents omit it. */
   exchanged: z.object({ messages: z.number().int(), bytes: z.number().int() }).optional(),
   executor: z.object({

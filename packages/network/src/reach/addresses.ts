@@ -2,7 +2,7 @@ import type { NodeId } from '@askee/core'
 import type { Address, Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pMeshInit, RelayPath } from '../init.ts'
-import { mayBePrivate } from '../special-addresses.ts'
+import { isNamedWebSocket, mayBePrivate } from '../special-addresses.ts'
 
 export type ChooseRelays = NonNullable<Libp2pMeshInit['chooseRelays']>
 
@@ -16,6 +16,11 @@ export const preferRelaysInUse: ChooseRelays = (known, count) =>
 const RELAY = /^.*\/p2p\/([^/]+)\/p2p-circuit/
 /** Matches the end of an address whose last hop is a relay. */
 export const OVER_RELAY = /\/p2p-circuit(\/p2p\/[^/]+)?$/
+
+/** Returns the id of the peer that an address leads to. */
+export function peerIn(address: Multiaddr): string | undefined {
+  return address.getComponents().findLast(({ name }) => name === 'p2p')?.value
+}
 
 export function isRelayed(address: Multiaddr): boolean {
   return address.toString().includes('/p2p-circuit')
@@ -86,6 +91,8 @@ function rank(address: Multiaddr): number {
   if (text.includes('/webrtc')) return 4
   // Try every relay's first address before any second one: a stalling relay uses a third of the dial timeout per
   // address.
+  // A secure WebSocket comes first: a firewall drops other ports silently, and that would use up the timeout.
+  if (isNamedWebSocket(address)) return isRelayed(address) ? 2.5 : -1
   if (isRelayed(address)) return text.startsWith('/ip6/') ? 3.5 : 3
   if (/^\/ip(4\/127\.|6\/::1\/)/.test(text)) return 2
   return mayBePrivate(address) ? 1 : 0

@@ -54,7 +54,7 @@ export async function startStunServer(
   const bucket = new TokenBuckets(STUN_RATE_LIMIT, clock)
   const sockets = await Promise.all(
     listening.flatMap((at) => {
-      const [, family, host = '', port] = /^\/ip([46])\/([^/]+)\/tcp\/(\d+)/.exec(at) ?? []
+      const [, family, host = '', port] = /^\/ip([46])\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/|$)/.exec(at) ?? []
       return family === undefined ? [] : [open(family === '4' ? 'udp4' : 'udp6', host, Number(port))]
     }),
   )

@@ -1,7 +1,7 @@
 import { computeTopics } from '@askee/compute'
 import { consentTopics } from '@askee/consent'
 import { keyTopics } from '@askee/keys'
-import type { Libp2pMesh } from '@askee/network'
+import { type Libp2pMesh, proxyFromEnvironment } from '@askee/network'
 import type { Router } from '@askee/routing'
 import { fileSealing } from '@askee/store'
 import { type ProofTopicComponents, proofTopics, reportTopics } from '@askee/trust'
@@ -29,6 +29,9 @@ export function createAgentMesh(
     { identity, blocks, clock, timers, random, logger },
     {
       listen: init.listen,
+      announce: init.announce ?? [],
+      tls: init.tls,
+      proxy: proxyFromEnvironment(),
       bootstrap: init.bootstrap,
       network: init.network,
       mdns: init.localDiscovery === 'mdns' ? 'on' : 'off',

@@ -16,7 +16,7 @@ import type { BackupService } from '../recovery/service.ts'
 import { pendingUpgrade } from '../updates/installed-version.ts'
 
 export interface NodeRouteParts {
-  readonly mesh: Mesh & Pick<Libp2pMesh, 'exchanged' | 'listenFailures'>
+  readonly mesh: Mesh & Pick<Libp2pMesh, 'exchanged' | 'listenFailures' | 'firstPeers'>
   readonly worker: Worker
   readonly requester: Requester
   readonly consents: ConsentRegistry
@@ -59,6 +59,7 @@ export function nodeHandlers(
         addresses: mesh.addresses(),
         listenProblems: mesh.listenFailures?.().map(({ message }) => message) ?? [],
         peers: mesh.peers(),
+        firstPeers: [...(mesh.firstPeers?.() ?? [])],
         exchanged: mesh.exchanged(),
         executor: executorView(parts.executor.describe()),
         worker: {

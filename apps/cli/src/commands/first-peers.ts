@@ -1,0 +1,27 @@
+import type { StatusView } from '@askee/client'
+import { printable } from '../terminal/output.ts'
+
+/**
+ * Lines for `status` and `doctor` that name each first peer, and the error and remedy of those that are not connected.
+ * @param width the width of the label column
+ */
+export function firstPeerLines(
+  { firstPeers, peers }: Pick<StatusView, 'firstPeers' | 'peers'>,
+  width: number,
+): string[] {
+  const indent = ' '.repeat(width)
+  if (firstPeers?.length === 0 && peers.length === 0) {
+    return [
+      `${indent}no first peer is known: only agents on the local network are found. Open an invitation, or start the agent with --bootstrap ADDRESS`,
+    ]
+  }
+  return (firstPeers ?? []).flatMap(({ address, state, error = '', remedy = '' }) =>
+    state === 'failed'
+      ? [
+          `${'NETWORK'.padEnd(width)}first peer ${printable(address)}`,
+          `${indent}cannot be reached: ${printable(error)}`,
+          `${indent}${remedy}`,
+        ]
+      : [`${indent}first peer ${printable(address)}: ${state}`],
+  )
+}

@@ -1,0 +1,52 @@
+import { AskeeError, type NodeId, type Timers } from '@askee/core'
+import type { Connection, Libp2p } from '@libp2p/interface'
+import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
+import { withDeadline } from './deadline.ts'
+import { DIAL_TIMEOUT_MS } from './defaults.ts'
+import { explainDialFailure } from './dial-failures.ts'
+import type { FirstPeers } from './first-peers.ts'
+import type { TrustedAddresses } from './gater.ts'
+import type { PeerManager } from './peer-manager.ts'
+import { isRelayed, peerIn } from './reach/addresses.ts'
+
+interface DialComponents {
+  readonly libp2p: Libp2p
+  readonly trusted: TrustedAddresses
+  readonly firstPeers: FirstPeers
+  readonly peerManager: PeerManager
+  readonly timers: Timers
+}
+
+/**
+ * Dials an address that the user supplied, and pins its peer.
+ * @throws AskeeError `mesh/unreachable`, with a `DialFailure` as its details
+ */
+export async function dialAddress(
+  { libp2p, trusted, firstPeers, peerManager, timers }: DialComponents,
+  address: string,
+  signal: AbortSignal | undefined,
+): Promise<NodeId> {
+  const dial = (to: Multiaddr): Promise<Connection> =>
+    withDeadline(timers, DIAL_TIMEOUT_MS, signal, (limit) => libp2p.dial(to, { signal: limit }))
+  let target: Multiaddr | undefined
+  try {
+    target = multiaddr(address)
+    trusted.addAddress(target)
+    const peer = peerIn(target)
+    // libp2p would allow both hops only the time of one, and try the relay's other addresses first.
+    if (isRelayed(target) && !libp2p.getPeers().some((connected) => connected.toString() === peer)) {
+      const relay = target.decapsulate('/p2p-circuit')
+      if (libp2p.peerId.toString() !== peerIn(relay)) await dial(relay)
+    }
+    const { remotePeer } = await dial(target)
+    await peerManager.pin(remotePeer)
+    firstPeers.succeeded(target, remotePeer.toString())
+    return remotePeer.toString() as NodeId
+  } catch (cause) {
+    signal?.throwIfAborted()
+    if (target !== undefined) firstPeers.failed(target, cause)
+    const failure = explainDialFailure(cause)
+    const message = `${address} cannot be reached: ${failure.error}`
+    throw new AskeeError('mesh/unreachable', message, { ...failure }, { cause })
+  }
+}

@@ -1,0 +1,82 @@
+import type { Clock } from '@askee/core'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { REDIAL_MAX_MS } from './defaults.ts'
+import { type DialFailure, explainDialFailure, type FirstPeer } from './dial-failures.ts'
+import { peerIn } from './reach/addresses.ts'
+import { mayBePrivate } from './special-addresses.ts'
+
+/** Maximum number of reported peers besides the bootstrap peers. */
+const MAX_DIALLED = 32
+/** A failure is no longer reported after this time without another attempt. */
+const EXPIRY_MS = 2 * REDIAL_MAX_MS
+
+interface Attempt {
+  readonly address: Multiaddr
+  /** The peer that the address names or led to. */
+  readonly peer: string | undefined
+  readonly failure?: DialFailure
+  readonly at: number
+}
+
+/** Records the latest attempt to reach each first peer, so that the user can see why it is not connected. */
+export class FirstPeers {
+  readonly #clock: Clock
+  /** By address. */
+  readonly #bootstrap: Map<string, Attempt>
+  /** By peer id, because an invitation lists several addresses of one peer. */
+  readonly #dialled = new Map<string, Attempt>()
+
+  constructor(bootstrap: readonly Multiaddr[], clock: Clock) {
+    this.#clock = clock
+    this.#bootstrap = new Map(
+      bootstrap.map((address) => [`${address}`, { address, peer: peerIn(address), at: 0 }]),
+    )
+  }
+
+  succeeded(address: Multiaddr, peer: string): void {
+    this.#record({ address, peer, at: this.#clock.monotonic() })
+  }
+
+  failed(address: Multiaddr, error: unknown): void {
+    const failure = explainDialFailure(error)
+    this.#record({ address, peer: peerIn(address), failure, at: this.#clock.monotonic() })
+  }
+
+  list(connected: ReadonlySet<string>): FirstPeer[] {
+    const isConnected = ({ peer }: Attempt): boolean => peer !== undefined && connected.has(peer)
+    const dialled = [...this.#dialled.values()].filter((one) => isConnected(one) || this.#isRecent(one))
+    return [...this.#bootstrap.values(), ...dialled].map((attempt) => {
+      const address = attempt.address.toString()
+      if (isConnected(attempt)) return { address, state: 'connected' }
+      const { failure } = attempt
+      return failure === undefined
+        ? { address, state: 'connecting' }
+        : { address, state: 'failed', ...failure }
+    })
+  }
+
+  #record(attempt: Attempt): void {
+    const { address, peer, failure } = attempt
+    if (this.#bootstrap.has(`${address}`)) {
+      this.#bootstrap.set(`${address}`, attempt)
+      return
+    }
+    if (peer === undefined || this.#bootstrap.values().some((named) => named.peer === peer)) return
+    const previous = this.#dialled.get(peer)
+    // An invitation lists its best address first, and ends with those that work only in its own network.
+    const isLessUseful =
+      failure !== undefined &&
+      previous?.failure !== undefined &&
+      this.#isRecent(previous) &&
+      !previous.address.equals(address) &&
+      (mayBePrivate(address) || !mayBePrivate(previous.address))
+    if (isLessUseful) return
+    this.#dialled.delete(peer)
+    this.#dialled.set(peer, attempt)
+    if (this.#dialled.size > MAX_DIALLED) this.#dialled.delete(this.#dialled.keys().next().value as string)
+  }
+
+  #isRecent({ at }: Attempt): boolean {
+    return this.#clock.monotonic() - at < EXPIRY_MS
+  }
+}

@@ -1,0 +1,104 @@
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import { isIP, type Server } from 'node:net'
+import type { Listener, Transport } from '@libp2p/interface'
+import { type WebSocketsComponents, webSockets } from '@libp2p/websockets'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { WebSocket, type WebSocketServer } from 'ws'
+import type { TlsCertificate } from '../init.ts'
+import { connectTcp, connectTls } from './connect.ts'
+import { ConnectError } from './connect-error.ts'
+import { connectOptionsFor, type DialPolicy } from './dial-options.ts'
+
+/** Maximum size of a WebSocket message. Noise frames have at most 64 KiB; the library's default is 100 MiB. */
+const MAX_MESSAGE_BYTES = 1024 * 1024
+/** Idle time after which an inbound socket is closed, as in libp2p's TCP listener. Live connections are pinged. */
+const IDLE_TIMEOUT_MS = 120_000
+const ABNORMAL_CLOSURE = 1006
+const LOOPBACK = /^(127\.|::1$)/
+
+/** Members of the transport and its listener that are not part of libp2p's types. */
+interface TransportInternals {
+  _connect(address: Multiaddr, options: { signal: AbortSignal }): Promise<WebSocket>
+}
+interface ListenerInternals {
+  readonly server: Server
+  readonly wsServer: WebSocketServer
+  onWsServerConnection(websocket: WebSocket, request: IncomingMessage): void
+}
+
+/**
+ * libp2p's WebSocket transport. It dials over our own sockets, because Node's WebSocket can neither choose a proxy for
+ * each address nor restrict name resolution, and it hides the cause of a failure.
+ */
+export function webSocketTransport(
+  policy: DialPolicy,
+  certificate: TlsCertificate | undefined,
+): (components: WebSocketsComponents) => Transport {
+  return (components) => {
+    const init = certificate === undefined ? {} : { https: certificate }
+    const transport = webSockets(init)(components) as Transport & TransportInternals
+    transport._connect = (address, { signal }) => dial(address, policy, signal)
+    const createListener = transport.createListener.bind(transport)
+    transport.createListener = (options) => harden(createListener(options) as Listener & ListenerInternals)
+    return transport
+  }
+}
+
+async function dial(address: Multiaddr, policy: DialPolicy, signal: AbortSignal): Promise<WebSocket> {
+  const options = connectOptionsFor(address, policy, signal)
+  const components = address.getComponents()
+  const isSecure = components.some(({ name }) => name === 'tls' || name === 'wss')
+  const name = components.find(({ name }) => name === 'sni')?.value ?? options.host
+  const url = new URL(`${isSecure ? 'wss' : 'ws'}://${isIP(name) === 6 ? `[${name}]` : name}:${options.port}`)
+  const socket = await (isSecure ? connectTls(options, name) : connectTcp(options))
+  const websocket = new WebSocket(url, {
+    createConnection: () => socket,
+    perMessageDeflate: false,
+    maxPayload: MAX_MESSAGE_BYTES,
+  })
+  websocket.binaryType = 'arraybuffer'
+  prepare(websocket)
+  try {
+    await once(websocket, 'open', { signal })
+    return websocket
+  } catch (error) {
+    websocket.terminate()
+    socket.destroy()
+    const status = /^Unexpected server response: (\d+)/.exec((error as Error).message)?.[1]
+    if (status === undefined) throw error
+    throw new ConnectError('not-websocket', `${url.host} answers with HTTP ${status}, not with a WebSocket`)
+  }
+}
+
+/**
+ * Works around two faults of @libp2p/websockets. It has no error listener, so a malformed frame would end the process.
+ * And it aborts a connection by closing it with a reserved code, which throws and leaves the socket open.
+ */
+function prepare(websocket: WebSocket): void {
+  websocket.on('error', () => websocket.terminate())
+  const close = websocket.close.bind(websocket)
+  websocket.close = (code, data) => (code === ABNORMAL_CLOSURE ? websocket.terminate() : close(code, data))
+}
+
+/** Adds the limits that a public listener needs. */
+function harden(listener: Listener & ListenerInternals): Listener {
+  listener.wsServer.options.maxPayload = MAX_MESSAGE_BYTES
+  listener.server.on('connection', (socket) => socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy()))
+  const accept = listener.onWsServerConnection.bind(listener)
+  listener.onWsServerConnection = (websocket, request) => {
+    prepare(websocket)
+    const socket = { remoteAddress: clientAddress(request), remotePort: request.socket.remotePort }
+    accept(websocket, Object.create(request, { socket: { value: socket } }))
+  }
+  return listener
+}
+
+/**
+ * The client's IP address. A reverse proxy on this machine appends it to X-Forwarded-For. Without that, all its clients
+ * would share one connection rate limit.
+ */
+function clientAddress({ socket, headers }: IncomingMessage): string | undefined {
+  const forwarded = String(headers['x-forwarded-for']).split(',').at(-1)?.trim() ?? ''
+  return LOOPBACK.test(socket.remoteAddress ?? '') && isIP(forwarded) !== 0 ? forwarded : socket.remoteAddress
+}
