@@ -3,14 +3,16 @@ import { printable } from '../terminal/output.ts'
 
 /**
  * Lines for `status` and `doctor` that name each first peer, and the error and remedy of those that are not connected.
+ * @param connected the number of connected peers
  * @param width the width of the label column
  */
 export function firstPeerLines(
-  { firstPeers, peers }: Pick<StatusView, 'firstPeers' | 'peers'>,
+  firstPeers: StatusView['firstPeers'],
+  connected: number,
   width: number,
 ): string[] {
   const indent = ' '.repeat(width)
-  if (firstPeers?.length === 0 && peers.length === 0) {
+  if (firstPeers?.length === 0 && connected === 0) {
     return [
       `${indent}no first peer is known: only agents on the local network are found. Open an invitation, or start the agent with --bootstrap ADDRESS`,
     ]

@@ -47,7 +47,7 @@ function statusLines(
       : ['MODE      paranoid: nothing is computed or requested until askee keys paranoid leave']),
     `keys      ${deviceKey.provider}, ${deviceKey.protects}`,
     `peers     ${status.peers.length}`,
-    ...firstPeerLines(status, 10),
+    ...firstPeerLines(status.firstPeers, status.peers.length, 10),
     ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${printable(problem)}`),
     `executor  ${executor.name}: ${executor.engine} ${executor.engineVersion}, containment "${executor.tier}"`,
     ...(executor.reason === undefined ? [] : [`          ${executor.reason}`]),
