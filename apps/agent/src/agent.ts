@@ -146,8 +146,8 @@ async function closeAll(opened: Closable[]): Promise<void> {
 }
 
 /**
- * The composition root: creates each part after the parts that it depends on, and starts none. @param opened collects what must
- * be closed, also if this fails
+ * The composition root: creates each part after the parts that it depends on, and starts none.
+ * @param opened collects what must be closed, also if this fails
  * @param acquireLease resolves when this machine is the primary; nothing is signed or sent before that
  */
 async function compose(

@@ -94,3 +94,4 @@ export {
   type WitnessResponses,
 } from './witness/rollback-detector.ts'
 export { createWitness, type Witness, type WitnessComponents, type WitnessInit } from './witness/witness.ts'
+export { WitnessedLogs } from './witness/witnessed-logs.ts'

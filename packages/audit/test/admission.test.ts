@@ -6,7 +6,6 @@ import { signCheckpoint } from '../src/index.ts'
 import { EMPTY_ROOT } from '../src/merkle.ts'
 import { signLogStartRecord } from '../src/own/log-start-record.ts'
 import { admit, ESTABLISHED_AFTER, type WitnessedNode } from '../src/witness/admission.ts'
-import { tokenBucket } from '../src/witness/token-bucket.ts'
 import { sendClaim, TestNetwork } from './support/network.ts'
 
 let network = new TestNetwork()
@@ -79,17 +78,6 @@ describe('a witness at capacity', () => {
     const old = entries.map((entry) => ({ ...entry, last: entry.first + ESTABLISHED_AFTER }))
     expect(admit(old, 'stranger', 3, () => false)).toEqual({ state: 'refused' })
     expect(admit(old, 'consented', 3, () => false)).toMatchObject({ state: 'admitted' })
-  })
-
-  it('AUD-1 rate limits unknown peers after a burst', () => {
-    let now = 0
-    const clock = { now: () => now, monotonic: () => now }
-    const take = tokenBucket(clock, { burst: 3, perSecond: 0.1 })
-    expect([take(), take(), take(), take()]).toEqual([true, true, true, false])
-    now += 10_000
-    expect([take(), take()]).toEqual([true, false])
-    now += 3_600_000
-    expect([take(), take(), take(), take()]).toEqual([true, true, true, false])
   })
 
   /** Requests a cosignature under a new id, then disconnects. */

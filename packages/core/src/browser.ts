@@ -1,4 +1,6 @@
 /** The browser entry point: everything in this package except the Node adapters. */
+
+export * from './bounded-map.ts'
 export * from './bytes.ts'
 export * from './codec.ts'
 export * from './cooperative-yield.ts'
@@ -15,4 +17,7 @@ export * from './ports/mesh.ts'
 export * from './ports/random.ts'
 export * from './ports/timers.ts'
 export * from './record-publisher.ts'
+export * from './serial-queue.ts'
 export * from './shell-quote.ts'
+export * from './token-bucket.ts'
+export * from './versions.ts'

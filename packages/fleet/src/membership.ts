@@ -10,6 +10,7 @@ import {
   type Mesh,
   type Milliseconds,
   type NodeId,
+  SerialQueue,
   type Startable,
   toHex,
 } from '@askee/core'
@@ -116,7 +117,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
       ? { left: null, ended: [], given: givenBefore }
       : { ...storedHistory, given: storedHistory.given ?? givenBefore }
   let stopping = new AbortController()
-  let queue: Promise<unknown> = Promise.resolve()
+  const queue = new SerialQueue()
   let stopPolling = (): void => {}
 
   const save = (next: MembershipState | null): void => {
@@ -126,12 +127,6 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
   const saveHistory = (next: typeof history): void => {
     history = next
     historyFile.write(next)
-  }
-  /** Runs operations one at a time. */
-  const enqueue = (work: () => Promise<void>): Promise<void> => {
-    const result = queue.then(work)
-    queue = result.catch(() => undefined)
-    return result
   }
   const record = (
     action: 'fleet.joined' | 'fleet.left' | 'fleet.policy',
@@ -345,11 +340,13 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
     await record('fleet.joined', { fleet: fleet.service, name: fleet.name })
   }
   const poll = (): void => {
-    enqueue(async () => {
-      if (current !== null) return sync()
-      const code = await codeInFile()
-      if (code !== null && code !== history.left) await join(code)
-    }).catch((error: unknown) => logger.warn({ error: errorText(error) }, 'no fleet was joined'))
+    queue
+      .run(async () => {
+        if (current !== null) return sync()
+        const code = await codeInFile()
+        if (code !== null && code !== history.left) await join(code)
+      })
+      .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'no fleet was joined'))
   }
 
   return {
@@ -359,13 +356,13 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
       const applied = policy === null ? null : { number: policy.number, at: policy.at }
       return { fleet: { name, at, service, policy: applied, seen, problems } }
     },
-    join: (code) => enqueue(() => join(code)),
+    join: (code) => queue.run(() => join(code)),
     sync: () =>
-      enqueue(async () => {
+      queue.run(async () => {
         if (current === null) throw new AskeeError('fleet/none', 'This machine belongs to no fleet.')
         await sync()
       }),
-    leave: () => enqueue(async () => (current === null ? undefined : leave(current))),
+    leave: () => queue.run(async () => (current === null ? undefined : leave(current))),
     async start() {
       stopPolling()
       stopping = new AbortController()
@@ -375,7 +372,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
     async stop() {
       stopPolling()
       stopping.abort(new AskeeError('fleet/stopped', 'the agent stops'))
-      await queue
+      await queue.settled()
     },
   }
 }

@@ -1,5 +1,6 @@
 import {
   AskeeError,
+  BoundedMap,
   type Clock,
   decode,
   encode,
@@ -107,7 +108,7 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
 class MeshFragmentPublisher implements FragmentPublisher {
   readonly #components: FragmentPublisherComponents
   readonly #publications = new Map<FragmentKind, Publication>()
-  readonly #declined = new Map<NodeId, Milliseconds>()
+  readonly #declined = new BoundedMap<NodeId, Milliseconds>(MAX_DECLINED)
   #isRunning = false
   #unsubscribe = (): void => {}
 
@@ -285,11 +286,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
     } catch (error) {
       const code = error instanceof AskeeError ? error.code : ''
       if (code === 'mesh/unsupported-protocol' || code === 'mesh/refused') {
-        this.#declined.delete(node)
         this.#declined.set(node, clock.monotonic() + DECLINE_BACKOFF)
-        if (this.#declined.size > MAX_DECLINED) {
-          this.#declined.delete(this.#declined.keys().next().value as NodeId)
-        }
       }
       return false
     }

@@ -1,18 +1,18 @@
 import { createPublicKey, type KeyObject, verify } from 'node:crypto'
+import { BoundedMap } from '@askee/core'
 
 /** SubjectPublicKeyInfo header of an Ed25519 key (RFC 8410). */
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
 /** Size of the cache of parsed keys. Parsing costs a tenth of a verification. */
 const MAX_CACHED_KEYS = 1024
 
-const cache = new Map<string, KeyObject>()
+const cache = new BoundedMap<string, KeyObject>(MAX_CACHED_KEYS)
 
 function keyObject(publicKey: Uint8Array): KeyObject {
   const name = Buffer.from(publicKey).toString('latin1')
   const held = cache.get(name)
   if (held !== undefined) return held
   const key = createPublicKey({ key: Buffer.concat([SPKI_PREFIX, publicKey]), format: 'der', type: 'spki' })
-  if (cache.size >= MAX_CACHED_KEYS) cache.delete(cache.keys().next().value as string)
   cache.set(name, key)
   return key
 }

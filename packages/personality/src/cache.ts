@@ -1,4 +1,4 @@
-import type { Clock, Milliseconds } from '@askee/core'
+import { BoundedMap, type Clock, type Milliseconds } from '@askee/core'
 
 const HOUR: Milliseconds = 3_600_000
 /** The two in-memory tiers. All other entries are cold and read from disk. */
@@ -22,7 +22,7 @@ export class TieredCache<K, V> {
   readonly #load: (key: K) => V | undefined
   /** Both maps are ordered from least to most recently used. */
   readonly #hot = new Map<K, Entry<V>>()
-  readonly #warm = new Map<K, Entry<V>>()
+  readonly #warm = new BoundedMap<K, Entry<V>>(WARM.entries)
   readonly #use = { hot: 0, warm: 0, cold: 0 }
 
   /** @param load reads a value on a cache miss */
@@ -51,7 +51,6 @@ export class TieredCache<K, V> {
     const [oldestKey, oldest] = this.#hot.entries().next().value as [K, Entry<V>]
     this.#hot.delete(oldestKey)
     this.#warm.set(oldestKey, oldest)
-    if (this.#warm.size > WARM.entries) this.#warm.delete(this.#warm.keys().next().value as K)
   }
 
   delete(key: K): void {

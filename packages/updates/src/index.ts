@@ -2,9 +2,10 @@
  * Finds and verifies releases with The Update Framework (TUF). Threshold signatures authenticate the maintainers, so
  * the repository is only a folder of static files and need not be trusted.
  */
+
+export { compareVersions } from '@askee/core'
 export type { UpdateErrorCode } from './errors.ts'
 export {
-  compareVersions,
   openReleases,
   type Release,
   type ReleaseFile,

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
-import { type Clock, parse, type Timers } from '@askee/core'
+import { type Clock, compareVersions, parse, type Timers } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import type { TargetFile } from '@tufjs/models'
 import { z } from 'zod'
@@ -143,10 +143,4 @@ function newestOf(targets: readonly TargetFile[]): Release {
 /** Whether the name is a plain file name, without separators or special characters. */
 export function isFileName(name: string): boolean {
   return /^[\w][\w.+-]{0,127}$/.test(name)
-}
-
-/** Compares two `major.minor.patch` versions. The result is positive if `a` is newer. */
-export function compareVersions(a: string, b: string): number {
-  const [left, right] = [a, b].map((version) => version.split('.').map(Number))
-  return left?.map((number, at) => number - (right?.[at] ?? 0)).find((difference) => difference !== 0) ?? 0
 }

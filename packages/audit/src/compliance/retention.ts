@@ -1,4 +1,4 @@
-import { AskeeError, type AuditEvent, type AuditReceipt } from '@askee/core'
+import { AskeeError, type AuditEvent, type AuditReceipt, SerialQueue } from '@askee/core'
 import { isCustodySubject } from '../removals/removal-event.ts'
 import { subjectTags } from '../subject.ts'
 import { createYielder } from '../yielder.ts'
@@ -59,16 +59,18 @@ export function createRetention(
   const { log, database } = components
   const tagOf = subjectTags(subjectKey)
   // Removals run one at a time, so a cancellation always refers to the newest.
-  let last: Promise<unknown> = Promise.resolve()
+  const queue = new SerialQueue()
   /** Only the newest removal can be completed or cancelled, so that must happen before the next one starts. */
   let isResumed = false
-  const enqueue = <T>(work: () => Promise<T>): Promise<T> => {
-    const done = last.then(work)
-    last = done.catch(() => {
-      isResumed = false
+  const enqueue = <T>(work: () => Promise<T>): Promise<T> =>
+    queue.run(async () => {
+      try {
+        return await work()
+      } catch (error) {
+        isResumed = false
+        throw error
+      }
     })
-    return done
-  }
   const resumeOnce = async (): Promise<boolean> => {
     if (isResumed) return false
     const wasOpen = await resume(components)

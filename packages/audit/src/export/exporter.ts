@@ -1,5 +1,5 @@
 import { createHash, type Hash as Hashing } from 'node:crypto'
-import { AskeeError, type Clock, encode, errorText, type Logger, parse } from '@askee/core'
+import { AskeeError, type Clock, encode, errorText, type Logger, parse, SerialQueue } from '@askee/core'
 import { type Identity, signDocument } from '@askee/keys'
 import type { Database } from '@askee/store'
 import { parseContent, parseEntry } from '../entry.ts'
@@ -67,14 +67,8 @@ export interface Exporter {
 
 export function createExporter(components: ExporterComponents): Exporter {
   // Exports run one at a time, because each refers to the previous one.
-  let last: Promise<unknown> = Promise.resolve()
-  return {
-    make(request) {
-      const made = last.then(() => make(components, request))
-      last = made.catch(() => undefined)
-      return made
-    },
-  }
+  const queue = new SerialQueue()
+  return { make: (request) => queue.run(() => make(components, request)) }
 }
 
 async function make(components: ExporterComponents, request: ExportRequest): Promise<Uint8Array> {

@@ -1,7 +1,6 @@
-import type { Clock, NodeId, Timestamp } from '@askee/core'
+import { type Clock, type NodeId, type Timestamp, tokenBucket } from '@askee/core'
 import type { Database } from '@askee/store'
 import { type ForkEvidence, openEvidence } from './evidence.ts'
-import { tokenBucket } from './token-bucket.ts'
 
 /** Maximum number of stored proofs, of up to 16 KiB each. */
 const MAX_EVIDENCE = 1_000

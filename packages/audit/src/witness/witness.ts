@@ -10,6 +10,7 @@ import {
   type MeshRequest,
   type NodeId,
   type Startable,
+  tokenBucket,
 } from '@askee/core'
 import type { Database } from '@askee/store'
 import { cosign, type NoteSigner, type SignedCheckpoint } from '../checkpoint.ts'
@@ -30,7 +31,6 @@ import {
   type WitnessResponse,
   witnessRequestSchema,
 } from './protocol.ts'
-import { tokenBucket } from './token-bucket.ts'
 import { type WitnessedLog, WitnessedLogs } from './witnessed-logs.ts'
 
 /** Maximum number of witnessed nodes, at about 6 KiB of disk each. */

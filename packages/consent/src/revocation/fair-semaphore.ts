@@ -1,4 +1,4 @@
-import type { Milliseconds, NodeId } from '@askee/core'
+import { BoundedMap, type Milliseconds, type NodeId } from '@askee/core'
 import type { ConsentClaims } from '../token/claims.ts'
 
 /** Maximum queued lookups for each node. A dropped token is looked up when it is presented again. */
@@ -84,7 +84,7 @@ type Shown = Pick<ConsentClaims, 'issuer' | 'id' | 'subject'>
 
 /** The last lookup time of each token. Each node has its own quota and cannot evict another's entries. */
 export class LookupTimes {
-  readonly #byNode = new Map<NodeId, Map<string, Milliseconds>>()
+  readonly #byNode = new BoundedMap<NodeId, Map<string, Milliseconds>>(NODES)
 
   /** Monotonic time of the last lookup, if any. */
   at({ issuer, id, subject }: Shown): Milliseconds | undefined {
@@ -92,18 +92,9 @@ export class LookupTimes {
   }
 
   note({ issuer, id, subject }: Shown, now: Milliseconds): void {
-    const own = this.#byNode.get(subject) ?? new Map<string, Milliseconds>()
-    this.#byNode.delete(subject)
+    const own = this.#byNode.get(subject) ?? new BoundedMap<string, Milliseconds>(TOKENS_OF_NODE)
     this.#byNode.set(subject, own)
     // Issuers choose token ids, so an id is unique only for one issuer.
-    const key = `${issuer} ${id}`
-    own.delete(key)
-    own.set(key, now)
-    dropFirst(own, TOKENS_OF_NODE)
-    dropFirst(this.#byNode, NODES)
+    own.set(`${issuer} ${id}`, now)
   }
-}
-
-function dropFirst(map: Map<unknown, unknown>, most: number): void {
-  if (map.size > most) map.delete(map.keys().next().value)
 }

@@ -11,6 +11,7 @@ import type {
   TopicRules,
 } from '../ports/mesh.ts'
 import { authorRateLimit } from '../ports/mesh.ts'
+import { type TakeTokens, tokenBucket } from '../token-bucket.ts'
 import type { MemoryTransport } from './memory-transport.ts'
 
 const DEFAULT_TIMEOUT_MS = 10_000
@@ -20,7 +21,7 @@ interface Handled {
   readonly limits: ProtocolLimits
   readonly handler: RequestHandler
   /** Token bucket and number of running requests, per peer. */
-  readonly use: Map<NodeId, { tokens: number; at: number; running: number }>
+  readonly use: Map<NodeId, { take: TakeTokens; running: number }>
 }
 
 interface Pending {
@@ -152,22 +153,20 @@ export class MemoryRequests {
   }
 
   #spend(entry: Handled, from: NodeId): { running: number } | undefined {
-    const now = this.#transport.clock.monotonic()
-    const { burst, ratePerSecond, concurrency } = entry.limits
-    const use = entry.use.get(from) ?? { tokens: burst, at: now, running: 0 }
+    const { burst, ratePerSecond: perSecond, concurrency } = entry.limits
+    const use = entry.use.get(from) ?? {
+      take: tokenBucket(this.#transport.clock, { burst, perSecond }),
+      running: 0,
+    }
     entry.use.set(from, use)
-    use.tokens = Math.min(burst, use.tokens + ((now - use.at) / 1000) * ratePerSecond)
-    use.at = now
-    if (use.tokens < 1 || use.running >= concurrency) return undefined
-    use.tokens--
-    return use
+    return use.running < concurrency && use.take() ? use : undefined
   }
 }
 
 /** Rate-limits gossip messages per topic and author. */
 export class MemoryAuthorLimiter {
   readonly #transport: MemoryTransport
-  readonly #left = new Map<string, { tokens: number; at: number }>()
+  readonly #buckets = new Map<string, TakeTokens>()
 
   constructor(transport: MemoryTransport) {
     this.#transport = transport
@@ -177,14 +176,9 @@ export class MemoryAuthorLimiter {
   take(topic: TopicName, rules: TopicRules, author: NodeId): boolean {
     const bucket = authorRateLimit(rules)
     if (bucket === undefined) return true
-    const now = this.#transport.clock.monotonic()
-    const left = this.#left.get(`${topic} ${author}`) ?? { tokens: bucket.burst, at: now }
-    this.#left.set(`${topic} ${author}`, left)
-    left.tokens = Math.min(bucket.burst, left.tokens + ((now - left.at) / 1000) * bucket.perSecond)
-    left.at = now
-    if (left.tokens < 1) return false
-    left.tokens--
-    return true
+    const take = this.#buckets.get(`${topic} ${author}`) ?? tokenBucket(this.#transport.clock, bucket)
+    this.#buckets.set(`${topic} ${author}`, take)
+    return take()
   }
 }
 

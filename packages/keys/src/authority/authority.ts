@@ -1,4 +1,4 @@
-import { AskeeError, type Milliseconds, type NodeId } from '@askee/core'
+import { AskeeError, type Milliseconds, type NodeId, SerialQueue } from '@askee/core'
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
@@ -85,7 +85,7 @@ export function createAuthority(
 ): Authority {
   const { signer, certificate, clock, grant, keep } = components
   let state = start
-  let queue: Promise<unknown> = Promise.resolve()
+  const queue = new SerialQueue()
 
   const list = async (revoked: readonly RevokedCertificate[]): Promise<Uint8Array> => {
     const now = clock.now()
@@ -107,11 +107,6 @@ export function createAuthority(
     if (over < 0) throw listFull(held, life)
     return held.toSpliced(over, 1)
   }
-  const enqueue = (work: () => Promise<Uint8Array>): Promise<Uint8Array> => {
-    const turn = queue.then(work)
-    queue = turn.catch(() => undefined)
-    return turn
-  }
 
   return {
     async issue(request) {
@@ -128,7 +123,7 @@ export function createAuthority(
       return issueNode(components, { signer, certificate }, { node, capabilities, life: value.hours * HOUR })
     },
     revoke: (serial, reason, origin = 'own') =>
-      enqueue(async () => {
+      queue.run(async () => {
         if (!/^(?:[0-9a-f]{2}){1,20}$/.test(serial)) {
           throw new AskeeError('certificate/serial', 'expected a serial number in hexadecimal')
         }
@@ -137,7 +132,7 @@ export function createAuthority(
         if (origin === 'own' && !isSerialOf(signer, serial)) throw unknownSerial(serial)
         return list([...withFreeEntry(held), { serial, at: clock.now(), reason }])
       }),
-    revocationList: () => enqueue(() => list(state.revoked)),
+    revocationList: () => queue.run(() => list(state.revoked)),
   }
 }
 

@@ -59,6 +59,19 @@ export interface KeyExchange extends Startable, KeyAnnouncer {
   fetch(node: NodeId, signal?: AbortSignal): Promise<void>
 }
 
+/** The sending half of the exchange. A key ring needs only this, so it can be created before the exchange that serves it. */
+export function createKeyAnnouncer({
+  mesh,
+  records,
+}: Pick<KeyExchangeComponents, 'mesh' | 'records'>): KeyAnnouncer {
+  return {
+    async announce(kind, document) {
+      if (kind === 'revocation') void records?.put(document)
+      await mesh.publish(KEYS_TOPIC, encodeAnnouncement(kind, document))
+    },
+  }
+}
+
 export function createKeyExchange(components: KeyExchangeComponents): KeyExchange {
   const { mesh, peerKeys, logger } = components
   const cancels: (() => void)[] = []
@@ -126,10 +139,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
     async stop() {
       for (const cancel of cancels.splice(0)) cancel()
     },
-    async announce(kind, document) {
-      if (kind === 'revocation') void components.records?.put(document)
-      await mesh.publish(KEYS_TOPIC, encodeAnnouncement(kind, document))
-    },
+    ...createKeyAnnouncer(components),
     async current(node, use, signal) {
       await checkIfDue(node)
       try {

@@ -10,6 +10,7 @@ export {
   verifyKeyRevocation,
 } from './documents.ts'
 export {
+  createKeyAnnouncer,
   createKeyExchange,
   KEY_DOCUMENTS_PROTOCOL,
   type KeyExchange,

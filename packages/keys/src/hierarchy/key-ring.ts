@@ -5,6 +5,7 @@ import {
   errorText,
   type Logger,
   type Random,
+  SerialQueue,
   type Startable,
   type Timers,
 } from '@askee/core'
@@ -115,7 +116,7 @@ class StoredKeyRing implements KeyRing {
   readonly #signers = new Map<string, Identity>()
   readonly #cancels: (() => void)[] = []
   /** Serializes events. */
-  #queue: Promise<unknown> = Promise.resolve()
+  readonly #queue = new SerialQueue()
   /** Uses with a failed effect that must be retried. */
   readonly #needsRetry = new Set<ChainUse>()
   readonly #listeners = new Set<(use: KeyUse, kid: string) => void>()
@@ -150,7 +151,7 @@ class StoredKeyRing implements KeyRing {
 
   async stop(): Promise<void> {
     for (const cancel of this.#cancels.splice(0)) cancel()
-    await this.#queue.catch(() => undefined)
+    await this.#queue.settled()
     this.#pairs.clear()
     this.#signers.clear()
   }
@@ -261,9 +262,7 @@ class StoredKeyRing implements KeyRing {
 
   /** Queues an event for a chain. The new state is stored before anything is announced. */
   #send(use: ChainUse, event: ChainEvent): Promise<void> {
-    const turn = this.#queue.then(() => this.#step(use, event))
-    this.#queue = turn.catch(() => undefined)
-    return turn
+    return this.#queue.run(() => this.#step(use, event))
   }
 
   /**

@@ -1,5 +1,6 @@
 import {
   AskeeError,
+  BoundedMap,
   type Clock,
   decode,
   encode,
@@ -9,6 +10,7 @@ import {
   type Milliseconds,
   type NodeId,
   RecordPublisher,
+  SerialQueue,
   type Timers,
 } from '@askee/core'
 import { z } from 'zod'
@@ -68,10 +70,10 @@ export function createRevocationRecords(components: RevocationRecordsComponents)
   const { mesh, clock, timers, logger } = components
   const newest = new Map<KeyUse, { document: Uint8Array; sequence: number; until: number }>()
   /** The time of the next check, by node. */
-  const dueAt = new Map<NodeId, Milliseconds>()
+  const dueAt = new BoundedMap<NodeId, Milliseconds>(MAX_CHECKED_NODES)
   let recorded = ''
   const own = new RecordPublisher(components)
-  let queue: Promise<unknown> = Promise.resolve()
+  const queue = new SerialQueue()
 
   const putAll = async (): Promise<void> => {
     const now = clock.now()
@@ -96,21 +98,17 @@ export function createRevocationRecords(components: RevocationRecordsComponents)
       const { use, until } = revocation
       const isNewest = revocation.sequence >= (newest.get(use)?.sequence ?? -1)
       if (isNewest) newest.set(use, { document, sequence: revocation.sequence, until })
-      const turn = queue.then(putAll).catch((error: unknown) => {
+      return queue.run(putAll).catch((error: unknown) => {
         // The hourly rebroadcast retries it.
         logger.debug({ error: errorText(error) }, 'revocations were not recorded')
       })
-      queue = turn
-      return turn
     },
     isDue(node) {
       const at = dueAt.get(node)
       return at === undefined || clock.monotonic() >= at
     },
     looked(node, outcome) {
-      dueAt.delete(node)
       dueAt.set(node, clock.monotonic() + (outcome === 'done' ? CHECK_INTERVAL : CHECK_RETRY_DELAY))
-      if (dueAt.size > MAX_CHECKED_NODES) dueAt.delete(dueAt.keys().next().value as NodeId)
     },
     async find(node) {
       const limit = new AbortController()

@@ -7,6 +7,7 @@ import {
   type Logger,
   type NodeId,
   type Random,
+  SerialQueue,
   type Startable,
   type Timers,
 } from '@askee/core'
@@ -71,7 +72,7 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
   const { store, peerKeys, announcer, audit, timers, random, logger } = components
   let kept: readonly Kept[] = []
   let cancel = (): void => {}
-  let queue: Promise<unknown> = Promise.resolve()
+  const queue = new SerialQueue()
 
   const announce = (document: Uint8Array): void => {
     announcer.announce('void', document).catch((error: unknown) => {
@@ -103,11 +104,6 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
       unaudited.delete(node)
     }
   }
-  const enqueue = <T>(work: () => Promise<T>): Promise<T> => {
-    const turn = queue.then(work)
-    queue = turn.catch(() => undefined)
-    return turn
-  }
   return {
     async start() {
       const bytes = await store.read(PUBLISHED_REVOCATIONS_SECRET)
@@ -128,17 +124,17 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
       }
       cancel = timers.every(REBROADCAST_INTERVAL / MAX_LOCAL_REVOCATIONS, () => {
         announceNext()
-        enqueue(write).catch((error: unknown) => {
+        queue.run(write).catch((error: unknown) => {
           logger.warn({ error: errorText(error) }, 'a void identity could not be written to disk')
         })
       })
     },
     async stop() {
       cancel()
-      await queue
+      await queue.settled()
     },
     publish: (document) =>
-      enqueue(async () => {
+      queue.run(async () => {
         const found = verifyIdentityRevocation(document)
         peerKeys.acceptVoid(document, 'person')
         announce(document)

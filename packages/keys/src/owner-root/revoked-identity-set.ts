@@ -1,4 +1,4 @@
-import type { NodeId } from '@askee/core'
+import { BoundedMap, type NodeId } from '@askee/core'
 
 /**
  * `known` holds nodes that the user has a relationship with, and locally issued revocations. `strangers` holds the
@@ -36,7 +36,7 @@ export function createRevokedIdentitySet(
   limits: Readonly<Record<RevocationTier, number>>,
 ): RevokedIdentitySet {
   const tiers: Readonly<Record<RevocationTier, Set<NodeId>>> = { known: new Set(), strangers: new Set() }
-  const told = new Set<NodeId>()
+  const local = new BoundedMap<NodeId, true>(MAX_LOCAL_REVOCATIONS)
   const has = (node: NodeId): boolean => tiers.known.has(node) || tiers.strangers.has(node)
 
   return {
@@ -53,14 +53,10 @@ export function createRevokedIdentitySet(
       if (!isNew && tier === 'strangers') return false
       tiers.strangers.delete(node)
       tiers[tier].add(node)
-      if (as === 'told') {
-        told.delete(node)
-        told.add(node)
-        if (told.size > MAX_LOCAL_REVOCATIONS) told.delete(told.values().next().value as NodeId)
-      }
+      if (as === 'told') local.set(node, true)
       if (tiers[tier].size > limits[tier]) {
         for (const oldest of tiers[tier]) {
-          if (told.has(oldest)) continue
+          if (local.has(oldest)) continue
           tiers[tier].delete(oldest)
           break
         }

@@ -1,4 +1,4 @@
-import { AskeeError, type AuditSink, type Clock, decode, encode } from '@askee/core'
+import { AskeeError, type AuditSink, type Clock, decode, encode, SerialQueue } from '@askee/core'
 import { z } from 'zod'
 import type { KeyRing } from '../hierarchy/key-ring.ts'
 import type { KeyStore } from '../key-store/index.ts'
@@ -71,7 +71,7 @@ export async function openSecureMessaging(
   const { sealer, opener, keyRing, store, clock, audit, onFreeze } = components
   const kept = await store.read(STATE_NAME)
   let state: ParanoidState = kept === undefined ? NORMAL : decode(kept, stateSchema, MAX_STATE_BYTES)
-  let queue: Promise<void> = Promise.resolve()
+  const queue = new SerialQueue()
 
   const runEffect = async (effect: ParanoidEffect): Promise<void> => {
     switch (effect.type) {
@@ -135,12 +135,10 @@ export async function openSecureMessaging(
       return opened
     },
     alert(bytes) {
-      const turn = queue.then(() => {
+      return queue.run(() => {
         const { signer, alert } = verifyAlert(bytes)
         return step({ type: 'alert', signer, alert, now: clock.now() })
       })
-      queue = turn.catch(() => undefined)
-      return turn
     },
   }
 }

@@ -1,4 +1,4 @@
-import { AskeeError, type NodeId, type Timestamp, toHex } from '@askee/core'
+import { AskeeError, BoundedMap, type NodeId, type Timestamp, toHex } from '@askee/core'
 import { type EnvelopeHeader, MAX_CLOCK_SKEW } from './envelope.ts'
 
 export interface ReplayGuardLimits {
@@ -101,7 +101,7 @@ export class ReplayGuard {
   #senderOf(from: NodeId): Sender {
     const sender: Sender = this.#senders.get(from) ?? {
       messages: new Map(),
-      conversations: new Map(),
+      conversations: new BoundedMap(this.#limits.conversationsPerSender),
       nextSweep: Number.POSITIVE_INFINITY,
       orderedUntil: 0,
     }
@@ -115,11 +115,7 @@ export class ReplayGuard {
     this.#size += 1
     sender.nextSweep = Math.min(sender.nextSweep, header.exp)
     sender.orderedUntil = Math.max(sender.orderedUntil, now + 2 * MAX_CLOCK_SKEW)
-    conversations.delete(header.conv)
     conversations.set(header.conv, header.seq)
-    if (conversations.size > this.#limits.conversationsPerSender) {
-      conversations.delete(conversations.keys().next().value as string)
-    }
   }
 
   /** Rate-limited, so that a flood does not trigger a sweep per message. */

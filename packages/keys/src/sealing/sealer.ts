@@ -1,4 +1,4 @@
-import { AskeeError, type Clock, type NodeId, type Random } from '@askee/core'
+import { AskeeError, BoundedMap, type Clock, type NodeId, type Random } from '@askee/core'
 import { kidOf } from '../hierarchy/documents.ts'
 import type { SealingUse } from '../hierarchy/uses.ts'
 import type { Identity } from '../identity.ts'
@@ -59,22 +59,19 @@ const MAX_KEYS = 256
 export function createSealer(components: SealerComponents): Sealer {
   const { identity, clock, random, recipientKey } = components
   const fromKid = kidOf('signing', identity.publicKey)
-  const sequences = new Map<string, number>()
-  const keys = new Map<string, SealingPublicKey>()
+  const sequences = new BoundedMap<string, number>(MAX_CONVERSATIONS)
+  const keys = new BoundedMap<string, SealingPublicKey>(MAX_KEYS)
 
   const nextSequence = (to: NodeId, conv: string): number => {
     const name = `${to} ${conv}`
     const seq = Math.max((sequences.get(name) ?? 0) + 1, clock.now())
-    sequences.delete(name)
     sequences.set(name, seq)
-    if (sequences.size > MAX_CONVERSATIONS) sequences.delete(sequences.keys().next().value as string)
     return seq
   }
   const parsed = async ({ kid, publicKey }: RecipientKey): Promise<SealingPublicKey> => {
     const held = keys.get(kid)
     if (held !== undefined) return held
     const key = await SUITES.sealing.DeserializePublicKey(publicKey)
-    if (keys.size >= MAX_KEYS) keys.delete(keys.keys().next().value as string)
     keys.set(kid, key)
     return key
   }

@@ -25,6 +25,7 @@ import {
   type Relationships,
   signAnnouncement,
   type Traits,
+  traitsOf,
   trustOf,
 } from '../index.ts'
 import { createOwnPersonality, openGenesis, storeGenesis } from './own-personality.ts'
@@ -102,13 +103,10 @@ export async function openPersonality(
   const file = stateFile(base, 'fragments', fragmentExchangeSchema)
   const database = openDatabase(paths.personality, PERSONALITY_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
-  const relationships = createRelationships({
-    database,
-    temper: () => own.traits,
-    clock,
-    timers,
-    logger,
-  })
+  const first = await openGenesis(base)
+  /** Replaced when another personality is restored. */
+  let traits = traitsOf(first.seed)
+  const relationships = createRelationships({ database, temper: () => traits, clock, timers, logger })
 
   // If the settings file is damaged, store no fragments until the user allows it again.
   const stored = file.read()
@@ -117,9 +115,9 @@ export async function openPersonality(
     setting === 'on' || (setting === 'with-consent' && consents.list().some(({ live }) => live))
 
   const holder = createFragmentHolder({ mesh, clock, timers, mayKeep: isActive })
-  const fromGenesis = (genesis: Awaited<ReturnType<typeof openGenesis>>) =>
+  const fromGenesis = (genesis: typeof first) =>
     createOwnPersonality({ ...base, mesh, relationships, isActive }, genesis)
-  let own = fromGenesis(await openGenesis(base))
+  let own = fromGenesis(first)
   const loading = (clock.monotonic() - begun) / 1000
   let changes = 0
   /** Whether the node is a requester whose live consent permits resource monitoring. */
@@ -176,6 +174,7 @@ export async function openPersonality(
   const replace = async (next: typeof own): Promise<void> => {
     await own.stop()
     own = next
+    traits = next.traits
     await own.start()
   }
 

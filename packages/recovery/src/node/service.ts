@@ -2,13 +2,14 @@ import { realpath, rm } from 'node:fs/promises'
 import type { AuditLog } from '@askee/audit'
 import type { RecoveryView } from '@askee/client'
 import type { Requester } from '@askee/compute'
-import type { BlockStore } from '@askee/core'
 import {
   AskeeError,
+  type BlockStore,
   errorCode,
   errorText,
   type Mesh,
   type Milliseconds,
+  SerialQueue,
   type Startable,
   shellQuote,
   type Timestamp,
@@ -88,7 +89,7 @@ export function openBackupService(
   if (state.superseded !== null) throw superseded(paths.directory, state.superseded)
   let stopping = new AbortController()
   let stopPolling = (): void => {}
-  let queue: Promise<unknown> = Promise.resolve()
+  const queue = new SerialQueue()
   /** When each reachable target last rejected a backup. */
   const refused = new Map<string, Timestamp>()
 
@@ -109,12 +110,6 @@ export function openBackupService(
       outcome: problem === null ? 'done' : 'failed',
       content: problem === null ? content : { ...content, problem: problem.slice(0, 1000) },
     })
-  /** Runs operations one at a time. */
-  const enqueue = <T>(work: () => Promise<T>): Promise<T> => {
-    const result = queue.then(work)
-    queue = result.catch(() => undefined)
-    return result
-  }
   /**
    * @returns the error message, or null on success
    * @throws if the agent is stopping or was superseded
@@ -225,26 +220,29 @@ export function openBackupService(
   const hasElapsed = (at: Timestamp | undefined, period: Milliseconds): boolean =>
     at === undefined || Math.abs(clock.now() - at) >= period
   const poll = (): void => {
-    enqueue(async () => {
-      const checked = await checkTargets(state.places)
-      const reachable = checked.filter(({ problem }) => problem === null)
-      // Back up more often while campaigns run: there is more to lose, and a standby resumes from the last backup.
-      const busy = leaderLease.view() === null ? HOUR : POLL_INTERVAL
-      const period = requester.list().some((campaign) => campaign.state === 'running') ? busy : DAY
-      const isDue = ({ last }: TargetState): boolean => hasElapsed(last?.at, period)
-      const accepting = reachable.filter(({ place }) => hasElapsed(refused.get(place), HOUR))
-      const unreachable = checked.filter((one) => one.problem !== null && isDue(one))
-      // Back up to all targets together, so that each can replace another.
-      await backUpTo([...unreachable, ...(accepting.some(isDue) ? accepting : [])])
-      await drillAll(
-        ({ place, last, drill: past }) =>
-          last !== null &&
-          reachable.some((one) => one.place === place) &&
-          hasElapsed(past?.at, past?.problem === null ? 7 * DAY : DAY),
-      )
-    }).catch((error: unknown) => {
-      if (!stopping.signal.aborted) logger.warn({ error: errorText(error) }, 'backups were not looked after')
-    })
+    queue
+      .run(async () => {
+        const checked = await checkTargets(state.places)
+        const reachable = checked.filter(({ problem }) => problem === null)
+        // Back up more often while campaigns run: there is more to lose, and a standby resumes from the last backup.
+        const busy = leaderLease.view() === null ? HOUR : POLL_INTERVAL
+        const period = requester.list().some((campaign) => campaign.state === 'running') ? busy : DAY
+        const isDue = ({ last }: TargetState): boolean => hasElapsed(last?.at, period)
+        const accepting = reachable.filter(({ place }) => hasElapsed(refused.get(place), HOUR))
+        const unreachable = checked.filter((one) => one.problem !== null && isDue(one))
+        // Back up to all targets together, so that each can replace another.
+        await backUpTo([...unreachable, ...(accepting.some(isDue) ? accepting : [])])
+        await drillAll(
+          ({ place, last, drill: past }) =>
+            last !== null &&
+            reachable.some((one) => one.place === place) &&
+            hasElapsed(past?.at, past?.problem === null ? 7 * DAY : DAY),
+        )
+      })
+      .catch((error: unknown) => {
+        if (!stopping.signal.aborted)
+          logger.warn({ error: errorText(error) }, 'backups were not looked after')
+      })
   }
 
   return {
@@ -264,7 +262,7 @@ export function openBackupService(
       return keyForPaper(await keyStore.identity(RECOVERY_KEY))
     },
     use: (named) =>
-      enqueue(async () => {
+      queue.run(async () => {
         const place = await knownSpelling(named, state.places)
         const why =
           nodeOfTarget(place) === place
@@ -286,7 +284,7 @@ export function openBackupService(
         throw new AskeeError('recovery/place', `${used.problem}. It is tried again every hour`)
       }),
     forget: (named) =>
-      enqueue(async () => {
+      queue.run(async () => {
         const place = await knownSpelling(named, state.places)
         if (!state.places.some((one) => one.place === place)) {
           throw new AskeeError('recovery/unknown-place', `nothing is backed up to ${place}`)
@@ -301,7 +299,7 @@ export function openBackupService(
         await logEvent('recovery.place-forgotten', null, { place })
       }),
     appointStandby: (leaseMs) =>
-      enqueue(async () => {
+      queue.run(async () => {
         const all = state.places.filter(({ last }) => last !== null).map(({ place }) => place)
         // Use an odd number: a majority of two needs both, which is less available than one.
         const places = all.slice(0, all.length - ((all.length + 1) % 2))
@@ -317,12 +315,12 @@ export function openBackupService(
         await backUpTo(await checkTargets(state.places))
       }),
     dismissStandby: () =>
-      enqueue(async () => {
+      queue.run(async () => {
         await leaderLease.dismiss()
         await logEvent('recovery.standby-dismissed', null, {})
       }),
-    backUp: () => enqueue(async () => backUpTo(await checkTargets(state.places))),
-    drill: () => enqueue(() => drillAll(() => true)),
+    backUp: () => queue.run(async () => backUpTo(await checkTargets(state.places))),
+    drill: () => queue.run(() => drillAll(() => true)),
     async start() {
       stopping = new AbortController()
       stopPolling = timers.every(POLL_INTERVAL, poll)
@@ -332,7 +330,7 @@ export function openBackupService(
     async stop() {
       stopPolling()
       stopping.abort(new AskeeError('recovery/stopped', 'the agent stops'))
-      await queue
+      await queue.settled()
     },
   }
 }

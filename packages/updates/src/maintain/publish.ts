@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { AskeeError, errorCode, parse } from '@askee/core'
+import { AskeeError, compareVersions, errorCode, parse } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
 import { assertSigned, parseMetadata, type RoleName, type SignedByRole } from '../metadata.ts'
-import { compareVersions, isFileName, LOCATION_FIELD, releaseSchema } from '../releases.ts'
+import { isFileName, LOCATION_FIELD, releaseSchema } from '../releases.ts'
 import { type RoleKey, signWith, tufKey } from './role-key.ts'
 
 const DAY_MS = 86_400_000

@@ -15,6 +15,7 @@ import {
   type RollbackDetector,
   type StoredEvidence,
   type Witness,
+  WitnessedLogs,
 } from '@askee/audit'
 import type { ConsentGate, ConsentRegistry } from '@askee/consent'
 import type { Clock, Logger, Mesh, NodeId, Random, Startable, Timers } from '@askee/core'
@@ -76,12 +77,12 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
   const inquiry = createRollbackDetector({ mesh, standing, timers, logger })
 
   const isConsented = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
+  const witnessed = new WitnessedLogs(witnessDatabase)
   const evidence = createEvidenceStore({
     database: witnessDatabase,
     clock,
     self: node,
-    // Called only after the start, when `witness` exists.
-    concerns: (peer) => isConsented(peer) || witness.kept(peer).length > 0 || peer === node,
+    concerns: (peer) => isConsented(peer) || witnessed.of(peer).length > 0 || peer === node,
   })
   const witness = createWitness({
     mesh,

@@ -8,8 +8,8 @@ export type RotationCause = 'due' | 'asked' | 'emergency'
 export interface RotationLog {
   /** The key ring's audit sink. It forwards each event, and adds `key.rotated` when a key succeeds another. */
   readonly sink: AuditSink
-  /** Must be called when the key ring creates a key. */
-  made(kid: string): void
+  /** Subscribes to the keys that the ring creates. */
+  follow(ring: KeyRing): void
   /** Attributes the keys that `work` creates to `cause`, without affecting concurrent operations. */
   during<T>(cause: RotationCause, work: () => Promise<T>): Promise<T>
 }
@@ -17,11 +17,10 @@ export interface RotationLog {
 /**
  * Logs each rotation once, with the previous key and the cause. The key ring itself only logs publications, which repeat after
  * each start.
- * @param ring returns the key ring, and is not called before that exists
  */
-export function createRotationLog(audit: AuditSink, ring: () => Pick<KeyRing, 'keys'>): RotationLog {
+export function createRotationLog(audit: AuditSink): RotationLog {
   /** The cause of each key that this process created and has not logged yet. It does not depend on the clock. */
-  const made = new Map<string, RotationCause>()
+  const made = new Map<string, { cause: RotationCause; ring: KeyRing }>()
   // Tracked per async context, because scheduled and requested rotations can overlap.
   const causes = new AsyncLocalStorage<RotationCause>()
 
@@ -29,14 +28,13 @@ export function createRotationLog(audit: AuditSink, ring: () => Pick<KeyRing, 'k
     sink: {
       async append(event) {
         const kid = event.action === 'key.published' ? String(event.content.kid) : ''
-        const cause = made.get(kid)
+        const pending = made.get(kid)
         // An emergency key is no rotation, even when it is published again because the log was full.
-        if (cause === 'emergency') made.delete(kid)
+        if (pending?.cause === 'emergency') made.delete(kid)
         const receipt = await audit.append(event)
-        if (cause === undefined || !made.has(kid)) return receipt
-        const key = ring()
-          .keys()
-          .find((one) => one.kid === kid)
+        if (pending === undefined || !made.has(kid)) return receipt
+        const { cause, ring } = pending
+        const key = ring.keys().find((one) => one.kid === kid)
         if (key !== undefined && key.previous !== null) {
           const content = { use: key.use, kid, previous: key.previous, cause }
           await audit.append({ action: 'key.rotated', subject: 'system', outcome: 'done', content })
@@ -46,7 +44,8 @@ export function createRotationLog(audit: AuditSink, ring: () => Pick<KeyRing, 'k
       },
     },
     // Capture the cause now, because another operation may publish the key.
-    made: (kid) => void made.set(kid, causes.getStore() ?? 'due'),
+    follow: (ring) =>
+      void ring.onMade((_, kid) => made.set(kid, { cause: causes.getStore() ?? 'due', ring })),
     during: (cause, work) => causes.run(cause, work),
   }
 }

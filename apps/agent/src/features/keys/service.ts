@@ -12,6 +12,7 @@ import {
 import {
   CHAIN_USES,
   type ChainUse,
+  createKeyAnnouncer,
   createKeyExchange,
   createKeyRing,
   createPeerKeys,
@@ -91,16 +92,12 @@ export interface NodeKeys extends Startable {
 export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
   const { mesh, clock, logger, audit } = components
   const peerKeys = createPeerKeys(clock, undefined, components.isAdmitted)
-  const exchange = createKeyExchange({
-    mesh,
-    peerKeys,
-    documents: () => ring.documents(),
-    records: createRevocationRecords(components),
-    logger,
-  })
-  const acts = createRotationLog(audit, () => ring)
-  const ring: KeyRing = createKeyRing({ ...components, audit: acts.sink, announcer: exchange })
-  ring.onMade((_, kid) => acts.made(kid))
+  const records = createRevocationRecords(components)
+  const announcer = createKeyAnnouncer({ mesh, records })
+  const rotations = createRotationLog(audit)
+  const ring = createKeyRing({ ...components, audit: rotations.sink, announcer })
+  rotations.follow(ring)
+  const exchange = createKeyExchange({ mesh, peerKeys, documents: () => ring.documents(), records, logger })
   const conversations = createNodeConversations({ ...components, keyRing: ring, peerKeys, exchange })
   let stopAll = async (): Promise<void> => {}
 
@@ -115,24 +112,24 @@ export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
     stop: () => stopAll(),
     keys: () => ring.keys(),
     async rotate(uses = CHAIN_USES) {
-      await acts.during('asked', async () => {
+      await rotations.during('asked', async () => {
         for (const use of uses) await ring.rotate(use)
       })
     },
     async emergency(reason, uses = CHAIN_USES) {
-      const told = { uses: uses.join(' '), reason }
-      const writeDown = (outcome: 'done' | 'failed') =>
-        audit.append({ action: 'key.emergency', subject: 'system', outcome, content: told })
+      const content = { uses: uses.join(' '), reason }
+      const record = (outcome: 'done' | 'failed') =>
+        audit.append({ action: 'key.emergency', subject: 'system', outcome, content })
       // Revoke first, so that a failing audit log cannot keep a stolen key valid.
       try {
-        await acts.during('emergency', () => ring.emergency('compromised', uses))
+        await rotations.during('emergency', () => ring.emergency('compromised', uses))
       } catch (error) {
-        await writeDown('failed').catch(() => undefined)
+        await record('failed').catch(() => undefined)
         throw error
       }
-      await writeDown('done')
+      await record('done')
     },
-    voids: createRevocationPublisher({ ...components, peerKeys, announcer: exchange }),
+    voids: createRevocationPublisher({ ...components, peerKeys, announcer }),
     signer: (use) => ring.signer(use),
     onVoid: (listener) => peerKeys.onVoid(listener),
     known: (node, use) => peerKeys.current(node, use),

@@ -1,0 +1,21 @@
+import type { Clock } from './ports/clock.ts'
+
+/** Takes `count` tokens (default 1) and returns true, or takes none and returns false if too few are left. */
+export type TakeTokens = (count?: number) => boolean
+
+/** A rate limiter that starts with `burst` tokens and refills up to that many. */
+export function tokenBucket(
+  clock: Clock,
+  { burst, perSecond }: { readonly burst: number; readonly perSecond: number },
+): TakeTokens {
+  let tokens = burst
+  let at = clock.monotonic()
+  return (count = 1) => {
+    const now = clock.monotonic()
+    tokens = Math.min(burst, tokens + ((now - at) / 1000) * perSecond)
+    at = now
+    if (tokens < count) return false
+    tokens -= count
+    return true
+  }
+}

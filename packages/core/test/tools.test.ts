@@ -1,0 +1,41 @@
+import { expect, it } from 'vitest'
+import { BoundedMap, compareVersions, SerialQueue, tokenBucket } from '../src/index.ts'
+
+it('NET-5 a bounded map evicts the entry that was set longest ago', () => {
+  const map = new BoundedMap<string, number>(2).set('a', 1).set('b', 2).set('a', 3)
+  map.get('b')
+  expect([...map.set('c', 4).keys()]).toEqual(['a', 'c'])
+})
+
+it('KEY-1 a serial queue runs one operation at a time, and continues after a failure', async () => {
+  const queue = new SerialQueue()
+  const gate = Promise.withResolvers<void>()
+  const ended: string[] = []
+  const first = queue.run(() => gate.promise.finally(() => ended.push('first')))
+  void queue.run(() => ended.push('second'))
+  gate.reject(new Error('failed'))
+  await expect(first).rejects.toThrow('failed')
+  await queue.settled()
+  expect(ended).toEqual(['first', 'second'])
+})
+
+it('AUD-1 a token bucket allows a burst, and then its rate', () => {
+  let now = 0
+  const clock = { now: () => now, monotonic: () => now }
+  const take = tokenBucket(clock, { burst: 3, perSecond: 0.1 })
+  expect([take(), take(), take(), take()]).toEqual([true, true, true, false])
+  now += 10_000
+  expect([take(), take()]).toEqual([true, false])
+  now += 3_600_000
+  expect([take(), take(), take(), take()]).toEqual([true, true, true, false])
+})
+
+it('UPD-1 compares versions by number, part by part', () => {
+  expect(['1.10.0', '1.9.2', '1.9', '0.20.0'].sort(compareVersions)).toEqual([
+    '0.20.0',
+    '1.9',
+    '1.9.2',
+    '1.10.0',
+  ])
+  expect(compareVersions('1.9', '1.9.0')).toBe(0)
+})
