@@ -1,91 +1,74 @@
 import { defineConfig } from 'vitest/config'
 
-/** Agents work here whoever sits at the machine. */
-const env = { ASKEE_UNATTENDED: '1' }
-/** Files at once: many wait for timers and processes, so that two leave one of two processors unused half of the time. */
-const maxWorkers = 3
-/** They measure tasks, which have the lowest priority: at most one other file may compute beside them. */
+/** These measure tasks, which run at idle priority, so at most one other file may compute beside them. */
 const TASKS = [
   'packages/{sandbox,wasi}/test/**/*.test.ts',
   'packages/compute/test/{disputes,processor-share,retracing,saved-tasks}.test.ts',
 ]
-/** They put something else in a module's place (`vi.mock`), so they need modules of their own. */
-const REPLACING = [
+/** These use `vi.mock`, so they cannot share modules with other files. */
+const MOCKING = [
   'apps/agent/test/features/recovery/accept-restored.test.ts',
   'packages/simulator/test/mistakes.test.ts',
 ]
-/** What it sets outlasts a file, also where files share modules. */
-const setupFiles = 'test/seed.ts'
-const exclude = ['**/*.heavy.test.ts', '**/node_modules/**']
-/** Loading the same modules anew for each file took 40 % of the time, and Node runs them as they are. */
-const sharing = { isolate: false, experimental: { viteModuleRunner: false } } as const
-/** What is waited for comes late on a busy machine: a second, as Vitest has it, is too little there. */
-const expect = { poll: { timeout: 60_000 } }
+/** Each takes more than ten seconds. Plain `npm test` skips them; CI, `npm test -- --heavy` and `npx vitest` run them. */
+const SLOW = [
+  'apps/agent/test/features/recovery/{leader-lease,service}.test.ts',
+  'apps/agent/test/features/trust/trust.test.ts',
+  'apps/cli/test/{agent-stop,io-errors,update}.test.ts',
+  'packages/keys/test/{device-key,key-store}.test.ts',
+  'packages/network/test/{gossip,peers,relay-failover}.test.ts',
+  'packages/sandbox/test/{portable,warm-runners}.test.ts',
+  'packages/store/test/sealed-blocks.test.ts',
+  'packages/trust/test/resistance.test.ts',
+  'packages/wasm/test/resumable.test.ts',
+  'test/chaos/escape.test.ts',
+  'test/e2e/{disk,large,monitor,trust,window,window-asking,window-login,window-rules}.test.ts',
+]
+const exclude = [
+  '**/*.heavy.test.ts',
+  '**/node_modules/**',
+  ...(process.env.ASKEE_SLOW_TESTS === 'skip' ? SLOW : []),
+]
 
-/** Everything that proves a requirement within minutes. Heavier proofs: vitest.heavy.config.ts. */
+const common = {
+  exclude,
+  // Agents ignore the user's activity.
+  env: { ASKEE_UNATTENDED: '1' },
+  // The default of one second is too short on a busy machine.
+  expect: { poll: { timeout: 60_000 } },
+  setupFiles: 'test/seed.ts',
+  pool: 'forks',
+  // Many files wait for timers and processes, so three keep two CPUs busy.
+  maxWorkers: 3,
+  testTimeout: 240_000,
+  hookTimeout: 240_000,
+} as const
+/** Files share their modules, which Node runs directly. Loading them again for each file took 40 % of the time. */
+const shared = { ...common, isolate: false, experimental: { viteModuleRunner: false } } as const
+
+/** Tests that take seconds. Longer ones are in vitest.heavy.config.ts. */
 export default defineConfig({
   test: {
     globalSetup: 'test/memory-disk.ts',
     projects: [
       {
         test: {
+          ...shared,
           name: 'parts',
           include: ['packages/*/test/**/*.test.ts', 'apps/*/test/**/*.test.ts', 'test/meta/**/*.test.ts'],
-          exclude: [...exclude, ...TASKS, ...REPLACING],
-          env,
-          expect,
-          setupFiles,
-          pool: 'forks',
-          ...sharing,
-          maxWorkers,
-          testTimeout: 240_000,
-          hookTimeout: 240_000,
+          exclude: [...exclude, ...TASKS, ...MOCKING],
           sequence: { groupOrder: 0 },
         },
       },
+      { test: { ...common, name: 'mocking', include: MOCKING, sequence: { groupOrder: 0 } } },
+      { test: { ...shared, name: 'tasks', include: TASKS, maxWorkers: 2, sequence: { groupOrder: 1 } } },
       {
+        // Whole meshes of processes run last, with no other tests beside them.
         test: {
-          name: 'tasks',
-          include: TASKS,
-          exclude,
-          env,
-          expect,
-          setupFiles,
-          pool: 'forks',
-          ...sharing,
-          maxWorkers: 2,
-          testTimeout: 240_000,
-          hookTimeout: 240_000,
-          sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        test: {
-          name: 'replacing',
-          include: REPLACING,
-          env,
-          expect,
-          setupFiles,
-          pool: 'forks',
-          maxWorkers,
-          testTimeout: 240_000,
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        // Whole meshes of processes, none beside the tests of the parts.
-        test: {
+          ...shared,
           name: 'whole',
           include: ['test/{e2e,chaos,native}/**/*.test.ts'],
-          exclude,
-          env,
-          expect,
-          setupFiles,
-          pool: 'forks',
-          ...sharing,
-          maxWorkers,
           testTimeout: 600_000,
-          hookTimeout: 240_000,
           sequence: { groupOrder: 2 },
         },
       },

@@ -1,83 +1,74 @@
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
-/** They measure, keep to short times, or take every processor there is: nothing runs beside them. */
+/** These measure time or use every CPU, so nothing runs beside them. */
 const ALONE = [
   'packages/sandbox/test/differential.heavy.test.ts',
   'test/chaos/kill.heavy.test.ts',
   'test/desktop/desktop.heavy.test.ts',
-  'test/e2e/interference.heavy.test.ts',
-  'test/e2e/standby.heavy.test.ts',
 ]
 
-/** They test optional programs of others and take minutes, which CI does not have. `npm run test:heavy` runs them. */
-const NOT_IN_CI = ['test/e2e/proofs.heavy.test.ts', 'test/e2e/snakemake.heavy.test.ts']
+/** The longest proofs, which CI leaves to `npm run test:long`. Shorter tests in CI cover the same requirements. */
+const LONG = [
+  'packages/store/test/hostile-disk.heavy.test.ts',
+  'test/e2e/{interpreters,proofs,sleep,snakemake}.heavy.test.ts',
+  'test/internet/own-traffic.heavy.test.ts',
+]
+const LONG_ALONE = ['test/e2e/{interference,standby}.heavy.test.ts']
 
-/**
- * Of those that run side by side the ones that take longest, in the order in which they begin: always one that waits, as closed laptops
- * do, beside two that compute. All others follow.
- */
+/** The longest parallel files start first, ordered so that one that mostly waits runs beside two that compute. */
 const FIRST = [
   'test/internet/internet',
   'test/e2e/faults',
   'test/specs/specs',
-  'test/e2e/proofs',
-  'test/e2e/sleep',
   'test/escape/escape',
   'test/cgroup/cgroup',
-  'test/e2e/update',
-  'test/internet/own-traffic',
-  'test/e2e/installed',
-  'test/e2e/killed-writers',
-  'packages/store/test/hostile-disk',
   'test/e2e/run-languages',
+  'test/e2e/interrupted',
+  'test/e2e/installed',
+  'test/e2e/update',
+  'test/native/acceptance',
+  'test/e2e/killed-writers',
 ]
 
-/** Whatever a machine remembers of earlier runs: in CI there are none. */
+/** Vitest's own order relies on cached durations, which CI does not have. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const place = ({ moduleId }: TestSpecification): number => {
+    const rank = ({ moduleId }: TestSpecification): number => {
       const at = FIRST.findIndex((name) => moduleId.endsWith(`/${name}.heavy.test.ts`))
       return at < 0 ? FIRST.length : at
     }
-    return files.toSorted((a, b) => place(a) - place(b))
+    return files.toSorted((a, b) => rank(a) - rank(b))
   }
 }
 
 const common = {
-  // Agents work here whoever sits at the machine.
+  // Agents ignore the user's activity.
   env: { ASKEE_UNATTENDED: '1' },
   pool: 'forks',
-  // What is waited for comes late on a busy machine.
+  // The default of one second is too short on a busy machine.
   expect: { poll: { timeout: 60_000 } },
   testTimeout: 1_200_000,
   hookTimeout: 120_000,
 } as const
+
+function project(name: string, mode: 'parallel' | 'alone', include: string[], others: string[] = []) {
+  const [groupOrder, maxWorkers] = mode === 'parallel' ? [0, 3] : [1, 1]
+  const exclude = [...others, '**/node_modules/**']
+  return { test: { ...common, name, include, exclude, maxWorkers, sequence: { groupOrder } } }
+}
+
+const HEAVY = ['{packages,apps}/*/test/**/*.heavy.test.ts', 'test/**/*.heavy.test.ts']
 
 /** Proofs that take minutes: full-size answers, long differential runs. */
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     projects: [
-      {
-        test: {
-          ...common,
-          name: 'side by side',
-          include: ['{packages,apps}/*/test/**/*.heavy.test.ts', 'test/**/*.heavy.test.ts'],
-          exclude: [...ALONE, ...(process.env.CI === 'true' ? NOT_IN_CI : []), '**/node_modules/**'],
-          maxWorkers: 3,
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        test: {
-          ...common,
-          name: 'alone',
-          include: ALONE,
-          fileParallelism: false,
-          sequence: { groupOrder: 1 },
-        },
-      },
+      project('heavy', 'parallel', HEAVY, [...ALONE, ...LONG, ...LONG_ALONE]),
+      project('heavy-alone', 'alone', ALONE),
+      project('long', 'parallel', LONG),
+      project('long-alone', 'alone', LONG_ALONE),
     ],
   },
 })

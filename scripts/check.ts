@@ -1,8 +1,8 @@
 /**
- * Everything that must hold: build, form, types, unused code, tests; with `--heavy`, and in CI (`CI=true`), also the proofs that take
- * minutes (`vitest.heavy.config.ts`). The last lines name what failed, and count the tests of both.
+ * `npm test`: build, lint, types, unused code and the quick tests. `--heavy` and CI (`CI=true`) add the slow and the heavy tests.
+ * The last lines name the failures and count the tests.
  */
-import { spawn } from 'node:child_process'
+import { type StdioOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,11 +10,12 @@ import { join } from 'node:path'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-check-'))
 const reports: string[] = []
+const isHeavy = process.argv.includes('--heavy') || process.env.CI === 'true'
 
 type Step = readonly [name: string, command: string, ...args: string[]]
 
 const BUILD: Step = ['build', 'node', 'scripts/build.ts', '--all', '--quiet']
-/** They read only sources. */
+/** These read only sources, so they run during the build. */
 const CHECKS: readonly Step[] = [
   ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
   ['types', 'tsc', '--noEmit', '-p', 'tsconfig.json'],
@@ -23,7 +24,7 @@ const CHECKS: readonly Step[] = [
   ['requirements page', 'node', 'scripts/requirements.ts'],
 ]
 const TESTS: Step = ['tests', ...vitest()]
-/** They stand in for a runner that was taken over; where they cannot be built, what needs them is skipped. */
+/** Programs that simulate a compromised runner. If they cannot be built, their tests are skipped. */
 const TEST_PROGRAMS: Step = [
   'test programs',
   'node',
@@ -34,11 +35,10 @@ const TEST_PROGRAMS: Step = [
 ]
 const OTHER_LINTERS: Step = ['ruff, mypy and clippy', 'node', 'scripts/lint-python-rust.ts']
 const SYSTEM_PACKAGES: Step = ['system packages', 'node', 'scripts/system-packages.ts']
-const HEAVY: Step = ['heavy tests', ...vitest('--config', 'vitest.heavy.config.ts')]
-const isHeavy = process.argv.includes('--heavy') || process.env.CI === 'true'
+const HEAVY: Step = ['heavy tests', ...vitest('--config', 'vitest.heavy.config.ts', '--project=heavy*')]
 if (isHeavy) process.env.ASKEE_CASES ??= 'thorough'
-// What CI has time for. `npm run test:heavy` and `--heavy` compare 10,000 modules, kill 500 times, repeat each attempt to escape up to
-// 2,000 times, and have both model checkers.
+else process.env.ASKEE_SLOW_TESTS ??= 'skip'
+// Smaller counts for CI. Elsewhere: 10,000 modules, 500 kills, up to 2,000 repetitions of an escape attempt, and both model checkers.
 if (process.env.CI === 'true') {
   process.env.ASKEE_DIFFERENTIAL_COUNT ??= '2500'
   process.env.ASKEE_KILLS ??= '100'
@@ -48,7 +48,6 @@ if (process.env.CI === 'true') {
 
 let failed = ''
 if (process.env.CI === 'true') await run([SYSTEM_PACKAGES])
-// Side by side: the first build leaves a processor unused at times, and a mistake of form shows before it ends.
 await Promise.all([
   run(isHeavy ? [BUILD, TEST_PROGRAMS] : [BUILD]),
   run(process.env.CI === 'true' ? [...CHECKS, OTHER_LINTERS] : CHECKS),
@@ -64,7 +63,7 @@ const tests = {
 }
 rmSync(directory, { recursive: true })
 if (failed !== '') process.stdout.write(`\n${failed} failed\n`)
-// Once more in short: of a long log people, and some runners of CI, see only the end.
+// Repeat the failures, because readers and some CI systems see only the end of a long log.
 for (const { fullName, failureMessages } of results.filter(({ status }) => status === 'failed').slice(0, 5)) {
   const [why = ''] = failureMessages ?? []
   process.stdout.write(`- ${fullName}: ${why.replace(/\s+/g, ' ').slice(0, 200)}\n`)
@@ -72,16 +71,18 @@ for (const { fullName, failureMessages } of results.filter(({ status }) => statu
 process.stdout.write(`\nTests: ${tests.passed} passed, ${tests.failed} failed, ${tests.skipped} skipped\n`)
 process.exit(failed === '' && tests.passed > 0 ? 0 : 1)
 
-/** One after the other. None begins after any step has failed. */
+/** Runs the steps in order, until any step fails. */
 async function run(steps: readonly Step[]): Promise<void> {
   for (const [name, command, ...args] of steps) {
     if (failed !== '') return
     const begun = performance.now()
     process.stdout.write(`── ${name}\n`)
-    const child = spawn(command, args, {
-      stdio: ['ignore', 'inherit', 'inherit'],
-      shell: process.platform === 'win32',
-    })
+    const stdio: StdioOptions = ['ignore', 'inherit', 'inherit']
+    // Windows needs a shell for npm's commands, and the shell does not quote arguments.
+    const child =
+      process.platform === 'win32'
+        ? spawn([command, ...args.map((arg) => `"${arg}"`)].join(' '), { stdio, shell: true })
+        : spawn(command, args, { stdio })
     const [status] = await once(child, 'close')
     const seconds = ((performance.now() - begun) / 1000).toFixed(1)
     process.stdout.write(`   ${name}: ${status === 0 ? 'ok' : 'FAILED'} in ${seconds} s\n`)
@@ -92,7 +93,16 @@ async function run(steps: readonly Step[]): Promise<void> {
 function vitest(...args: readonly string[]): [command: string, ...args: string[]] {
   const report = join(directory, `tests-${reports.length}.json`)
   reports.push(report)
-  return ['vitest', 'run', ...args, '--reporter=default', '--reporter=json', `--outputFile.json=${report}`]
+  // The quick run prints only failures. A long run also shows its progress.
+  const reporter = isHeavy ? 'default' : 'minimal'
+  return [
+    'vitest',
+    'run',
+    ...args,
+    `--reporter=${reporter}`,
+    '--reporter=json',
+    `--outputFile.json=${report}`,
+  ]
 }
 
 interface Result {
@@ -101,7 +111,7 @@ interface Result {
   readonly failureMessages?: readonly string[]
 }
 
-/** None when the tests did not come to their end. */
+/** Empty if the test run crashed. */
 function resultsIn(path: string): readonly Result[] {
   try {
     const report: { testResults: { assertionResults: Result[] }[] } = JSON.parse(readFileSync(path, 'utf8'))

@@ -1,36 +1,35 @@
 /**
- * Puts the temporary folders of tests into memory where Linux offers it: databases wait for the disk at every commit, and no test
- * cuts the power. Whoever sets TMPDIR decides where they are.
+ * Puts temporary folders on a RAM disk on Linux, unless TMPDIR is set. Databases sync at every commit, and no test cuts the power.
  */
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs'
 
 const MEMORY = '/dev/shm'
 const PREFIX = 'askee-tests-'
 /** More than all tests together write. Containers often have 64 MiB. */
-const LEAST_BYTES = 4 * 2 ** 30
+const MIN_BYTES = 4 * 2 ** 30
 
 export function setup(): (() => void) | undefined {
-  if (process.env.TMPDIR !== undefined || !isFit()) return undefined
+  if (process.env.TMPDIR !== undefined || !isUsable()) return undefined
   removeAbandoned()
   const folder = mkdtempSync(`${MEMORY}/${PREFIX}${process.pid}-`)
-  // Some tests look at it as another user.
+  // Some tests read it as another user.
   chmodSync(folder, 0o755)
   process.env.TMPDIR = folder
   return () => rmSync(folder, { recursive: true, force: true })
 }
 
-/** Has room, and programs that tests compile may run there. */
-function isFit(): boolean {
+/** Whether the RAM disk is large enough and allows executables. */
+function isUsable(): boolean {
   try {
     const { bavail, bsize } = statfsSync(MEMORY)
     const mount = readFileSync('/proc/mounts', 'utf8').match(/^\S+ \/dev\/shm tmpfs (\S+)/m)?.[1]
-    return bavail * bsize >= LEAST_BYTES && mount !== undefined && !mount.split(',').includes('noexec')
+    return bavail * bsize >= MIN_BYTES && mount !== undefined && !mount.split(',').includes('noexec')
   } catch {
     return false
   }
 }
 
-/** Tests that were killed left theirs, and would keep the memory. */
+/** Frees the memory that killed test runs left behind. */
 function removeAbandoned(): void {
   for (const name of readdirSync(MEMORY).filter((each) => each.startsWith(PREFIX))) {
     if (existsSync(`/proc/${Number.parseInt(name.slice(PREFIX.length), 10)}`)) continue

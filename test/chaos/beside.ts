@@ -1,19 +1,19 @@
-/** kill -9 while every processor has something better to do: how long a dead warden's or agent's work still takes to be gone. */
+/** Measures how long the work of a killed warden or agent takes to end while every CPU is busy. */
 import { spawn } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { quantile } from '../escape/processes.ts'
 import { closeKillSite, killRound, type Victim } from './kill.ts'
 
-export interface Beside {
+export interface KillsUnderLoad {
   readonly victim: Victim
-  /** Milliseconds from each kill until nothing ran any more, and its memory was free; infinite when something still did. */
+  /** Milliseconds from each kill until all processes ended and freed their memory; infinite if one survived. */
   readonly spans: readonly number[]
   readonly left: readonly string[]
 }
 
-/** Kills `rounds` times beside one busy program a processor, each in a session of its own as the person's are. */
-export async function killBeside(victim: Victim, rounds: number): Promise<Beside> {
+/** Kills `rounds` times beside one busy program for each CPU. Like the user's programs, each has its own session. */
+export async function killUnderLoad(victim: Victim, rounds: number): Promise<KillsUnderLoad> {
   const spin = ['-e', 'for (;;);']
   const options = { stdio: 'ignore', detached: true } as const
   const busy = Array.from({ length: availableParallelism() }, () => spawn(process.execPath, spin, options))
@@ -25,9 +25,9 @@ export async function killBeside(victim: Victim, rounds: number): Promise<Beside
   const left: string[] = []
   try {
     for (let round = 0; round < rounds; round++) {
-      const aftermath = await killRound({ victim, phase: 'run', delay: Math.random() * 30 })
-      spans.push(aftermath.gone ?? Number.POSITIVE_INFINITY)
-      left.push(...aftermath.left)
+      const outcome = await killRound({ victim, phase: 'run', delay: Math.random() * 30 })
+      spans.push(outcome.gone ?? Number.POSITIVE_INFINITY)
+      left.push(...outcome.left)
     }
   } finally {
     end()
@@ -37,7 +37,7 @@ export async function killBeside(victim: Victim, rounds: number): Promise<Beside
   return { victim, spans, left }
 }
 
-export function describeBeside({ victim, spans, left }: Beside): string {
+export function formatKillsUnderLoad({ victim, spans, left }: KillsUnderLoad): string {
   const at = (share: number) => quantile(spans, share).toFixed(1)
   const remaining = left.length === 0 ? 'nothing left' : `left: ${left.join(', ')}`
   return `${victim} killed ${spans.length} times beside busy programs: gone after ${at(0.5)} ms (median), ${at(0.9)} (p90), ${at(1)} (worst); ${remaining}`
@@ -46,6 +46,6 @@ export function describeBeside({ victim, spans, left }: Beside): string {
 if (import.meta.main) {
   const { values } = parseArgs({ options: { rounds: { type: 'string', default: '20' } } })
   for (const victim of ['warden', 'agent'] as const) {
-    console.log(describeBeside(await killBeside(victim, Number(values.rounds))))
+    console.log(formatKillsUnderLoad(await killUnderLoad(victim, Number(values.rounds))))
   }
 }

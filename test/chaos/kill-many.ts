@@ -1,37 +1,37 @@
 import { areOrphansReaped, quantile } from '../escape/processes.ts'
-import { type Aftermath, closeKillSite, type KillRound, killRound } from './kill.ts'
+import { closeKillSite, type KillRound, killRound } from './kill.ts'
 import { PHASES } from './phases.ts'
 
-export interface Killings {
+export interface KillStatistics {
   readonly rounds: number
-  /** What was left, and after what. */
+  /** Leftover processes and files, each with its round. */
   readonly left: readonly string[]
-  /** Milliseconds until nothing ran any more. */
+  /** Milliseconds until all processes had ended. */
   readonly spans: readonly number[]
 }
 
 /**
- * Kills agents and wardens at random moments. Every fourth round it is the agent, which takes longer to start: twenty rounds have each
- * of both in every phase.
+ * Kills agents and wardens at random moments. Only every fourth victim is an agent, which takes longer to start. Twenty rounds
+ * cover both victims in every phase.
  */
-export async function killMany(rounds: number): Promise<Killings> {
+export async function killMany(rounds: number): Promise<KillStatistics> {
   const left: string[] = []
   const spans: number[] = []
   for (let round = 0; round < rounds; round++) {
     const victim = round % 4 === 3 ? 'agent' : 'warden'
     const phase = PHASES[round % PHASES.length]!
     const plan: KillRound = { victim, phase, delay: Math.random() * (phase === 'start' ? 15 : 30) }
-    const { gone, left: remains }: Aftermath = await killRound(plan)
-    const told = `round ${round}, ${victim} in ${phase} after ${plan.delay.toFixed(1)} ms`
-    if (gone === null) left.push(`${told}: still running`)
+    const { gone, left: remains } = await killRound(plan)
+    const label = `round ${round}, ${victim} in ${phase} after ${plan.delay.toFixed(1)} ms`
+    if (gone === null) left.push(`${label}: still running`)
     else spans.push(gone)
-    left.push(...remains.map((text) => `${told}: ${text}`))
+    left.push(...remains.map((text) => `${label}: ${text}`))
   }
   await closeKillSite()
   return { rounds, left, spans }
 }
 
-export async function describeKillings({ rounds, spans }: Killings): Promise<string> {
+export async function formatKills({ rounds, spans }: KillStatistics): Promise<string> {
   const at = (share: number) => quantile(spans, share).toFixed(1)
   const orphans = (await areOrphansReaped())
     ? ''

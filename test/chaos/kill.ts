@@ -1,4 +1,4 @@
-/** kill -9 at a moment of choice, and what is left afterwards. */
+/** Sends SIGKILL in a chosen phase, and reports what is left. */
 import { spawn } from 'node:child_process'
 import {
   chmodSync,
@@ -19,7 +19,7 @@ import { compileBomb } from '../escape/attempts/limits.ts'
 import { taskStream } from '../escape/native-task.ts'
 import { areOrphansReaped, exists, isAlive, parentOf, sleep } from '../escape/processes.ts'
 import { PROGRAMS, Warden } from '../escape/warden.ts'
-import { PHASES, type Phase, play } from './phases.ts'
+import { enterPhase, PHASES, type Phase } from './phases.ts'
 
 export type Victim = 'warden' | 'agent'
 
@@ -30,20 +30,20 @@ export interface KillRound {
   readonly delay: number
 }
 
-export interface Aftermath {
-  /** Milliseconds from the kill until nothing of it ran; null when something still does. */
+export interface KillOutcome {
+  /** Milliseconds from the kill until all processes had ended; null if one survived. */
   readonly gone: number | null
-  /** What is left after that, processes (zombies too) and files. */
+  /** Leftover files and processes, including zombies. */
   readonly left: readonly string[]
 }
 
 const AGENT = fileURLToPath(new URL('agent.ts', import.meta.url))
 const ORPHAN = ' (zombie, of init)'
-const PATIENCE = 5_000
-/** Init, or whoever took the orphans over, gets this long to collect the dead. */
-const COLLECTING = 1_000
+const TIMEOUT = 5_000
+/** How long init or a subreaper may take to reap the orphans. */
+const REAP_TIMEOUT = 1_000
 
-/** Copies of the programs under names of their own, by which whatever is left of them is found. */
+/** Copies of the programs under unique names, by which leftover processes are found. */
 class Site {
   readonly directory = mkdtempSync(join(tmpdir(), 'askee-chaos-'))
   readonly #tag = this.directory.slice(-6)
@@ -73,7 +73,7 @@ class Site {
     return this
   }
 
-  /** Compiling goes without the cache: it shall take its time every time. */
+  /** The compile phase has no cache, so that every round compiles. */
   policy(phase: Phase): string {
     const cache = `\ncache-directory ${this.cache}\ncache-key ${'07'.repeat(32)}`
     return `runner ${this.runner}${phase === 'compile' ? '' : cache}`
@@ -103,8 +103,8 @@ class Site {
     }
   }
 
-  /** Files that no one will ever look for again. */
-  litter(): string[] {
+  /** Temporary files in the cache. */
+  strayFiles(): string[] {
     try {
       return readdirSync(this.cache).filter((name) => !name.endsWith('.compiled'))
     } catch {
@@ -127,20 +127,20 @@ export async function closeKillSite(): Promise<void> {
   if (open !== null) (await open).remove()
 }
 
-/** Starts agent or warden, waits for the phase, kills it, and looks what remains. */
-export async function killRound({ victim, phase, delay }: KillRound): Promise<Aftermath> {
+/** Starts agent or warden, waits for the phase, kills it, and checks what remains. */
+export async function killRound({ victim, phase, delay }: KillRound): Promise<KillOutcome> {
   const here = await killSite()
   const kill = victim === 'warden' ? await startWarden(here, phase) : await startAgent(here, phase)
   await sleep(delay)
   const start = performance.now()
   const ended = kill()
   while (here.processes().some(isAlive)) {
-    if (performance.now() - start > PATIENCE) return { gone: null, left: remains(here) }
+    if (performance.now() - start > TIMEOUT) return { gone: null, left: remains(here) }
     await sleep(0.5)
   }
   const gone = performance.now() - start
-  await Promise.race([ended, sleep(COLLECTING)])
-  const until = performance.now() + COLLECTING
+  await Promise.race([ended, sleep(REAP_TIMEOUT)])
+  const until = performance.now() + REAP_TIMEOUT
   const collected = await areOrphansReaped()
   while (collected && here.processes().some(exists) && performance.now() < until) await sleep(5)
   return { gone, left: remains(here).filter((text) => collected || !text.endsWith(ORPHAN)) }
@@ -148,17 +148,17 @@ export async function killRound({ victim, phase, delay }: KillRound): Promise<Af
 
 function remains(here: Site): string[] {
   const processes = here.processes().map((pid) => {
-    // A dead child of something of ours that lives was forgotten; one without is for init to collect.
+    // A zombie whose parent is ours was leaked. Any other is init's to reap.
     const isOrphan = !here.processes().includes(parentOf(pid) ?? 0) && parentOf(pid) !== process.pid
     return `process ${pid}${isAlive(pid) ? '' : isOrphan ? ORPHAN : ' (zombie)'}`
   })
   for (const pid of here.processes()) if (isAlive(pid)) process.kill(pid, 'SIGKILL')
-  return [...processes, ...here.litter().map((name) => `file ${name}`)]
+  return [...processes, ...here.strayFiles().map((name) => `file ${name}`)]
 }
 
 async function startWarden(here: Site, phase: Phase): Promise<() => Promise<unknown>> {
   const warden = new Warden(here.policy(phase), [], here.warden)
-  const ready = play(warden, phase, readFileSync(here.stream(phase)))
+  const ready = enterPhase(warden, phase, readFileSync(here.stream(phase)))
   await Promise.race([ready, warden.ended])
   return () => warden.close()
 }

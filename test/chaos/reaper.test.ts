@@ -8,21 +8,21 @@ import { missingPrograms, OUTER, Warden } from '../escape/warden.ts'
 const missing = missingPrograms()
 if (missing !== null) console.warn(`the reaper: not run here: ${missing}`)
 
-const PATIENCE = 20_000
+const TIMEOUT = 20_000
 let folder = ''
 let warden: Warden
 
-/** The process below the warden by that name, which it gives itself a moment after the warden's report. */
-function below(name: string): Promise<number> {
+/** Waits for a descendant of the warden to take this name, which happens shortly after the warden's report. */
+function descendantNamed(name: string): Promise<number> {
   const isNamed = (pid: number) => readFileSync(`/proc/${pid}/comm`, 'utf8').trim() === name
   return vi.waitFor(() => {
     const found = descendants(warden.pid).find(isNamed)
     if (found === undefined) throw new Error(`expected a process named ${name}`)
     return found
-  }, PATIENCE)
+  }, TIMEOUT)
 }
 
-describe.skipIf(missing !== null)('the process that outlives a killed warden', () => {
+describe.skipIf(missing !== null)('the reaper of a killed warden', () => {
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'askee-reaper-'))
     warden = new Warden(`cache-directory ${folder}\ncache-key ${'07'.repeat(32)}`)
@@ -33,26 +33,26 @@ describe.skipIf(missing !== null)('the process that outlives a killed warden', (
     rmSync(folder, { recursive: true, force: true })
   })
 
-  it('SBX-5 removes what the warden was writing, and nothing of others, and ends', async () => {
-    const reaper = await below('askee-reaper')
+  it('SBX-5 removes only that warden’s temporary files, and exits', async () => {
+    const reaper = await descendantNamed('askee-reaper')
     for (const pid of [warden.pid, process.pid]) writeFileSync(join(folder, `a.${pid}.draft`), '')
     await warden.close()
-    expect(await goneAfter([reaper], PATIENCE)).not.toBeNull()
+    expect(await goneAfter([reaper], TIMEOUT)).not.toBeNull()
     expect(readdirSync(folder)).toEqual([`a.${process.pid}.draft`])
   })
 
-  it('SBX-5 ends the work itself where the parent death signal alone would let it wait', async () => {
-    const reaper = await below('askee-reaper')
-    const runner = await below('askee-runner')
+  it('SBX-5 runs at normal priority, and ends a runner that has idle priority', async () => {
+    const reaper = await descendantNamed('askee-reaper')
+    const runner = await descendantNamed('askee-runner')
     const policyOf = (pid: number) => Number(readFileSync(`/proc/${pid}/stat`, 'latin1').split(' ')[40])
     const [IDLE, OTHER] = [5, 0]
     expect([policyOf(runner), policyOf(reaper)]).toEqual([IDLE, OTHER])
     await warden.close()
-    expect(await goneAfter([runner, reaper], PATIENCE)).not.toBeNull()
+    expect(await goneAfter([runner, reaper], TIMEOUT)).not.toBeNull()
   })
 
-  it('SBX-5 is not ended by what ends the agent, and leaves with a warden that ends well', async () => {
-    const reaper = await below('askee-reaper')
+  it('SBX-5 ignores termination signals, and exits with a warden that ends normally', async () => {
+    const reaper = await descendantNamed('askee-reaper')
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.kill(reaper, signal)
     await sleep(50)
     expect(isAlive(reaper)).toBe(true)

@@ -47,8 +47,7 @@ export function openUpdateService(base: AgentContext): UpdateService {
   const run = (more: readonly string[], done: (answer: unknown) => void): void => {
     const [program = '', ...first] = init.updater ?? []
     const args = [...first, '--json', '--data', init.dataDirectory, '--control', paths.socket, ...more]
-    // Detached, so that it survives the agent's restart.
-    execFile(program, args, { maxBuffer: MAX_ANSWER_BYTES, detached: true } as object, (ended, stdout) => {
+    execFile(program, args, { maxBuffer: MAX_ANSWER_BYTES, windowsHide: true }, (ended, stdout) => {
       let answer: unknown
       try {
         answer = JSON.parse(String(stdout))

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { projectFiles } from '../../scripts/test-names.ts'
 
-/** The house of docs/internals/architecture.md: a package imports only from floors below its own. */
-const FLOORS: Readonly<Record<string, number>> = {
+/** The layers of docs/internals/architecture.md. */
+const LAYERS: Readonly<Record<string, number>> = {
   core: 0,
   keys: 1,
   wasm: 1,
@@ -39,10 +39,10 @@ const FLOORS: Readonly<Record<string, number>> = {
   dashboard: 12,
   desktop: 13,
 }
-/** Programs may be built from each other: the command line starts the agent. */
+/** The command line may import the agent, which it starts. */
 const APPS = new Set(['agent', 'cli'])
 
-// Single quotes, as the formatter writes them: text modules inside tests say import "askee" too.
+// Only single quotes, because WebAssembly text contains import "askee" too.
 const IMPORT = /(?:from|import)\s*\(?\s*'(@askee\/[\w-]+|askee)(\/[\w/.-]+)?'/g
 
 const sources = projectFiles().filter((file) => /^(packages|apps)\/[\w-]+\/src\/.*\.tsx?$/.test(file))
@@ -51,25 +51,25 @@ function packageOf(file: string): string {
   return file.split('/')[1] as string
 }
 
-describe('the house', () => {
-  it('has a floor for every package', () => {
-    expect([...new Set(sources.map(packageOf))].filter((name) => !(name in FLOORS))).toEqual([])
+describe('the layers', () => {
+  it('include every package', () => {
+    expect([...new Set(sources.map(packageOf))].filter((name) => !(name in LAYERS))).toEqual([])
   })
 
-  it('imports only from floors below', () => {
+  it('allow imports only from lower layers', () => {
     const upward: string[] = []
     for (const file of sources) {
       const own = packageOf(file)
       for (const [, name] of readFileSync(file, 'utf8').matchAll(IMPORT)) {
         const other = (name as string).replace('@askee/', '').replace(/^askee$/, 'cli')
         if (other === own || (APPS.has(own) && APPS.has(other))) continue
-        if (!((FLOORS[other] ?? 99) < (FLOORS[own] ?? -1))) upward.push(`${file} imports ${name}`)
+        if (!((LAYERS[other] ?? 99) < (LAYERS[own] ?? -1))) upward.push(`${file} imports ${name}`)
       }
     }
     expect(upward).toEqual([])
   })
 
-  it('declares what it imports', () => {
+  it('require every imported package to be declared', () => {
     const missing = new Set<string>()
     for (const file of sources) {
       const folder = file.split('/').slice(0, 2).join('/')
@@ -82,14 +82,14 @@ describe('the house', () => {
     expect([...missing]).toEqual([])
   })
 
-  it('reaches into no package but through its exports', () => {
+  it('allow imports only through package exports', () => {
     const deep = sources.filter((file) =>
       /from\s+['"](\.\.\/)+(packages|apps)\//.test(readFileSync(file, 'utf8')),
     )
     expect(deep).toEqual([])
   })
 
-  it('CLI-1 loads only light packages before it knows the command: each call pays for them', () => {
+  it('CLI-1 the command line loads only light packages before it knows the command', () => {
     const light = /^@askee\/(core|client|agent\/version|consent\/terms|governor\/rules|simulator\/faults)$/
     const found = new Set(['apps/cli/src/main.ts'])
     const heavy: string[] = []

@@ -18,14 +18,14 @@ const packageSources = code.filter(
   (file) => /^packages\/[\w-]+\/src\//.test(file) && !/\/src\/testing\//.test(file),
 )
 
-/** The code of a file without its comments: a word in a comment calls nothing. */
+/** A file's code without its comments. */
 function withoutComments(file: string): string {
   return readFileSync(file, 'utf8')
     .replace(/\/\*[\s\S]*?\*\//g, '')
     .replace(/^\s*\/\/.*$/gm, '')
 }
 
-describe('the form of the code', () => {
+describe('the codebase', () => {
   it('takes time, entropy and timers through ports outside the adapters of core', () => {
     const forbidden =
       /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bMath\.random\b|\brandomBytes\b|\brandomInt\b|\brandomFill\w*\b|\bhrtime\b|\brandomUUID\b|\bgetRandomValues\b|\bset(?:Timeout|Interval|Immediate)\(|\bAbortSignal\.timeout\(|node:timers/
@@ -52,14 +52,14 @@ describe('the form of the code', () => {
     expect(namedTests().filter((test) => !(test.requirement in titles))).toEqual([])
   })
 
-  it('has a README in every package and a floor in the architecture page', () => {
+  it('has a README in every package and a row in the architecture page', () => {
     const folders = new Set(packageSources.map((file) => file.split('/').slice(0, 2).join('/')))
     expect([...folders].filter((folder) => !existsSync(`${folder}/README.md`))).toEqual([])
     const architecture = readFileSync('docs/internals/architecture.md', 'utf8')
     expect([...folders].filter((folder) => !architecture.includes(`\`${folder.split('/')[1]}\``))).toEqual([])
   })
 
-  it('lets every package with tests run them alone, as npm run test:changed does', () => {
+  it('has a test script in every package with tests, for npm run test:changed', () => {
     const folders = new Set(
       files.flatMap((file) => /^(packages|apps)\/[\w-]+(?=\/test\/.*\.test\.ts$)/.exec(file)?.[0] ?? []),
     )
@@ -71,12 +71,12 @@ describe('the form of the code', () => {
     )
   })
 
-  it('gives the version of the root package everywhere', () => {
+  it('has the same version everywhere', () => {
     const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
     expect(readFileSync('apps/agent/src/version.ts', 'utf8')).toContain(`'${version}'`)
     expect(readFileSync('packages/sandbox/src/native/shipped.ts', 'utf8')).toContain(`'${version}'`)
     expect(readFileSync('native-sandbox/Cargo.toml', 'utf8')).toContain(`version = "${version}"`)
-    // Without ./ npm looks for a repository dist/askee-… at GitHub.
+    // Without ./ npm treats dist/askee-… as a GitHub repository.
     expect(readFileSync('README.md', 'utf8')).toContain(`npm install -g ./dist/askee-${version}.tgz`)
     const others = files.filter((file) =>
       /^(packages|apps|installers\/npm)\/[\w-]+\/package\.json$/.test(file),
@@ -84,7 +84,7 @@ describe('the form of the code', () => {
     expect(others.filter((file) => JSON.parse(readFileSync(file, 'utf8')).version !== version)).toEqual([])
   })
 
-  it('pins every dependency to one version and carries no download address', () => {
+  it('pins every dependency to one version and locks no registry URL', () => {
     const manifests = files.filter((file) => /(^|\/)package\.json$/.test(file))
     const loose: string[] = []
     for (const file of manifests) {
