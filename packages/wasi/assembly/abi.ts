@@ -1,4 +1,4 @@
-/** What the adapter calls: the four functions of tasks (docs/determinism.md), and the program. */
+/** The adapter's imports: the task interface (docs/reference/determinism.md) and the program's entry point. */
 
 // @ts-expect-error: decorator
 @external('askee', 'input_size')
@@ -7,6 +7,10 @@ export declare function inputSize(): i32
 // @ts-expect-error: decorator
 @external('askee', 'input_read')
 export declare function inputRead(dst: u32, offset: u32, len: u32): i32
+
+// @ts-expect-error: decorator
+@external('askee', 'shared_read')
+export declare function sharedRead(dst: u32, offset: u64, len: u32): i32
 
 // @ts-expect-error: decorator
 @external('askee', 'output_write')

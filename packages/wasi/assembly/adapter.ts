@@ -1,43 +1,22 @@
 /**
- * WASI preview 1 out of the four functions of tasks. `linkLibrary` puts this under a program before the module is signed, so
- * every node runs it as it runs any task. Nothing in here may need memory of its own: no text, no arrays, no objects.
+ * Implements WASI preview 1 on the task interface. `linkLibrary` links this into a program before the module is signed, so
+ * nodes run it like any other task. It must have no static data: no strings, arrays or objects. The linker
+ * drops the start function, so a variable's initial value must be a literal.
  */
 import { inputRead, inputSize, programStart } from './abi'
-import { ERR, kindOfDescriptor, NODE_KIND, OUT, open, openTable, RIGHT_READ } from './descriptors'
-import { BADF, OK } from './errno'
-import { ROOT_DESCRIPTOR } from './files'
-import { base, openMemory, take } from './memory'
-import { addFromInput, FILE, FOLDER, root } from './nodes'
-import { openOutput, plain, writeEnd } from './output'
+import { initDescriptors } from './descriptors'
+import { addFixedEntry, displace, find, initDirectories, NODE, reveal, root, setName } from './directory'
+import { OK } from './errno'
+import { createRoot } from './image'
+import { allocateOrTrap, base, get, get64, initMemory, set, set64 } from './memory'
+import { createNode, DIRECTORY, IN_INPUT, typeOf } from './nodes'
+import { initOutput, plain, writeEnd } from './output'
+import { seedRandom } from './random'
+import { openStandardFiles } from './standard-files'
 
-export {
-  clock_res_get,
-  clock_time_get,
-  poll_oneoff,
-  sock_accept,
-  sock_recv,
-  sock_send,
-  sock_shutdown,
-} from './clock'
-export { fd_close, fd_renumber } from './descriptors'
-export {
-  fd_allocate,
-  fd_fdstat_get,
-  fd_fdstat_set_flags,
-  fd_fdstat_set_rights,
-  fd_filestat_get,
-  fd_filestat_set_size,
-  fd_pread,
-  fd_prestat_dir_name,
-  fd_prestat_get,
-  fd_pwrite,
-  fd_read,
-  fd_readdir,
-  fd_seek,
-  fd_tell,
-  fd_write,
-  path_open,
-} from './files'
+export { clock_res_get, clock_time_get, poll_oneoff } from './clock'
+export { fd_advise, fd_close, fd_datasync, fd_fdstat_get, fd_fdstat_set_flags, fd_fdstat_set_rights, fd_renumber, fd_sync, sock_accept, sock_recv, sock_send, sock_shutdown } from './descriptors'
+export { fd_allocate, fd_filestat_get, fd_filestat_set_size, fd_filestat_set_times, fd_pread, fd_prestat_dir_name, fd_prestat_get, fd_pwrite, fd_read, fd_readdir, fd_seek, fd_tell, fd_write } from './files'
 export {
   max_pages,
   memory_grow,
@@ -50,22 +29,24 @@ export {
   path_filestat_get,
   path_filestat_set_times,
   path_link,
+  path_open,
   path_readlink,
   path_remove_directory,
   path_rename,
   path_symlink,
   path_unlink_file,
 } from './paths'
+export { random_get } from './random'
 
-/** Not 0 once the program has ended itself. */
+/** Not 0 once the program has called `proc_exit`. */
 export let ended: i32 = 0
 let exitCode: i32 = 0
 
-/** Bytes of the input that seed the random numbers of a plain task. */
-const SEEDING: u32 = 4096
+/** How many bytes of a plain task's input seed its random numbers. */
+const SEED_SAMPLE_BYTES: u32 = 4096
 
-/** Head of a described input, numbers of four bytes; src/input.ts writes it. */
-const HEAD_LENGTH: u32 = 0
+/** Fields of the header of a described input, which src/input.ts writes. */
+const HEADER_LENGTH: u32 = 0
 const SEED: u32 = 4
 const ARGUMENTS: u32 = 12
 const ENVIRONMENT: u32 = 24
@@ -74,87 +55,77 @@ const ENTRIES: u32 = 44
 const FIRST_ENTRY: u32 = 48
 const ENTRY_BYTES: u32 = 24
 
-/** Where the head lies in the adapter's memory. */
-let head: u32 = 0
-let random: u64 = 0
+/** The header's copy in the adapter's memory. */
+let header: u32 = 0
 
-/** The input is standard input; standard output is the output. */
+/** The task's input is standard input, and its output is standard output. */
 export function run_plain(): void {
-  openMemory()
-  openTable()
-  openOutput(true)
-  head = takeOrEnd(FIRST_ENTRY + 8)
-  store<u32>(base + head + ARGUMENTS, 1)
-  store<u32>(base + head + ARGUMENTS + 4, FIRST_ENTRY)
-  store<u32>(base + head + ARGUMENTS + 8, 8)
-  // "program" and its final zero.
-  store<u64>(base + head + FIRST_ENTRY, 0x006d_6172_676f_7270)
-  store<u32>(base + head + STDIN + 4, inputSize())
-  const sample = takeOrEnd(SEEDING)
-  const sampled = inputRead(base + sample, 0, SEEDING)
-  random = inputSize()
-  for (let at = 0; at < sampled; at++) random = (random ^ load<u8>(base + sample + at)) * 0x100_0000_01b3
+  initMemory()
+  initOutput(true)
+  header = allocateOrTrap(FIRST_ENTRY + 8)
+  set(header, ARGUMENTS, 1)
+  set(header, ARGUMENTS + 4, FIRST_ENTRY)
+  set(header, ARGUMENTS + 8, 8)
+  // "program" and a final NUL.
+  set64(header, FIRST_ENTRY, 0x006d_6172_676f_7270)
+  set(header, STDIN + 4, inputSize())
+  const sample = allocateOrTrap(SEED_SAMPLE_BYTES)
+  const sampled = inputRead(base + sample, 0, SEED_SAMPLE_BYTES)
+  let seed: u64 = inputSize()
+  for (let at = 0; at < sampled; at++) seed = (seed ^ load<u8>(base + sample + at)) * 0x100_0000_01b3
+  seedRandom(seed)
   start()
 }
 
-/** The input describes arguments, environment, standard input and files. */
+/** The task's input describes arguments, environment, standard input and files. */
 export function run_described(): void {
-  openMemory()
-  openTable()
-  openOutput(false)
-  const length = takeOrEnd(8)
-  if (inputRead(base + length, 0, 4) != 4) unreachable()
-  const bytes = load<u32>(base + length)
+  initMemory()
+  initOutput(false)
+  header = allocateOrTrap(4)
+  if (inputRead(base + header, 0, 4) != 4) unreachable()
+  const bytes = headerField(HEADER_LENGTH)
   if (bytes < FIRST_ENTRY || bytes > <u32>inputSize()) unreachable()
-  head = takeOrEnd(bytes)
-  inputRead(base + head, 0, bytes)
-  random = load<u64>(base + head + SEED)
+  header = allocateOrTrap(bytes)
+  inputRead(base + header, 0, bytes)
+  seedRandom(get64(header, SEED))
   start()
-}
-
-function takeOrEnd(bytes: u32): u32 {
-  const place = take(bytes)
-  if (place == 0) unreachable()
-  return place
 }
 
 function start(): void {
-  const input = addFromInput(0, 0, 0, FOLDER, 0, 0)
-  open(ROOT_DESCRIPTOR, NODE_KIND, root, 0, ~(<u64>0))
-  addEntries(input)
-  const from = headField(STDIN)
-  const stdin = addFromInput(0, 0, 0, FILE, from, headField(STDIN + 4))
-  open(0, NODE_KIND, stdin, 0, RIGHT_READ | 4 | 32)
-  open(1, OUT, 0, 0, 0)
-  open(2, ERR, 0, 0, 0)
+  initDescriptors()
+  initDirectories(createRoot())
+  addInputFiles()
+  openStandardFiles(headerField(STDIN), headerField(STDIN + 4))
   programStart()
   if (plain && exitCode != 0) unreachable()
   writeEnd(exitCode)
 }
 
-/** Entries name their folder by its number; the root is 0. They stand in the order in which nodes are made. */
-function addEntries(first: u32): void {
-  const count = headField(ENTRIES)
-  const nodes = takeOrEnd(count * 4 + 4)
-  store<u32>(base + nodes, first)
+/**
+ * Adds the files of the input. Their directories merge with those of the image, and their names take precedence.
+ * An entry refers to its directory by its number, counted from 1; the root is 0.
+ */
+function addInputFiles(): void {
+  const count = headerField(ENTRIES)
+  const nodes = allocateOrTrap(count * 4 + 4)
+  set(nodes, 0, root)
   for (let index: u32 = 0; index < count; index++) {
     const at = FIRST_ENTRY + index * ENTRY_BYTES
-    const parent = load<u32>(base + nodes + headField(at) * 4)
-    const name = head + headField(at + 4)
-    const node = addFromInput(
-      parent,
-      name,
-      headField(at + 8),
-      headField(at + 12),
-      headField(at + 16),
-      headField(at + 20),
-    )
-    store<u32>(base + nodes + index * 4 + 4, node)
+    const parent = get(nodes, headerField(at) * 4)
+    const type = headerField(at + 12)
+    setName(base + header + headerField(at + 4), headerField(at + 8))
+    let entry = find(parent)
+    if (entry != 0 && type == DIRECTORY && typeOf(get(entry, NODE)) == DIRECTORY) reveal(entry)
+    else {
+      if (entry != 0) displace(entry)
+      entry = addFixedEntry(parent, createNode(type, IN_INPUT, headerField(at + 16), headerField(at + 20)), 0)
+    }
+    set(nodes, index * 4 + 4, get(entry, NODE))
   }
 }
 
-function headField(offset: u32): u32 {
-  return load<u32>(base + head + offset)
+function headerField(offset: u32): u32 {
+  return get(header, offset)
 }
 
 export function proc_exit(code: i32): void {
@@ -188,51 +159,19 @@ export function environ_get(pointers: u32, texts: u32): i32 {
 }
 
 function listSizes(which: u32, count: u32, bytes: u32): i32 {
-  store<u32>(count, headField(which))
-  store<u32>(bytes, headField(which + 8))
+  store<u32>(count, headerField(which))
+  store<u32>(bytes, headerField(which + 8))
   return OK
 }
 
-/** Texts lie one after the other, each with a final zero. */
+/** The strings are consecutive, each with a final NUL. */
 function list(which: u32, pointers: u32, texts: u32): i32 {
-  const count = headField(which)
-  memory.copy(texts, base + head + headField(which + 4), headField(which + 8))
+  const count = headerField(which)
+  memory.copy(texts, base + header + headerField(which + 4), headerField(which + 8))
   let at = texts
   for (let index: u32 = 0; index < count; index++) {
     store<u32>(pointers + index * 4, at)
     while (load<u8>(at++) != 0);
   }
   return OK
-}
-
-/** SplitMix64, https://prng.di.unimi.it/splitmix64.c */
-export function random_get(address: u32, length: u32): i32 {
-  let bits: u64 = 0
-  for (let index: u32 = 0; index < length; index++) {
-    if ((index & 7) == 0) {
-      random += 0x9e37_79b9_7f4a_7c15
-      bits = (random ^ (random >> 30)) * 0xbf58_476d_1ce4_e5b9
-      bits = (bits ^ (bits >> 27)) * 0x94d0_49bb_1331_11eb
-      bits ^= bits >> 31
-    }
-    store<u8>(address + index, <u8>bits)
-    bits >>= 8
-  }
-  return OK
-}
-
-export function fd_sync(fd: i32): i32 {
-  return kindOfDescriptor(fd) == 0 ? BADF : OK
-}
-
-export function fd_datasync(fd: i32): i32 {
-  return fd_sync(fd)
-}
-
-export function fd_advise(fd: i32, _offset: u64, _length: u64, _advice: i32): i32 {
-  return fd_sync(fd)
-}
-
-export function fd_filestat_set_times(fd: i32, _accessed: u64, _modified: u64, _flags: i32): i32 {
-  return fd_sync(fd)
 }

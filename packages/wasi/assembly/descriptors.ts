@@ -1,89 +1,156 @@
-import { BADF, MFILE, OK } from './errno'
-import { base, take } from './memory'
+/** The descriptor table and the open files that it points to. */
+import { BADF, MFILE, NOSPC, NOTCAPABLE, NOTSOCK, OK } from './errno'
+import { allocateBlock, allocateOrTrap, freeBlock, get, get64, set, set64 } from './memory'
+import { DIRECTORY, release, retain, STREAM, typeOf } from './nodes'
 
-/** Open files by their numbers, 32 bytes each: kind, node, position, flags. */
-const MOST: u32 = 256
-const BYTES: u32 = 32
-const NODE: u32 = 4
-const POSITION: u32 = 8
-const FLAGS: u32 = 16
-const RIGHTS: u32 = 24
+/** The usual limit on Linux. */
+const MAX_DESCRIPTORS: u32 = 1024
 
-export const CLOSED: u32 = 0
-export const NODE_KIND: u32 = 1
-/** Standard output and standard error. */
-export const OUT: u32 = 2
-export const ERR: u32 = 3
+/** Fields of an open file. */
+const NODE: u32 = 0
+export const OPEN_FLAGS: u32 = 4
+export const POSITION: u32 = 8
+const RIGHTS: u32 = 16
+const INHERITED_RIGHTS: u32 = 24
+const REFERENCES: u32 = 32
+const OPEN_FILE_BYTES: u32 = 40
 
-export const FLAG_APPEND: u32 = 1
-export const RIGHT_READ: u64 = 2
-export const RIGHT_WRITE: u64 = 64
-/** Of standard output and error: all but fd_seek and fd_tell, by which libraries know what is no terminal and no file. */
-const RIGHTS_OF_STREAM: u64 = ~(<u64>4 | <u64>32)
+/** The rights that are enforced. The others are only reported. */
+export const RIGHT_READ: u64 = 1 << 1
+export const RIGHT_WRITE: u64 = 1 << 6
+export const RIGHT_TRUNCATE: u64 = 1 << 19
+
+export const ALL_RIGHTS: u64 = (1 << 30) - 1
+/** Libraries recognize a stream by the lack of these. */
+const RIGHTS_TO_SEEK: u64 = (1 << 2) | (1 << 5)
+/** Allocate and set the size. */
+const RIGHTS_TO_RESIZE: u64 = (1 << 8) | (1 << 22)
+const DIRECTORY_RIGHTS: u64 = ALL_RIGHTS & ~(RIGHT_READ | RIGHT_WRITE | RIGHTS_TO_SEEK | RIGHTS_TO_RESIZE)
 
 let table: u32 = 0
 
-export function openTable(): void {
-  table = take(MOST * BYTES)
-  if (table == 0) unreachable()
+export function initDescriptors(): void {
+  table = allocateOrTrap(MAX_DESCRIPTORS * 4)
 }
 
-function entry(fd: i32): u32 {
-  return base + table + <u32>fd * BYTES
+/** The open file of a descriptor, or 0. */
+export function fileOf(fd: i32): u32 {
+  return <u32>fd < MAX_DESCRIPTORS ? get(table, fd * 4) : 0
 }
 
-export function kindOfDescriptor(fd: i32): u32 {
-  return <u32>fd < MOST ? load<u32>(entry(fd)) : CLOSED
-}
-
+/** The node of a descriptor, or 0. */
 export function nodeOf(fd: i32): u32 {
-  return kindOfDescriptor(fd) == NODE_KIND ? load<u32>(entry(fd) + NODE) : 0
+  return fileOf(fd) == 0 ? 0 : get(fileOf(fd), NODE)
 }
 
-export function positionOf(fd: i32): u64 {
-  return load<u64>(entry(fd) + POSITION)
+export function hasRight(fd: i32, right: u64): bool {
+  return fileOf(fd) != 0 && (get64(fileOf(fd), RIGHTS) & right) != 0
 }
 
-export function setPosition(fd: i32, position: u64): void {
-  store<u64>(entry(fd) + POSITION, position)
-}
-
-export function flagsOf(fd: i32): u32 {
-  return load<u32>(entry(fd) + FLAGS)
-}
-
-export function setFlags(fd: i32, flags: u32): void {
-  store<u32>(entry(fd) + FLAGS, flags)
-}
-
-export function rightsOf(fd: i32): u64 {
-  return load<u64>(entry(fd) + RIGHTS)
-}
-
-export function open(fd: i32, kind: u32, node: u32, flags: u32, rights: u64): void {
-  store<u32>(entry(fd), kind)
-  store<u32>(entry(fd) + NODE, node)
-  setPosition(fd, 0)
-  setFlags(fd, flags)
-  store<u64>(entry(fd) + RIGHTS, kind == NODE_KIND ? rights : RIGHTS_OF_STREAM)
-}
-
-/** Lowest free number, as on other systems; −1 when all are taken. */
+/** The lowest free descriptor, or -1. */
 export function freeDescriptor(): i32 {
-  for (let fd = 0; fd < <i32>MOST; fd++) if (kindOfDescriptor(fd) == CLOSED) return fd
+  for (let fd = 0; fd < <i32>MAX_DESCRIPTORS; fd++) if (fileOf(fd) == 0) return fd
   return -1
 }
 
+/** Opens a node as the free descriptor `fd`. */
+export function open(fd: i32, node: u32, flags: u32, rights: u64): i32 {
+  const file = node == 0 ? 0 : allocateBlock(OPEN_FILE_BYTES)
+  if (file == 0) return NOSPC
+  const type = typeOf(node)
+  retain(node)
+  set(file, NODE, node)
+  set(file, OPEN_FLAGS, flags)
+  set64(file, POSITION, 0)
+  set64(file, RIGHTS, type == DIRECTORY ? DIRECTORY_RIGHTS : type == STREAM ? rights & ~RIGHTS_TO_SEEK : rights)
+  set64(file, INHERITED_RIGHTS, ALL_RIGHTS)
+  set(file, REFERENCES, 1)
+  set(table, fd * 4, file)
+  return OK
+}
+
+/** POSIX `dup`. Stores the new descriptor at `result`. */
+export function duplicate(fd: i32, result: u32): i32 {
+  const file = fileOf(fd)
+  if (file == 0) return BADF
+  const copy = freeDescriptor()
+  if (copy < 0) return MFILE
+  set(file, REFERENCES, get(file, REFERENCES) + 1)
+  set(table, copy * 4, file)
+  store<i32>(result, copy)
+  return OK
+}
+
 export function fd_close(fd: i32): i32 {
-  if (kindOfDescriptor(fd) == CLOSED) return BADF
-  store<u32>(entry(fd), CLOSED)
+  const file = fileOf(fd)
+  if (file == 0) return BADF
+  set(table, fd * 4, 0)
+  set(file, REFERENCES, get(file, REFERENCES) - 1)
+  if (get(file, REFERENCES) == 0) {
+    release(get(file, NODE))
+    freeBlock(file, OPEN_FILE_BYTES)
+  }
   return OK
 }
 
 export function fd_renumber(from: i32, to: i32): i32 {
-  if (kindOfDescriptor(from) == CLOSED || <u32>to >= MOST)
-    return kindOfDescriptor(from) == CLOSED ? BADF : MFILE
+  if (fileOf(from) == 0 || fileOf(to) == 0) return BADF
   if (from == to) return OK
-  memory.copy(entry(to), entry(from), BYTES)
-  return fd_close(from)
+  fd_close(to)
+  set(table, to * 4, fileOf(from))
+  set(table, from * 4, 0)
+  return OK
+}
+
+export function fd_fdstat_get(fd: i32, result: u32): i32 {
+  const file = fileOf(fd)
+  if (file == 0) return BADF
+  store<u64>(result, typeOf(nodeOf(fd)) | (get(file, OPEN_FLAGS) << 16))
+  store<u64>(result + 8, get64(file, RIGHTS))
+  store<u64>(result + 16, get64(file, INHERITED_RIGHTS))
+  return OK
+}
+
+export function fd_fdstat_set_flags(fd: i32, flags: i32): i32 {
+  if (fileOf(fd) == 0) return BADF
+  set(fileOf(fd), OPEN_FLAGS, flags)
+  return OK
+}
+
+export function fd_fdstat_set_rights(fd: i32, rights: u64, inherited: u64): i32 {
+  const file = fileOf(fd)
+  if (file == 0) return BADF
+  if (((rights & ~get64(file, RIGHTS)) | (inherited & ~get64(file, INHERITED_RIGHTS))) != 0) return NOTCAPABLE
+  set64(file, RIGHTS, rights)
+  set64(file, INHERITED_RIGHTS, inherited)
+  return OK
+}
+
+export function fd_sync(fd: i32): i32 {
+  return fileOf(fd) == 0 ? BADF : OK
+}
+
+export function fd_datasync(fd: i32): i32 {
+  return fd_sync(fd)
+}
+
+export function fd_advise(fd: i32, _offset: u64, _length: u64, _advice: i32): i32 {
+  return fd_sync(fd)
+}
+
+/** Tasks have no network, so no descriptor is a socket. */
+export function sock_shutdown(fd: i32, _how: i32): i32 {
+  return fileOf(fd) == 0 ? BADF : NOTSOCK
+}
+
+export function sock_accept(fd: i32, _flags: i32, _result: u32): i32 {
+  return sock_shutdown(fd, 0)
+}
+
+export function sock_recv(fd: i32, _vectors: u32, _count: u32, _flags: i32, _result: u32, _resultFlags: u32): i32 {
+  return sock_shutdown(fd, 0)
+}
+
+export function sock_send(fd: i32, _vectors: u32, _count: u32, _flags: i32, _result: u32): i32 {
+  return sock_shutdown(fd, 0)
 }

@@ -1,120 +1,55 @@
+/** The WASI calls on open files and directories. */
+import { fileOf, hasRight, nodeOf, OPEN_FLAGS, POSITION, RIGHT_READ, RIGHT_WRITE } from './descriptors'
+import { COOKIE, FLAGS, HIDDEN, NAME, NAME_LENGTH, NEXT, NODE, parentOf, root, seekEntry } from './directory'
+import { BADF, INVAL, ISDIR, NAMETOOLONG, NOTDIR, OK, SPIPE } from './errno'
+import { readNode, resizeNode, writeNode } from './io'
+import { base, get, get64, set64 } from './memory'
 import {
-  CLOSED,
-  ERR,
-  FLAG_APPEND,
-  flagsOf,
-  freeDescriptor,
-  kindOfDescriptor,
-  NODE_KIND,
-  nodeOf,
-  open,
-  positionOf,
-  RIGHT_READ,
-  RIGHT_WRITE,
-  rightsOf,
-  setFlags,
-  setPosition,
-} from './descriptors'
-import { ACCES, BADF, EXIST, INVAL, ISDIR, MFILE, NOENT, NOSPC, NOTDIR, OK, ROFS, SPIPE } from './errno'
-import { base } from './memory'
-import {
-  create,
+  DIRECTORY,
   FILE,
-  FOLDER,
-  folder,
-  found,
-  isLinked,
-  isOfProgram,
-  kindOf,
-  lastLength,
-  lastName,
-  nameLengthOf,
-  nameOf,
-  nextOf,
   numberOf,
-  parentOf,
-  readNode,
-  resizeNode,
-  resolve,
-  root,
+  STDERR,
+  STREAM,
+  setTimes,
   sizeOf,
-  writeNode,
+  sourceOf,
+  typeOf,
+  writeStat,
 } from './nodes'
-import { beginStream, writeStream } from './output'
+import { writeStream } from './output'
+import { DOT, SLASH } from './resolve'
 
-const O_CREATE: i32 = 1
-const O_DIRECTORY: i32 = 2
-const O_EXCLUSIVE: i32 = 4
-const O_TRUNCATE: i32 = 8
-/** Of the adapter's only folder that is open from the start. */
+/** The only preopened directory. */
 export const ROOT_DESCRIPTOR: i32 = 3
+const FLAG_APPEND: u32 = 1
+const SEEK_SET: i32 = 0
+const SEEK_CURRENT: i32 = 1
+const SEEK_END: i32 = 2
 
-export function path_open(
-  from: i32,
-  _lookup: i32,
-  path: u32,
-  length: u32,
-  how: i32,
-  rights: u64,
-  _inheriting: u64,
-  flags: i32,
-  result: u32,
-): i32 {
-  const problem = resolveFrom(from, path, length)
-  if (problem != OK) return problem
-  const writes = (rights & RIGHT_WRITE) != 0
-  let node = found
-  if (node == 0) {
-    if ((how & O_CREATE) == 0) return NOENT
-    if ((how & O_DIRECTORY) != 0) return INVAL
-    node = create(folder, lastName, lastLength, FILE)
-    if (node == 0) return NOSPC
-  } else {
-    if ((how & O_CREATE) != 0 && (how & O_EXCLUSIVE) != 0) return EXIST
-    if (kindOf(node) == FOLDER) {
-      if (writes || (how & O_TRUNCATE) != 0) return ISDIR
-    } else {
-      if ((how & O_DIRECTORY) != 0) return NOTDIR
-      if ((writes || (how & O_TRUNCATE) != 0) && !isOfProgram(node)) return ROFS
-      if ((how & O_TRUNCATE) != 0) resizeNode(node, 0)
-    }
-  }
-  const fd = freeDescriptor()
-  if (fd < 0) return MFILE
-  open(fd, NODE_KIND, node, flags, rights)
-  store<i32>(result, fd)
-  return OK
-}
-
-/** {@link resolve} from a descriptor. */
-export function resolveFrom(from: i32, path: u32, length: u32): i32 {
-  const start = nodeOf(from)
-  if (start == 0) return BADF
-  if (kindOf(start) != FOLDER) return NOTDIR
-  return resolve(start, path, length)
+/** The error for a descriptor that has no position, or OK. */
+function checkSeekable(fd: i32): i32 {
+  const node = nodeOf(fd)
+  if (node == 0) return BADF
+  if (typeOf(node) == DIRECTORY) return ISDIR
+  return typeOf(node) == STREAM ? SPIPE : OK
 }
 
 export function fd_read(fd: i32, vectors: u32, count: u32, result: u32): i32 {
-  const node = nodeOf(fd)
-  if (node == 0) return BADF
-  const position = positionOf(fd)
-  const problem = readAt(fd, vectors, count, position, result)
-  if (problem == OK) setPosition(fd, position + load<u32>(result))
-  return problem
+  if (fileOf(fd) == 0) return BADF
+  const position = get64(fileOf(fd), POSITION)
+  const error = fd_pread(fd, vectors, count, position, result)
+  if (error == OK) set64(fileOf(fd), POSITION, position + load<u32>(result))
+  return error == SPIPE ? BADF : error
 }
 
 export function fd_pread(fd: i32, vectors: u32, count: u32, position: u64, result: u32): i32 {
-  return nodeOf(fd) == 0 ? BADF : readAt(fd, vectors, count, position, result)
-}
-
-function readAt(fd: i32, vectors: u32, count: u32, position: u64, result: u32): i32 {
-  const node = nodeOf(fd)
-  if (kindOf(node) == FOLDER) return ISDIR
-  if ((rightsOf(fd) & RIGHT_READ) == 0) return BADF
+  const error = checkSeekable(fd)
+  if (error != OK) return error
+  if (!hasRight(fd, RIGHT_READ)) return BADF
   let total: u32 = 0
-  for (let index: u32 = 0; index < count; index++) {
-    const length = load<u32>(vectors + index * 8 + 4)
-    const bytes = readNode(node, position + total, load<u32>(vectors + index * 8), length)
+  for (let vector = vectors; vector < vectors + count * 8; vector += 8) {
+    const length = load<u32>(vector + 4)
+    const bytes = readNode(nodeOf(fd), position + total, load<u32>(vector), length)
     total += bytes
     if (bytes < length) break
   }
@@ -123,112 +58,71 @@ function readAt(fd: i32, vectors: u32, count: u32, position: u64, result: u32): 
 }
 
 export function fd_write(fd: i32, vectors: u32, count: u32, result: u32): i32 {
-  const kind = kindOfDescriptor(fd)
-  if (kind == CLOSED) return BADF
-  if (kind == NODE_KIND) {
-    const position = (flagsOf(fd) & FLAG_APPEND) != 0 ? <u64>sizeOf(nodeOf(fd)) : positionOf(fd)
-    const problem = writeAt(fd, vectors, count, position, result)
-    if (problem == OK) setPosition(fd, position + load<u32>(result))
-    return problem
+  const node = nodeOf(fd)
+  if (node == 0) return BADF
+  if (typeOf(node) == STREAM) {
+    if (!hasRight(fd, RIGHT_WRITE)) return BADF
+    store<u32>(result, writeStream(sourceOf(node) == STDERR, vectors, count))
+    return OK
   }
-  let total: u32 = 0
-  for (let index: u32 = 0; index < count; index++) total += load<u32>(vectors + index * 8 + 4)
-  beginStream(kind == ERR, total)
-  for (let index: u32 = 0; index < count; index++) {
-    writeStream(kind == ERR, load<u32>(vectors + index * 8), load<u32>(vectors + index * 8 + 4))
-  }
-  store<u32>(result, total)
-  return OK
+  const file = fileOf(fd)
+  const position = (get(file, OPEN_FLAGS) & FLAG_APPEND) != 0 ? sizeOf(node) : get64(file, POSITION)
+  const error = fd_pwrite(fd, vectors, count, position, result)
+  if (error == OK) set64(file, POSITION, position + load<u32>(result))
+  return error
 }
 
 export function fd_pwrite(fd: i32, vectors: u32, count: u32, position: u64, result: u32): i32 {
-  const kind = kindOfDescriptor(fd)
-  if (kind != NODE_KIND) return kind == CLOSED ? BADF : SPIPE
-  return writeAt(fd, vectors, count, position, result)
-}
-
-function writeAt(fd: i32, vectors: u32, count: u32, position: u64, result: u32): i32 {
-  const node = nodeOf(fd)
-  if (kindOf(node) == FOLDER) return ISDIR
-  if ((rightsOf(fd) & RIGHT_WRITE) == 0) return BADF
+  let error = checkSeekable(fd)
+  if (error != OK) return error
+  if (!hasRight(fd, RIGHT_WRITE)) return BADF
   let total: u32 = 0
-  for (let index: u32 = 0; index < count; index++) {
-    const length = load<u32>(vectors + index * 8 + 4)
-    if (length == 0) continue
-    const problem = writeNode(node, position + total, load<u32>(vectors + index * 8), length)
-    if (problem != OK) return problem
-    total += length
+  for (let vector = vectors; vector < vectors + count * 8 && error == OK; vector += 8) {
+    const length = load<u32>(vector + 4)
+    error = writeNode(nodeOf(fd), position + total, load<u32>(vector), length)
+    if (error == OK) total += length
   }
   store<u32>(result, total)
-  return OK
+  return total > 0 ? OK : error
 }
 
-export function fd_seek(fd: i32, distance: i64, from: i32, result: u32): i32 {
-  const kind = kindOfDescriptor(fd)
-  if (kind != NODE_KIND) return kind == CLOSED ? BADF : SPIPE
+export function fd_seek(fd: i32, distance: i64, whence: i32, result: u32): i32 {
+  const error = checkSeekable(fd)
+  if (error != OK) return error
   let position = distance
-  if (from == 1) position += positionOf(fd)
-  else if (from == 2) position += sizeOf(nodeOf(fd))
-  else if (from != 0) return INVAL
+  if (whence == SEEK_CURRENT) position += get64(fileOf(fd), POSITION)
+  else if (whence == SEEK_END) position += sizeOf(nodeOf(fd))
+  else if (whence != SEEK_SET) return INVAL
   if (position < 0) return INVAL
-  setPosition(fd, position)
+  set64(fileOf(fd), POSITION, position)
   store<u64>(result, position)
   return OK
 }
 
 export function fd_tell(fd: i32, result: u32): i32 {
-  return fd_seek(fd, 0, 1, result)
+  return fd_seek(fd, 0, SEEK_CURRENT, result)
 }
 
 export function fd_filestat_set_size(fd: i32, size: u64): i32 {
   const node = nodeOf(fd)
   if (node == 0) return BADF
-  if (kindOf(node) != FILE || !isOfProgram(node) || (rightsOf(fd) & RIGHT_WRITE) == 0) return INVAL
-  return resizeNode(node, size)
+  return typeOf(node) == FILE && hasRight(fd, RIGHT_WRITE) ? resizeNode(node, size) : INVAL
 }
 
 export function fd_allocate(fd: i32, offset: u64, length: u64): i32 {
-  const node = nodeOf(fd)
-  if (node == 0) return BADF
-  return offset + length > sizeOf(node) ? fd_filestat_set_size(fd, offset + length) : OK
-}
-
-export function fd_fdstat_get(fd: i32, result: u32): i32 {
-  const kind = kindOfDescriptor(fd)
-  if (kind == CLOSED) return BADF
-  memory.fill(result, 0, 24)
-  store<u8>(result, kind == NODE_KIND ? kindOf(nodeOf(fd)) : 0)
-  store<u16>(result + 2, flagsOf(fd))
-  store<u64>(result + 8, rightsOf(fd))
-  store<u64>(result + 16, ~(<u64>0))
-  return OK
-}
-
-export function fd_fdstat_set_flags(fd: i32, flags: i32): i32 {
-  if (kindOfDescriptor(fd) == CLOSED) return BADF
-  setFlags(fd, flags)
-  return OK
-}
-
-export function fd_fdstat_set_rights(fd: i32, _base: u64, _inheriting: u64): i32 {
-  return kindOfDescriptor(fd) == CLOSED ? BADF : OK
+  const error = checkSeekable(fd)
+  if (error != OK) return error
+  return offset + length > sizeOf(nodeOf(fd)) ? fd_filestat_set_size(fd, offset + length) : OK
 }
 
 export function fd_filestat_get(fd: i32, result: u32): i32 {
-  const kind = kindOfDescriptor(fd)
-  if (kind == CLOSED) return BADF
-  writeStat(kind == NODE_KIND ? nodeOf(fd) : 0, result)
+  if (nodeOf(fd) == 0) return BADF
+  writeStat(nodeOf(fd), result)
   return OK
 }
 
-/** Times are all 0. */
-export function writeStat(node: u32, result: u32): void {
-  memory.fill(result, 0, 64)
-  store<u64>(result + 24, 1)
-  if (node == 0) return
-  store<u64>(result + 8, numberOf(node))
-  store<u8>(result + 16, kindOf(node))
-  store<u64>(result + 32, sizeOf(node))
+export function fd_filestat_set_times(fd: i32, accessed: u64, modified: u64, flags: i32): i32 {
+  return nodeOf(fd) == 0 ? BADF : setTimes(nodeOf(fd), accessed, modified, flags)
 }
 
 export function fd_prestat_get(fd: i32, result: u32): i32 {
@@ -240,53 +134,40 @@ export function fd_prestat_get(fd: i32, result: u32): i32 {
 
 export function fd_prestat_dir_name(fd: i32, path: u32, length: u32): i32 {
   if (fd != ROOT_DESCRIPTOR) return BADF
-  if (length < 1) return ACCES
-  store<u8>(path, 0x2f)
+  if (length < 1) return NAMETOOLONG
+  store<u8>(path, SLASH)
   return OK
 }
 
-const ENTRY_BYTES: u32 = 24
+const DIRENT_BYTES: u32 = 24
 
-/**
- * Entries from number `cookie` on, the last one cut off where the buffer ends: `.`, `..`, and then in the order they were made. An
- * entry keeps its number while others are removed, which programs do as they list.
- */
+/** Lists `.`, `..` and then the entries, from `cookie` on. The last one is cut off where the buffer ends. */
 export function fd_readdir(fd: i32, buffer: u32, length: u32, cookie: u64, result: u32): i32 {
-  const node = nodeOf(fd)
-  if (node == 0) return BADF
-  if (kindOf(node) != FOLDER) return NOTDIR
-  let used: u32 = 0
-  if (cookie == 0) used = writeEntry(buffer, length, used, node, 0)
-  if (cookie <= 1) used = writeEntry(buffer, length, used, node == root ? root : parentOf(node), 1)
-  for (let child = nextIn(node, root); child != 0 && used < length; child = nextIn(node, child)) {
-    // The root is number 1.
-    const number = <u64>numberOf(child) + 1
-    if (number >= cookie) used = writeEntry(buffer, length, used, child, number)
+  const directory = nodeOf(fd)
+  if (directory == 0) return BADF
+  if (typeOf(directory) != DIRECTORY) return NOTDIR
+  const end = buffer + length
+  let at = buffer
+  if (cookie == 0) at = writeDirent(at, end, directory, 0, 0)
+  if (cookie <= 1) at = writeDirent(at, end, parentOf(directory), 1, 0)
+  for (let entry = seekEntry(directory, cookie); entry != 0 && at < end; entry = get(entry, NEXT)) {
+    if ((get(entry, FLAGS) & HIDDEN) == 0) at = writeDirent(at, end, get(entry, NODE), get(entry, COOKIE), entry)
   }
-  store<u32>(result, used)
+  store<u32>(result, at - buffer)
   return OK
 }
 
-function nextIn(parent: u32, after: u32): u32 {
-  let node = nextOf(after)
-  while (node != 0 && (parentOf(node) != parent || !isLinked(node))) node = nextOf(node)
-  return node
-}
-
-function writeEntry(buffer: u32, length: u32, used: u32, node: u32, number: u64): u32 {
-  const isDot = number < 2
-  const nameLength = isDot ? <u32>number + 1 : nameLengthOf(node)
-  for (let index: u32 = 0; index < ENTRY_BYTES + nameLength; index++) {
-    if (used == length) return used
-    let byte: u32 = 0
-    if (index < 8) byte = <u32>((number + 1) >> (index * 8))
-    else if (index < 16) byte = <u32>(<u64>numberOf(node) >> ((index - 8) * 8))
-    else if (index < 20) byte = nameLength >> ((index - 16) * 8)
-    else if (index == 20) byte = kindOf(node)
-    else if (index >= ENTRY_BYTES) {
-      byte = isDot ? 0x2e : load<u8>(base + nameOf(node) + index - ENTRY_BYTES)
-    }
-    store<u8>(buffer + used++, byte)
+/** Writes byte by byte, because the record may be cut off anywhere. Returns its end. `.` and `..` have no entry. */
+function writeDirent(start: u32, end: u32, node: u32, cookie: u32, entry: u32): u32 {
+  const nameLength = entry == 0 ? cookie + 1 : get(entry, NAME_LENGTH)
+  const bytes = min(DIRENT_BYTES + nameLength, end - start)
+  for (let index: u32 = 0; index < bytes; index++) {
+    let word: u64 = DOT
+    if (index < 8) word = <u64>cookie + 1
+    else if (index < 16) word = numberOf(node)
+    else if (index < DIRENT_BYTES) word = ((<u64>typeOf(node)) << 32) | nameLength
+    else if (entry != 0) word = load<u8>(base + entry + NAME + index - DIRENT_BYTES)
+    store<u8>(start + index, index < DIRENT_BYTES ? word >> ((index % 8) * 8) : word)
   }
-  return used
+  return start + bytes
 }

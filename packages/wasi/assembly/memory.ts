@@ -1,92 +1,132 @@
 /**
- * Program and adapter share one memory. The program has what lies below `base` and believes that it is all; the adapter has
- * the pages above. When the program's memory grows, the adapter's moves up. Places in it are therefore kept as distances
- * from `base`, and 0 is none.
+ * The program and the adapter share one memory: first the program's pages, then a gap of zeros, then the adapter's pages
+ * from `base` on. The program sees only its own. When it outgrows the gap, the adapter's pages move up, so the adapter
+ * refers to its data by offsets from `base`. Offset 0 means none.
  */
 const PAGE: u32 = 65_536
-/** Bytes at the beginning for the lists of free blocks, one for each power of two. */
-const FREE_LISTS: u32 = 32 * 4
+/** The heads of the free lists, one for each power of two, come first. */
+const FREE_LIST_BYTES: u32 = 32 * 4
+/** A move leaves a gap of the adapter's size divided by this, which keeps the total cost of moves linear. */
+const GAP_DIVISOR: u32 = 8
 
 export let base: u32 = 0
 let pages: u32 = 0
+let gapPages: u32 = 0
 let used: u32 = 0
 
-/** The memory that the module declares. The linker replaces it; `let` keeps the compiler from folding it. */
+/** The module's declared maximum. The linker replaces it; `let` keeps the compiler from folding it. */
 // biome-ignore lint/style/useConst: see above
 export let max_pages: u32 = 0
 
 /**
- * Returns -1 for memory that was refused beyond the declared maximum. Below it the node has a lower limit than its campaign: the task then
- * traps with integer-overflow, so that the failed allocation cannot become a result.
+ * Grows the memory, or returns false if that would exceed the declared maximum. If less is refused, the node has a lower
+ * limit than the campaign. The task then traps with integer-overflow, so that the failed allocation cannot become a result.
  */
-function refused(more: u32): i32 {
-  return <u64>memory.size() + <u64>more > <u64>max_pages ? -1 : i32.div_s(i32.MIN_VALUE, -1)
+function grow(more: u32): bool {
+  if (memory.grow(more) >= 0) return true
+  return <u64>memory.size() + <u64>more > <u64>max_pages ? false : i32.div_s(i32.MIN_VALUE, -1) >= 0
 }
 
-/** Takes the first pages. Called once, before anything else in here. */
-export function openMemory(): void {
+/** Must be called before any allocation. */
+export function initMemory(): void {
   base = memory.size() * PAGE
-  used = FREE_LISTS + 8
-  if (!reserve(0)) unreachable()
+  used = FREE_LIST_BYTES
+  allocateOrTrap(0)
 }
 
-function reserve(bytes: u32): bool {
-  const needed = <u64>used + bytes
-  const have = <u64>pages * PAGE
-  if (needed < have) return true
-  const more = <u32>((needed - have) / PAGE + 1)
-  if (memory.grow(more) < 0) return refused(more) >= 0
-  pages += more
-  return true
+/** Allocates zeroed bytes that are never freed. Returns 0 if the task's memory is exhausted. */
+function allocate(bytes: u32): u32 {
+  const end = <u64>used + ((<u64>bytes + 7) & ~7)
+  const capacity = <u64>pages * PAGE
+  if (end >= capacity) {
+    const more = <u32>((end - capacity) / PAGE + 1)
+    if (!grow(more)) return 0
+    pages += more
+  }
+  const offset = used
+  used = <u32>end
+  return offset
 }
 
-/** A new place of `bytes` bytes, all zero, for good; 0 when the task's memory is used up. */
-export function take(bytes: u32): u32 {
-  const size = (bytes + 7) & ~7
-  if (size < bytes || !reserve(size)) return 0
-  const place = used
-  used += size
-  return place
+/** Like `allocate`, but traps if the task's memory is exhausted. */
+export function allocateOrTrap(bytes: u32): u32 {
+  const offset = allocate(bytes)
+  if (offset == 0) unreachable()
+  return offset
 }
 
-/** A place of 2^`power` bytes that `giveBack` takes; what is in it is not zero. 0 when memory is used up. */
-export function takeBlock(power: u32): u32 {
-  const list = base + power * 4
-  const first = load<u32>(list)
-  if (first == 0) return take(1 << power)
-  store<u32>(list, load<u32>(base + first))
+/** The exponent of the smallest block that holds `bytes`. */
+function sizeClass(bytes: u32): u32 {
+  return 32 - clz(max<u32>(bytes, 8) - 1)
+}
+
+/** The real size of a block that was allocated for `bytes`. */
+export function blockSize(bytes: u32): u32 {
+  return 1 << sizeClass(bytes)
+}
+
+/** Allocates a block with undefined content. Returns 0 if the task's memory is exhausted. */
+export function allocateBlock(bytes: u32): u32 {
+  const list = sizeClass(bytes) * 4
+  const first = get(list, 0)
+  if (first == 0) return allocate(blockSize(bytes))
+  set(list, 0, get(first, 0))
   return first
 }
 
-export function giveBack(place: u32, power: u32): void {
-  const list = base + power * 4
-  store<u32>(base + place, load<u32>(list))
-  store<u32>(list, place)
+export function freeBlock(block: u32, bytes: u32): void {
+  const list = sizeClass(bytes) * 4
+  set(block, 0, get(list, 0))
+  set(list, 0, block)
 }
 
-/** What the program has instead of memory.size: its own pages. */
+/** Reads a field of a record in the adapter's memory. */
+export function get(record: u32, field: u32): u32 {
+  return load<u32>(base + record + field)
+}
+
+export function set(record: u32, field: u32, value: u32): void {
+  store<u32>(base + record + field, value)
+}
+
+export function get64(record: u32, field: u32): u64 {
+  return load<u64>(base + record + field)
+}
+
+export function set64(record: u32, field: u32, value: u64): void {
+  store<u64>(base + record + field, value)
+}
+
+/** Replaces memory.size in the program. */
 export function memory_size(): i32 {
-  return memory.size() - pages
+  return memory.size() - pages - gapPages
 }
 
-/** What the program has instead of memory.grow. */
-export function memory_grow(more: i32): i32 {
-  const before = memory.size() - pages
-  if (memory.grow(more) < 0) return refused(more)
-  if (pages == 0 || more == 0) return before
+/** Replaces memory.grow in the program. */
+export function memory_grow(more: u32): i32 {
+  const before = memory_size()
+  if (more <= gapPages) {
+    gapPages -= more
+    return before
+  }
+  const missing = more - gapPages
+  const available = max_pages - <u32>memory.size()
+  if (missing > available) return -1
+  gapPages = min(pages / GAP_DIVISOR, available - missing)
+  grow(missing + gapPages)
   const bytes = pages * PAGE
-  const distance = <u32>more * PAGE
+  const distance = (missing + gapPages) * PAGE
   memory.copy(base + distance, base, bytes)
   memory.fill(base, 0, min(distance, bytes))
   base += distance
   return before
 }
 
-/** Pages of the stack of a program that had less (src/adapter.ts). */
+/** Size of the stack that replaces a smaller one (src/adapter.ts). */
 const STACK_PAGES: i32 = 128
 let hasGrown: bool = false
 
-/** The same for a program whose stack lies above its first memory: until it takes more, it must not find that there. */
+/** For a program whose stack was moved above its initial memory: hides the stack, so that it does not become heap. */
 export function memory_size_below_stack(): i32 {
   return memory_size() - (hasGrown ? 0 : STACK_PAGES)
 }

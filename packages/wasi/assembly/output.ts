@@ -1,90 +1,83 @@
-import { logWrite, outputWrite } from './abi'
-import { base, take } from './memory'
-import {
-  contentOf,
-  FILE,
-  isLinked,
-  isOfProgram,
-  kindOf,
-  nameLengthOf,
-  nameOf,
-  nextOf,
-  parentOf,
-  root,
-  sizeOf,
-} from './nodes'
-
 /**
- * With `plain` the task's output is the program's standard output, and standard error goes to the log. Else it is a row of
- * records, a kind and a length before each: src/output.ts reads them.
+ * The task's output. In plain mode it is the program's standard output, and standard error goes to the log. Otherwise it
+ * is a sequence of records, which src/output.ts decodes.
  */
+import { logWrite, outputWrite } from './abi'
+import { addressOf, runLength } from './content'
+import { FLAGS, firstEntry, HIDDEN, NAME, NAME_LENGTH, NEXT, NODE, ownEntry, PARENT, root } from './directory'
+import { allocateOrTrap, base, get, set } from './memory'
+import { DIRECTORY, FILE, IN_MEMORY, SYMLINK, sizeOf, sourceOf, typeOf } from './nodes'
+import { SLASH, targetOf } from './resolve'
+
 export let plain: bool = true
 
-const EXIT: u8 = 0
-const STDOUT: u8 = 1
-const STDERR: u8 = 2
+const EXIT_RECORD: u8 = 0
+const STDOUT_RECORD: u8 = 1
+const STDERR_RECORD: u8 = 2
 const FILE_RECORD: u8 = 3
 
-/** Where the head of a record is put together. */
-let head: u32 = 0
+let scratch: u32 = 0
 
-export function openOutput(isPlain: bool): void {
+export function initOutput(isPlain: bool): void {
   plain = isPlain
-  head = take(16)
-  if (head == 0) unreachable()
+  scratch = allocateOrTrap(8)
 }
 
 function beginRecord(kind: u8, length: u32): void {
-  const at = base + head
-  store<u8>(at, kind)
-  store<u32>(at + 1, length)
-  outputWrite(at, 5)
+  store<u8>(base + scratch, kind)
+  set(scratch, 1, length)
+  outputWrite(base + scratch, 5)
 }
 
-/** Begins a piece of a stream of `length` bytes, which `writeStream` then gives. */
-export function beginStream(isError: bool, length: u32): void {
-  if (!plain && length > 0) beginRecord(isError ? STDERR : STDOUT, length)
+function writeNumber(value: u32, bytes: u32): void {
+  set(scratch, 0, value)
+  outputWrite(base + scratch, bytes)
 }
 
-export function writeStream(isError: bool, address: u32, length: u32): void {
-  if (length == 0) return
-  if (plain && isError) logWrite(address, length)
-  else outputWrite(address, length)
+/** Writes I/O vectors to standard output or standard error, and returns their total length. */
+export function writeStream(isError: bool, vectors: u32, count: u32): u32 {
+  const end = vectors + count * 8
+  let total: u32 = 0
+  for (let vector = vectors; vector < end; vector += 8) total += load<u32>(vector + 4)
+  if (!plain && total > 0) beginRecord(isError ? STDERR_RECORD : STDOUT_RECORD, total)
+  for (let vector = vectors; vector < end; vector += 8) {
+    const length = load<u32>(vector + 4)
+    if (length == 0) continue
+    if (plain && isError) logWrite(load<u32>(vector), length)
+    else outputWrite(load<u32>(vector), length)
+  }
+  return total
 }
 
-/** What the program leaves: its files, each with its path and content, and its exit code. */
+/** Writes the files that the program created, and its exit code. */
 export function writeEnd(code: i32): void {
   if (plain) return
-  for (let node = nextOf(root); node != 0; node = nextOf(node)) {
-    if (kindOf(node) != FILE || !isOfProgram(node) || !isReached(node)) continue
-    const path = pathBytes(node)
-    beginRecord(FILE_RECORD, 4 + path + sizeOf(node))
-    store<u32>(base + head, path)
-    outputWrite(base + head, 4)
-    writePath(node)
-    if (sizeOf(node) > 0) outputWrite(contentOf(node), sizeOf(node))
+  writeFiles(root, 0)
+  beginRecord(EXIT_RECORD, 4)
+  writeNumber(code, 4)
+}
+
+/** A link to one of the program's files is written as a copy. */
+function writeFiles(directory: u32, prefixBytes: u32): void {
+  for (let entry = firstEntry(directory); entry != 0; entry = get(entry, NEXT)) {
+    if ((get(entry, FLAGS) & HIDDEN) != 0) continue
+    const pathBytes = prefixBytes + get(entry, NAME_LENGTH)
+    let node = get(entry, NODE)
+    if (typeOf(node) == DIRECTORY) writeFiles(node, pathBytes + 1)
+    if (typeOf(node) == SYMLINK) node = targetOf(directory, node)
+    if (node == 0 || typeOf(node) != FILE || sourceOf(node) != IN_MEMORY) continue
+    const size = <u32>sizeOf(node)
+    beginRecord(FILE_RECORD, 4 + pathBytes + size)
+    writeNumber(pathBytes, 4)
+    writePath(entry)
+    for (let at: u32 = 0; at < size; at += runLength(at, size)) outputWrite(addressOf(node, at), runLength(at, size))
   }
-  beginRecord(EXIT, 4)
-  store<i32>(base + head, code)
-  outputWrite(base + head, 4)
 }
 
-function isReached(node: u32): bool {
-  for (let at = node; at != root; at = parentOf(at)) if (!isLinked(at)) return false
-  return true
-}
-
-function pathBytes(node: u32): u32 {
-  let bytes = nameLengthOf(node)
-  for (let at = parentOf(node); at != root; at = parentOf(at)) bytes += nameLengthOf(at) + 1
-  return bytes
-}
-
-function writePath(node: u32): void {
-  if (parentOf(node) != root) {
-    writePath(parentOf(node))
-    store<u8>(base + head, 0x2f)
-    outputWrite(base + head, 1)
+function writePath(entry: u32): void {
+  if (get(entry, PARENT) != root) {
+    writePath(ownEntry(get(entry, PARENT)))
+    writeNumber(SLASH, 1)
   }
-  outputWrite(base + nameOf(node), nameLengthOf(node))
+  outputWrite(base + entry + NAME, get(entry, NAME_LENGTH))
 }

@@ -1,11 +1,11 @@
 /**
- * Builds `build/adapter.wasm`, by copying it from `compiled/` if the sources are unchanged, or else by compiling.
+ * Builds the adapters in `build/`, by copying them from `compiled/` if the sources are unchanged, or else by compiling.
  * `--keep` always compiles and updates `compiled/`.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
-import { COMPILED, compileAdapter, DIGEST, PACKAGE, sourceDigest } from './compile.ts'
+import { ADAPTERS, COMPILED, compileAdapters, DIGEST, PACKAGE, sourceDigest } from './compile.ts'
 
 const BUILD = join(PACKAGE, 'build')
 
@@ -13,14 +13,14 @@ if (process.argv.includes('--keep')) await keepAdapter()
 else await makeWhenChanged(BUILD, makeAdapter)
 
 async function makeAdapter(): Promise<readonly string[]> {
-  const output = join(BUILD, 'adapter.wasm')
   mkdirSync(BUILD, { recursive: true })
-  if (readFileSync(DIGEST, 'utf8').trim() === sourceDigest()) cpSync(COMPILED, output)
-  else await compileAdapter(output)
+  if (readFileSync(DIGEST, 'utf8').trim() === sourceDigest())
+    for (const name of ADAPTERS) cpSync(join(COMPILED, name), join(BUILD, name))
+  else await compileAdapters(BUILD)
   return ['assembly', 'compiled', 'scripts'].flatMap((folder) => allBelow(join(PACKAGE, folder)))
 }
 
 async function keepAdapter(): Promise<void> {
-  await compileAdapter(COMPILED)
+  await compileAdapters(COMPILED)
   writeFileSync(DIGEST, `${sourceDigest()}\n`)
 }

@@ -4,8 +4,10 @@ import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 export const PACKAGE: string = fileURLToPath(new URL('..', import.meta.url))
-/** The compiled adapter, checked in so that a build with unchanged sources needs no compiler. */
-export const COMPILED: string = join(PACKAGE, 'compiled/adapter.wasm')
+/** Folder of the compiled adapters, checked in so that a build with unchanged sources needs no compiler. */
+export const COMPILED: string = join(PACKAGE, 'compiled')
+/** The adapter without and with shared files. */
+export const ADAPTERS: readonly string[] = ['adapter.wasm', 'adapter-shared.wasm']
 /** File with the digest of the sources from which the adapter was compiled. */
 export const DIGEST: string = join(PACKAGE, 'compiled/sources.sha256')
 
@@ -18,13 +20,25 @@ const OPTIONS = [
   '--noExportMemory',
 ]
 
-/** @throws Error with the compiler's message */
-export async function compileAdapter(output: string): Promise<void> {
+/**
+ * Compiles the adapters into a folder.
+ * @throws Error with the compiler's message
+ */
+export async function compileAdapters(folder: string): Promise<void> {
   // Imported lazily, because loading it takes a second.
   const { main: compile } = await import('assemblyscript/asc')
-  const files = ['assembly/adapter.ts', '--outFile', relative(PACKAGE, output)]
-  const { error, stderr } = await compile([...files, ...OPTIONS, '--baseDir', PACKAGE])
-  if (error) throw new Error(`the adapter does not compile:\n${stderr.toString()}`, { cause: error })
+  for (const [shared, name] of ADAPTERS.entries()) {
+    const files = ['assembly/adapter.ts', '--outFile', relative(PACKAGE, join(folder, name))]
+    const { error, stderr } = await compile([
+      ...files,
+      ...OPTIONS,
+      '--use',
+      `SHARED=${shared}`,
+      '--baseDir',
+      PACKAGE,
+    ])
+    if (error) throw new Error(`the adapter does not compile:\n${stderr.toString()}`, { cause: error })
+  }
 }
 
 /** Returns a digest of everything that affects the compiled adapter. */

@@ -34,6 +34,7 @@ export async function linkAdapter(
   program: Uint8Array,
   memoryBytes: number,
   input: InputForm,
+  shared: boolean,
 ): Promise<{ module: Uint8Array; warnings: readonly string[] }> {
   const maxPages = Math.floor(memoryBytes / PAGE_BYTES)
   const hasRoom = STACK_PAGES <= maxPages / STACK_DIVISOR
@@ -43,7 +44,7 @@ export async function linkAdapter(
       ? { size: 'memory_size', grow: 'memory_grow' }
       : { size: 'memory_size_below_stack', grow: 'memory_grow_above_stack' }
   const bare = withMergedDataSegments(withoutCustomSections(moved ?? program))
-  const module = linkLibrary(bare, await loadAdapter(), {
+  const module = linkLibrary(bare, await loadAdapter(shared), {
     provides: WASI_MODULE,
     start: '_start',
     run: `run_${input}`,
@@ -56,9 +57,12 @@ export async function linkAdapter(
   return { module, warnings: moved === undefined && hasExposedStack(program) ? [STACK_WARNING] : [] }
 }
 
-async function loadAdapter(): Promise<Uint8Array> {
+async function loadAdapter(shared: boolean): Promise<Uint8Array> {
+  const url = shared
+    ? new URL('../build/adapter-shared.wasm', import.meta.url)
+    : new URL('../build/adapter.wasm', import.meta.url)
   try {
-    return new Uint8Array(await readFile(new URL('../build/adapter.wasm', import.meta.url)))
+    return new Uint8Array(await readFile(url))
   } catch (cause) {
     throw new AskeeError(
       'wasi/not-built',

@@ -10,6 +10,8 @@ export interface ImageFile {
   readonly path: string
   /** Size in bytes. */
   readonly size: number
+  /** Position of an earlier file in the list whose bytes this path also names. They are stored once. */
+  readonly sameAs?: number
 }
 
 /** Where everything lies in an image. Bytes that belong neither to the index nor to a file are zero. */
@@ -40,8 +42,8 @@ interface Entry {
   /** Position of a file in the caller's list. */
   readonly position: number
   hidden: boolean
-  /** A file's offset, or the number of a directory's first child. */
-  start: number
+  /** The number of a directory's first child. */
+  firstChild: number
   /** A file's size, or the number of a directory's children. */
   size: number
 }
@@ -60,7 +62,7 @@ export function layoutImage(files: readonly ImageFile[]): ImageLayout {
   const entries = [buildTree(files)]
   for (const entry of entries) {
     if (entry.children === undefined) continue
-    entry.start = entries.length
+    entry.firstChild = entries.length
     entry.size = entry.children.size
     for (const child of [...entry.children.values()].sort((a, b) => Buffer.compare(a.name, b.name)))
       entries.push(child)
@@ -72,12 +74,16 @@ export function layoutImage(files: readonly ImageFile[]): ImageLayout {
   let size = index.byteLength
   for (const large of [false, true]) {
     for (const entry of entries) {
-      if (entry.children !== undefined || entry.size >= LARGE_FILE_BYTES !== large) continue
-      entry.start = large ? Math.ceil(size / ALIGNMENT) * ALIGNMENT : size
-      offsets[entry.position] = entry.start
-      size = entry.start + entry.size
+      if (entry.children !== undefined || files[entry.position]?.sameAs !== undefined) continue
+      if (entry.size >= LARGE_FILE_BYTES !== large) continue
+      const offset = large ? Math.ceil(size / ALIGNMENT) * ALIGNMENT : size
+      offsets[entry.position] = offset
+      size = offset + entry.size
     }
   }
+  files.forEach(({ sameAs }, position) => {
+    if (sameAs !== undefined) offsets[position] = offsets[sameAs] as number
+  })
 
   const view = new DataView(index.buffer)
   index.set(utf8(MAGIC))
@@ -88,7 +94,8 @@ export function layoutImage(files: readonly ImageFile[]): ImageLayout {
     view.setUint16(at + 4, entry.name.byteLength, true)
     view.setUint8(at + 6, entry.children === undefined ? FILE : DIRECTORY)
     view.setUint8(at + 7, Number(entry.hidden))
-    view.setBigUint64(at + 8, BigInt(entry.start), true)
+    const start = entry.children === undefined ? (offsets[entry.position] as number) : entry.firstChild
+    view.setBigUint64(at + 8, BigInt(start), true)
     view.setBigUint64(at + 16, BigInt(entry.size), true)
     index.set(entry.name, nameOffset)
     nameOffset += entry.name.byteLength
@@ -97,8 +104,15 @@ export function layoutImage(files: readonly ImageFile[]): ImageLayout {
 }
 
 function buildTree(files: readonly ImageFile[]): Entry {
-  const root: Entry = { name: utf8(''), children: new Map(), position: 0, hidden: false, start: 0, size: 0 }
-  files.forEach(({ path, size }, position) => {
+  const root: Entry = {
+    name: utf8(''),
+    children: new Map(),
+    position: 0,
+    hidden: false,
+    firstChild: 0,
+    size: 0,
+  }
+  files.forEach(({ path, size, sameAs }, position) => {
     const refuse = (expected: string): never => {
       throw new AskeeError('wasi/input', `expected ${expected}, received the shared file ${path}`)
     }
@@ -106,6 +120,8 @@ function buildTree(files: readonly ImageFile[]): Entry {
     const inner = isAbsolute ? path.slice(1) : path
     if (!isInnerPath(inner)) refuse('a path without ".", ".." or a backslash')
     if (!Number.isSafeInteger(size) || size < 0) refuse('a size in whole bytes')
+    if (sameAs !== undefined && (sameAs >= position || files[sameAs]?.size !== size))
+      refuse('`sameAs` to name an earlier file of the same size')
     const parts = inner.split('/')
     let parent = root
     parts.forEach((part, depth) => {
@@ -113,7 +129,7 @@ function buildTree(files: readonly ImageFile[]): Entry {
       let entry = parent.children?.get(part)
       if (entry === undefined) {
         const children = isFile ? undefined : new Map()
-        entry = { name: utf8(part), children, position, hidden: depth === 0, start: 0, size }
+        entry = { name: utf8(part), children, position, hidden: depth === 0, firstChild: 0, size }
         if (entry.name.byteLength > MAX_NAME_BYTES) refuse(`names of at most ${MAX_NAME_BYTES} bytes`)
         parent.children?.set(part, entry)
       } else if (isFile || entry.children === undefined) refuse('each path to name one file or folder')

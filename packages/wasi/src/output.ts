@@ -6,7 +6,7 @@ import { isInnerPath, type ProgramFile } from './input.ts'
 export interface ProgramOutput {
   readonly stdout: Uint8Array
   readonly stderr: Uint8Array
-  /** Files that the program created and did not delete, in creation order. No path escapes the directory. */
+  /** Files that the program created and did not delete, outside /tmp. No path escapes the directory. */
   readonly files: readonly ProgramFile[]
   /** Null if the program did not finish; the task's trap gives the reason. */
   readonly exitCode: number | null
@@ -49,7 +49,13 @@ export function readOutput(output: Uint8Array): ProgramOutput {
 }
 
 function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  return new Uint8Array(Buffer.concat(pieces))
+  const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.byteLength, 0))
+  let at = 0
+  for (const piece of pieces) {
+    whole.set(piece, at)
+    at += piece.byteLength
+  }
+  return whole
 }
 
 function fileOf(record: Uint8Array): ProgramFile {

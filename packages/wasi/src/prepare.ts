@@ -15,6 +15,8 @@ export interface PrepareOptions {
   readonly memoryBytes: number
   /** Input and output format of a WASI program. Default `plain`. */
   readonly input?: InputForm
+  /** Whether a WASI program mounts the campaign's shared files (`layoutImage`). Older nodes reject such tasks. */
+  readonly shared?: boolean
   /** `deep` allows eight times the call depth, as WASI programs always get. Older nodes reject such tasks. */
   readonly stack?: 'usual' | 'deep'
 }
@@ -40,14 +42,14 @@ export interface PreparedTask {
  */
 export async function prepareTask(
   bytes: Uint8Array,
-  { memoryBytes, input = 'plain', stack = 'usual' }: PrepareOptions,
+  { memoryBytes, input = 'plain', shared = false, stack = 'usual' }: PrepareOptions,
 ): Promise<PreparedTask> {
   const survey = surveyModule(bytes)
   const reasons = reasonsToRefuse(survey)
   const isProgram = survey.imports.some(({ module }) => module === WASI_MODULE)
   try {
     const limits = { maxMemoryBytes: memoryBytes }
-    const linked = isProgram ? await linkAdapter(bytes, memoryBytes, input) : undefined
+    const linked = isProgram ? await linkAdapter(bytes, memoryBytes, input, shared) : undefined
     let module = linked?.module ?? withMemoryMaximum(bytes, memoryBytes)
     let admission = check(module, limits)
     if (stack === 'deep' && !admission.deepStack) {

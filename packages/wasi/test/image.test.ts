@@ -11,19 +11,24 @@ describe('layoutImage', () => {
     { path: 'ref/empty', size: 0 },
   ]
 
-  it('WSM-8 packs small files after the index and aligns large files to 1 MiB', () => {
+  it('CMP-11 packs small files after the index and aligns large files to 1 MiB', () => {
     const { index, offsets, size } = layoutImage(files)
     expect(offsets).toEqual([MIB, index.byteLength, 5002 * MIB, index.byteLength + 10])
     expect(size).toBe(5006 * MIB)
   })
 
-  it('WSM-8 gives the same layout for any order of the files', () => {
+  it('CMP-11 gives the same layout for any order of the files', () => {
     const reversed = layoutImage(files.toReversed())
     expect({ ...reversed, offsets: reversed.offsets.toReversed() }).toEqual(layoutImage(files))
   })
 
+  it('CMP-11 stores the bytes of a file with two paths once', () => {
+    const { offsets, size } = layoutImage([...files, { path: 'a.zip', size: 4 * MIB, sameAs: 2 }])
+    expect([offsets[4], size]).toEqual([offsets[2], 5006 * MIB])
+  })
+
   it.each([['../a'], ['a//b'], ['/'], ['a', 'a'], ['a', '/a'], ['a', 'a/b'], ['a/b', 'a']])(
-    'WSM-8 rejects invalid or conflicting paths: %s %s',
+    'CMP-11 rejects invalid or conflicting paths: %s %s',
     (...paths) => {
       expect(() => layoutImage(paths.map((path) => ({ path, size: 1 })))).toThrow(`file ${paths.at(-1)}`)
     },

@@ -131,6 +131,26 @@ int main(int argc, char **argv) {
   say("rmdir", rmdir("many"));
   say("sleep", nanosleep(&(struct timespec){.tv_nsec = 1000}, NULL));
 
+  // Links and file times.
+  struct stat about;
+  say("link", link("result.txt", "made/hard"));
+  say("link twice", link("result.txt", "made/hard"));
+  say("symlink", symlink("../data", "made/soft"));
+  show("made/soft/numbers.txt");
+  show("made/soft/../result.txt");
+  say("readlink", readlink("made/soft", text, 4));
+  say("is a link", lstat("made/soft", &about) == 0 && S_ISLNK(about.st_mode));
+  say("no follow", open("made/soft", O_RDONLY | O_NOFOLLOW) < 0 && errno == ELOOP);
+  say("loop", symlink("loop", "loop") == 0 && open("loop", O_RDONLY) < 0 && errno == ELOOP);
+  say("unlink a link", unlink("made/soft") + unlink("loop"));
+  say("file over folder", rename("result.txt", "made"));
+  say("folder into itself", rename("made", "made/inner"));
+  say("set times", utimensat(AT_FDCWD, "made/hard", (struct timespec[]){{1, 2}, {3, 4}}, 0));
+  stat("result.txt", &about);
+  printf("%d links, times %d %d\n", (int)about.st_nlink, (int)about.st_atime, (int)about.st_mtim.tv_nsec);
+  truncate("result.txt", 3);
+  say("modified", stat("made/hard", &about) == 0 && about.st_mtime > 3);
+
   // Memory that grows while files lie in it.
   char *large[40];
   for (int i = 0; i < 40; i++) memset(large[i] = malloc(300000), i, 300000);

@@ -68,26 +68,41 @@ export interface BothForms {
   remove(): void
 }
 
+/** Compiles a program in this directory for WASI. Returns undefined if its compiler is missing. */
+export function compileForWasi(source: string): Uint8Array | undefined {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-program-'))
+  const path = join(folder, 'program.wasm')
+  try {
+    return compile(source, 'wasi', path) ? readFileSync(path) : undefined
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
 /** Compiles a program in this directory natively and for WASI. Returns undefined if its compiler is missing. */
 export function compileBoth(source: string): BothForms | undefined {
-  const { native, wasi, env = {} } = COMPILERS[source.split('.').at(-1) ?? ''] as Compiler
+  const wasi = compileForWasi(source)
+  if (wasi === undefined) return undefined
   const folder = mkdtempSync(join(tmpdir(), 'askee-program-'))
-  const compile = ([command = '', ...args]: readonly string[], out: string, more = {}): string => {
-    const path = join(folder, out)
-    const words = args.map((word) => ({ OUT: path, SOURCE: join(FOLDER, source) })[word] ?? word)
-    execFileSync(command, words, {
-      env: { ...process.env, PATH, ...more },
-      stdio: ['ignore', 'ignore', 'pipe'],
-    })
-    return path
-  }
+  const native = join(folder, 'program')
+  const remove = (): void => rmSync(folder, { recursive: true })
+  if (compile(source, 'native', native)) return { wasi, native, remove }
+  remove()
+  return undefined
+}
+
+/** Returns false if the compiler is missing. */
+function compile(source: string, target: 'native' | 'wasi', output: string): boolean {
+  const compiler = COMPILERS[source.split('.').at(-1) ?? ''] as Compiler
+  const [command = '', ...args] = compiler[target].map(
+    (word) => ({ OUT: output, SOURCE: join(FOLDER, source) })[word] ?? word,
+  )
+  const env = { ...process.env, PATH, ...(target === 'wasi' && compiler.env) }
   try {
-    const compiled = readFileSync(compile(wasi, 'program.wasm', env))
-    const remove = (): void => rmSync(folder, { recursive: true })
-    return { wasi: compiled, native: compile(native, 'program'), remove }
+    execFileSync(command, args, { env, stdio: ['ignore', 'ignore', 'pipe'] })
+    return true
   } catch (error) {
-    rmSync(folder, { recursive: true })
-    if (isMissing(error)) return undefined
+    if (isMissing(error)) return false
     throw error
   }
 }

@@ -1,0 +1,75 @@
+/**
+ * The bytes of files in memory. The first block doubles until it has 64 KiB; a table lists the further blocks of that
+ * size. A large file is therefore never copied as it grows, and takes little more memory than its size.
+ */
+import { allocateBlock, base, blockSize, freeBlock, get, set } from './memory'
+
+const BLOCK_BYTES: u32 = 65_536
+
+/** Fields at the start of a node. */
+const FIRST: u32 = 0
+const TABLE: u32 = 4
+/** Total size of the blocks. */
+const CAPACITY: u32 = 8
+/** Leaves room for the fields of a directory, which use the same bytes. */
+export const CONTENT_BYTES: u32 = 24
+
+/** The address of a byte of the file. The bytes up to the next multiple of `BLOCK_BYTES` follow it. */
+export function addressOf(node: u32, position: u32): u32 {
+  const index = position / BLOCK_BYTES
+  const block = index == 0 ? get(node, FIRST) : get(get(node, TABLE), (index - 1) * 4)
+  return base + block + (position % BLOCK_BYTES)
+}
+
+/** How many of the bytes from `position` to `end` lie in one block. */
+export function runLength(position: u32, end: u32): u32 {
+  return min(end - position, BLOCK_BYTES - (position % BLOCK_BYTES))
+}
+
+/** Makes the capacity at least `bytes`. Returns false if memory is exhausted. */
+export function reserve(node: u32, bytes: u64): bool {
+  if (bytes > u32.MAX_VALUE - BLOCK_BYTES) return false
+  let capacity = get(node, CAPACITY)
+  if (bytes > capacity && capacity < BLOCK_BYTES) {
+    const larger = blockSize(min(<u32>bytes, BLOCK_BYTES))
+    if (!enlarge(node, FIRST, capacity, larger)) return false
+    capacity = larger
+    set(node, CAPACITY, capacity)
+  }
+  for (; bytes > capacity; capacity += BLOCK_BYTES) {
+    const tableBytes = (capacity / BLOCK_BYTES - 1) * 4
+    const block = allocateBlock(BLOCK_BYTES)
+    if (block == 0) return false
+    const isFull = tableBytes == 0 || tableBytes == blockSize(tableBytes)
+    if (isFull && !enlarge(node, TABLE, tableBytes, tableBytes + 4)) {
+      freeBlock(block, BLOCK_BYTES)
+      return false
+    }
+    set(get(node, TABLE), tableBytes, block)
+    set(node, CAPACITY, capacity + BLOCK_BYTES)
+  }
+  return true
+}
+
+/** Replaces the block in a field of the node with a larger copy. */
+function enlarge(node: u32, field: u32, bytes: u32, largerBytes: u32): bool {
+  const block = allocateBlock(largerBytes)
+  if (block == 0) return false
+  if (bytes > 0) {
+    memory.copy(base + block, base + get(node, field), bytes)
+    freeBlock(get(node, field), bytes)
+  }
+  set(node, field, block)
+  return true
+}
+
+export function freeContent(node: u32): void {
+  const capacity = get(node, CAPACITY)
+  if (capacity > 0) freeBlock(get(node, FIRST), min(capacity, BLOCK_BYTES))
+  if (capacity > BLOCK_BYTES) {
+    const tableBytes = (capacity / BLOCK_BYTES - 1) * 4
+    for (let at: u32 = 0; at < tableBytes; at += 4) freeBlock(get(get(node, TABLE), at), BLOCK_BYTES)
+    freeBlock(get(node, TABLE), tableBytes)
+  }
+  set(node, CAPACITY, 0)
+}

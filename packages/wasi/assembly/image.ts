@@ -1,0 +1,88 @@
+/**
+ * Reads the image of a campaign's shared files; src/image.ts describes its format. A file gets a node and a directory
+ * entry only when the program looks it up or lists its directory.
+ */
+import { sharedRead } from './abi'
+import { addFixedEntry, findLoaded, HIDDEN, MAX_NAME_BYTES, name, nameLength, setName } from './directory'
+import { allocateOrTrap, base, get, get64 } from './memory'
+import { createNode, DIRECTORY, FILE, IN_IMAGE, IN_INPUT, START, sizeOf } from './nodes'
+
+/** Set by the build. Without it the compiler drops the import `shared_read`, which older nodes refuse. */
+// @ts-expect-error: defined by scripts/compile.ts
+const HAS_IMAGE: bool = SHARED != 0
+
+/** "AskeeIm1" */
+const MAGIC: u64 = 0x316d_4965_656b_7341
+const FIRST_RECORD: u64 = 8
+
+/** Fields of a record of the index. */
+const RECORD_NAME: u32 = 0
+const RECORD_NAME_LENGTH: u32 = 4
+const RECORD_TYPE: u32 = 6
+const RECORD_HIDDEN: u32 = 7
+const RECORD_START: u32 = 8
+const RECORD_SIZE: u32 = 16
+const RECORD_BYTES: u32 = 24
+
+/** The record that was read last, followed by its name. */
+let record: u32 = 0
+let recordNameLength: u32 = 0
+
+/** Traps if the image is shorter than its index claims. */
+export function readImage(address: u32, offset: u64, length: u32): void {
+  if (!HAS_IMAGE || <u32>sharedRead(address, offset, length) != length) unreachable()
+}
+
+/** Creates the root directory: that of the image, or an empty one if there is no image. */
+export function createRoot(): u32 {
+  if (HAS_IMAGE) {
+    record = allocateOrTrap(RECORD_BYTES + MAX_NAME_BYTES)
+    if (sharedRead(base + record, 0, 8) != 0) {
+      if (get64(record, 0) != MAGIC) unreachable()
+      readRecord(0)
+      return nodeOfRecord()
+    }
+  }
+  return createNode(DIRECTORY, IN_INPUT)
+}
+
+function readRecord(number: u64): void {
+  readImage(base + record, FIRST_RECORD + number * RECORD_BYTES, RECORD_BYTES)
+  recordNameLength = load<u16>(base + record + RECORD_NAME_LENGTH)
+  if (recordNameLength > MAX_NAME_BYTES) unreachable()
+  readImage(base + record + RECORD_BYTES, get(record, RECORD_NAME), recordNameLength)
+}
+
+function nodeOfRecord(): u32 {
+  const type = load<u8>(base + record + RECORD_TYPE) == DIRECTORY ? DIRECTORY : FILE
+  return createNode(type, IN_IMAGE, get64(record, RECORD_START), get64(record, RECORD_SIZE))
+}
+
+function addRecord(directory: u32): u32 {
+  return addFixedEntry(directory, nodeOfRecord(), load<u8>(base + record + RECORD_HIDDEN) != 0 ? HIDDEN : 0)
+}
+
+/** Searches a directory of the image for the name in the name buffer. Returns its new entry, or 0. */
+export function findInImage(directory: u32): u32 {
+  let low = get64(directory, START)
+  let high = low + sizeOf(directory)
+  while (low < high) {
+    const middle = (low + high) / 2
+    readRecord(middle)
+    let order = memory.compare(base + name, base + record + RECORD_BYTES, min(nameLength, recordNameLength))
+    if (order == 0) order = <i32>nameLength - <i32>recordNameLength
+    if (order == 0) return addRecord(directory)
+    if (order < 0) high = middle
+    else low = middle + 1
+  }
+  return 0
+}
+
+/** Adds the entries that a directory of the image still lacks. */
+export function loadFromImage(directory: u32): void {
+  for (let index: u64 = 0; index < sizeOf(directory); index++) {
+    readRecord(get64(directory, START) + index)
+    setName(base + record + RECORD_BYTES, recordNameLength)
+    if (findLoaded(directory) == 0) addRecord(directory)
+  }
+}

@@ -1,0 +1,128 @@
+import { utf8 } from '@askee/core'
+import { instrument, surveyModule } from '@askee/wasm'
+import { runInV8 } from '@askee/wasm/testing'
+import { describe, expect, it } from 'vitest'
+import { encodeProgramInput, layoutImage, type ProgramInput, prepareTask, readOutput } from '../src/index.ts'
+import { compileForWasi } from './programs/compile.ts'
+
+const MEMORY = 64 * 2 ** 20
+const program = compileForWasi('environment.c')
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
+
+async function prepare(shared: boolean): Promise<Uint8Array> {
+  return (await prepareTask(program as Uint8Array, { memoryBytes: MEMORY, input: 'described', shared }))
+    .module
+}
+
+async function run(command: string, input: Partial<ProgramInput> = {}, shared?: Uint8Array) {
+  const { bytes } = instrument(await prepare(shared !== undefined), { maxMemoryBytes: MEMORY })
+  const { trap, output, fuel } = runInV8(bytes, {
+    input: encodeProgramInput({ args: ['test', ...command.split(' ')], seed: new Uint8Array(8), ...input }),
+    fuel: 10n ** 10n,
+    outputBytes: MEMORY,
+    ...(shared && { shared }),
+  })
+  const { stdout, stderr, files, exitCode } = readOutput(output)
+  expect({ trap, exitCode }, text(stderr)).toEqual({ trap: null, exitCode: 0 })
+  const paths = files.map(({ path }) => path)
+  return {
+    lines: text(stdout).trimEnd().split('\n'),
+    stderr: text(stderr),
+    files,
+    paths,
+    fuel: Number(fuel),
+  }
+}
+
+function imageOf(contents: readonly (readonly [path: string, text: string])[]): Uint8Array {
+  const { index, offsets, size } = layoutImage(contents.map(([path, { length }]) => ({ path, size: length })))
+  const image = Buffer.alloc(size)
+  image.set(index)
+  for (const [position, [, content]] of contents.entries()) image.write(content, offsets[position] as number)
+  return image
+}
+
+describe.skipIf(program === undefined)('the environment of a program', () => {
+  it('WSM-6 provides /dev and /tmp without listing or returning them', async () => {
+    const { lines, stderr, paths } = await run('devices', { stdin: utf8('input') })
+    expect(lines.slice(0, 4)).toEqual(['output', '/dev/null=', '/dev/stdin=input', '/tmp/scratch=temporary'])
+    expect([stderr, paths]).toEqual(['error', []])
+  })
+
+  it('WSM-6 seeds /dev/urandom from the task', async () => {
+    const random = async (seed: number) =>
+      (await run('devices', { seed: new Uint8Array(8).fill(seed) })).lines[4]
+    expect(await random(1)).toBe(await random(1))
+    expect(await random(1)).not.toBe(await random(2))
+  })
+
+  it('WSM-6 returns files named tmp or dev, and a folder tmp that the program created', async () => {
+    expect((await run('put tmp put dev')).paths).toEqual(['tmp', 'dev'])
+    expect((await run('mkdir tmp put tmp/a')).paths).toEqual(['tmp/a'])
+  })
+
+  it('WSM-6 reports and enforces the rights of descriptors', async () => {
+    expect((await run('rights')).paths).toEqual(['file'])
+  })
+
+  it('WSM-6 holds a file of two thirds of the memory at linear cost, and reuses the memory of deleted files', async () => {
+    const [small, large] = [await run('large 4'), await run('large 40')]
+    const expected = Buffer.concat(Array.from({ length: 3 }, (_, index) => Buffer.alloc(65_536, index)))
+    expect(expected.equals(large.files[0]?.bytes as Uint8Array)).toBe(true)
+    expect(large.fuel / small.fuel).toBeLessThan(15)
+  })
+})
+
+describe.skipIf(program === undefined)('shared files', () => {
+  const image = imageOf([
+    ['ref/größe.fa', 'ACGT'],
+    ['ref/b', 'shared'],
+    ['ref/bb', ''],
+    ['/usr/lib/x.zip', 'library'],
+  ])
+
+  it('CMP-11 imports shared_read only when the task has shared files', async () => {
+    const imports = async (shared: boolean) =>
+      surveyModule(await prepare(shared)).imports.map(({ name }) => name)
+    expect(await imports(true)).toContain('shared_read')
+    expect(await imports(false)).not.toContain('shared_read')
+  })
+
+  it('CMP-11 mounts relative and absolute paths read-only, and lists only the relative ones', async () => {
+    const { lines } = await run(
+      'cat ref/größe.fa cat /usr/lib/x.zip cat ref/a read-only ref/b ls .',
+      {},
+      image,
+    )
+    expect(lines).toEqual([
+      'ref/größe.fa=ACGT',
+      '/usr/lib/x.zip=library',
+      'ref/a: No such file or directory',
+      'ref',
+    ])
+  })
+
+  it("CMP-11 merges shared folders with the task's own and with new files", async () => {
+    const files = ['ref/b', 'ref/c'].map((path) => ({ path, bytes: utf8('own') }))
+    const { lines, paths } = await run('put ref/d put /usr/cache cat ref/b ls ref', { files }, image)
+    expect(lines).toEqual(['ref/b=own', 'b', 'c', 'd', 'bb', 'größe.fa'])
+    expect(paths).toEqual(['ref/d'])
+  })
+
+  it('CMP-11 reports the size of a file above 4 GiB', async () => {
+    const { index } = layoutImage([{ path: 'huge', size: 5e9 }])
+    expect((await run('size huge', {}, index)).lines).toEqual(['5000000000'])
+  })
+
+  it('CMP-11 opens one of 100,000 files at almost constant cost, and lists them at linear cost', async () => {
+    const costs = async (count: number) => {
+      const many = imageOf(Array.from({ length: count }, (_, index) => [`many/${index}`, `${index}`]))
+      const [opened, listed] = [await run('cat many/777', {}, many), await run('count many', {}, many)]
+      expect([...opened.lines, ...listed.lines]).toEqual(['many/777=777', `${count}`])
+      return { open: opened.fuel, list: listed.fuel }
+    }
+    const [few, many] = [await costs(1000), await costs(100_000)]
+    expect(many.open / few.open).toBeLessThan(2)
+    expect(many.list / few.list).toBeLessThan(120)
+  })
+})
