@@ -1,14 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { nativeNames, runNatives } from '../escape/attempts/native.ts'
-import { ATTEMPTS, attemptsWithoutUnfilteredRun, runSuite } from '../escape/suite.ts'
-import { formatRows } from '../escape/table.ts'
+import { ATTEMPTS } from '../escape/suite.ts'
 import { missingPrograms } from '../escape/warden.ts'
 
 const missing = missingPrograms()
 if (missing !== null) console.warn(`escape suite: not run here: ${missing}`)
-
-/** The slow attempts run in escape.heavy.test.ts. */
-const QUICK = [1, 2, 4, 7, 13, 14, 15, 18, 50]
 
 describe('the list of the escape suite', () => {
   it('SBX-4 contains attempts 1 to 41 and 50, each once', () => {
@@ -18,14 +14,6 @@ describe('the list of the escape suite', () => {
 })
 
 describe.skipIf(missing !== null)('the escape suite, in part', () => {
-  it('SBX-4 stops escape attempts by modules, forged data and logs', async () => {
-    const rows = await runSuite({ thorough: 'default', only: QUICK })
-    const failed = rows.filter(({ verdict }) => verdict !== 'held')
-    expect(failed, formatRows(failed)).toEqual([])
-    expect(attemptsWithoutUnfilteredRun(rows)).toEqual([15, 18, 50])
-    expect(rows.length).toBe(QUICK.length)
-  })
-
   it('SBX-4 stops every escape attempt by native code', async () => {
     const names = nativeNames()
     const lines = await runNatives(names)
