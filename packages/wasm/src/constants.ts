@@ -7,6 +7,8 @@ export const FUEL_GLOBAL = 'askee_fuel'
 export const FUEL_RESERVE_GLOBAL = 'askee_fuel_reserve'
 /** Fuel of one step of a resumable task: about a tenth of a second. It decides where checkpoints lie, and not the result. */
 export const SLICE_FUEL = 2 ** 30
+/** Linkers put a program before its libraries, so the code after this many bytes is converted for size instead of speed. */
+export const COMPACT_FROM = 8 * 1024 * 1024
 /**
  * Exported i32 global with the remaining stack budget in bytes. If it is negative when execution ends, the trap is
  * `stack-overflow`.

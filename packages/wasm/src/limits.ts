@@ -3,10 +3,11 @@
  * instrumentation, and they keep admission linear in the size of the module.
  */
 export const LIMITS = {
-  /** Maximum module size. */
-  moduleBytes: 16 * 1024 * 1024,
-  /** Maximum size after instrumentation. Executors accept 64 MiB, including the task's parameters. */
+  /** Maximum module size. Released nodes accept 16 MiB. */
+  moduleBytes: 128 * 1024 * 1024,
+  /** Maximum size after instrumentation, or `growth` times the module's size if that is more. Checkpoints may add this much again. */
   instrumentedBytes: 48 * 1024 * 1024,
+  growth: 3,
   types: 10_000,
   imports: 10_000,
   /** Maximum number of functions, including imported ones. */

@@ -1,10 +1,9 @@
 import { ByteWriter } from './binary/writer.ts'
-import { SLICE_FUEL } from './constants.ts'
+import { COMPACT_FROM, SLICE_FUEL } from './constants.ts'
 import { isRefusal, refuse } from './errors.ts'
-import { meterFunctions, refuseGrowth } from './instrument/meter.ts'
+import { meterFunctions } from './instrument/meter.ts'
 import { writeModule } from './instrument/module.ts'
 import { planModule } from './instrument/plan.ts'
-import { LIMITS } from './limits.ts'
 import { type Abi, type Admission, admit } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
 import type { Module } from './module/model.ts'
@@ -25,6 +24,8 @@ export interface PassOptions {
   readonly checkpoints?: boolean
   /** Fuel of one step of a converted task. Default {@link SLICE_FUEL}; tests use less, to stop everywhere. */
   readonly sliceFuel?: number
+  /** Bytes of code after which functions are converted to their compact form. Default {@link COMPACT_FROM}; tests use 0. */
+  readonly compactFrom?: number
 }
 
 export interface Instrumented {
@@ -46,18 +47,24 @@ export function check(bytes: Uint8Array, options: PassOptions = {}): Admission {
 
 /**
  * Adds fuel metering, a stack limit and NaN canonicalization to a module, as specified in docs/reference/determinism.md. The
- * output is deterministic and at most `LIMITS.instrumentedBytes` long.
+ * output is deterministic and within the sizes of `LIMITS`.
  *
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
 export function instrument(bytes: Uint8Array, options: PassOptions = {}): Instrumented {
   const decoded = decodeModule(bytes)
-  const { maxMemoryBytes, abi = 'askee', checkpoints = false, sliceFuel = SLICE_FUEL } = options
+  const {
+    maxMemoryBytes,
+    abi = 'askee',
+    checkpoints = false,
+    sliceFuel = SLICE_FUEL,
+    compactFrom = COMPACT_FROM,
+  } = options
   const module = maxMemoryBytes === undefined ? decoded : withinMemory(decoded, maxMemoryBytes)
   const admission = admit(module, abi)
   if (!checkpoints || admission.entry !== 'run') return { bytes: meteredModule(module, admission), admission }
   try {
-    return { bytes: withinSize(resumableModule(module, admission, sliceFuel), module), admission }
+    return { bytes: resumableModule(module, admission, { sliceFuel, compactFrom }), admission }
   } catch (error) {
     if (!isRefusal(error)) throw error
     return { bytes: meteredModule(module, admission), admission, withoutCheckpoints: error.message }
@@ -68,13 +75,7 @@ function meteredModule(module: Module, admission: Admission): Uint8Array {
   const plan = planModule(module, admission, false)
   const code = new ByteWriter(module.bytes.byteLength * 2 + 1024)
   meterFunctions(module, plan, code)
-  return withinSize(writeModule(module, plan, code.view(), null), module)
-}
-
-function withinSize(instrumented: Uint8Array, module: Module): Uint8Array {
-  return instrumented.byteLength > LIMITS.instrumentedBytes
-    ? refuseGrowth(module.bytes.byteLength)
-    : instrumented
+  return writeModule(module, plan, code.view(), null)
 }
 
 const PAGE_BYTES = 65_536

@@ -30,8 +30,9 @@ function task(locals: number[], body: Code): Uint8Array {
 }
 
 /** The observable end of a task: uninterrupted, or unwound and resumed after every `sliceFuel` units. */
-function ending(module: Uint8Array, fuel: bigint, sliceFuel?: number) {
-  const converted = sliceFuel === undefined ? undefined : instrument(module, { checkpoints: true, sliceFuel })
+function ending(module: Uint8Array, fuel: bigint, sliceFuel?: number, compactFrom = Infinity) {
+  const converted =
+    sliceFuel === undefined ? undefined : instrument(module, { checkpoints: true, sliceFuel, compactFrom })
   expect(converted?.withoutCheckpoints).toBeUndefined()
   const { bytes } = converted ?? instrument(module)
   const { memory, ...result } = runInV8(bytes, { entry: converted === undefined ? 'run' : 'step', fuel })
@@ -46,8 +47,11 @@ describe('a task with run, converted for checkpoints', () => {
       const fuel = seed % 3 === 0 ? BigInt(500 + 37 * seed) : 1_000_000n
       const expected = ending(module, fuel)
       traps.add(expected.trap)
-      for (const sliceFuel of [1, 50 + seed])
-        expect(ending(module, fuel, sliceFuel), `seed ${seed}`).toEqual(expected)
+      for (const sliceFuel of [1, 50 + seed]) {
+        // Every function in two copies, every function compact, and a mixture.
+        const compactFrom = [Infinity, 0, 500][(seed + sliceFuel * Math.floor(seed / 3)) % 3]
+        expect(ending(module, fuel, sliceFuel, compactFrom), `seed ${seed}`).toEqual(expected)
+      }
     }
     expect([...traps]).toEqual(
       expect.arrayContaining([null, 'out-of-fuel', 'stack-overflow', 'memory-out-of-bounds']),

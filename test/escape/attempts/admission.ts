@@ -114,7 +114,10 @@ function giants(): readonly Case[] {
 /** Builds a module whose custom section alone exceeds the module size limit. */
 function oversized(): Uint8Array {
   const padding = LIMITS.moduleBytes
-  return Uint8Array.from([...body([])[0], 0, ...u32(padding + 2), 1, 0x78, ...new Uint8Array(padding)])
+  const start = [...body([])[0], 0, ...u32(padding + 2), 1, 0x78]
+  const module = new Uint8Array(start.length + padding)
+  module.set(start)
+  return module
 }
 
 async function unknownImport(context: Context): Promise<readonly Part[]> {

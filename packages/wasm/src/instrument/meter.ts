@@ -28,6 +28,7 @@ export interface MeteredFunction {
 export function meterFunctions(module: Module, plan: Plan, code: ByteWriter): MeteredFunction[] {
   const body = new Body(bodyContext(module, plan))
   const blockType = resultBlockType(plan)
+  const limit = sizeLimit(module, plan)
   const one = new ByteWriter(4096)
   const own = module.bodies.map(({ start, end }, index) => {
     const type = module.types[module.functions[module.importedFunctions + index] as number]!
@@ -36,10 +37,10 @@ export function meterFunctions(module: Module, plan: Plan, code: ByteWriter): Me
     const fuelLocal = emitFunction(one, body, plan.counters, blockType(type))
     // A function whose frame is accounted, because it calls or is large, has a yield point at its entry.
     const mayUnwind = frameBytes(body) > 0 || body.tape.loopParent.length > 0
-    return { ...appendBody(code, one.view(), start), mayUnwind, fuelLocal }
+    return { ...appendBody(code, one.view(), start, limit), mayUnwind, fuelLocal }
   })
   const added = plan.functions.map((one) => ({
-    ...appendBody(code, addedBody(one, plan, module), module.bytes.byteLength),
+    ...appendBody(code, addedBody(one, plan, module), module.bytes.byteLength, limit),
     mayUnwind: one.kind === 'entry',
     fuelLocal: -1,
   }))
@@ -74,15 +75,22 @@ export function appendBody(
   code: ByteWriter,
   body: Uint8Array,
   offset: number,
+  limit: number,
 ): { start: number; end: number } {
   if (body.byteLength > LIMITS.instrumentedBodyBytes) {
     refuse('wasm/too-large', offset, `function body that grows to ${body.byteLength} bytes`)
   }
   code.u32(body.byteLength).bytes(body)
-  if (code.length > LIMITS.instrumentedBytes) refuseGrowth(offset)
+  checkGrowth(code.length, limit, offset)
   return { start: code.length - body.byteLength, end: code.length }
 }
 
-export function refuseGrowth(offset: number): never {
-  refuse('wasm/too-large', offset, `module that grows to more than ${LIMITS.instrumentedBytes} bytes`)
+/** Maximum size of the instrumented module. */
+export function sizeLimit(module: Module, plan: Plan): number {
+  const metered = Math.max(LIMITS.instrumentedBytes, LIMITS.growth * module.bytes.byteLength)
+  return plan.counters.slices === null ? metered : metered + LIMITS.instrumentedBytes
+}
+
+export function checkGrowth(bytes: number, limit: number, offset: number): void {
+  if (bytes > limit) refuse('wasm/too-large', offset, `module that grows to more than ${limit} bytes`)
 }

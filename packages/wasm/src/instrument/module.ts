@@ -11,6 +11,7 @@ import { type Module, SECTION } from '../module/model.ts'
 import { I64 } from '../opcodes/types.ts'
 import { branchHints } from '../resumable/branch-hints.ts'
 import { elementsSection } from './elements.ts'
+import { checkGrowth, sizeLimit } from './meter.ts'
 import type { AddedGlobal, Plan } from './plan.ts'
 import { OP } from './sequences.ts'
 
@@ -68,6 +69,7 @@ export function writeModule(
     out.bytes(count).bytes(code)
   }
   section(out, module, SECTION.data, 0)
+  checkGrowth(out.length, sizeLimit(module, plan), module.bytes.byteLength)
   return out.view().slice()
 }
 

@@ -1,18 +1,20 @@
 import type { ByteWriter } from '../binary/writer.ts'
 import { refuse } from '../errors.ts'
 import { EMPTY, OP, UNLIKELY_IF } from '../instrument/sequences.ts'
-import { fromWord, toWord, wordCount } from '../instrument/words.ts'
+import { fromWord } from '../instrument/words.ts'
 import { LIMITS } from '../limits.ts'
 import { I32 } from '../opcodes/types.ts'
-import { liveLocals } from './liveness.ts'
+import { frameOf, fromGlobals, type SharedFrame, sharedFrameOf, toGlobals } from './frames.ts'
+import { isLive } from './liveness.ts'
 import { type Action, type Label, type Level, type LoweredFunction, newLabel, type Site } from './model.ts'
 import { MAX_FRAME_WORDS, type Runtime } from './runtime.ts'
 
 /**
  * - `normal`: replaces the function. It tests one flag after each call, and saves its frame and returns when the flag is set.
  * - `resume`: has no parameters or results. It restores a saved frame, continues from that site, and leaves its results in globals.
+ * - `compact`: does both in a third of their size, and runs slower. Its calls share one frame layout.
  */
-export type Copy = 'normal' | 'resume'
+export type Copy = 'normal' | 'resume' | 'compact'
 
 export interface EmitContext {
   readonly runtime: Runtime
@@ -36,46 +38,79 @@ export function emitCopy(
   return new Emitter(out, lowered, copy, context).run()
 }
 
+/** Writes what `step` calls to resume a `compact` function, without its length. */
+export function emitResumeCall(
+  out: ByteWriter,
+  { type }: LoweredFunction,
+  index: number,
+  runtime: Runtime,
+): void {
+  const results = [...type.results.keys()]
+  out.u32(results.length)
+  for (const result of type.results) out.u8(1).u8(result)
+  pushZeros(out, type.params)
+  out.u8(OP.call).u32(index)
+  for (const local of results.toReversed()) out.u8(OP.localSet).u32(local)
+  toGlobals(out, type.results, results, runtime.firstResult)
+  out.u8(OP.end)
+}
+
+function pushZeros(out: ByteWriter, types: Uint8Array): void {
+  for (const type of types) fromWord(out.u8(OP.i64Const).u8(0), type, 0)
+}
+
+const NOTHING_SHARED: SharedFrame = { sites: new Set(), others: [], locals: [], results: [] }
+
 class Emitter {
   readonly #out: ByteWriter
   readonly #function: LoweredFunction
-  readonly #isResume: boolean
+  readonly #canResume: boolean
+  /** Whether the copy has the function's parameters and results. */
+  readonly #isCallable: boolean
+  readonly #shared: SharedFrame
   readonly #context: EmitContext
   /** Receives the header of a saved frame. */
   readonly #unwind = newLabel()
+  /** Receives the id of a site that uses the shared frame. */
+  readonly #saveShared = newLabel()
   #depth = 0
   #largestFrame = 0
 
   constructor(out: ByteWriter, lowered: LoweredFunction, copy: Copy, context: EmitContext) {
     this.#out = out
     this.#function = lowered
-    this.#isResume = copy === 'resume'
+    this.#canResume = copy !== 'normal'
+    this.#isCallable = copy !== 'resume'
+    this.#shared = copy === 'compact' ? sharedFrameOf(lowered, context.fuelLocal) : NOTHING_SHARED
     this.#context = context
   }
 
   run(): number {
     const out = this.#out
-    const { code, controls, top, exit, results, type } = this.#function
+    const { code, controls, top, exit, results, type, locals } = this.#function
     const { runtime, ordinal } = this.#context
     this.#declareLocals()
     this.#open(OP.block, this.#unwind, I32)
+    const isSharing = this.#shared.sites.size > 0
+    if (isSharing) this.#open(OP.block, this.#saveShared, I32)
     this.#open(OP.block, exit)
     this.#enter(top)
-    if (this.#isResume) this.#close()
+    if (this.#canResume) this.#close()
     let copied = 0
     for (const { action, codeEnd } of controls) {
       out.range(code, copied, codeEnd)
       copied = codeEnd
       this.#control(action)
     }
-    if (this.#isResume) this.#toGlobals(results, runtime.firstResult)
-    else for (const local of results) out.u8(OP.localGet).u32(local)
+    if (this.#isCallable) for (const local of results) out.u8(OP.localGet).u32(local)
+    else toGlobals(out, locals, results, runtime.firstResult)
     out.u8(OP.return).u8(OP.end)
-    out.u8(OP.i32Const).s32(ordinal).u8(OP.call).u32(runtime.pushFrame)
-    for (const result of this.#isResume ? [] : type.results) {
-      out.u8(OP.i64Const).u8(0)
-      fromWord(out, result, 0)
+    if (isSharing) {
+      const header = this.#saveFrame(this.#shared.locals)
+      out.u8(OP.i32Const).s32(header).u8(OP.i32Or).u8(OP.end)
     }
+    out.u8(OP.i32Const).s32(ordinal).u8(OP.call).u32(runtime.pushFrame)
+    if (this.#isCallable) pushZeros(out, type.results)
     out.u8(OP.end)
     return this.#largestFrame
   }
@@ -83,7 +118,7 @@ class Emitter {
   #declareLocals(): void {
     const { locals, type } = this.#function
     const groups: { type: number; count: number }[] = []
-    for (const local of locals.slice(this.#isResume ? 0 : type.params.length)) {
+    for (const local of locals.slice(this.#isCallable ? type.params.length : 0)) {
       const last = groups.at(-1)
       if (last?.type === local) last.count++
       else groups.push({ type: local, count: 1 })
@@ -129,11 +164,8 @@ class Emitter {
         for (const label of action.labels) this.#branch(out, label)
         break
       case 'call':
-        out.u8(OP.globalGet).u32(this.#context.runtime.unwinding)
-        this.#openUnlikely()
-        this.#save(action.site)
-        this.#close()
-        if (this.#isResume) this.#close()
+        this.#afterCall(action.site)
+        if (this.#canResume) this.#close()
         break
       case 'yield':
         this.#save(action.site)
@@ -141,83 +173,130 @@ class Emitter {
     }
   }
 
-  /** In the resume copy: opens the blocks of a level's targets, and branches towards the site that is being resumed, if any. */
-  #enter(level: Level): void {
-    if (!this.#isResume) return
+  #afterCall(site: Site): void {
     const out = this.#out
-    const { site: siteGlobal } = this.#context.runtime
-    for (const label of level.targets.toSorted((a, b) => b.position - a.position)) this.#open(OP.block, label)
-    if (level.entries.length === 0) return
-    out.u8(OP.globalGet).u32(siteGlobal)
-    this.#openUnlikely()
-    for (const { label, lastSite, site } of level.entries) {
-      out.u8(OP.globalGet).u32(siteGlobal).u8(OP.i32Const).s32(lastSite).u8(OP.i32LeU)
-      if (site === undefined) {
-        this.#branch(out.u8(OP.brIf), label)
-        continue
-      }
-      this.#open(OP.if)
-      this.#restore(site)
-      this.#branch(out.u8(OP.i32Const).u8(0).u8(OP.globalSet).u32(siteGlobal).u8(OP.br), label)
-      this.#close()
+    const { unwinding } = this.#context.runtime
+    if (this.#shared.sites.has(site)) {
+      out.u8(OP.i32Const).s32(site.id).u8(OP.globalGet).u32(unwinding)
+      this.#branch(out.u8(OP.brIf), this.#saveShared)
+      out.u8(OP.drop)
+      return
     }
-    out.u8(OP.unreachable)
+    out.u8(OP.globalGet).u32(unwinding)
+    this.#openUnlikely()
+    this.#save(site)
     this.#close()
   }
 
-  /** The frame goes to globals and no function is called until it is there, so that nothing has to stay alive across a call. */
-  #save(site: Site): void {
-    const words = this.#toGlobals(this.#frameOf(site), this.#context.runtime.firstSlot)
-    if (words > MAX_FRAME_WORDS || this.#out.length > LIMITS.instrumentedBodyBytes) {
-      refuse('wasm/not-checkpointable', 0, 'function with too many live locals')
+  /** In a copy that resumes: opens the blocks of a level's targets, and branches towards the site that is being resumed, if any. */
+  #enter(level: Level): void {
+    if (!this.#canResume) return
+    const out = this.#out
+    for (const label of level.targets.toSorted((a, b) => b.position - a.position)) this.#open(OP.block, label)
+    if (level.entries.length === 0) return
+    this.#getSite()
+    this.#openUnlikely()
+    if (level === this.#function.top) this.#restoreShared()
+    const sharing: Level['entries'] = []
+    let first = 0
+    for (const entry of level.entries) {
+      const { label, lastSite, site } = entry
+      if (site === undefined) {
+        this.#getSite().u8(OP.i32Const).s32(first).u8(OP.i32Sub)
+        this.#branch(
+          out
+            .u8(OP.i32Const)
+            .s32(lastSite - first)
+            .u8(OP.i32LeU)
+            .u8(OP.brIf),
+          label,
+        )
+      } else if (this.#shared.sites.has(site)) sharing.push(entry)
+      else {
+        this.#getSite().u8(OP.i32Const).s32(site.id).u8(OP.i32Eq)
+        this.#open(OP.if)
+        this.#restore(site)
+        this.#branch(this.#clearSite().u8(OP.br), label)
+        this.#close()
+      }
+      first = lastSite + 1
     }
+    if (sharing.length === 0) out.u8(OP.unreachable)
+    else this.#branchBySite(sharing)
+    this.#close()
+  }
+
+  /** A branch table. The ids between these entries belong to sites that were tested before, so their targets do not matter. */
+  #branchBySite(entries: Level['entries']): void {
+    const out = this.#out
+    let id = entries[0]!.lastSite
+    this.#getSite()
+    this.#clearSite().u8(OP.i32Const).s32(id).u8(OP.i32Sub)
+    out.u8(OP.brTable).u32(entries.at(-1)!.lastSite - id)
+    for (const { label, lastSite } of entries) for (; id <= lastSite; id++) this.#branch(out, label)
+    this.#checkSize()
+  }
+
+  #restoreShared(): void {
+    const { sites, others, locals, results } = this.#shared
+    if (sites.size === 0) return
+    const [out, types, { runtime }] = [this.#out, this.#function.locals, this.#context]
+    out.u8(OP.block).u8(EMPTY)
+    for (const { id } of others) this.#getSite().u8(OP.i32Const).s32(id).u8(OP.i32Eq).u8(OP.brIf).u8(0)
+    fromGlobals(out, types, locals, runtime.firstSlot)
+    for (const local of results) fromGlobals(out, types, [local], runtime.firstResult)
+    out.u8(OP.end)
+  }
+
+  #save(site: Site): void {
+    const header = this.#saveFrame(frameOf(site, this.#context.fuelLocal))
+    this.#branch(
+      this.#out
+        .u8(OP.i32Const)
+        .s32(header | site.id)
+        .u8(OP.br),
+      this.#unwind,
+    )
+  }
+
+  /**
+   * The frame goes to globals and no function is called until it is there, so that nothing has to stay alive across a call.
+   * @returns the frame's header without the site
+   */
+  #saveFrame(locals: readonly number[]): number {
+    const words = toGlobals(this.#out, this.#function.locals, locals, this.#context.runtime.firstSlot)
     this.#largestFrame = Math.max(this.#largestFrame, words)
-    this.#out.u8(OP.i32Const).s32((words << 16) | site.id)
-    this.#branch(this.#out.u8(OP.br), this.#unwind)
+    this.#checkSize()
+    return words << 16
   }
 
   #restore(site: Site): void {
     const { runtime, fuelLocal } = this.#context
-    if (this.#out.length > LIMITS.instrumentedBodyBytes) {
-      refuse('wasm/not-checkpointable', 0, 'function with too many live locals')
-    }
-    this.#fromGlobals(this.#frameOf(site), runtime.firstSlot)
-    this.#fromGlobals(site.results, runtime.firstResult)
-    if (liveLocals(site.state).includes(fuelLocal)) {
+    const { locals } = this.#function
+    this.#checkSize()
+    fromGlobals(this.#out, locals, frameOf(site, fuelLocal), runtime.firstSlot)
+    fromGlobals(this.#out, locals, site.results, runtime.firstResult)
+    if (isLive(site.state, fuelLocal)) {
       this.#out.u8(OP.globalGet).u32(runtime.loopFuel).u8(OP.localSet).u32(fuelLocal)
     }
   }
 
-  #frameOf({ state, results }: Site): number[] {
-    return liveLocals(state).filter((local) => local !== this.#context.fuelLocal && !results.includes(local))
+  #checkSize(): void {
+    if (this.#largestFrame > MAX_FRAME_WORDS || this.#out.length > LIMITS.instrumentedBodyBytes) {
+      refuse('wasm/not-checkpointable', 0, 'function with too many live locals')
+    }
   }
 
-  /** @returns the number of words */
-  #toGlobals(locals: readonly number[], first: number): number {
-    let global = first
-    for (const local of locals) {
-      const type = this.#function.locals[local] as number
-      for (let lane = 0; lane < wordCount(type); lane++) {
-        toWord(this.#out.u8(OP.localGet).u32(local), type, lane)
-        this.#out.u8(OP.globalSet).u32(global++)
-      }
-    }
-    return global - first
+  #getSite(): ByteWriter {
+    return this.#out.u8(OP.globalGet).u32(this.#context.runtime.site)
   }
 
-  #fromGlobals(locals: readonly number[], first: number): void {
-    let global = first
-    for (const local of locals) {
-      const type = this.#function.locals[local] as number
-      for (let lane = 0; lane < wordCount(type); lane++) {
-        fromWord(this.#out.u8(OP.globalGet).u32(global++), type, lane)
-      }
-      this.#out.u8(OP.localSet).u32(local)
-    }
+  #clearSite(): ByteWriter {
+    return this.#out.u8(OP.i32Const).u8(0).u8(OP.globalSet).u32(this.#context.runtime.site)
   }
 
   #isHoisted(label: Label): boolean {
-    return this.#isResume && label.isHoisted
+    return this.#canResume && label.isHoisted
   }
 
   #open(opcode: number, label?: Label, blockType = EMPTY): void {

@@ -1,4 +1,4 @@
-import type { Action, Label, LoweredFunction } from './model.ts'
+import type { Action, Label, LocalSet, LoweredFunction } from './model.ts'
 
 /**
  * Finds the locals that are live at each label, by backward passes until the sets of the loops stop growing. Frames hold only live
@@ -7,17 +7,21 @@ import type { Action, Label, LoweredFunction } from './model.ts'
  */
 export function analyzeLiveness(lowered: LoweredFunction, spend: (work: number) => void): void {
   const { controls, accesses, locals, results, top } = lowered
-  const live = new Uint32Array((locals.length + 31) >>> 5)
-  const edges = controls.reduce((sum, { action }) => sum + ('labels' in action ? action.labels.length : 1), 0)
+  const live = emptySet(locals.length)
+  const edges = controls.reduce(
+    (sum, { action }) => sum + (action.kind === 'br-table' ? action.labels.length : 1),
+    0,
+  )
   for (let isGrowing = true; isGrowing; ) {
     spend(edges * live.length + accesses.length)
     isGrowing = false
-    live.fill(0)
+    clear(live)
     for (const local of results) mark(live, local)
     for (let index = controls.length - 1; index >= 0; index--) {
       const { action, accessEnd } = controls[index]!
       if (stepBack(action, live)) isGrowing = true
-      for (let at = accessEnd - 1; at >= (controls[index - 1]?.accessEnd ?? 0); at--) {
+      const accessStart = index === 0 ? 0 : controls[index - 1]!.accessEnd
+      for (let at = accessEnd - 1; at >= accessStart; at--) {
         const access = accesses[at] as number
         if (access >= 0) mark(live, access)
         else live[~access >>> 5]! &= ~(1 << ~access)
@@ -28,8 +32,16 @@ export function analyzeLiveness(lowered: LoweredFunction, spend: (work: number) 
   }
 }
 
+export function emptySet(locals: number): LocalSet {
+  return new Array<number>((locals + 31) >>> 5).fill(0)
+}
+
+export function isLive({ live }: Label, local: number): boolean {
+  return local >= 0 && ((live?.[local >>> 5] ?? 0) & (1 << local)) !== 0
+}
+
 /** The locals that are live at a label, in ascending order. */
-export function liveLocals({ live }: Label): number[] {
+export function liveLocals({ live }: Pick<Label, 'live'>): number[] {
   const locals: number[] = []
   live?.forEach((word, index) => {
     for (let rest = word; rest !== 0; rest &= rest - 1)
@@ -39,7 +51,7 @@ export function liveLocals({ live }: Label): number[] {
 }
 
 /** Turns the set after a control instruction into the set before it. @returns whether the set of a loop grew */
-function stepBack(action: Action, live: Uint32Array): boolean {
+function stepBack(action: Action, live: LocalSet): boolean {
   switch (action.kind) {
     case 'loop':
       return record(action.level.start, live)
@@ -49,19 +61,19 @@ function stepBack(action: Action, live: Uint32Array): boolean {
       break
     case 'else':
       record(action.otherwise, live)
-      include(live.fill(0), action.label)
+      include(clear(live), action.label)
       break
     case 'if':
       include(live, action.otherwise)
       break
     case 'br':
-      include(live.fill(0), action.label)
+      include(clear(live), action.label)
       break
     case 'br-if':
       include(live, action.label)
       break
     case 'br-table':
-      live.fill(0)
+      clear(live)
       for (const label of action.labels) include(live, label)
       break
     case 'call':
@@ -70,23 +82,28 @@ function stepBack(action: Action, live: Uint32Array): boolean {
     // A yield point restarts the header that it is in, which reads nothing that the loop does not.
     case 'yield':
     case 'trap':
-      live.fill(0)
+      clear(live)
       break
   }
   return false
 }
 
-function mark(live: Uint32Array, local: number): void {
+function clear(live: LocalSet): LocalSet {
+  for (let index = 0; index < live.length; index++) live[index] = 0
+  return live
+}
+
+export function mark(live: LocalSet, local: number): void {
   live[local >>> 5]! |= 1 << local
 }
 
-function include(live: Uint32Array, label: Label): void {
+export function include(live: LocalSet, label: Label): void {
   const other = label.live
   if (other !== null) for (let index = 0; index < live.length; index++) live[index]! |= other[index]!
 }
 
 /** @returns whether the label's set changed */
-function record(label: Label, live: Uint32Array): boolean {
+function record(label: Label, live: LocalSet): boolean {
   const known = label.live
   if (known?.every((word, index) => word === live[index])) return false
   label.live = live.slice()

@@ -5,7 +5,7 @@ import { OP } from '../instrument/sequences.ts'
 import type { FunctionType } from '../module/model.ts'
 import { I32 } from '../opcodes/types.ts'
 import type { Body } from '../validate/body.ts'
-import { FRAME, NO_TYPES } from '../validate/frame.ts'
+import { FRAME } from '../validate/frame.ts'
 import { validateInstruction } from '../validate/function.ts'
 import {
   type Action,
@@ -27,13 +27,15 @@ export interface LoweringContext {
 
 /** V8 accepts 50,000 locals in a function. */
 const MAX_LOCALS = 40_000
-/** A frame header has 16 bits for the site. */
-const MAX_SITES = 0xffff
+/** A frame header has 16 bits for the site, and V8 accepts 65,520 targets in a branch table. */
+const MAX_SITES = 65_000
 /** Spilling is quadratic in the worst case, so the output is bounded as it is written. */
 const MAX_CODE_BYTES = 4 * 1024 * 1024
 
 /** Instructions before which the operands of the current block are moved to locals. */
 const SPILLING: ReadonlySet<number> = new Set([OP.block, OP.loop, OP.if, OP.call, OP.callIndirect])
+
+const NO_OPERANDS: readonly number[] = []
 
 /** An open block, loop or `if` of the original body. */
 interface Scope {
@@ -101,7 +103,8 @@ class Lowering {
       const opcode = body.context.bytes[offset] as number
       const isStraight = opcode > OP.callIndirect
       const { depth, frame } = body
-      const pending = SPILLING.has(opcode) && deadAt === 0 ? body.operands.typesAboveFloor() : NO_TYPES
+      const pending =
+        !isStraight && SPILLING.has(opcode) && deadAt === 0 ? body.operands.typesAboveFloor() : NO_OPERANDS
       isLast = validateInstruction(body)
       this.#immediates.pos = offset + 1
       if (isStraight) {
@@ -117,6 +120,7 @@ class Lowering {
     return {
       type: this.#type,
       locals: this.#locals,
+      declaredLocals: body.localCount,
       code: this.#code.view(),
       accesses: this.#accesses,
       controls: this.#controls,
@@ -134,7 +138,7 @@ class Lowering {
   }
 
   /** @returns whether the next instruction is reachable */
-  #control(opcode: number, offset: number, pending: Uint8Array): boolean {
+  #control(opcode: number, offset: number, pending: readonly number[]): boolean {
     const immediates = this.#immediates
     switch (opcode) {
       case OP.unreachable:
@@ -176,10 +180,10 @@ class Lowering {
     }
   }
 
-  #open(opcode: number, pending: Uint8Array): void {
+  #open(opcode: number, pending: readonly number[]): void {
     const { params, height } = this.#body.frame
     const below = pending.length - params.length - (opcode === OP.if ? 1 : 0)
-    const spilled = this.#spillSlots(pending.subarray(0, below), height - below)
+    const spilled = this.#spillSlots(pending, below, height - below)
     const values = this.#transfers(params)
     const label = newLabel()
     if (opcode === OP.if) {
@@ -235,7 +239,7 @@ class Lowering {
     this.#load([...spilled, ...this.#transfers(results)])
   }
 
-  #call(opcode: number, offset: number, pending: Uint8Array): void {
+  #call(opcode: number, offset: number, pending: readonly number[]): void {
     const { context, operands, reader } = this.#body
     const index = this.#immediates.u32()
     if (opcode === OP.call && index === this.#context.yieldMarker) {
@@ -250,9 +254,9 @@ class Lowering {
       opcode === OP.call ? (context.functions[index] as number) : index
     ] as FunctionType
     const below = pending.length - type.params.length - (opcode === OP.call ? 0 : 1)
-    const spilled = this.#spillSlots(pending.subarray(0, below), operands.floor)
+    const spilled = this.#spillSlots(pending, below, operands.floor)
     if (below > 0) {
-      const args = this.#transfers(pending.subarray(below))
+      const args = this.#transfers(pending, below)
       this.#store([...spilled, ...args])
       this.#load(args)
     }
@@ -324,13 +328,19 @@ class Lowering {
   }
 
   /** Locals that carry values to a label or from a call. They are read at once, so all labels share them. */
-  #transfers(types: Uint8Array): number[] {
-    return Array.from(types, (type, index) => this.#local(-2 - index, type))
+  #transfers(types: ArrayLike<number>, from = 0): number[] {
+    const locals: number[] = []
+    for (let index = from; index < types.length; index++)
+      locals.push(this.#local(-2 - index + from, types[index] as number))
+    return locals
   }
 
-  /** Locals for the operands from `height` upwards. */
-  #spillSlots(types: Uint8Array, height: number): number[] {
-    return Array.from(types, (type, index) => this.#local(height + index, type))
+  /** Locals for the first `count` of these operands, which lie at `height` and above. */
+  #spillSlots(types: readonly number[], count: number, height: number): number[] {
+    const locals: number[] = []
+    for (let index = 0; index < count; index++)
+      locals.push(this.#local(height + index, types[index] as number))
+    return locals
   }
 
   #local(slot: number, type: number): number {

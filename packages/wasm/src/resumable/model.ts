@@ -1,13 +1,16 @@
 import type { FunctionType } from '../module/model.ts'
 
+/** A bit set in words of 32 bits. A plain array is much faster to allocate than a typed one. */
+export type LocalSet = number[]
+
 /** A branch target. */
 export interface Label {
   /** In the resume copy its block opens at the start of the level, so that the level's dispatch can branch to it. */
   isHoisted: boolean
   /** Orders the hoisted labels of a level by where their blocks end. */
   position: number
-  /** Bit set of the locals that are live there; null when none has been found yet. */
-  live: Uint32Array | null
+  /** The locals that are live there; null when none has been found yet. */
+  live: LocalSet | null
   /** Nesting depth of its block in the copy that is being written. */
   depth: number
 }
@@ -55,6 +58,8 @@ export interface LoweredFunction {
   readonly type: FunctionType
   /** Types of all locals, parameters first. */
   readonly locals: readonly number[]
+  /** How many of them the function had before. The others hold operands. */
+  readonly declaredLocals: number
   /** All straight-line code, without the control instructions. */
   readonly code: Uint8Array
   /** The accesses of that code to locals, in order: the index for a read, its complement for a write. */

@@ -1,6 +1,6 @@
 import { ByteWriter } from '../binary/writer.ts'
 import { refuse } from '../errors.ts'
-import { appendBody, bodyContext, meterFunctions } from '../instrument/meter.ts'
+import { appendBody, bodyContext, meterFunctions, sizeLimit } from '../instrument/meter.ts'
 import { writeModule } from '../instrument/module.ts'
 import { type AddedGlobal, internType, type Plan, planModule } from '../instrument/plan.ts'
 import { wordCount } from '../instrument/words.ts'
@@ -8,7 +8,7 @@ import type { Admission } from '../module/admission.ts'
 import type { FunctionType, Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import { Body } from '../validate/body.ts'
-import { emitCopy } from './emit.ts'
+import { emitCopy, emitResumeCall } from './emit.ts'
 import { analyzeLiveness } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
 import {
@@ -27,12 +27,23 @@ const MAX_TOTAL_WORK = 2 ** 30
 /** Positions among the appended functions. The resume copies follow, then the leaves of the dispatch. */
 const HELPER = { pushFrame: 0, popFrame: 1, dispatch: 2, step: 3, count: 4 } as const
 
+export interface Conversion {
+  /** Fuel of one step. */
+  readonly sliceFuel: number
+  /** Functions that begin after this many bytes of metered code get one compact copy instead of two fast ones. */
+  readonly compactFrom: number
+}
+
 /**
  * Converts a task with `run` into a metered task with `step`. Each step runs one slice of fuel and then unwinds the call stack into
  * state that an executor can read. docs/internals/checkpoints.md describes the design.
  * @throws AskeeError `wasm/*` when the module is invalid, or cannot be converted within the limits
  */
-export function resumableModule(module: Module, admission: Admission, sliceFuel: number): Uint8Array {
+export function resumableModule(
+  module: Module,
+  admission: Admission,
+  { sliceFuel, compactFrom }: Conversion,
+): Uint8Array {
   const basePlan = planModule(module, admission, true)
   const types = [...basePlan.types]
   const voidType = internType(types, [], [])
@@ -43,10 +54,17 @@ export function resumableModule(module: Module, admission: Admission, sliceFuel:
   const firstHelper = plan.firstFunction + plan.functions.length
   const firstCopy = firstHelper + HELPER.count
   const { runtime, globals } = planRuntime(module, plan, firstHelper + HELPER.pushFrame)
-  const { code, resumeCode, copies, slots } = convertFunctions(module, plan, runtime, voidType)
+  const { code, resumeCode, copies, slots, hasCompact } = convertFunctions(
+    module,
+    plan,
+    runtime,
+    voidType,
+    compactFrom,
+  )
 
-  // The stack accounting bounds the saved frames. The extra page is for the two frames that it leaves out: the entry and a leaf.
-  const framePages = plan.stackBudget / PAGE_BYTES + 1
+  // The stack accounting bounds the saved frames, but a shared frame may hold each operand both as i32 and as i64. The extra page is
+  // for the two frames that the accounting leaves out: the entry and a leaf.
+  const framePages = ((hasCompact ? 2 : 1) * plan.stackBudget) / PAGE_BYTES + 1
   const memoryBytes = framePages * PAGE_BYTES
   const group = 1 << DISPATCH_BITS
   const leaves = Array.from({ length: Math.ceil(copies / group) }, (_, leaf) =>
@@ -66,9 +84,10 @@ export function resumableModule(module: Module, admission: Admission, sliceFuel:
       globalWords: plan.state.length,
     }),
   ]
-  for (const body of helpers) appendBody(code, body, 0)
+  const limit = sizeLimit(module, plan)
+  for (const body of helpers) appendBody(code, body, 0, limit)
   code.bytes(resumeCode)
-  for (const body of leaves) appendBody(code, body, 0)
+  for (const body of leaves) appendBody(code, body, 0, limit)
   return writeModule(module, plan, code.view(), {
     functionTypes: [...helperTypes, ...repeat(copies, voidType), ...repeat(leaves.length, dispatchType)],
     globals: [...globals, ...repeat(slots, zeroGlobal(I64))],
@@ -115,9 +134,16 @@ interface Converted {
   readonly copies: number
   /** Words of the largest frame. */
   readonly slots: number
+  readonly hasCompact: boolean
 }
 
-function convertFunctions(module: Module, plan: Plan, runtime: Runtime, voidType: number): Converted {
+function convertFunctions(
+  module: Module,
+  plan: Plan,
+  runtime: Runtime,
+  voidType: number,
+  compactFrom: number,
+): Converted {
   const meteredCode = new ByteWriter(module.bytes.byteLength * 2 + 1024)
   const metered = meterFunctions(module, plan, meteredCode)
   const bytes = meteredCode.view()
@@ -143,7 +169,8 @@ function convertFunctions(module: Module, plan: Plan, runtime: Runtime, voidType
   }
 
   const code = new ByteWriter(bytes.byteLength * 2)
-  const resumeCode = new ByteWriter(bytes.byteLength * 2)
+  const resumeCode = new ByteWriter(Math.min(bytes.byteLength, compactFrom) * 3 + 1024)
+  const limit = sizeLimit(module, plan)
   const one = new ByteWriter(4096)
   let copies = 0
   let slots = 0
@@ -151,20 +178,23 @@ function convertFunctions(module: Module, plan: Plan, runtime: Runtime, voidType
     const { start, end, mayUnwind, fuelLocal } = meteredFunction
     const offset = module.bodies[index]?.start ?? 0
     if (!mayUnwind) {
-      appendBody(code, bytes.subarray(start, end), offset)
+      appendBody(code, bytes.subarray(start, end), offset, limit)
       return
     }
     const type = plan.types[functions[module.importedFunctions + index] as number] as FunctionType
     const lowered = lowerFunction(body, type, meteredFunction, context)
     analyzeLiveness(lowered, spend)
-    for (const copy of ['normal', 'resume'] as const) {
-      one.clear()
-      slots = Math.max(slots, emitCopy(one, lowered, copy, { runtime, ordinal: copies, fuelLocal }))
-      appendBody(copy === 'normal' ? code : resumeCode, one.view(), offset)
-    }
-    copies++
+    const emitContext = { runtime, ordinal: copies++, fuelLocal }
+    const isCompact = start >= compactFrom
+    one.clear()
+    slots = Math.max(slots, emitCopy(one, lowered, isCompact ? 'compact' : 'normal', emitContext))
+    appendBody(code, one.view(), offset, limit)
+    one.clear()
+    if (isCompact) emitResumeCall(one, lowered, module.importedFunctions + index, runtime)
+    else emitCopy(one, lowered, 'resume', emitContext)
+    appendBody(resumeCode, one.view(), offset, limit)
   })
-  return { code, resumeCode: resumeCode.view(), copies, slots }
+  return { code, resumeCode: resumeCode.view(), copies, slots, hasCompact: bytes.byteLength > compactFrom }
 }
 
 function zeroGlobal(type: number): AddedGlobal {

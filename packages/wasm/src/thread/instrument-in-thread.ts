@@ -6,8 +6,9 @@ import type { PassReply, PassTask } from './messages.ts'
 
 /** Modules up to this size are instrumented on the calling thread, which is about as fast as starting a worker. */
 const IN_PLACE_BYTES = 256 * 1024
-/** The largest module takes some seconds of an idle processor; most of this is for busy and slow machines. */
-const TIME_LIMIT = 120_000 as Milliseconds
+/** A MiB takes under a second of an idle processor; most of this is for busy and slow machines. */
+const TIME_PER_MIB: Milliseconds = 15_000
+const MIN_TIME: Milliseconds = 120_000
 /**
  * Heap limits of the worker. No admissible module needs half of them. Byte buffers are not counted; LIMITS bounds
  * those.
@@ -17,7 +18,7 @@ const RESOURCES = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 64, s
 export interface ThreadOptions extends PassOptions {
   /** Default: the system's timers. */
   readonly timers?: Timers
-  /** Timeout for the worker thread. Default two minutes. */
+  /** Timeout for the worker thread. Default 15 s for each MiB, and at least two minutes. */
   readonly timeLimit?: Milliseconds
 }
 
@@ -37,7 +38,8 @@ export async function instrumentInThread(
   signal?: AbortSignal,
 ): Promise<Instrumented> {
   signal?.throwIfAborted()
-  const { timers = systemTimers, timeLimit = TIME_LIMIT, ...pass } = options
+  const defaultLimit = Math.max(MIN_TIME, Math.ceil(bytes.byteLength / 2 ** 20) * TIME_PER_MIB)
+  const { timers = systemTimers, timeLimit = defaultLimit, ...pass } = options
   // An oversized module is rejected by its length, before it is copied.
   if (bytes.byteLength <= IN_PLACE_BYTES || bytes.byteLength > LIMITS.moduleBytes)
     return instrument(bytes, pass)

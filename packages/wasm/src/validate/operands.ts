@@ -72,8 +72,10 @@ export class OperandStack {
   }
 
   /** Types of the current block's operands, bottom first. */
-  typesAboveFloor(): Uint8Array {
-    return this.#types.slice(this.floor, this.height)
+  typesAboveFloor(): number[] {
+    const types: number[] = []
+    for (let index = this.floor; index < this.height; index++) types.push(this.#types[index] as number)
+    return types
   }
 
   pushAll(types: Uint8Array): void {
