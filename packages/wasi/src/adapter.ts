@@ -49,6 +49,8 @@ export async function linkAdapter(
     start: '_start',
     run: `run_${input}`,
     exit: 'proc_exit',
+    // The default Python runtime imports this to call tools of its host. A task has none.
+    stubs: ['host.call'],
     ended: 'ended',
     memory,
     maxPages,

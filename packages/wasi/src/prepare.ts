@@ -2,6 +2,7 @@ import { AskeeError, type Digest, digestOf } from '@askee/core'
 import {
   type Admission,
   check,
+  lowerModule,
   surveyModule,
   WASM_ERROR_CODES,
   withDeepStack,
@@ -50,7 +51,7 @@ export async function prepareTask(
   try {
     const limits = { maxMemoryBytes: memoryBytes }
     const linked = isProgram ? await linkAdapter(bytes, memoryBytes, input, shared) : undefined
-    let module = linked?.module ?? withMemoryMaximum(bytes, memoryBytes)
+    let module = linked?.module ?? withMemoryMaximum(lowerIfNeeded(bytes), memoryBytes)
     let admission = check(module, limits)
     if (stack === 'deep' && !admission.deepStack) {
       module = withDeepStack(module)
@@ -71,6 +72,18 @@ export async function prepareTask(
   }
 }
 
+const LOWERABLE: readonly string[] = ['wasm/exceptions', 'wasm/reference-types', 'wasm/extended-const']
+
+/** A task that admission accepts as it is keeps its bytes, and so its digest and fuel. */
+function lowerIfNeeded(task: Uint8Array): Uint8Array {
+  try {
+    check(task, { abi: 'none' })
+    return task
+  } catch (error) {
+    return error instanceof AskeeError && LOWERABLE.includes(error.code) ? lowerModule(task) : task
+  }
+}
+
 /** Adds advice for the user to an admission error. */
 function explained(error: unknown, reasons: readonly string[]): unknown {
   if (!(error instanceof AskeeError) || !(WASM_ERROR_CODES as readonly string[]).includes(error.code))
@@ -86,7 +99,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   'wasm/threads': 'Build it for one thread: without -pthread and without the target feature atomics.',
   'wasm/relaxed-simd': 'Its results differ between processors. Build it without -mrelaxed-simd.',
   'wasm/exceptions':
-    'Build it without WebAssembly exceptions: C++ with -fno-exceptions, Rust with panic=abort.',
+    'Exceptions may carry one pointer, as those of C, C++ and Rust do, and tags cannot be imported.',
   'wasm/tail-call': 'Build it without the target feature tail-call (-mno-tail-call).',
   'wasm/reference-types': 'Build it without the target feature reference-types (-mno-reference-types).',
   'wasm/memory64': 'Build it for wasm32, not wasm64.',

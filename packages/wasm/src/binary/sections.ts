@@ -1,4 +1,5 @@
 import { ByteReader } from './reader.ts'
+import { ByteWriter } from './writer.ts'
 
 export interface SectionRange {
   readonly id: number
@@ -23,4 +24,27 @@ export function* sectionsOf(bytes: Uint8Array): Generator<SectionRange> {
     reader.skip(length)
     yield { id, offset, start, end: reader.pos }
   }
+}
+
+/** Section ids in the order that a module must have. Tags (13) and the data count (12) were added to the format later. */
+const ORDER = [1, 2, 3, 4, 5, 13, 6, 7, 8, 9, 12, 10, 11]
+
+/**
+ * Copies a module with some sections replaced, added, or removed (null). Custom sections are left out.
+ *
+ * @throws AskeeError `wasm/malformed`
+ */
+export function withSections(
+  bytes: Uint8Array,
+  contents: ReadonlyMap<number, Uint8Array | null>,
+): Uint8Array {
+  const kept = [...sectionsOf(bytes)].filter(({ id }) => id !== 0 && !contents.has(id))
+  const sections = [
+    ...kept.map(({ id, start, end }) => ({ id, content: bytes.subarray(start, end) })),
+    ...[...contents].flatMap(([id, content]) => (content === null ? [] : [{ id, content }])),
+  ].sort((a, b) => ORDER.indexOf(a.id) - ORDER.indexOf(b.id))
+  const out = new ByteWriter(sections.reduce((sum, { content }) => sum + content.byteLength + 6, 16))
+  out.range(bytes, 0, 8)
+  for (const { id, content } of sections) out.section(id, content)
+  return out.view()
 }

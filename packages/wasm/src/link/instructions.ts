@@ -26,6 +26,11 @@ export function walkBody(reader: ByteReader, visit: Visit): void {
     reader.u32()
     reader.u8()
   }
+  walkInstructions(reader, visit)
+}
+
+/** Like {@link walkBody}, after the local declarations. */
+export function walkInstructions(reader: ByteReader, visit: Visit): void {
   while (!reader.atEnd) {
     const offset = reader.pos
     const opcode = reader.u8()
@@ -33,7 +38,7 @@ export function walkBody(reader: ByteReader, visit: Visit): void {
   }
 }
 
-function skipImmediates(reader: ByteReader, opcode: number, offset: number): void {
+export function skipImmediates(reader: ByteReader, opcode: number, offset: number): void {
   // Arithmetic, comparisons, conversions; unreachable, nop, else, end, return, drop and select.
   if (opcode >= 0x45 && opcode <= 0xc4) return
   if (opcode >= 0x28 && opcode <= 0x3e) {

@@ -2,7 +2,10 @@ import { ByteWriter } from '../binary/writer.ts'
 import { DEEP_STACK_EXPORT } from '../constants.ts'
 import { quoted, refuse } from '../errors.ts'
 import { elementsSection } from '../instrument/elements.ts'
+import { lowerCode } from '../lower/module.ts'
+import { lowerSections } from '../lower/sections.ts'
 import { decodeModule } from '../module/decode.ts'
+import { extendModule } from '../module/extend.ts'
 import {
   EXTERNAL_FUNCTION,
   EXTERNAL_GLOBAL,
@@ -11,7 +14,8 @@ import {
   type ModuleImport,
   SECTION,
 } from '../module/model.ts'
-import { functionsThatMayExit, remapBodies } from './bodies.ts'
+import { remapBodies } from './bodies.ts'
+import { asCommand } from './reactor.ts'
 
 /** How a library is linked into a program. Names refer to functions unless stated otherwise. */
 export interface LinkPlan {
@@ -23,8 +27,10 @@ export interface LinkPlan {
   readonly run: string
   /** The program's import that terminates it. */
   readonly exit: string
-  /** The library's exported global that is not 0 once the program has ended. */
+  /** The library's exported i32 global that `exit` sets to 1. */
   readonly ended: string
+  /** Further imports of the program, as `module.name`, that are replaced by functions that return −1. */
+  readonly stubs?: readonly string[]
   /** The library's exports that replace memory.size and memory.grow in the program. */
   readonly memory: { readonly size: string; readonly grow: string }
   /** Pages of 64 KiB that program and library may have together. */
@@ -43,24 +49,25 @@ const PROGRAM = 'program'
 /**
  * Statically links a program with the library whose functions it imports. Both use the program's memory; the library
  * has no memory or table of its own. A call of `plan.exit` returns through every function on the stack, like a normal
- * end.
+ * end. The program is lowered first, as by `lowerModule`.
  *
  * @throws AskeeError `wasm/*` if the program is malformed, lacks `plan.start`, or imports something that the library
  * lacks
  */
 export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: LinkPlan): Uint8Array {
-  const own = decodeModule(program)
-  const linked = decodeModule(library)
-  const kept = own.imports.filter(({ module }) => module !== plan.provides)
+  const { own, flag } = lowerProgram(program, plan)
+  const stubs = own.imports.filter(({ module, name }) => plan.stubs?.includes(`${module}.${name}`))
+  const linked = withStubs(decodeModule(library), own, stubs)
+  const kept = own.imports.filter((one) => one.module !== plan.provides && !stubs.includes(one))
   const added = linked.imports.filter(({ module }) => module !== PROGRAM)
   const names = indices(own, linked, kept, added, plan)
 
-  const out = new ByteWriter(program.byteLength + library.byteLength + 1024).bytes(HEADER)
+  const out = new ByteWriter(own.bytes.byteLength + library.byteLength + 1024).bytes(HEADER)
   joined(out, SECTION.type, own, linked)
   const imports = new ByteWriter().u32(kept.length + added.length)
-  own.imports.forEach(({ module, offset }, index) => {
+  own.imports.forEach((one, index) => {
     const end = own.imports[index + 1]?.offset ?? own.raw.get(SECTION.import)?.end
-    if (module !== plan.provides) imports.range(program, offset, end as number)
+    if (kept.includes(one)) imports.range(own.bytes, one.offset, end as number)
   })
   for (const { module, name, typeIndex } of added)
     imports
@@ -84,9 +91,38 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
     out.section(SECTION.start, new ByteWriter().u32(names.program(own.start.index)).view())
   if (own.elements.length > 0) out.section(SECTION.element, elementsSection(own, names.program))
   if (own.dataCount !== null) out.section(SECTION.dataCount, new ByteWriter().u32(own.dataCount).view())
-  writeCode(out, own, linked, names, plan)
+  writeCode(out, own, linked, names, plan, flag)
   copied(out, SECTION.data, own)
   return out.view().slice()
+}
+
+/** @returns the lowered program, and its global that flags an exit or exception */
+function lowerProgram(program: Uint8Array, plan: LinkPlan): { own: Module; flag: number } {
+  const { module, tags } = lowerSections(program)
+  const exits = module.imports
+    .filter(({ kind }) => kind === EXTERNAL_FUNCTION)
+    .flatMap((one, index) => (one.module === plan.provides && one.name === plan.exit ? [index] : []))
+  const command = asCommand(module, plan.start, exits[0])
+  return { own: decodeModule(lowerCode({ module: command, tags }, exits)), flag: module.globals.length }
+}
+
+/** Adds a function to the library for each of these imports of the program. Admission rejects it unless it returns one i32. */
+function withStubs(library: Module, own: Module, stubs: readonly ModuleImport[]): Module {
+  if (stubs.length === 0) return library
+  const body = new ByteWriter(8).u8(0).u8(0x41).s32(-1).u8(0x0b).view()
+  const exports = stubs.map(({ name }, index) => ({
+    name,
+    kind: EXTERNAL_FUNCTION,
+    index: library.functions.length + index,
+  }))
+  return decodeModule(
+    extendModule(library, {
+      types: stubs.map(({ typeIndex }) => own.types[typeIndex] as FunctionType),
+      globals: [],
+      functions: stubs.map((_, index) => ({ type: library.types.length + index, body })),
+      exports: [...library.exports, ...exports],
+    }),
+  )
 }
 
 interface Names {
@@ -154,26 +190,27 @@ function writeExports(out: ByteWriter, own: Module, run: number, plan: LinkPlan)
   out.section(SECTION.export, content.view())
 }
 
-function writeCode(out: ByteWriter, own: Module, linked: Module, names: Names, plan: LinkPlan): void {
+function writeCode(
+  out: ByteWriter,
+  own: Module,
+  linked: Module,
+  names: Names,
+  plan: LinkPlan,
+  flag: number,
+): void {
   const { length } = own.globals
-  const ended = length + exported(linked, plan.ended, EXTERNAL_GLOBAL)
+  const ended = exported(linked, plan.ended, EXTERNAL_GLOBAL)
   const memoryFunction = (name: string): number => names.library(exported(linked, name, EXTERNAL_FUNCTION))
-  const exit = own.imports
-    .filter(({ kind }) => kind === EXTERNAL_FUNCTION)
-    .findIndex(({ module, name }) => module === plan.provides && name === plan.exit)
-  const mayExit = exit < 0 ? new Set<number>() : functionsThatMayExit(own, exit)
   const program = remapBodies(own, {
     call: names.program,
     global: (index) => index,
     memory: { size: memoryFunction(plan.memory.size), grow: memoryFunction(plan.memory.grow) },
-    ending: (body) => (mayExit.has(own.importedFunctions + body) ? ended : null),
   })
   const guard = plan.guard === undefined ? -1 : exported(linked, plan.guard, EXTERNAL_GLOBAL)
   const library = remapBodies(linked, {
     call: names.library,
-    global: (index) => length + (index === guard ? linked.globals.length : index),
+    global: (index) => (index === ended ? flag : length + (index === guard ? linked.globals.length : index)),
     memory: null,
-    ending: () => null,
   })
   const code = new ByteWriter(program.length + library.length + 16)
   code

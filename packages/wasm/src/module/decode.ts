@@ -19,9 +19,7 @@ const ORDER: ReadonlyMap<number, number> = new Map(
  * @throws AskeeError `wasm/*`
  */
 export function decodeModule(bytes: Uint8Array): Module {
-  if (bytes.byteLength > LIMITS.moduleBytes) {
-    refuse('wasm/too-large', LIMITS.moduleBytes, `module of ${bytes.byteLength} bytes`)
-  }
+  refuseOversized(bytes)
   const reader = new ByteReader(bytes)
   readHeader(reader)
   const draft = new ModuleDraft(bytes)
@@ -47,7 +45,13 @@ export function decodeModule(bytes: Uint8Array): Module {
   return finish(draft, reader.pos)
 }
 
-function readHeader(reader: ByteReader): void {
+export function refuseOversized(bytes: Uint8Array): void {
+  if (bytes.byteLength > LIMITS.moduleBytes) {
+    refuse('wasm/too-large', LIMITS.moduleBytes, `module of ${bytes.byteLength} bytes`)
+  }
+}
+
+export function readHeader(reader: ByteReader): void {
   const magic = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
   for (const expected of magic) {
     const offset = reader.pos
@@ -165,6 +169,7 @@ function readStart(reader: ByteReader, draft: ModuleDraft): void {
 function readBodies(reader: ByteReader, draft: ModuleDraft): void {
   const offset = reader.pos
   const count = reader.count(LIMITS.functions, 'function bodies')
+  draft.keepRaw(SECTION.code, count, reader)
   const defined = draft.functions.length - draft.importedFunctions
   if (count !== defined) refuse('wasm/malformed', offset, `${count} bodies for ${defined} functions`)
   for (let index = 0; index < count; index++) {

@@ -1,0 +1,30 @@
+import { ByteWriter } from '../binary/writer.ts'
+import { OP } from '../instrument/sequences.ts'
+import { decodeModule } from '../module/decode.ts'
+import { extendModule } from '../module/extend.ts'
+import { EXTERNAL_FUNCTION, type Module } from '../module/model.ts'
+import { I32 } from '../opcodes/types.ts'
+
+/**
+ * Makes a command of a WASI reactor that exports `run() -> i32`, as some language runtimes do. The new export `start` calls
+ * `_initialize` if there is one, then `run`, and passes its result to the import `exit`. Other modules are returned unchanged.
+ */
+export function asCommand(module: Module, start: string, exit: number | undefined): Module {
+  const find = (name: string): number | undefined =>
+    module.exports.find((one) => one.name === name && one.kind === EXTERNAL_FUNCTION)?.index
+  const run = find('run')
+  const type = module.types[module.functions[run ?? -1] ?? -1]
+  const isReactor = find(start) === undefined && type?.params.length === 0 && type.results.join() === `${I32}`
+  if (!isReactor || exit === undefined) return module
+  const body = new ByteWriter(32).u8(0)
+  for (const callee of [find('_initialize'), run, exit])
+    if (callee !== undefined) body.u8(OP.call).u32(callee)
+  return decodeModule(
+    extendModule(module, {
+      types: [{ params: new Uint8Array(0), results: new Uint8Array(0) }],
+      globals: [],
+      functions: [{ type: module.types.length, body: body.u8(OP.end).view() }],
+      exports: [...module.exports, { name: start, kind: EXTERNAL_FUNCTION, index: module.functions.length }],
+    }),
+  )
+}

@@ -1,0 +1,106 @@
+import type { ByteWriter } from '../binary/writer.ts'
+import { refuse } from '../errors.ts'
+import { OP, trapIf } from '../instrument/sequences.ts'
+import { fromWord, toWord } from '../instrument/words.ts'
+import { F32, I32, V128 } from '../opcodes/types.ts'
+
+/** The flag is 0 normally and 1 once the program has exited, which no handler catches. Tags count from 2. */
+const EXITED = 1
+const FIRST_TAG = 2
+/** Compilers throw one pointer. The limit bounds the code of each throw and handler. */
+const MAX_WORDS = 16
+
+/** Writes the code that accesses the pending exception: an i32 global with its tag, followed by i64 globals with its values. */
+export class PendingException {
+  readonly flag: number
+  /** Number of globals for values. */
+  readonly words: number
+  readonly #tags: readonly Uint8Array[]
+  /** A reference is an i64 with the flag in its upper half, which leaves room for one 32-bit value. */
+  readonly #fitsReference: boolean
+
+  constructor(flag: number, tags: readonly Uint8Array[]) {
+    this.flag = flag
+    this.#tags = tags
+    this.words = Math.max(1, ...tags.map(({ length }) => length))
+    if (this.words > MAX_WORDS || tags.some((types) => types.includes(V128))) {
+      refuse('wasm/exceptions', 0, `tag with a vector or more than ${MAX_WORDS} values`)
+    }
+    this.#fitsReference = this.words === 1 && tags.every(([type = I32]) => type === I32 || type === F32)
+  }
+
+  /** Takes the values of an exception from the stack. */
+  raise(out: ByteWriter, tag: number): void {
+    for (const [index, type] of [...this.#typesOf(tag).entries()].reverse()) {
+      toWord(out, type, 0)
+      out.u8(OP.globalSet).u32(this.flag + 1 + index)
+    }
+    this.#setFlag(out, tag + FIRST_TAG)
+  }
+
+  /** Pushes whether an exception with this tag is pending; for null, whether any is. */
+  matches(out: ByteWriter, tag: number | null): void {
+    out.u8(OP.globalGet).u32(this.flag).u8(OP.i32Const)
+    if (tag === null) out.s32(EXITED).u8(OP.i32GtU)
+    else out.s32(tag + FIRST_TAG).u8(OP.i32Eq)
+  }
+
+  /** Pushes what a handler receives, and clears the flag. */
+  receive(out: ByteWriter, tag: number | null, withReference: boolean): void {
+    const types = tag === null ? [] : this.#typesOf(tag)
+    for (const [index, type] of types.entries())
+      fromWord(out.u8(OP.globalGet).u32(this.flag + 1 + index), type, 0)
+    if (withReference) {
+      this.#expectReferences()
+      out.u8(OP.globalGet).u32(this.flag).u8(OP.i64ExtendU).u8(OP.i64Const).s32(32).u8(OP.i64Shl)
+      out
+        .u8(OP.globalGet)
+        .u32(this.flag + 1)
+        .u8(OP.i32WrapI64)
+        .u8(OP.i64ExtendU)
+        .u8(OP.i64Or)
+    }
+    this.#setFlag(out, 0)
+  }
+
+  /** Takes a reference from the stack, and traps if it is null. */
+  raiseReference(out: ByteWriter): void {
+    this.#expectReferences()
+    out
+      .u8(OP.globalSet)
+      .u32(this.flag + 1)
+      .u8(OP.globalGet)
+      .u32(this.flag + 1)
+    out.u8(OP.i64Const).s32(32).u8(OP.i64ShrU).u8(OP.i32WrapI64).u8(OP.globalSet).u32(this.flag)
+    trapIf(out.u8(OP.globalGet).u32(this.flag).u8(OP.i32Eqz))
+  }
+
+  /** Copies the exception to `words + 1` consecutive i64 locals, from which a legacy handler can rethrow it. */
+  save(out: ByteWriter, local: number): void {
+    for (let index = 0; index <= this.words; index++) {
+      out.u8(OP.globalGet).u32(this.flag + index)
+      if (index === 0) out.u8(OP.i64ExtendU)
+      out.u8(OP.localSet).u32(local + index)
+    }
+  }
+
+  raiseSaved(out: ByteWriter, local: number): void {
+    for (let index = 0; index <= this.words; index++) {
+      out.u8(OP.localGet).u32(local + index)
+      if (index === 0) out.u8(OP.i32WrapI64)
+      out.u8(OP.globalSet).u32(this.flag + index)
+    }
+  }
+
+  #setFlag(out: ByteWriter, value: number): void {
+    out.u8(OP.i32Const).s32(value).u8(OP.globalSet).u32(this.flag)
+  }
+
+  #typesOf(tag: number): Uint8Array {
+    return this.#tags[tag] ?? refuse('wasm/invalid', 0, `tag ${tag}, which does not exist,`)
+  }
+
+  #expectReferences(): void {
+    if (!this.#fitsReference) refuse('wasm/exceptions', 0, 'reference to an exception of more than 32 bits')
+  }
+}

@@ -1,0 +1,80 @@
+import type { ByteReader } from '../binary/reader.ts'
+import { refuse } from '../errors.ts'
+import { EMPTY, OP } from '../instrument/sequences.ts'
+import { LIMITS } from '../limits.ts'
+import { readLoweredType } from './types.ts'
+
+/** Instructions of the exception handling and reference types proposals. The first six are the legacy encoding. */
+export const EXTENDED = {
+  try: 0x06,
+  catch: 0x07,
+  throw: 0x08,
+  rethrow: 0x09,
+  delegate: 0x18,
+  catchAll: 0x19,
+  throwRef: 0x0a,
+  tryTable: 0x1f,
+  typedSelect: 0x1c,
+  refNull: 0xd0,
+  refIsNull: 0xd1,
+} as const
+
+/** A clause of `try_table`. */
+export interface Catch {
+  /** Null for `catch_all`. */
+  readonly tag: number | null
+  /** Whether the label also receives a reference to the exception. */
+  readonly withReference: boolean
+  readonly label: number
+}
+
+export function readLocalGroups(reader: ByteReader): { count: number; type: number }[] {
+  const length = reader.count(LIMITS.locals, 'groups of locals')
+  return Array.from({ length }, () => ({ count: reader.u32(), type: readLoweredType(reader) }))
+}
+
+/** Returns a block type as the signed number that encodes it: a type index, or a type byte minus 128. */
+export function readBlockType(reader: ByteReader): number {
+  const byte = reader.bytes[reader.pos] as number
+  if (byte < 0x40 || byte >= 0x80) return reader.blockTypeIndex()
+  return (byte === EMPTY ? reader.u8() : readLoweredType(reader)) - 0x80
+}
+
+export function readCatches(reader: ByteReader): Catch[] {
+  return Array.from({ length: reader.count(LIMITS.branchTargets, 'catch clauses') }, () => {
+    const kind = reader.u8()
+    if (kind > 3) refuse('wasm/malformed', reader.pos - 1, 'unknown catch clause')
+    return { tag: kind < 2 ? reader.u32() : null, withReference: (kind & 1) === 1, label: reader.u32() }
+  })
+}
+
+/** Skips the immediates of an instruction that is extended or may name a reference type. @returns whether it was one */
+export function skipExtended(reader: ByteReader, opcode: number): boolean {
+  switch (opcode) {
+    case OP.block:
+    case OP.loop:
+    case OP.if:
+    case EXTENDED.try:
+      readBlockType(reader)
+      return true
+    case EXTENDED.tryTable:
+      readBlockType(reader)
+      readCatches(reader)
+      return true
+    case EXTENDED.catch:
+    case EXTENDED.throw:
+    case EXTENDED.rethrow:
+    case EXTENDED.delegate:
+      reader.u32()
+      return true
+    case EXTENDED.typedSelect:
+      if (reader.u32() !== 1) refuse('wasm/invalid', reader.pos - 1, 'select of several values')
+      readLoweredType(reader)
+      return true
+    case EXTENDED.refNull:
+      readLoweredType(reader)
+      return true
+    default:
+      return opcode === EXTENDED.catchAll || opcode === EXTENDED.throwRef || opcode === EXTENDED.refIsNull
+  }
+}

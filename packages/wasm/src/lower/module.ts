@@ -1,0 +1,68 @@
+import { ByteWriter } from '../binary/writer.ts'
+import { EMPTY, OP, trapIf } from '../instrument/sequences.ts'
+import { extendModule } from '../module/extend.ts'
+import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
+import { I32, I64 } from '../opcodes/types.ts'
+import { PendingException } from './exception.ts'
+import { FunctionLowering } from './function.ts'
+import { lowerSections, type PartlyLowered } from './sections.ts'
+import { findThrowingCalls } from './throwing.ts'
+
+/**
+ * Rewrites a module without exceptions (legacy and `exnref`), exception references, typed `select` and extended constants. The
+ * result is ordinary version 1 code, so fuel and checkpoints need nothing special, and every engine and released node can run it.
+ * An uncaught exception traps with `unreachable`. The code is not validated: admission does that afterwards.
+ *
+ * @throws AskeeError `wasm/*`
+ */
+export function lowerModule(bytes: Uint8Array): Uint8Array {
+  return lowerCode(lowerSections(bytes), [])
+}
+
+/**
+ * Completes the lowering. The first global that it appends is the flag of {@link PendingException}.
+ * @param exits imported functions that set the flag to 1, after which every function on the stack returns
+ */
+export function lowerCode({ module, tags }: PartlyLowered, exits: readonly number[]): Uint8Array {
+  const pending = new PendingException(module.globals.length, tags)
+  const throwing = findThrowingCalls(module, exits)
+  const types: FunctionType[] = []
+  const typeIndices = new Map<string, number>()
+  const blockType = (params: Uint8Array, results: Uint8Array): number => {
+    if (params.length === 0 && results.length <= 1) return (results[0] ?? EMPTY) - 0x80
+    const key = `${params}>${results}`
+    if (!typeIndices.has(key)) typeIndices.set(key, module.types.length + types.push({ params, results }) - 1)
+    return typeIndices.get(key) as number
+  }
+  const lowering = new FunctionLowering({ module, pending, throwing, blockType })
+  const code = new ByteWriter(Math.ceil(module.bytes.byteLength * 1.25))
+  for (let index = module.importedFunctions; index < module.functions.length; index++)
+    lowering.write(code, index)
+
+  const functions: { type: number; body: Uint8Array }[] = []
+  const guarded = (index: number): number => {
+    if (tags.length === 0 || !throwing.direct(index)) return index
+    functions.push({ type: module.functions[index] as number, body: entryBody(module, index, pending) })
+    return module.functions.length + functions.length - 1
+  }
+  return extendModule(module, {
+    types,
+    globals: [I32, ...new Array<number>(pending.words).fill(I64)],
+    exports: module.exports.map((one) =>
+      one.kind === EXTERNAL_FUNCTION ? { ...one, index: guarded(one.index) } : one,
+    ),
+    ...(module.start === null ? {} : { start: guarded(module.start.index) }),
+    functions,
+    code: code.view(),
+  })
+}
+
+/** Calls a function from outside, and traps if it ends with an exception. */
+function entryBody(module: Module, index: number, pending: PendingException): Uint8Array {
+  const { params } = module.types[module.functions[index] as number] as FunctionType
+  const out = new ByteWriter(32).u8(0)
+  for (const local of params.keys()) out.u8(OP.localGet).u32(local)
+  pending.matches(out.u8(OP.call).u32(index), null)
+  trapIf(out)
+  return out.u8(OP.end).view()
+}

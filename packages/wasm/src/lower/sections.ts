@@ -1,0 +1,115 @@
+import { ByteReader } from '../binary/reader.ts'
+import { sectionsOf, withSections } from '../binary/sections.ts'
+import { ByteWriter } from '../binary/writer.ts'
+import { refuse } from '../errors.ts'
+import { OP } from '../instrument/sequences.ts'
+import { LIMITS } from '../limits.ts'
+import { decodeModule, readHeader, refuseOversized } from '../module/decode.ts'
+import { type Module, SECTION } from '../module/model.ts'
+import { type Constant, foldConstant } from './constants.ts'
+import { readLoweredType } from './types.ts'
+
+/** A module whose sections admission accepts, while its code may still use exceptions and references. */
+export interface PartlyLowered {
+  readonly module: Module
+  /** For each tag, the types of the values that its exceptions carry. */
+  readonly tags: readonly Uint8Array[]
+}
+
+const TAG_SECTION = 13
+const EXTERNAL_TAG = 4
+const FUNCTION_TYPE = 0x60
+
+/** Rewrites one entry of a section, or returns false to drop it. */
+type Rewrite = (reader: ByteReader, out: ByteWriter) => unknown
+
+/**
+ * Removes tags, replaces reference types and evaluates extended constants, in everything but the code.
+ * @throws AskeeError `wasm/*`
+ */
+export function lowerSections(bytes: Uint8Array): PartlyLowered {
+  refuseOversized(bytes)
+  readHeader(new ByteReader(bytes))
+  const globals: Constant[] = []
+  const tagTypes: number[] = []
+  const constant = (reader: ByteReader, out: ByteWriter): Constant => {
+    const folded = foldConstant(reader, globals)
+    out.bytes(folded.code).u8(OP.end)
+    return folded
+  }
+  const rewrites: Readonly<Record<number, readonly [limit: number, rewrite: Rewrite]>> = {
+    [SECTION.type]: [LIMITS.types, lowerType],
+    [TAG_SECTION]: [LIMITS.types, (reader) => tagTypes.push(reader.u8() === 0 ? reader.u32() : -1)],
+    [SECTION.global]: [
+      LIMITS.globals,
+      (reader, out) => globals.push(constant(reader, out.u8(readLoweredType(reader)).u8(reader.u8()))),
+    ],
+    [SECTION.export]: [LIMITS.exports, keepExport],
+    [SECTION.element]: [LIMITS.elementSegments, (reader, out) => lowerElements(reader, out, constant)],
+    [SECTION.data]: [LIMITS.dataSegments, (reader, out) => lowerData(reader, out, constant)],
+  }
+  const contents = new Map<number, Uint8Array | null>()
+  for (const { id, offset, start, end } of sectionsOf(bytes)) {
+    const [limit = 0, rewrite] = rewrites[id] ?? []
+    if (rewrite === undefined) continue
+    if (contents.has(id)) refuse('wasm/malformed', offset, `section ${id} twice`)
+    contents.set(id, rewriteEntries(new ByteReader(bytes, start, end), limit, rewrite))
+  }
+  const module = decodeModule(withSections(bytes, contents.set(TAG_SECTION, null)))
+  const tags = tagTypes.map(
+    (type) => module.types[type]?.params ?? refuse('wasm/invalid', 0, `tag of the unknown type ${type}`),
+  )
+  return { module, tags }
+}
+
+function rewriteEntries(reader: ByteReader, limit: number, rewrite: Rewrite): Uint8Array {
+  const entries = new ByteWriter(reader.end - reader.pos + 16)
+  let count = 0
+  for (let left = reader.count(limit, 'entries of a section'); left > 0; left--) {
+    if (rewrite(reader, entries) !== false) count++
+  }
+  if (!reader.atEnd) refuse('wasm/malformed', reader.pos, 'bytes after the end of a section')
+  return new ByteWriter(entries.length + 8).u32(count).bytes(entries.view()).view()
+}
+
+function lowerType(reader: ByteReader, out: ByteWriter): void {
+  if (reader.u8() !== FUNCTION_TYPE) refuse('wasm/gc', reader.pos - 1, 'type that is not a function')
+  out.u8(FUNCTION_TYPE)
+  for (const what of ['parameters', 'results']) {
+    const count = reader.count(LIMITS.params, what)
+    out.u32(count)
+    for (let index = 0; index < count; index++) out.u8(readLoweredType(reader))
+  }
+}
+
+function keepExport(reader: ByteReader, out: ByteWriter): boolean {
+  const [name, kind, index] = [reader.name(LIMITS.nameBytes), reader.u8(), reader.u32()]
+  if (kind !== EXTERNAL_TAG) out.name(name).u8(kind).u32(index)
+  return kind !== EXTERNAL_TAG
+}
+
+function lowerElements(reader: ByteReader, out: ByteWriter, constant: Rewrite): void {
+  const flags = reader.u32()
+  out.u32(flags)
+  if ((flags & 3) === 2) out.u32(reader.u32())
+  if ((flags & 1) === 0) constant(reader, out)
+  const start = reader.pos
+  if ((flags & 3) !== 0) reader.u8()
+  // An item is a function index, or `ref.func` or `ref.null` with its immediate and `end`.
+  const numbers = reader.count(LIMITS.elementItems, 'elements') * ((flags & 4) === 0 ? 1 : 3)
+  for (let index = 0; index < numbers; index++) {
+    if ((flags & 4) !== 0 && index % 3 === 0) reader.u8()
+    else reader.u32()
+  }
+  out.range(reader.bytes, start, reader.pos)
+}
+
+function lowerData(reader: ByteReader, out: ByteWriter, constant: Rewrite): void {
+  const flags = reader.u32()
+  out.u32(flags)
+  if (flags === 2) out.u32(reader.u32())
+  if (flags !== 1) constant(reader, out)
+  const start = reader.pos
+  reader.skip(reader.u32())
+  out.range(reader.bytes, start, reader.pos)
+}

@@ -1,0 +1,64 @@
+import { ByteReader } from '../binary/reader.ts'
+import { OP } from '../instrument/sequences.ts'
+import { walkInstructions } from '../link/instructions.ts'
+import type { Module } from '../module/model.ts'
+import { EXTENDED, readLocalGroups, skipExtended } from './instructions.ts'
+
+/** The calls after which an exception or an exit can be pending. */
+export interface ThrowingCalls {
+  direct(functionIndex: number): boolean
+  indirect(typeIndex: number): boolean
+}
+
+/**
+ * Finds the functions that may throw or call one of the imports `exits`, directly or transitively. An indirect call may reach every
+ * function of the table that has its signature.
+ * @throws AskeeError `wasm/*`
+ */
+export function findThrowingCalls(module: Module, exits: readonly number[]): ThrowingCalls {
+  const { functions, types } = module
+  // The call graph has a node for each function, followed by one for each distinct signature.
+  const signatures = new Map<string, number>()
+  const nodeOfType = types.map(({ params, results }) => {
+    const key = `${params}>${results}`
+    if (!signatures.has(key)) signatures.set(key, functions.length + signatures.size)
+    return signatures.get(key) as number
+  })
+  const callers = Array.from({ length: functions.length + signatures.size }, (): number[] => [])
+  const addCall = (caller: number, callee: number | undefined): void => {
+    const known = callers[callee ?? -1]
+    if (known !== undefined && known.at(-1) !== caller) known.push(caller)
+  }
+  for (const { items } of module.elements) {
+    for (const item of items) if (item >= 0) addCall(nodeOfType[functions[item] as number] as number, item)
+  }
+  const open = [...exits]
+  module.bodies.forEach(({ start, end }, body) => {
+    const own = module.importedFunctions + body
+    const reader = new ByteReader(module.bytes, start, end)
+    readLocalGroups(reader)
+    walkInstructions(reader, (opcode) => {
+      if (opcode === EXTENDED.throw || opcode === EXTENDED.throwRef) {
+        if (open.at(-1) !== own) open.push(own)
+      } else if (opcode === OP.call) {
+        addCall(own, reader.u32())
+        return true
+      } else if (opcode === OP.callIndirect) {
+        addCall(own, nodeOfType[reader.u32()])
+        reader.u32()
+        return true
+      }
+      return skipExtended(reader, opcode)
+    })
+  })
+  const throws = new Uint8Array(callers.length)
+  for (let next = open.pop(); next !== undefined; next = open.pop()) {
+    if (throws[next] === 1) continue
+    throws[next] = 1
+    for (const caller of callers[next] as number[]) open.push(caller)
+  }
+  return {
+    direct: (index) => throws[index] === 1,
+    indirect: (type) => throws[nodeOfType[type] ?? -1] === 1,
+  }
+}

@@ -1,0 +1,16 @@
+import type { ByteReader } from '../binary/reader.ts'
+import { refuseType } from '../opcodes/refused.ts'
+import { I64, isValueType } from '../opcodes/types.ts'
+
+/** `exn`, `noexn`, `extern` and `noextern`. A task cannot obtain an external reference, so those are always null. */
+const HEAP_TYPES: ReadonlySet<number> = new Set([0x69, 0x74, 0x6f, 0x72])
+/** `(ref null heap)` and `(ref heap)`. */
+const LONG_FORMS: ReadonlySet<number> = new Set([0x63, 0x64])
+
+/** Reads a value type and returns the type that replaces it. A reference becomes an i64, in which 0 is null. */
+export function readLoweredType(reader: ByteReader): number {
+  const offset = reader.pos
+  const byte = reader.u8()
+  if (isValueType(byte)) return byte
+  return HEAP_TYPES.has(LONG_FORMS.has(byte) ? reader.u8() : byte) ? I64 : refuseType(byte, offset)
+}

@@ -1,0 +1,96 @@
+import { cases } from '@askee/core/testing'
+import { describe, expect, it } from 'vitest'
+import loadWabt from 'wabt'
+import { isRefusal } from '../src/errors.ts'
+import { check, instrument, lowerModule } from '../src/index.ts'
+import { ENGINE, mutate, Prng, runInV8 } from '../src/testing/index.ts'
+import { throwingTask } from './support/exceptions.ts'
+
+const wabt = await loadWabt()
+
+function compile(text: string): Uint8Array {
+  const module = wabt.parseWat('task.wat', text, { exceptions: true, extended_const: true })
+  try {
+    return module.toBinary({}).buffer.slice()
+  } finally {
+    module.destroy()
+  }
+}
+
+/** Runs the module with V8's own exception handling. */
+function reference(module: Uint8Array): { output: Uint8Array; trap: string | null } {
+  const output: number[] = []
+  const output_write = (at: number, length: number): void => {
+    output.push(...new Uint8Array((exports.memory as { buffer: ArrayBuffer }).buffer, at, length))
+  }
+  const { exports } = new ENGINE.Instance(new ENGINE.Module(module), { askee: { output_write } })
+  try {
+    ;(exports.run as () => void)()
+    return { output: Uint8Array.from(output), trap: null }
+  } catch {
+    return { output: Uint8Array.from(output), trap: 'unreachable' }
+  }
+}
+
+function task(declarations: string, body: string): Uint8Array {
+  return compile(`(module (import "askee" "output_write" (func $write (param i32 i32))) (memory (export "memory") 1 1)
+    ${declarations} (func (export "run") ${body}))`)
+}
+
+describe('lowering', () => {
+  it.each(['legacy', 'exnref'] as const)(
+    'WSM-8 %s exceptions take the same path as on V8, with the same fuel when the task is interrupted',
+    (encoding) => {
+      const traps = new Set<string | null>()
+      for (let seed = 0; seed < cases(100, 1000); seed++) {
+        const module = compile(throwingTask(seed, encoding))
+        const lowered = lowerModule(module)
+        const { output, trap, fuel } = runInV8(instrument(lowered).bytes)
+        expect({ output, trap }, `seed ${seed}`).toEqual(reference(module))
+        const options = { checkpoints: true, sliceFuel: 1, compactFrom: seed % 2 === 0 ? 0 : Infinity }
+        const resumed = runInV8(instrument(lowered, options).bytes, { entry: 'step' })
+        expect(resumed, `seed ${seed}`).toMatchObject({ output, trap, fuel })
+        traps.add(trap)
+      }
+      expect(traps).toEqual(new Set([null, 'unreachable']))
+    },
+  )
+
+  it('WSM-8 evaluates extended constants, and replaces null references and typed select', () => {
+    const module = task(
+      `(global $base i32 (i32.const -16))
+       (global $wide i64 (i64.mul (i64.const -3) (i64.sub (i64.const 2) (i64.const 9))))
+       (global $none (mut externref) (ref.null extern))
+       (table 4 funcref) (elem (i32.add (i32.const 1) (i32.const 2)) $five) (func $five (result i32) (i32.const 5))
+       (data (i32.add (global.get $base) (i32.const 19)) "x")`,
+      `(i64.store8 (i32.const 0) (global.get $wide))
+       (i32.store8 (i32.const 1) (select (result i32) (i32.const 1) (i32.const 2) (ref.is_null (global.get $none))))
+       (i32.store8 (i32.const 2) (call_indirect (result i32) (i32.const 3)))
+       (call $write (i32.const 0) (i32.const 4))`,
+    )
+    expect([...runInV8(instrument(lowerModule(module)).bytes).output]).toEqual([21, 1, 5, 120])
+  })
+
+  it('WSM-8 traps when a null reference is thrown, and refuses references to wide exceptions', () => {
+    const body = '(local exnref) (throw_ref (local.get 0))'
+    expect(runInV8(instrument(lowerModule(task('(tag)', body))).bytes).trap).toBe('unreachable')
+    expect(() => lowerModule(task('(tag (param i64))', body))).toThrow('more than 32 bits')
+  })
+
+  it('WSM-8 damaged modules are refused with an admission error, or become valid ones', () => {
+    const random = new Prng(1)
+    const originals = [compile(throwingTask(1, 'legacy')), compile(throwingTask(2, 'exnref'))]
+    let admitted = 0
+    for (let round = 0; round < cases(2000, 20_000); round++) {
+      try {
+        const lowered = lowerModule(mutate(originals[round % 2] as Uint8Array, random))
+        check(lowered)
+        expect(ENGINE.validate(lowered)).toBe(true)
+        admitted++
+      } catch (error) {
+        if (!isRefusal(error)) throw error
+      }
+    }
+    expect(admitted).toBeGreaterThan(0)
+  })
+})
