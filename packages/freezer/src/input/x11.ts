@@ -1,21 +1,18 @@
+import type { Timestamp } from '@askee/core'
 import { systemClock } from '@askee/core/system'
 import { createClient, type Display, type XInput } from 'x11'
-import type { OpenedInput, OpenInput } from './source.ts'
+import type { OpenedInput } from './source.ts'
 
 const SOURCE = 'x11'
-/** Matches a remote display such as `host:0`, whose user may be someone else. */
-const REMOTE = /^(?!unix:)[^:/]+:/
 /** Raw input events, which are delivered regardless of focus and grabs. */
 const EVENTS = ['RawKeyPress', 'RawButtonPress', 'RawMotion', 'RawTouchBegin'] as const
 
-/**
- * Watches raw events of the X input extension. It is not used under Wayland, where it would only see input to X
- * programs.
- */
-export const openX11: OpenInput = async (onInput, onLost) => {
-  const { DISPLAY: name = '', WAYLAND_DISPLAY: wayland } = process.env
-  if (name === '' || REMOTE.test(name)) return status('absent', 'no local display')
-  if (wayland) return status('unknown', 'the desktop is Wayland')
+/** Watches raw events of the X input extension. The callbacks are those of `OpenInput`. */
+export async function openX11(
+  name: string,
+  onInput: (at: Timestamp) => void,
+  onLost: () => void,
+): Promise<OpenedInput> {
   try {
     const display = await connect(name)
     const input = await inputOf(display)

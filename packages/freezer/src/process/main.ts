@@ -3,10 +3,10 @@
  * freezing. `freezer.ts` starts it through `apps/cli/bin/freezer.js`, and it exits with the agent.
  */
 import { systemClock, systemTimers } from '@askee/core/system'
+import { openDesktop } from '../input/desktop.ts'
 import { openDevices } from '../input/devices.ts'
 import type { InputSource, OpenInput } from '../input/source.ts'
 import { openSystemInput } from '../input/system.ts'
-import { openX11 } from '../input/x11.ts'
 import {
   type InputSourceStatus,
   SIMULATED_INPUT_SIGNAL,
@@ -17,10 +17,12 @@ import { InputMonitor } from './input-monitor.ts'
 import { TaskProcesses } from './tasks.ts'
 import { monitorWakeLatency } from './wake-latency.ts'
 
-/** Delay before reopening a lost source. The user may log in again or plug a device back in. */
+/** Delay before opening a lost or missing source again. The user may log in, or plug a device in. */
 const REOPEN_MS = 10_000
 const OPENERS: readonly OpenInput[] =
-  process.platform === 'win32' || process.platform === 'darwin' ? [openSystemInput] : [openX11, openDevices]
+  process.platform === 'win32' || process.platform === 'darwin'
+    ? [openSystemInput]
+    : [openDesktop, openDevices]
 
 const tasks = new TaskProcesses(systemTimers)
 const emit = (event: WatcherEvent): void => void process.send?.(event, undefined, {}, () => undefined)
@@ -44,13 +46,17 @@ await Promise.all(OPENERS.map((_, index) => openAt(index)))
 
 async function openAt(index: number): Promise<void> {
   const open = OPENERS[index] as OpenInput
-  const { status, source } = await open(
-    (at) => monitor.onInput(at),
-    () => {
-      sources[index] = undefined
-      systemTimers.after(REOPEN_MS, () => void openAt(index))
-    },
-  )
+  let isLost = false
+  const reopen = (): void => {
+    // Each of several devices may report the loss.
+    if (isLost) return
+    isLost = true
+    sources[index] = undefined
+    monitor.setSources(sources.filter((one) => one !== undefined))
+    systemTimers.after(REOPEN_MS, () => void openAt(index))
+  }
+  const { status, source } = await open((at) => monitor.onInput(at), reopen)
+  if (source === undefined) reopen()
   sights[index] = status
   sources[index] = source
   monitor.setSources(sources.filter((one) => one !== undefined))

@@ -37,7 +37,8 @@ export class Bus {
         resolve(body)
       }
       const giveUp = (): void => end(null)
-      const cancel = this.#timers.after(TIMEOUT, giveUp)
+      // The bus may have ended with its session, so the next call connects again.
+      const cancel = this.#timers.after(TIMEOUT, () => this.close())
       this.#waiting.add(giveUp)
       this.#send(call).then(end, giveUp)
     })
@@ -53,7 +54,10 @@ export class Bus {
     // Imported lazily: it is slow to load, and servers do not need it.
     const library = await import('@jellybrick/dbus-next')
     this.#bus ??= this.#connect(library)
-    return (await this.#bus.call(new library.Message(call)))?.body ?? null
+    return (
+      (await this.#bus.call(new library.Message({ ...call, flags: library.MessageFlag.NO_AUTO_START })))
+        ?.body ?? null
+    )
   }
 
   #connect({ systemBus, sessionBus }: typeof import('@jellybrick/dbus-next')): MessageBus {

@@ -1,8 +1,5 @@
-import { z } from 'zod'
 import type { InputAdapter } from './adapter.ts'
 import type { Bus } from './bus.ts'
-
-const answerSchema = z.tuple([z.union([z.bigint(), z.number()])])
 
 /** Reads the idle time from GNOME's idle monitor, which also works on Wayland. */
 export function gnomeInput(bus: Bus): InputAdapter {
@@ -15,8 +12,8 @@ export function gnomeInput(bus: Bus): InputAdapter {
         interface: 'org.gnome.Mutter.IdleMonitor',
         member: 'GetIdletime',
       })
-      const idle = answerSchema.safeParse(answer).data?.[0]
-      return idle === undefined ? 'absent' : now - Number(idle)
+      const idle = answer?.[0]
+      return typeof idle === 'bigint' || typeof idle === 'number' ? now - Number(idle) : 'absent'
     },
     close: () => bus.close(),
   }

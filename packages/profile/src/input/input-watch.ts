@@ -1,10 +1,11 @@
-import type { Clock, Timers, Timestamp } from '@askee/core'
+import type { Clock, Milliseconds, Timers, Timestamp } from '@askee/core'
 import { systemSensors } from '../system/index.ts'
 import type { Input, InputAdapter } from './adapter.ts'
 import { Bus } from './bus.ts'
+import { type Desktop, findDesktop } from './desktop.ts'
 import { gnomeInput } from './gnome.ts'
 import { logindInput } from './logind.ts'
-import { swayidleInput } from './swayidle.ts'
+import { waylandInput } from './wayland.ts'
 import { x11Input } from './x11.ts'
 
 export interface InputReading {
@@ -23,60 +24,57 @@ export interface InputWatch {
   close(): void
 }
 
-/** Matches a local X display. Input on a remote display happens at another machine. */
-const LOCAL_DISPLAY = /^(?:unix)?:\d/
+/** A shorter time would wake the agent at every pause in typing. */
+const WAYLAND_THRESHOLD: Milliseconds = 5000
 
-export type Environment = Readonly<Record<string, string | undefined>>
-
-/** The input adapters that may work on this system. */
-function adaptersOf(
-  { clock, timers }: InputWatchComponents,
-  platform: NodeJS.Platform,
-  env: Environment,
-): readonly InputAdapter[] {
-  if (platform === 'win32') return [systemInput('GetLastInputInfo')]
-  if (platform === 'darwin') return [systemInput('iohid')]
-  const { DISPLAY = '', WAYLAND_DISPLAY = '' } = env
-  const own =
-    WAYLAND_DISPLAY !== '' ? [gnomeInput(new Bus('session', timers)), swayidleInput(() => clock.now())] : []
-  const x11 = WAYLAND_DISPLAY === '' && LOCAL_DISPLAY.test(DISPLAY) ? [x11Input(DISPLAY, timers)] : []
-  return [...own, ...x11, logindInput(new Bus('system', timers))]
-}
-
-function systemInput(name: string): InputAdapter {
+/** Watches the time of the last user input across all adapters. */
+export function watchUserInput(components: InputWatchComponents): InputWatch {
+  if (systemSensors === null) return watchLinuxInput(components)
+  const name = process.platform === 'win32' ? 'GetLastInputInfo' : 'iohid'
   return {
-    name,
     async read(now) {
       const idle = systemSensors?.idleTime() ?? null
-      return idle === null ? null : now - idle
+      const input = idle === null ? null : now - idle
+      return { input, adapters: [{ name, input }] }
     },
     close() {},
   }
 }
 
-/** Watches the time of the last user input across all adapters. */
-export function watchUserInput(
-  components: InputWatchComponents,
-  platform: NodeJS.Platform = process.platform,
-  env: Environment = process.env,
-): InputWatch {
-  const adapters = adaptersOf(components, platform, env)
-  const hasScreen = platform !== 'linux' || Boolean(env.WAYLAND_DISPLAY)
+/** Finds the desktop again for each reading, because the user logs in and out while the agent runs. */
+function watchLinuxInput(components: InputWatchComponents): InputWatch {
+  const { timers } = components
+  const bus = new Bus('session', timers)
+  const logind = logindInput(new Bus('system', timers))
+  let current: Desktop | null = null
+  let adapters: readonly InputAdapter[] = []
+  let isClosed = false
+  const switchTo = (desktop: Desktop | null): void => {
+    for (const adapter of adapters) adapter.close()
+    current = desktop
+    if (desktop === null) adapters = []
+    else if (desktop.kind === 'x11') adapters = [x11Input(desktop.address, timers)]
+    else adapters = [gnomeInput(bus), waylandInput(components, desktop.address, WAYLAND_THRESHOLD)]
+  }
   return {
     async read(now) {
+      const desktop = await findDesktop(bus)
+      if (isClosed) return { input: null, adapters: [] }
+      if (desktop?.address !== current?.address) switchTo(desktop)
       const readings = await Promise.all(
-        adapters.map(async (adapter) => ({ name: adapter.name, input: await adapter.read(now) })),
+        [...adapters, logind].map(async (adapter) => ({
+          name: adapter.name,
+          input: await adapter.read(now),
+        })),
       )
-      return {
-        input: latest(
-          readings.map(({ input }) => input),
-          hasScreen,
-        ),
-        adapters: readings,
-      }
+      const inputs = readings.map(({ input }) => input)
+      return { input: latest(inputs, desktop?.kind === 'wayland'), adapters: readings }
     },
     close() {
-      for (const adapter of adapters) adapter.close()
+      isClosed = true
+      switchTo(null)
+      logind.close()
+      bus.close()
     },
   }
 }

@@ -1,0 +1,37 @@
+import type { Milliseconds } from '@askee/core'
+import { systemClock, systemTimers } from '@askee/core/system'
+import { Bus, findDesktop, gnomeInput, type InputAdapter, waylandInput } from '@askee/profile/desktop'
+import { pollIdleTime } from './idle-time.ts'
+import type { OpenInput } from './source.ts'
+import { openX11 } from './x11.ts'
+
+/** Wayland reports input only after idleness, so this much counts as idle. */
+const WAYLAND_THRESHOLD: Milliseconds = 100
+const components = { clock: systemClock, timers: systemTimers }
+
+/** Watches the current Linux desktop: through the X server, the compositor's idle protocol or GNOME's idle monitor. */
+export const openDesktop: OpenInput = async (onInput, onLost) => {
+  const bus = new Bus('session', systemTimers)
+  const desktop = await findDesktop(bus)
+  bus.close()
+  if (desktop === null) return { status: { source: 'x11', state: 'absent', detail: 'no local display' } }
+  if (desktop.kind === 'x11') return openX11(desktop.address, onInput, onLost)
+  for (const adapter of [waylandInput(components, desktop.address, WAYLAND_THRESHOLD), gnomeInput(bus)]) {
+    const idleTime = () => idleTimeOf(adapter)
+    if ((await idleTime()) === null) continue
+    return {
+      status: { source: adapter.name, state: 'watched', detail: desktop.address },
+      source: pollIdleTime({ ...components, idleTime }, onInput, onLost),
+    }
+  }
+  return { status: { source: 'wayland', state: 'unknown', detail: 'the compositor reports no idle time' } }
+}
+
+/** Closes an adapter that has no reading. */
+async function idleTimeOf(adapter: InputAdapter): Promise<Milliseconds | null> {
+  const now = systemClock.now()
+  const input = await adapter.read(now)
+  if (typeof input === 'number') return now - input
+  adapter.close()
+  return null
+}

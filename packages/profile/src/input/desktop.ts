@@ -1,0 +1,74 @@
+import { existsSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { listDirectory } from '../linux/files.ts'
+import type { Bus } from './bus.ts'
+
+/** This user's graphical session on Linux: the path of its Wayland socket, or the name of its X display. */
+export interface Desktop {
+  readonly kind: 'wayland' | 'x11'
+  readonly address: string
+}
+
+type Environment = Readonly<Record<string, string | undefined>>
+
+/** Matches a local X display. Input on a remote display happens at another machine. */
+const LOCAL_DISPLAY = /^(?:unix)?:(\d+)/
+const X_SOCKETS = '/tmp/.X11-unix'
+
+/**
+ * Finds the current session. A systemd unit starts before the desktop and outlives it, so its own environment may name
+ * no session, or one that has ended. Sets `XAUTHORITY` for an X display that it finds elsewhere.
+ * @param bus the session bus
+ */
+export async function findDesktop(bus: Bus): Promise<Desktop | null> {
+  const own = desktopIn(process.env)
+  if (own !== null) return own
+  // Wayland sockets are found without systemd, so servers need not ask it.
+  const exported = listDirectory(X_SOCKETS).length > 0 ? await systemdEnvironment(bus) : {}
+  const found = desktopIn(exported)
+  // The X client library reads only this variable.
+  if (found?.kind === 'x11' && exported.XAUTHORITY) process.env.XAUTHORITY = exported.XAUTHORITY
+  if (found !== null) return found
+  // In a container, an X server may be reachable without a socket file.
+  const { DISPLAY = '', WAYLAND_DISPLAY } = process.env
+  const isX11 = LOCAL_DISPLAY.test(DISPLAY) && !WAYLAND_DISPLAY
+  return newestWayland() ?? (isX11 ? { kind: 'x11', address: DISPLAY } : null)
+}
+
+/** Wayland takes precedence, because its X server sees only the input to X programs. */
+function desktopIn({ WAYLAND_DISPLAY, DISPLAY = '', XAUTHORITY }: Environment): Desktop | null {
+  if (WAYLAND_DISPLAY) {
+    const address = resolve(process.env.XDG_RUNTIME_DIR ?? '/', WAYLAND_DISPLAY)
+    if (existsSync(address)) return { kind: 'wayland', address }
+  }
+  const number = LOCAL_DISPLAY.exec(DISPLAY)?.[1]
+  const isRunning = number !== undefined && existsSync(`${X_SOCKETS}/X${number}`)
+  return isRunning && (!XAUTHORITY || existsSync(XAUTHORITY)) ? { kind: 'x11', address: DISPLAY } : null
+}
+
+/** Some compositors export nothing to systemd. One that crashed leaves its socket behind, so the newest is taken. */
+function newestWayland(): Desktop | null {
+  const folder = process.env.XDG_RUNTIME_DIR
+  if (!folder) return null
+  const created = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
+  const [address] = listDirectory(folder)
+    .filter((name) => /^wayland-\d+$/.test(name))
+    .map((name) => join(folder, name))
+    .sort((a, b) => created(b) - created(a))
+  return address === undefined ? null : { kind: 'wayland', address }
+}
+
+/** The variables that the desktop exported to the user's service manager. */
+async function systemdEnvironment(bus: Bus): Promise<Environment> {
+  const answer = await bus.call({
+    destination: 'org.freedesktop.systemd1',
+    path: '/org/freedesktop/systemd1',
+    interface: 'org.freedesktop.DBus.Properties',
+    member: 'Get',
+    signature: 'ss',
+    body: ['org.freedesktop.systemd1.Manager', 'Environment'],
+  })
+  const lines = (answer?.[0] as { readonly value?: unknown } | undefined)?.value
+  if (!Array.isArray(lines)) return {}
+  return Object.fromEntries(lines.map((line) => String(line).split(/=(.*)/s)))
+}

@@ -1,0 +1,19 @@
+import koffi from 'koffi'
+import type { LoadLibrary } from '../src/system/library.ts'
+
+/** Stands in for the system's libraries. koffi parses each prototype, and each call must match its number of parameters. */
+export function fakeLibrary(functions: Readonly<Record<string, (...args: never[]) => unknown>>): LoadLibrary {
+  return () => ({
+    func(prototype) {
+      const [, name = '', parameters = ''] = /(\w+)\((.*)\)/.exec(prototype) ?? []
+      koffi.proto(prototype.replace(name, `f${crypto.randomUUID().replaceAll('-', '')}`))
+      const implementation = functions[name]
+      if (implementation === undefined) throw new Error(`no function ${name}`)
+      return (...args) => {
+        if (args.length !== parameters.split(',').filter(Boolean).length)
+          throw new Error(`bad call of ${name}`)
+        return implementation(...(args as never[]))
+      }
+    },
+  })
+}

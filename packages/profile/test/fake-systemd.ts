@@ -1,0 +1,17 @@
+import { Message, sessionBus, Variant } from '@jellybrick/dbus-next'
+import { onTestFinished } from 'vitest'
+
+/** Stands in for the user's service manager on the session bus. Its environment is the returned list. */
+export async function startSystemd(): Promise<{ exported: string[] }> {
+  const bus = sessionBus()
+  onTestFinished(() => bus.disconnect())
+  const exported = ['LANG=C']
+  bus.addMethodHandler((call: Message) => {
+    if (call.member !== 'Get' || call.body.join() !== 'org.freedesktop.systemd1.Manager,Environment')
+      return false
+    bus.send(Message.newMethodReturn(call, 'v', [new Variant('as', exported)]))
+    return true
+  })
+  await bus.requestName('org.freedesktop.systemd1', 0)
+  return { exported }
+}
