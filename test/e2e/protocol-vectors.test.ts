@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { PROTOCOLS } from '@askee/compute'
 import { describe, expect, it } from 'vitest'
+import * as imageSources from '../../packages/compute/src/protocol/image-sources.ts'
 import * as messages from '../../packages/compute/src/protocol/messages.ts'
 import { FILE, vectors, write } from '../vectors/protocol/make.ts'
 
@@ -29,6 +30,8 @@ describe('the protocol test vectors', () => {
       checkpoint: messages.checkpointSchema,
       trace: messages.traceQuestionSchema,
       claims: messages.claimsQuestionSchema,
+      sources: imageSources.sourcesQuestionSchema,
+      chunks: imageSources.chunksQuestionSchema,
     } satisfies Record<keyof typeof PROTOCOLS, unknown>
     for (const [name, schema] of Object.entries(requests)) {
       const protocol = PROTOCOLS[name as keyof typeof PROTOCOLS].replace('/askee/', '')

@@ -25,6 +25,7 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
       'packages/compute/src/worker/gated-work.ts': 'the consent gate',
       'packages/compute/src/requester/draft.ts': 'programs of this node’s campaigns',
       'packages/compute/src/requester/inputs.ts': 'inputs of this node’s campaigns',
+      'packages/compute/src/requester/shared-image.ts': "shared data of this node's campaigns",
       'packages/compute/src/requester/revealing.ts': 'results of this node’s campaigns',
       'packages/compute/src/requester/checkpoints.ts': 'checkpoints of this node’s campaigns',
       'packages/compute/src/requester/agreed-checkpoints.ts': 'checkpoints of this node’s campaigns',
@@ -133,7 +134,7 @@ describe('the consent gate', () => {
     ]
     for (const file of planted) expect(bypasses([file])).toHaveLength(1)
     expect(bypasses([{ path: worker, code: '// executor.execute( is called by the gate alone' }])).toEqual([])
-    for (const method of ['fetch', 'keep', 'show', 'run', 'prove']) {
+    for (const method of ['fetch', 'pin', 'keep', 'show', 'run', 'prove']) {
       const at = gated.indexOf(`  async ${method}(`)
       expect(at).toBeGreaterThan(0)
       const hole = gated.slice(0, at) + gated.slice(at).replace('this.check(permit)', '')

@@ -14,6 +14,7 @@ import type { TaskResult } from '@askee/sandbox'
 import type { EngineName, EnginePolicy } from './coordinator/engines.ts'
 import type { FailureCause, TaskFailure } from './coordinator/failures.ts'
 import type { Volunteers } from './coordinator/volunteers.ts'
+import type { ImageRef } from './protocol/shared-image.ts'
 
 export type { EngineName, EnginePolicy, FailureCause, TaskFailure, Volunteers }
 
@@ -43,6 +44,8 @@ export interface CampaignSpec {
   readonly module: Uint8Array
   /** One input per task, in task order. */
   readonly inputs: readonly Uint8Array[]
+  /** Data that every task can read, as `storeImage` stored it. */
+  readonly shared?: ImageRef
   readonly resources: TaskResources
   /** Faulty nodes tolerated per task: 2f+1 replicas, f+1 equal results decide. */
   readonly f: number
@@ -274,7 +277,7 @@ export interface Requester extends Startable {
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] }
   /**
    * Whether `peer` may download this block: it must be registered, with a live consent, in a running campaign that uses
-   * the block as its module, input list or input. Constant time.
+   * the block as its module, shared data, input list or input. Constant time.
    */
   mayFetch(peer: NodeId, digest: Digest): boolean
 }
@@ -282,7 +285,7 @@ export interface Requester extends Startable {
 /** The volunteer's side: offers itself for campaigns that a consent covers, and does the work. */
 export interface Worker extends Startable {
   status(): WorkerStatus
-  /** Whether `peer` may download this block: it must be the requester of the task that produced it. Constant time. */
+  /** Whether `peer` may download this block: an output for its requester, or shared data for another volunteer. Constant time. */
   mayFetch(peer: NodeId, digest: Digest): boolean
   /**
    * Resolves when the consent's bandwidth limit allows sending `bytes` of this block to `peer`.

@@ -107,6 +107,7 @@ describe('a task run', () => {
       },
       exchange: {
         download: async () => downloaded,
+        reportEnd: async (_permit: unknown, report: { cpuTime: number }) => void reports.push(report),
         report: async (_permit: unknown, report: { cpuTime: number }) => reports.push(report),
         formOf: () => 'chunks',
         withdraw: () => {},

@@ -161,8 +161,8 @@ export const MAX_GOSSIP_RPC_BYTES = 4 * MIB
 export const BLOCK_CHUNK_BYTES = MIB
 /** Default limit on the size of a fetched block. */
 export const DEFAULT_MAX_BLOCK_BYTES = 64 * MIB
-/** Hard limit on the size of a block, set by the largest task input. */
-export const LARGEST_BLOCK_BYTES = 256 * MIB
+/** Hard limit on the size of a block, set by the largest task output. */
+export const LARGEST_BLOCK_BYTES = 1024 * MIB
 /** Concurrent chunk requests per block. */
 export const BLOCK_PIPELINE_DEPTH = 4
 /** Concurrent chunk requests per peer, across all blocks. */
@@ -174,9 +174,9 @@ export const BLOCK_RETRY_PERIOD_MS = 5 * MINUTE_MS
 /** Initial backoff after a rate-limited chunk request. It doubles on each retry. */
 export const BLOCK_RETRY_MS = 200
 export const BLOCK_RETRY_MAX_MS = 4 * SECOND_MS
-/** Average rate at which block data is served to one peer. It exceeds a typical volunteer's bandwidth. */
-export const BLOCK_BYTES_PER_SECOND = 16 * MIB
-/** Burst size for block data served to one peer: the largest block. */
+/** Average rate at which block data is served to one peer. It only stops floods: consents limit the bandwidth. */
+export const BLOCK_BYTES_PER_SECOND = 256 * MIB
+/** Burst size for block data served to one peer. */
 export const BLOCK_BURST_BYTES = 256 * MIB
 /** Fixed overhead charged per chunk request, for opening a file and sending a frame. */
 export const BLOCK_REQUEST_COST_BYTES = 4 * KIB

@@ -128,12 +128,13 @@ describe('serving blocks', () => {
         () => false,
       )
     let given = 0
-    for (let passed = 0; passed < 120_000; passed += BLOCK_RETRY_MS) {
-      for (let slot = 0; slot < MAX_CONCURRENT_CHUNKS; slot++) if (await ask(peer)) given++
+    for (let passed = 0; passed < 4000; passed += BLOCK_RETRY_MS) {
+      // Each concurrent request is refused once before it backs off.
+      for (let slot = 0; slot < MAX_CONCURRENT_CHUNKS; slot++) while (await ask(peer)) given++
       await time.advance(BLOCK_RETRY_MS)
     }
-    expect(given).toBeLessThan(BLOCK_BURST_BYTES / BLOCK_CHUNK_BYTES + 121 * 16)
-    expect(given).toBeGreaterThan(120 * 15)
+    expect(given).toBeLessThan((BLOCK_BURST_BYTES + 4 * BLOCK_BYTES_PER_SECOND) / BLOCK_CHUNK_BYTES)
+    expect(given).toBeGreaterThan((4 * BLOCK_BYTES_PER_SECOND) / BLOCK_CHUNK_BYTES)
     expect(offences.isBlocked(peer)).toBe(false)
     for (let i = 0; i < 4000; i++) await ask(other)
     expect(offences.isBlocked(other)).toBe(true)

@@ -7,6 +7,9 @@ import { decimal, digest } from './common.ts'
 
 /** The largest module or input that is sent in one piece. */
 const MAX_BLOCK_BYTES = 64 * 1024 * 1024
+const MAX_PROGRAM_BYTES = 256 * 1024 * 1024
+/** Shared data is read and sent in pieces of this size. */
+const UPLOAD_PIECE_BYTES = 4 * 1024 * 1024
 /** The base64 length of 16 KiB. */
 const MAX_INLINE_CHARACTERS = 21_848
 const kinds = z.enum(TASK_KINDS)
@@ -21,6 +24,15 @@ export const resourcesSchema = z.strictObject({
   wallTimeMs: z.number().int().positive(),
 })
 
+/** Shared data that the agent has stored. */
+const sharedSchema = z.strictObject({ digest, bytes: z.number().int().positive() })
+
+/** The part of `SharedData` in @askee/sandbox that an upload needs. */
+interface SharedSource {
+  readonly size: number
+  read(offset: number, length: number): Promise<Uint8Array>
+}
+
 export const submitSchema = z.strictObject({
   /** Must equal one of the purposes in a volunteer's consent, so it has the same length limit. */
   purpose: purposeSchema,
@@ -31,6 +43,8 @@ export const submitSchema = z.strictObject({
     .array(z.union([digest, z.strictObject({ base64: z.base64().max(MAX_INLINE_CHARACTERS) })]))
     .min(1)
     .max(100_000),
+  /** Data that every task can read, as `POST /v1/shared` returned it. */
+  shared: sharedSchema.optional(),
   resources: resourcesSchema,
   f: z.number().int().min(0).max(10),
   /** `diverse`: every result must come from nodes with at least two engines. */
@@ -246,11 +260,38 @@ export const campaignRoutes = {
     client: (send) => (digest: string, length: number, pieces: AsyncIterable<Uint8Array>) =>
       send({ params: { digest }, body: { length, pieces } }),
   }),
+  blockSize: get('/v1/blocks/:digest/size', {
+    summary: 'The size of a stored block, or null if it must be sent',
+    response: z.object({ bytes: z.number().nullable() }),
+    client: (send) => async (digest: string) => (await send({ params: { digest } })).bytes,
+  }),
+  /** @throws AskeeError `compute/shared` if it is too large, `blocks/full`, or what `shared.read` throws */
+  putShared: post('/v1/shared', {
+    summary: 'Stores the shared data of a campaign, streamed as one image',
+    body: 'stream',
+    response: sharedSchema,
+    client: (send) => async (shared: SharedSource, onProgress?: (bytes: number) => void) => {
+      async function* pieces(): AsyncGenerator<Uint8Array> {
+        for (let at = 0; at < shared.size; at += UPLOAD_PIECE_BYTES) {
+          yield await shared.read(at, UPLOAD_PIECE_BYTES)
+          onProgress?.(Math.min(shared.size, at + UPLOAD_PIECE_BYTES))
+        }
+      }
+      const over = new AbortController()
+      try {
+        return await send({ body: { length: shared.size, pieces: pieces() }, signal: over.signal })
+      } catch (error) {
+        // The agent refuses before it has read the body, and the rest must not be sent.
+        over.abort()
+        throw error
+      }
+    },
+  }),
   prepareProgram: post('/v1/programs', {
     summary: 'Turns compiler output into a module for campaigns',
     query: prepareProgramSchema,
     body: 'bytes',
-    maxBodyBytes: MAX_BLOCK_BYTES,
+    maxBodyBytes: MAX_PROGRAM_BYTES,
     response: preparedProgramSchema,
     client: (send) => (program: Uint8Array, memoryBytes: number) =>
       send({ query: { memoryBytes }, body: program }),

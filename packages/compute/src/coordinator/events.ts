@@ -65,6 +65,8 @@ export type CoordinatorEvent =
     }
   /** The node is transferring large outputs, so its reveal timeouts restart. */
   | { readonly type: 'progressed'; readonly now: Timestamp; readonly node: NodeId }
+  /** A volunteer has received more of the shared data. */
+  | { readonly type: 'downloaded'; readonly now: Timestamp }
   /** Leases that will give no result: silent, expired, failed, withheld, unreachable. */
   | {
       readonly type: 'lost'

@@ -59,6 +59,9 @@ function apply(ctx: Context, event: CoordinatorEvent): void {
     case 'progressed':
       progressed(ctx, event)
       return
+    case 'downloaded':
+      renewCampaign(ctx)
+      return
     case 'lost':
       lost(ctx, event)
       return

@@ -26,6 +26,12 @@ export const FEATURES = [
   'claims',
   /** Campaign extensions, progress reports, and checkpoints that f+1 replicas agree on. */
   'long-tasks',
+  /** Tasks read the campaign's shared data, which volunteers may fetch from each other. */
+  'shared-data',
+  /** Modules of up to 256 MiB instead of 16 MiB. */
+  'large-modules',
+  /** Outputs of up to 1 GiB instead of 16 MiB. */
+  'large-outputs',
 ] as const satisfies readonly string[]
 
 export type Feature = (typeof FEATURES)[number]

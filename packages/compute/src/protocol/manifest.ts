@@ -2,10 +2,12 @@ import { TASK_KINDS, type TaskKind } from '@askee/consent'
 import { AskeeError, type CampaignId, digestOf, type NodeId, type Timestamp } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { FACTORS_STATEMENT } from '@askee/proofs'
+import { MAX_OUTPUT_BYTES, MAX_SHARED_BYTES } from '@askee/sandbox'
 import { z } from 'zod'
 import type { EnginePolicy } from '../coordinator/engines.ts'
 import { type Feature, MAX_FEATURE_LENGTH, MAX_FEATURES, missingFeatures } from './features.ts'
 import { blobField, bytesField, digestField, fuelField, nodeField } from './fields.ts'
+import { COMMON_OUTPUT_BYTES } from './names.ts'
 
 const DOMAIN = 'askee/campaign/1'
 export const MAX_MANIFEST_BYTES = 8192
@@ -37,7 +39,7 @@ const common = {
   resources: z.strictObject({
     fuel: fuelField.refine((fuel) => fuel > 0n, 'expected more than 0'),
     memoryBytes: z.number().int().min(65_536).max(4_294_967_296),
-    outputBytes: z.number().int().min(0).max(16_777_216),
+    outputBytes: z.number().int().min(0).max(MAX_OUTPUT_BYTES),
     wallTime: z
       .number()
       .int()
@@ -53,6 +55,7 @@ const common = {
 
 const engines = z.enum(['any', 'diverse'])
 const needs = z.array(z.string().min(1).max(MAX_FEATURE_LENGTH)).min(1).max(MAX_FEATURES)
+const shared = z.strictObject({ digest: digestField, bytes: z.number().int().min(1).max(MAX_SHARED_BYTES) })
 
 /**
  * Version 2 adds the engine policy, which is `any` in version 1. Version 3 adds the features that the tasks require. A
@@ -62,8 +65,19 @@ const manifestSchema = z
   .discriminatedUnion('v', [
     z.strictObject({ v: z.literal(1), ...common }),
     z.strictObject({ v: z.literal(2), ...common, engines }),
-    z.object({ v: z.literal(3), ...common, engines, needs }),
+    z.object({ v: z.literal(3), ...common, engines, needs, shared: shared.optional() }),
   ])
+  .refine(
+    (m) => m.resources.outputBytes <= COMMON_OUTPUT_BYTES || (m.v === 3 && m.needs.includes('large-outputs')),
+    {
+      path: ['resources', 'outputBytes'],
+      message: 'expected at most 16 MiB without the feature large-outputs',
+    },
+  )
+  .refine((m) => m.v !== 3 || (m.shared !== undefined) === m.needs.includes('shared-data'), {
+    path: ['shared'],
+    message: 'expected shared data if and only if the feature shared-data is needed',
+  })
   .refine((m) => m.deadline > m.created, {
     path: ['deadline'],
     message: 'expected a deadline after the creation time',
@@ -201,6 +215,7 @@ function applyExtension(extension: Extension, bytes: Uint8Array): SignedManifest
   const limits = { maxBytes: MAX_MANIFEST_BYTES, signer: requester }
   const { value } = verifyDocument(extension.manifest, DOMAIN, manifestSchema, limits)
   assertSigner(value.requester, requester)
+  if (missingFeatures(needsOf(value)).length > 0) throw needsNewerVersion(needsOf(value))
   if (value.created !== created)
     throw new AskeeError('compute/spec', 'created: expected that of the manifest')
   const longest = KIND_DEADLINES[value.kind]
@@ -221,8 +236,12 @@ export function verifyManifest(bytes: Uint8Array): SignedManifest {
   const manifest = verifyAnnouncement(bytes)
   if ('module' in manifest) return { id: campaignIdOf(bytes), manifest, bytes }
   if ('manifest' in manifest) return applyExtension(manifest, bytes)
-  const names = missingFeatures(manifest.needs).join(', ')
-  throw new AskeeError(
+  throw needsNewerVersion(manifest.needs)
+}
+
+function needsNewerVersion(needs: readonly string[]): AskeeError {
+  const names = missingFeatures(needs).join(', ')
+  return new AskeeError(
     'compute/needs',
     `the campaign needs a newer version of Askee, one that knows: ${names}`,
   )

@@ -35,6 +35,10 @@ export const PROTOCOLS = {
   trace: '/askee/compute/trace/1',
   /** requester → worker: a request for a signed statement about the worker's software. Feature `claims`. */
   claims: '/askee/compute/claims/1',
+  /** worker → requester: a request for other volunteers that have the shared data. Feature `shared-data`. */
+  sources: '/askee/compute/sources/1',
+  /** worker → worker: a request for the chunks of shared data that may be fetched. Feature `shared-data`. */
+  chunks: '/askee/compute/chunks/1',
 } as const satisfies Record<string, ProtocolName>
 
 const MIB = 1024 * 1024
@@ -56,7 +60,10 @@ export const REVEAL_OUTPUT_BYTES = 16 * MIB
 export const MAX_CHECKPOINT_BYTES = 64 * MIB
 /** Maximum state size of a task that can be disputed. */
 export const MAX_STATE_BYTES = 16 * MIB
-export const MAX_MODULE_BYTES = 16 * MIB
+export const MAX_MODULE_BYTES = 256 * MIB
+/** The sizes that every node accepts. Larger ones need the features `large-modules` and `large-outputs`. */
+export const COMMON_MODULE_BYTES = 16 * MIB
+export const COMMON_OUTPUT_BYTES = 16 * MIB
 export const MAX_INPUT_BYTES = 256 * MIB
 /** The input size that every node accepts. Larger inputs need the feature `large-inputs`. */
 export const COMMON_INPUT_BYTES = 16 * MIB
@@ -100,5 +107,7 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof PROTOCOLS, ProtocolLi
     burst: 50,
     concurrency: 2,
   },
+  sources: { maxRequestBytes: 256, maxResponseBytes: 2048, ratePerSecond: 5, burst: 50, concurrency: 8 },
+  chunks: { maxRequestBytes: 1024, maxResponseBytes: 4096, ratePerSecond: 10, burst: 50, concurrency: 8 },
   claims: { maxRequestBytes: 256, maxResponseBytes: 2048, ratePerSecond: 5, burst: 50, concurrency: 8 },
 }

@@ -1,6 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 import { MIN_PROCESS_BYTES } from '@askee/sandbox'
 import type { Manifest } from './manifest.ts'
+import { COMMON_OUTPUT_BYTES } from './names.ts'
 
 /** Bytes reserved for a result whose maximum size is only a ceiling. */
 const TYPICAL_OUTPUT_BYTES = 256 * 1024
@@ -21,5 +22,5 @@ export function requiredLimits({ resources, ceilings }: Manifest): {
  * Bytes that a worker reserves for each result in advance. Space for a larger result is allocated when it is complete.
  */
 export function reservedOutputBytes({ resources, ceilings }: Manifest): number {
-  return ceilings ? Math.min(resources.outputBytes, TYPICAL_OUTPUT_BYTES) : resources.outputBytes
+  return Math.min(resources.outputBytes, ceilings ? TYPICAL_OUTPUT_BYTES : COMMON_OUTPUT_BYTES)
 }

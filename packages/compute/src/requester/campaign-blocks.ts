@@ -1,7 +1,8 @@
 import type { Digest, NodeId, Timestamp } from '@askee/core'
+import { sharedOf } from '../protocol/shared-image.ts'
 import type { Campaign } from './campaign.ts'
 
-/** Maps each block (module, input list or input) to the running campaigns that use it. */
+/** Maps each block (module, shared data, input list or input) to the running campaigns that use it. */
 export class CampaignBlocks {
   readonly #owners = new Map<Digest, readonly Campaign[]>()
 
@@ -29,16 +30,20 @@ export class CampaignBlocks {
 
   /** Whether `peer` works, under a live consent, for a running campaign that the block belongs to. */
   isFor(peer: NodeId, digest: Digest, now: Timestamp): boolean {
-    return (this.#owners.get(digest) ?? []).some(({ state }) => {
-      const node = Object.hasOwn(state.nodes, peer) ? state.nodes[peer] : undefined
-      if (node === undefined || state.phase !== 'running') return false
-      // A node that takes no new work still needs the inputs of the tasks that it holds.
-      const isAtWork = node.present || node.inFlight > 0
-      return isAtWork && !node.accused && now < node.consentExpires
-    })
+    return (this.#owners.get(digest) ?? []).some((campaign) => isWorkingFor(campaign, peer, now))
   }
 }
 
-function blocksOf({ signed: { manifest }, inputs }: Campaign): ReadonlySet<Digest> {
-  return new Set([manifest.module, manifest.inputs, ...inputs])
+/** Whether the campaign is running, and `peer` works for it under a live consent. */
+export function isWorkingFor({ state }: Campaign, peer: NodeId, now: Timestamp): boolean {
+  const node = Object.hasOwn(state.nodes, peer) ? state.nodes[peer] : undefined
+  if (node === undefined || state.phase !== 'running') return false
+  // A node that takes no new work still needs the inputs of the tasks that it holds.
+  const isAtWork = node.present || node.inFlight > 0
+  return isAtWork && !node.accused && now < node.consentExpires
+}
+
+function blocksOf({ signed: { manifest }, inputs, chunks }: Campaign): ReadonlySet<Digest> {
+  const image = sharedOf(manifest)
+  return new Set([manifest.module, manifest.inputs, ...inputs, ...(image ? [image.digest, ...chunks] : [])])
 }

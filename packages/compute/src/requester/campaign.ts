@@ -22,6 +22,8 @@ export interface Campaign {
   readonly submitted: number
   /** Digests of the inputs, in order. */
   readonly inputs: readonly Digest[]
+  /** Digests of the chunks of its shared data, while it runs. */
+  chunks: readonly Digest[]
   state: CoordinatorState
   readonly liveness: LivenessState
   /** Nodes whose offers were refused. Not journaled: they offer again after a restart. */
@@ -41,6 +43,7 @@ export function createCampaign(
 ): Campaign {
   return {
     ...parts,
+    chunks: [],
     liveness: initialLiveness(silence),
     turnedAway: new Map(),
     pending: [],

@@ -4,10 +4,12 @@ import type { Budget } from '../budget.ts'
 import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
 import { putPinned } from '../pinned-block.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
+import { COMMON_MODULE_BYTES } from '../protocol/names.ts'
 import { encodeInputList } from './campaign.ts'
 import { admitChecker } from './checking.ts'
 import type { RequesterComponents } from './components.ts'
 import { storeInputs } from './inputs.ts'
+import { pinCompleteImage } from './shared-image.ts'
 import {
   adaptivePolicyOf,
   assertCheckable,
@@ -26,6 +28,8 @@ export interface Draft {
   readonly config: CoordinatorConfig
   /** Digests of the inputs, in order. */
   readonly inputs: readonly Digest[]
+  /** Digests of the chunks of its shared data. */
+  readonly chunks: readonly Digest[]
   /** Blobs to write to the journal. */
   readonly blobs: readonly (readonly [Digest, Uint8Array])[]
   /** Functions that unpin its blocks. */
@@ -55,6 +59,7 @@ export async function draftCampaign(
   const { digests, small, unpin, largest } = await storeInputs(components, inputs)
   try {
     if (spec.prove) await assertProvableInputs(digests, (digest) => small.get(digest) ?? blocks.get(digest))
+    const chunks = spec.shared ? await pinCompleteImage(blocks, spec.shared, unpin) : []
     const submitted = clock.now()
     const list = encodeInputList(digests)
     const about = { list: digestOf(list), count: digests.length, largest }
@@ -72,9 +77,11 @@ export async function draftCampaign(
       stallTimeout: spec.deadlineFrom === 'progress' ? spec.deadline : undefined,
       hasLessMemory: signed.manifest.resources.memoryBytes < spec.resources.memoryBytes,
     }
-    const config = configOf(signed, policy, largest, more)
+    // The lease's usual slack covers a module of the common size.
+    const moduleBytes = Math.max(0, spec.module.byteLength - COMMON_MODULE_BYTES)
+    const config = configOf(signed, policy, largest + moduleBytes + (spec.shared?.bytes ?? 0), more)
     const blobs = [[signed.manifest.inputs, list] as const, ...checker, ...small]
-    return { signed, submitted, config, inputs: digests, blobs, unpin }
+    return { signed, submitted, config, inputs: digests, chunks, blobs, unpin }
   } catch (error) {
     for (const release of unpin) release()
     throw error

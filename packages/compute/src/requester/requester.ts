@@ -15,6 +15,7 @@ import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { watch } from '../coordinator/liveness.ts'
 import { initialState } from '../coordinator/state.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
+import { sharedOf } from '../protocol/shared-image.ts'
 import { AgreedCheckpoints } from './agreed-checkpoints.ts'
 import { type Announcement, announce } from './announcer.ts'
 import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'
@@ -28,6 +29,7 @@ import { DisputeResolver } from './dispute-resolver.ts'
 import { draftCampaign } from './draft.ts'
 import { EffectSender } from './effect-sender.ts'
 import { registerRequesterHandlers } from './handlers.ts'
+import { registerImageTracker } from './image-tracker.ts'
 import { atOnce, inTurns } from './in-turns.ts'
 import { type RequesterInit, resolveRequesterInit } from './init.ts'
 import { createJournal, type Journal, type JournaledCampaign } from './journal.ts'
@@ -36,6 +38,7 @@ import { JOURNAL_MIGRATIONS } from './migrations.ts'
 import { OutputStore } from './outputs.ts'
 import { accusationOf, overviewOf, type ReportSource, reportOf, taskOf } from './report.ts'
 import { createJournalReputation } from './reputation.ts'
+import { pinImage } from './shared-image.ts'
 import { WorkerMonitor } from './worker-monitor.ts'
 
 /** Creates the requester's side of replicated computation. See {@link Requester}. */
@@ -126,6 +129,7 @@ class JournalingRequester implements Requester {
         version: this.#init.version,
         isRegistered,
       }),
+      registerImageTracker({ ...this.#components, loop, find }),
       checkpoints.open(),
       agreedCheckpoints.open(),
       () => monitor.stop(),
@@ -169,6 +173,7 @@ class JournalingRequester implements Requester {
       const routes = this.#routes.open(signed.manifest.kind)
       const about = { signed, inputs, submitted, state: initialState(config), routes }
       const campaign = createCampaign(about, this.#init.silence)
+      campaign.chunks = draft.chunks
       // One by one: a spread of 100,000 arguments can overflow the stack.
       for (const release of unpin) campaign.unpin.push(release)
       this.#open(campaign)
@@ -305,6 +310,11 @@ class JournalingRequester implements Requester {
       for (const digest of new Set([module, list, ...this.#largeInputs(campaign)])) {
         campaign.unpin.push(this.#components.blocks.pin(digest))
       }
+      const image = sharedOf(signed.manifest)
+      // Lost shared data, like a lost input, fails the downloads of volunteers and not the start of this node.
+      const pinned =
+        image && (await pinImage(this.#components.blocks, image, campaign.unpin).catch(() => undefined))
+      campaign.chunks = pinned?.chunks ?? []
       await agreedCheckpoints.restore(campaign)
       this.#open(campaign)
       const now = this.#components.clock.monotonic()

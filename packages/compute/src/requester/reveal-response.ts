@@ -4,6 +4,7 @@ import { type Receipt, type Receipts, verifyReceipts } from '../protocol/documen
 import { revealAnswerSchema } from '../protocol/messages.ts'
 import { MAX_MESSAGE_BYTES } from '../protocol/names.ts'
 import { claimDigest } from '../protocol/result.ts'
+import { programOf } from '../protocol/shared-image.ts'
 import type { Campaign } from './campaign.ts'
 
 /** A parsed and verified response to a reveal request. */
@@ -78,7 +79,7 @@ function matchesLease(campaign: Campaign, node: NodeId, receipts: Receipts, rece
     receipts.node === node &&
     receipts.consent === lease.consent &&
     receipts.campaign === id &&
-    receipts.module === manifest.module &&
+    receipts.module === programOf(manifest) &&
     receipt.task === lease.task &&
     receipt.input === campaign.inputs[lease.task] &&
     receipt.fuel <= manifest.resources.fuel

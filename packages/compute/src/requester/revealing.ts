@@ -11,7 +11,7 @@ import {
 import { Budget } from '../budget.ts'
 import type { Reveal } from '../coordinator/events.ts'
 import { isInContact } from '../coordinator/liveness.ts'
-import { REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
+import { COMMON_OUTPUT_BYTES, REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
 import type { Attachments, Campaign } from './campaign.ts'
 import { DownloadRace } from './download-race.ts'
@@ -37,6 +37,8 @@ export interface RevealCollectorInit {
 
 /** Maximum bytes of large outputs being downloaded at once, across all workers. */
 const FETCH_BUDGET_BYTES = 64 * 1024 * 1024
+/** The same for outputs above the common size, which count by their real size. A larger one is downloaded alone. */
+const HUGE_FETCH_BUDGET_BYTES = 256 * 1024 * 1024
 /** The lowest bandwidth that timeouts allow for, in bytes per millisecond (1 Mbit/s). */
 const MIN_BANDWIDTH = 125
 
@@ -48,6 +50,7 @@ export class RevealCollector {
   readonly #components: RevealCollectorComponents
   readonly #init: RevealCollectorInit
   readonly #budget = new Budget(FETCH_BUDGET_BYTES)
+  readonly #hugeBudget = new Budget(HUGE_FETCH_BUDGET_BYTES)
   /** Keyed by campaign and digest, so that a slow worker cannot delay an output that another worker also has. */
   readonly #downloads = new DownloadRace()
 
@@ -158,7 +161,17 @@ export class RevealCollector {
   #fetch(campaign: Campaign, node: NodeId, round: RevealResponse, reveal: Reveal): Promise<number> {
     const { mesh, timers, outputs } = this.#components
     const maxBytes = campaign.signed.manifest.resources.outputBytes
-    return this.#budget.use(maxBytes, async () => {
+    return this.#budget.use(Math.min(maxBytes, COMMON_OUTPUT_BYTES), async () => {
+      const done = Promise.withResolvers<void>()
+      const admit = (bytes: number, signal: AbortSignal): Promise<void> =>
+        new Promise((admitted, reject) => {
+          if (bytes <= COMMON_OUTPUT_BYTES) return admitted()
+          const hold = (): Promise<void> => {
+            admitted()
+            return done.promise
+          }
+          this.#hugeBudget.use(bytes, hold, signal).catch(reject)
+        })
       const late = new AbortController()
       const allowed = campaign.state.config.policy.revealTimeout + maxBytes / MIN_BANDWIDTH
       const cancel = timers.after(allowed, () =>
@@ -170,7 +183,13 @@ export class RevealCollector {
         const bytes =
           (await outputs.read(campaign.signed.id, output)) ??
           (await this.#downloads.first(`${campaign.signed.id} ${output}`, signal, (over) =>
-            mesh.getBlock(output, { providers: [node], maxBytes, signal: over, keep: false }),
+            mesh.getBlock(output, {
+              providers: [node],
+              maxBytes,
+              signal: over,
+              keep: false,
+              admit: (bytes) => admit(bytes, over),
+            }),
           ))
         const stored = await outputs.keep(bytes, output)
         try {
@@ -182,6 +201,7 @@ export class RevealCollector {
         return bytes.byteLength
       } finally {
         cancel()
+        done.resolve()
       }
     })
   }

@@ -31,7 +31,12 @@ import {
   signManifest,
 } from '../protocol/manifest.ts'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
-import { COMMON_INPUT_BYTES, MAX_MODULE_BYTES } from '../protocol/names.ts'
+import {
+  COMMON_INPUT_BYTES,
+  COMMON_MODULE_BYTES,
+  COMMON_OUTPUT_BYTES,
+  MAX_MODULE_BYTES,
+} from '../protocol/names.ts'
 
 type Spec = Omit<CampaignSpec, 'inputs'>
 
@@ -88,6 +93,9 @@ export function prepare(
   const created = Math.floor(now)
   const needs: Feature[] = []
   if (inputs.largest > COMMON_INPUT_BYTES) needs.push('large-inputs')
+  if (spec.module.byteLength > COMMON_MODULE_BYTES) needs.push('large-modules')
+  if (outputBytes > COMMON_OUTPUT_BYTES) needs.push('large-outputs')
+  if (spec.shared !== undefined) needs.push('shared-data')
   if (admission.deepStack) needs.push('deep-stack')
   if (spec.prove === 'factors') needs.push(FACTORS_STATEMENT)
   const signed = signManifest(components.identity, {
@@ -96,6 +104,7 @@ export function prepare(
     purpose: spec.purpose,
     kind: spec.kind,
     module: digestOf(spec.module),
+    ...(spec.shared && { shared: spec.shared }),
     inputs: inputs.list,
     count: inputs.count,
     resources: { fuel, memoryBytes: base.memoryBytes, outputBytes, wallTime: base.wallTime },
@@ -230,7 +239,7 @@ export function adaptivePolicyOf(
 
 /**
  * Derives the coordinator's configuration from a manifest.
- * @param largest size in bytes of the largest input, which must reach its worker within the lease
+ * @param largest the most bytes that must reach a worker within one lease
  */
 export function configOf(
   { id, manifest, base }: SignedManifest,

@@ -1,5 +1,6 @@
 import {
   AskeeError,
+  type Clock,
   type Digest,
   decode,
   encode,
@@ -37,6 +38,7 @@ import type { TaskSnapshot } from './saved-tasks.ts'
 
 export interface CheckpointExchangeComponents {
   readonly mesh: Mesh
+  readonly clock: Clock
   readonly logger: Logger
   readonly gated: GatedWork
   readonly bandwidth: ConsentBandwidth
@@ -49,12 +51,18 @@ export interface CheckpointExchangeComponents {
 const MESSAGE_BYTES = 512
 /** Kept short, because a result waits for its last progress report. */
 const REPORT_TIMEOUT: Milliseconds = 5000
+/** Tasks with less CPU time than this are short. Their final reports are limited, because each costs as much as a tiny task. */
+const SHORT_TASK: Milliseconds = 1000
+const SHORT_REPORT_INTERVAL: Milliseconds = 100
+const SHORT_REPORT_BURST = 100
 
 /** Reports progress to requesters, lets them download checkpoints, and downloads the checkpoints of other nodes. */
 export class CheckpointExchange {
   readonly #components: CheckpointExchangeComponents
   /** The checkpoints of each lease that its requester may download, oldest first: index digest to withdraw function. */
   readonly #offered = new Map<LeaseId, Map<Digest, () => void>>()
+  /** When the allowance for reports of short tasks is full again, on the monotonic clock. */
+  #refilledAt: Milliseconds = 0
 
   constructor(components: CheckpointExchangeComponents) {
     this.#components = components
@@ -157,6 +165,21 @@ export class CheckpointExchange {
       )
       return null
     }
+  }
+
+  /** Reports the CPU time of a task that has ended. Never rejects. */
+  async reportEnd(
+    permit: Permit,
+    report: Omit<ProgressReport, 'v' | 'campaign'>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (report.cpuTime < SHORT_TASK) {
+      const now = this.#components.clock.monotonic()
+      const refilledAt = Math.max(now, this.#refilledAt) + SHORT_REPORT_INTERVAL
+      if (!permit.manifest.ceilings || refilledAt > now + SHORT_REPORT_BURST * SHORT_REPORT_INTERVAL) return
+      this.#refilledAt = refilledAt
+    }
+    await this.report(permit, report, signal)
   }
 
   /** Withdraws the checkpoints offered for a lease. Blocks of the task's saved checkpoint stay pinned. */

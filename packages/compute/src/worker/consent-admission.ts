@@ -1,6 +1,7 @@
 import type { ConsentGate } from '@askee/consent'
 import { errorCode, type LeaseId, type NodeId } from '@askee/core'
 import type { Manifest, SignedManifest } from '../protocol/manifest.ts'
+import { sharedOf } from '../protocol/shared-image.ts'
 import { reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentStorage } from './consent-storage.ts'
@@ -49,7 +50,8 @@ export class ConsentAdmission {
       const { bandwidth, storage } = this.#limits
       if (!bandwidth.isOpen(consent)) return 'consent/bandwidth'
       // The consent may have been narrowed since the offer.
-      return storage.couldHold(consent, reservedOutputBytes(manifest)) ? null : 'consent/storage-never'
+      const fits = storage.couldHold(consent, reservedOutputBytes(manifest), sharedOf(manifest)?.bytes)
+      return fits ? null : 'consent/storage-never'
     } catch (error) {
       return errorCode(error) ?? 'consent/internal'
     }

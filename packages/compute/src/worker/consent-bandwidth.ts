@@ -24,7 +24,7 @@ interface Account {
 }
 
 /**
- * Enforces each consent's bandwidth limit (CON-2) on all traffic with its requester, both directions combined. Consents
+ * Enforces each consent's bandwidth limit (CON-2) on all traffic for its requester, both directions combined. Consents
  * do not delay each other.
  */
 export class ConsentBandwidth {
@@ -52,6 +52,11 @@ export class ConsentBandwidth {
   bytesPerSecond(token: string): number {
     const limits = this.#components.consents.limitsOf(token)
     return (limits && this.#accounts.get(limits.consent)?.meter.perSecond) ?? 0
+  }
+
+  /** Whether a transfer is waiting for the consent's bandwidth. */
+  isBusy(token: string): boolean {
+    return this.#accountOf(token)?.bucket.hasWaiters ?? false
   }
 
   /** Whether the consent allows any traffic. */

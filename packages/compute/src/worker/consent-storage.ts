@@ -3,6 +3,7 @@ import { AskeeError, type BlockStore, type Digest, type LeaseId } from '@askee/c
 import type { Executor } from '@askee/sandbox'
 import type { StorageUse } from '../api.ts'
 import { INLINE_OUTPUT_BYTES } from '../protocol/names.ts'
+import { chunkListBytes, IMAGE_CHUNK_BYTES } from '../protocol/shared-image.ts'
 import { StorageQuota } from './storage-quota.ts'
 
 export interface ConsentStorageComponents {
@@ -19,7 +20,7 @@ export interface Reservation {
 }
 
 /**
- * Enforces each consent's disk limit (CON-2). It counts modules, inputs, results, compiled code and space reserved for
+ * Enforces each consent's disk limit (CON-2). It counts modules, shared data, inputs, results, compiled code and space reserved for
  * pending results. Data that two consents share counts for both. Space is reserved before every write, by evicting the
  * least recently used data that no task needs.
  */
@@ -64,10 +65,14 @@ export class ConsentStorage {
     return this.resultBytes(outputBytes) + this.#components.blocks.diskBytes(1)
   }
 
-  /** Whether the consent's limit could ever fit a campaign with results of this size. True for an unknown consent. */
-  couldHold(token: string, outputBytes: number): boolean {
-    const limits = this.#components.consents.limitsOf(token)
-    return limits === undefined || limits.storageBytes >= this.minimumBytes(outputBytes)
+  /** Whether the consent's limit could ever fit a campaign with results and shared data of these sizes. True for an unknown consent. */
+  couldHold(token: string, outputBytes: number, sharedBytes = 0): boolean {
+    const { consents, blocks } = this.#components
+    const limits = consents.limitsOf(token)
+    const shared =
+      (sharedBytes / IMAGE_CHUNK_BYTES) * blocks.diskBytes(IMAGE_CHUNK_BYTES) +
+      chunkListBytes({ bytes: sharedBytes })
+    return limits === undefined || limits.storageBytes >= this.minimumBytes(outputBytes) + shared
   }
 
   /** Bytes available for new work, including space that eviction would free. */

@@ -5,10 +5,12 @@ import type { ReplayableTask } from '../disputes/replay.ts'
 import { isProven } from '../protocol/manifest.ts'
 import { INLINE_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 import { claimDigest, commitmentOf } from '../protocol/result.ts'
+import { programOf } from '../protocol/shared-image.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import type { ModuleCache } from './module-cache.ts'
 import type { NonceSource } from './nonces.ts'
+import type { SharedImages } from './shared-images.ts'
 import type { WorkerLease } from './state.ts'
 import {
   type RunnableTask,
@@ -23,6 +25,7 @@ export interface ExecutionComponents extends TaskRunComponents {
   readonly mesh: Mesh
   readonly nonces: NonceSource
   readonly modules: ModuleCache
+  readonly images: Pick<SharedImages, 'use'>
   /** Limits the number of concurrent tasks. */
   readonly slots: Budget
   /** How long a task waits for a slot before its lease is handed back. */
@@ -30,7 +33,7 @@ export interface ExecutionComponents extends TaskRunComponents {
 }
 
 /**
- * Fetches, validates and instruments the module, fetches the input, and runs the task. The consent is checked before
+ * Fetches, validates and instruments the module, fetches the input and the shared data, and runs the task. The consent is checked before
  * each step.
  * @param onStart called when the task starts running
  * @throws AskeeError `consent/*`, `mesh/*`, `wasm/*`, `compute/input`, `fault/*` or `blocks/full` if this node cannot
@@ -52,16 +55,22 @@ export async function execute(
   abort.signal.throwIfAborted()
   const input = await inputOf(gated, permit, data)
   abort.signal.throwIfAborted()
-  const task = { permit, lease, data, ...module, input }
-  const run = async (): Promise<TaskResult & { isResumed: boolean }> => {
-    const { outcome, spent, isResumed } = await new TaskRun(components, task).run(onStart)
+  const run = async (task: RunnableTask, taskRun: TaskRun): Promise<TaskResult & { isResumed: boolean }> => {
+    const { outcome, spent, isResumed } = await taskRun.run(onStart)
     const result = resultOf(outcome)
     // Unpin the checkpoint, so that it can be evicted if the output needs its space.
     components.saved.detach(lease)
     if (!isProven(manifest)) return { ...result, isResumed }
     return { ...(await proven(components, task, result, manifest.resources.wallTime - spent)), isResumed }
   }
-  const result = await components.saved.exclusively(lease, () => inSlot(components, task, run))
+  const result = await components.images.use(permit, abort.signal, (shared) => {
+    const task = { permit, lease, data, ...module, input, shared }
+    const taskRun = new TaskRun(components, task)
+    // The slot is free for the next task while the report travels.
+    return components.saved
+      .exclusively(lease, () => inSlot(components, task, () => run(task, taskRun)))
+      .finally(() => taskRun.reported)
+  })
   return {
     ...(await committed(components, lease.id, permit, data, result)),
     isResumed: result.isResumed,
@@ -106,7 +115,7 @@ export async function prepareReplay(
     throw new AskeeError('wasm/missing-export', 'only a module with step has a trace')
   const input = await inputOf(components.gated, permit, data)
   return {
-    module: manifest.module,
+    module: programOf(manifest),
     bytes: module.bytes,
     input,
     fuel: manifest.resources.fuel,
@@ -114,18 +123,20 @@ export async function prepareReplay(
       // A verifier of the trace uses the manifest's memory limit, so the replay must too.
       const { memoryBytes } = manifest.resources
       const task = { permit, lease, data, input, memoryBytes, bytes: variant, digest: null }
-      const run = async () => {
+      const run = async (shared: RunnableTask['shared']) => {
         const { cpuTime } = components.gated.limitsOf(permit)
         const execution = await startTask(
           components.gated,
-          task,
+          { ...task, shared },
           cpuTime,
           checkpoint ? { resumeFrom: checkpoint } : {},
         )
         requestCheckpoint(execution).catch(() => undefined)
         return supervise(components, task, execution)
       }
-      const { outcome } = await components.slots.use(1, run, signal)
+      const { outcome } = await components.images.use(permit, signal, (shared) =>
+        components.slots.use(1, () => run(shared), signal),
+      )
       signal.throwIfAborted()
       return outcome
     },
@@ -188,7 +199,7 @@ async function committed(
   { output, trap, fuel }: TaskResult,
 ): Promise<Omit<CommittedResult, 'isResumed'>> {
   const { campaign, manifest } = permit
-  const { module } = manifest
+  const module = programOf(manifest)
   const outputDigest = digestOf(output)
   const nonce = nonces(campaign, lease, input)
   const claim = claimDigest({ module, input, output: outputDigest, trap, fuel })

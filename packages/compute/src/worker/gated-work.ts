@@ -108,21 +108,27 @@ export class GatedWork {
 
   /**
    * Returns a block of the campaign from the local store or from its requester.
-   * @param options `signal` aborts when no task needs the block, as when the consent ends; `keep: false` stores nothing
+   * @param options `signal` aborts when no task needs the block, as when the consent ends; `keep: false` stores nothing; `from`
+   * names another provider
    */
   async fetch(
     permit: Permit,
     digest: Digest,
-    options: { readonly maxBytes: number; readonly signal: AbortSignal; readonly keep?: boolean },
+    options: {
+      readonly maxBytes: number
+      readonly signal: AbortSignal
+      readonly keep?: boolean
+      readonly from?: NodeId
+    },
   ): Promise<Uint8Array> {
     this.check(permit)
     const { mesh, storage, bandwidth } = this.#components
     const { consent, manifest } = permit
-    const { maxBytes, signal, keep = true } = options
+    const { maxBytes, signal, keep = true, from = manifest.requester } = options
     let reservation: Reservation | undefined
     try {
       return await mesh.getBlock(digest, {
-        providers: [manifest.requester],
+        providers: [from],
         maxBytes,
         signal,
         keep,
@@ -141,6 +147,50 @@ export class GatedWork {
       await this.#release(reservation)
       await this.#eraseIfEnded(permit)
     }
+  }
+
+  /**
+   * Pins a block of the campaign, and counts it for the consent, until the returned function is called.
+   * @param source where to fetch the block if it is not stored; without one, such a block gives undefined
+   * @throws AskeeError `consent/*`, `mesh/*`, `blocks/full`
+   */
+  async pin(
+    permit: Permit,
+    digest: Digest,
+    bytes: number,
+    source?: { readonly from: NodeId; readonly signal: AbortSignal },
+  ): Promise<(() => void) | undefined> {
+    this.check(permit)
+    const { blocks, storage, consents } = this.#components
+    const isStored = await blocks.has(digest)
+    if (!isStored && source === undefined) return undefined
+    const reservation = await storage.block(permit.consent, digest, bytes)
+    let unpin = (): void => {}
+    const release = (): void => {
+      unpin()
+      void this.#release(reservation)
+    }
+    try {
+      if (!isStored && source) await this.fetch(permit, digest, { ...source, maxBytes: bytes })
+      if (!consents.hasEnded(permit.consent)) unpin = blocks.pin(digest)
+      await this.#eraseIfEnded(permit)
+      if (await blocks.has(digest)) return release
+      throw new AskeeError('blocks/full', 'the shared data does not fit on the disk, or within --storage-gb')
+    } catch (error) {
+      release()
+      throw error
+    }
+  }
+
+  /** Reads a part of a block that `pin` pinned, unless it is damaged. */
+  async keptRange(
+    permit: Permit,
+    digest: Digest,
+    offset: number,
+    length: number,
+  ): Promise<Uint8Array | undefined> {
+    this.check(permit)
+    return this.#components.blocks.readRange(digest, offset, length)
   }
 
   /**

@@ -3,6 +3,7 @@ import type { Identity } from '@askee/keys'
 import { MAX_RECEIPTS, type Receipt, signReceipts } from '../protocol/documents.ts'
 import type { RevealAnswer } from '../protocol/messages.ts'
 import { BATCH_PAYLOAD_BYTES, INLINE_OUTPUT_BYTES, REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
+import { programOf } from '../protocol/shared-image.ts'
 import type { GatedWork } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import type { WorkerLease } from './state.ts'
@@ -57,7 +58,7 @@ export async function revealOf(
     campaign,
     node: identity.id,
     consent: first.lease.consent,
-    module: first.materials.signed.manifest.module,
+    module: programOf(first.materials.signed.manifest),
     receipts,
   })
   return { document, reveals, unknown: [...unknown], refused }

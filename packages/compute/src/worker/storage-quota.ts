@@ -149,6 +149,7 @@ export class StorageQuota {
   /** Evicts unreserved files until `more` bytes fit. Returns false if they still do not. */
   async #evict(limits: ConsentLimits, more: number): Promise<boolean> {
     const isEnough = (): boolean => this.#used + this.promised + more <= limits.storageBytes
+    if (isEnough()) return true
     for (const file of [...this.#files.values()]) {
       if (isEnough()) return true
       if (file.holders === 0 && (await this.#erase(limits, file))) this.#delete(limits, file)

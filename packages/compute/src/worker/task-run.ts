@@ -7,7 +7,7 @@ import {
   type Milliseconds,
   type Timers,
 } from '@askee/core'
-import type { Execution, ExecutionOutcome, ExecutionRequest } from '@askee/sandbox'
+import type { Execution, ExecutionOutcome, ExecutionRequest, SharedData } from '@askee/sandbox'
 import { OVER_VOLUNTEER_MEMORY, OVER_VOLUNTEER_TIME } from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
 import { type CheckpointPolicy, MIN_UNSAVED, nextCheckpoint } from './checkpoint-policy.ts'
@@ -39,6 +39,7 @@ export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memory
   readonly lease: WorkerLease
   readonly data: LeaseData
   readonly input: Uint8Array
+  readonly shared?: SharedData | undefined
 }
 
 export interface ProcessOutcome {
@@ -51,8 +52,6 @@ export interface ProcessOutcome {
 const POLL_PERIOD: Milliseconds = 1000
 /** Reports become less frequent as a task ages, up to this interval. */
 const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
-/** Tasks with less CPU time than this send no final progress report. */
-const MIN_REPORTED: Milliseconds = 1000
 /** How long an interrupted task may take to deliver its checkpoint before it is killed, and the extra time per GiB of its memory. */
 const SUSPEND_TIMEOUT: Milliseconds = 20_000
 const SUSPEND_TIMEOUT_PER_GIB: Milliseconds = 60_000
@@ -75,7 +74,9 @@ export class TaskRun {
   readonly #components: TaskRunComponents
   readonly #task: RunnableTask
   readonly #started: Milliseconds
-  #reported: Milliseconds
+  /** Resolves when the last progress report is delivered, which the result or failure must wait for. Never rejects. */
+  reported: Promise<void> = Promise.resolve()
+  #reportedAt: Milliseconds
   #progress: TaskSnapshot | undefined
   #fuel = 0n as Fuel
 
@@ -83,7 +84,7 @@ export class TaskRun {
     this.#components = components
     this.#task = task
     this.#started = components.clock.monotonic()
-    this.#reported = this.#started
+    this.#reportedAt = this.#started
   }
 
   /**
@@ -127,9 +128,8 @@ export class TaskRun {
       this.#progress = undefined
       return undefined
     }
-    const { cpuTime, fuel } = this.#position(spent)
-    const report = { lease: lease.id, cpuTime, fuel, checkpoint: null }
-    if (cpuTime >= MIN_REPORTED) await exchange.report(permit, report, signal)
+    const report = { lease: lease.id, ...this.#position(spent), checkpoint: null }
+    this.reported = exchange.reportEnd(permit, report, signal)
     if (outcome.kind === 'fault') this.#assertWithinOwnLimits(outcome.code)
     return { outcome, spent }
   }
@@ -197,8 +197,8 @@ export class TaskRun {
       }
       const now = clock.monotonic()
       const interval = Math.min(MAX_PROGRESS_PERIOD, Math.max(progressPeriod, (now - this.#started) / 120))
-      if (now - this.#reported < interval || cpuTime === 0 || this.#components.throttle.isFrozen) return
-      this.#reported = now
+      if (now - this.#reportedAt < interval || cpuTime === 0 || this.#components.throttle.isFrozen) return
+      this.#reportedAt = now
       const report = { lease: lease.id, ...this.#position(before + cpuTime), checkpoint: null }
       await exchange.report(permit, report, data.abort.signal)
     }
@@ -252,13 +252,13 @@ export class TaskRun {
  */
 export function startTask(
   gated: GatedWork,
-  { permit, digest, bytes, input, memoryBytes }: RunnableTask,
+  { permit, digest, bytes, input, shared, memoryBytes }: RunnableTask,
   cpuTime: Milliseconds,
   options: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt' | 'onProgress'>,
 ): Promise<Execution> {
   const { fuel, outputBytes } = permit.manifest.resources
   const limits = { fuel, memoryBytes, outputBytes, wallTime: cpuTime }
-  return gated.run(permit, digest, { module: bytes, input, limits, ...options })
+  return gated.run(permit, digest, { module: bytes, input, limits, ...(shared && { shared }), ...options })
 }
 
 /** Applies the governor and the end of the lease to a process, until the process is gone. */

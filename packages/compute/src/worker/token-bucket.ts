@@ -102,8 +102,11 @@ export class TokenBucket {
   /** Whether the bucket is full and has no waiters, so that it can be discarded. */
   get isIdle(): boolean {
     this.#refill()
-    const { message, block } = this.#waiting
-    return this.#tokens >= this.#burst && message.length === 0 && block.length === 0
+    return this.#tokens >= this.#burst && !this.hasWaiters
+  }
+
+  get hasWaiters(): boolean {
+    return this.#waiting.message.length + this.#waiting.block.length > 0
   }
 
   get #burst(): number {

@@ -21,6 +21,7 @@ import type { WorkerEffect } from './events.ts'
 import { GatedWork } from './gated-work.ts'
 import { registerWorkerHandlers } from './handlers.ts'
 import { Heartbeats } from './heartbeats.ts'
+import { ImageSwarm } from './image-swarm.ts'
 import { resolveWorkerInit, type WorkerInit } from './init.ts'
 import { LeaseAcceptor } from './lease-acceptor.ts'
 import { LeaseDataStore } from './lease-data-store.ts'
@@ -33,6 +34,7 @@ import { OfferService } from './offer-service.ts'
 import { Outboxes } from './outboxes.ts'
 import { RevealService } from './reveal-service.ts'
 import { SavedTasks } from './saved-tasks.ts'
+import { SharedImages } from './shared-images.ts'
 import type { WorkerLease } from './state.ts'
 import { workerStatus } from './status.ts'
 import { TraceService } from './trace-service.ts'
@@ -61,6 +63,8 @@ class VolunteerWorker implements Worker {
   readonly #consentEndHandler: ConsentEndHandler
   readonly #saved: SavedTasks
   readonly #exchange: CheckpointExchange
+  readonly #swarm: ImageSwarm
+  readonly #images: SharedImages
   readonly #leaseData = new LeaseDataStore()
   readonly #running = new ActiveRuns()
   readonly #cpuTimeTracker: CpuTimeTracker
@@ -99,6 +103,9 @@ class VolunteerWorker implements Worker {
     const saved = new SavedTasks({ ...parts, store: new CheckpointStore(parts), ledger: () => this.#ledger })
     const consents = new ConsentAdmission(components.consents, requesterReputation, limits)
     const modules = new ModuleCache(gated, init, components.logger)
+    const isPaused = (): boolean => this.#admitted !== 'all'
+    this.#swarm = new ImageSwarm({ ...parts, isPaused })
+    this.#images = new SharedImages({ ...parts, swarm: this.#swarm, isPaused })
     this.#leases = leases
     this.#bandwidth = bandwidth
     this.#storage = storage
@@ -111,6 +118,7 @@ class VolunteerWorker implements Worker {
     const execution = {
       ...parts,
       modules,
+      images: this.#images,
       saved,
       slots: this.#slots,
       throttle: this.#throttle,
@@ -151,7 +159,7 @@ class VolunteerWorker implements Worker {
         onOffer: (requester) => void this.#offeredTo.add(requester),
         step: (event) => leases.step(event),
         slots: () => leases.state.config.slots,
-        isPaused: () => this.#admitted !== 'all',
+        isPaused,
       },
       init,
     )
@@ -171,6 +179,7 @@ class VolunteerWorker implements Worker {
       registerClaimsHandler(this.#components, this.#init.version, (one) =>
         this.#offerService.isOffering(one),
       ),
+      this.#swarm.open(),
       registerWorkerHandlers(mesh, {
         holdsLeaseOf: (requester) =>
           this.#leases.state.usage.has(requester) || this.#endedLeases.has(requester),
@@ -197,6 +206,7 @@ class VolunteerWorker implements Worker {
       endings.onEnded((ended) => {
         this.#runner.kill(ended.tokens)
         this.#consentEndHandler.ended(ended)
+        this.#images.close(ended.tokens)
         this.#pruneCheckpoints()
       }),
     )
@@ -215,6 +225,8 @@ class VolunteerWorker implements Worker {
     this.#leases.clear()
     // A task may use CPU time and write files until its process has exited.
     await this.#running.settled()
+    this.#images.close()
+    await this.#images.settled()
     this.#saved.clear()
     await this.#storage.settled()
     this.#cpuTimeTracker.stop()
@@ -241,11 +253,11 @@ class VolunteerWorker implements Worker {
   }
 
   mayFetch(peer: NodeId, digest: Digest): boolean {
-    return this.#leaseData.isOutputFor(peer, digest)
+    return this.#leaseData.isOutputFor(peer, digest) || this.#swarm.consentOf(peer, digest) !== undefined
   }
 
   async paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void> {
-    const consent = this.#leaseData.consentOf(peer, digest)
+    const consent = this.#leaseData.consentOf(peer, digest) ?? this.#swarm.consentOf(peer, digest)
     if (consent === undefined) return
     const limit = { within: SERVING_WAIT_MS, ...(signal === undefined ? {} : { signal }) }
     await this.#bandwidth.take(consent, bytes, 'block', limit)

@@ -1,19 +1,21 @@
 import type { campaignRoutes } from '@askee/client'
-import type { Requester } from '@askee/compute'
+import { type Requester, storeImage } from '@askee/compute'
 import { AskeeError, type BlockStore, type Digest, type Fuel, isDigest } from '@askee/core'
 import { prepareTask } from '@askee/wasi'
 import { disconnectSignal } from '../../http/disconnect-signal.ts'
 import type { Handlers } from '../../http/register-routes.ts'
 import { sendCampaign, sendResults } from './results.ts'
 
-/** The largest task input that can be streamed. */
+/** The largest task input or module that can be streamed. */
 const MAX_STREAM_BYTES = 256 * 1024 * 1024
 
 export function campaignHandlers(parts: {
   requester: Requester
   blocks: BlockStore
+  /** The capacity of `blocks`. */
+  storageBytes: number
 }): Handlers<typeof campaignRoutes> {
-  const { requester, blocks } = parts
+  const { requester, blocks, storageBytes } = parts
   const requireBlock = async (digest: string): Promise<Uint8Array> => {
     const bytes = await blocks.get(digest as Digest)
     if (bytes === undefined) {
@@ -35,6 +37,17 @@ export function campaignHandlers(parts: {
       }
       await blocks.receive(params.digest, length, body)
     },
+    blockSize: async ({ params: { digest } }) => {
+      // Reading counts as a use, so the block is not the next to be evicted. It also detects damage.
+      const isStored = isDigest(digest) && (await blocks.readRange(digest, 0, 0)) !== undefined
+      return { bytes: (isStored ? await blocks.sizeOf(digest) : undefined) ?? null }
+    },
+    putShared: ({ headers, body }) => {
+      const length = Number(headers['content-length'])
+      if (body === undefined || Number.isNaN(length))
+        throw new AskeeError('control/bad-request', 'expected application/octet-stream and its length')
+      return storeImage(blocks, { length, pieces: body }, storageBytes)
+    },
     submit: async ({ body }) => {
       const id = await requester.submit({
         purpose: body.purpose,
@@ -43,6 +56,7 @@ export function campaignHandlers(parts: {
         inputs: body.inputs.map((input) =>
           typeof input === 'string' ? (input as Digest) : new Uint8Array(Buffer.from(input.base64, 'base64')),
         ),
+        ...(body.shared && { shared: { digest: body.shared.digest as Digest, bytes: body.shared.bytes } }),
         resources: {
           fuel: BigInt(body.resources.fuel) as Fuel,
           memoryBytes: body.resources.memoryBytes,

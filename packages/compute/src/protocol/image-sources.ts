@@ -1,0 +1,53 @@
+import type { CampaignId, NodeId, Timestamp } from '@askee/core'
+import { type Identity, signDocument, verifyDocument } from '@askee/keys'
+import { MAX_SHARED_BYTES } from '@askee/sandbox'
+import { z } from 'zod'
+import { blobField, campaignField, nodeField } from './fields.ts'
+import { IMAGE_CHUNK_BYTES } from './shared-image.ts'
+
+/** The messages with which volunteers of one campaign fetch its shared data from each other. */
+
+const DOMAIN = 'askee/image-ticket/1'
+const MAX_TICKET_BYTES = 512
+const MAX_CHUNKS = MAX_SHARED_BYTES / IMAGE_CHUNK_BYTES
+/** Other volunteers that the requester names in one answer. */
+export const MAX_SOURCES = 4
+
+/** `missing`: the number of chunks that the volunteer still needs. */
+export const sourcesQuestionSchema = z.strictObject({
+  v: z.literal(1),
+  campaign: campaignField,
+  missing: z.number().int().min(0).max(MAX_CHUNKS),
+})
+export const sourcesAnswerSchema = z.strictObject({
+  ticket: blobField(MAX_TICKET_BYTES),
+  sources: z.array(nodeField).max(MAX_SOURCES),
+})
+
+export const chunksQuestionSchema = z.strictObject({ v: z.literal(1), ticket: blobField(MAX_TICKET_BYTES) })
+/** One bit for each chunk of the list, lowest bit first: whether it may be fetched. Missing bytes count as 0. */
+export const chunksAnswerSchema = z.strictObject({ chunks: blobField(MAX_CHUNKS / 8) })
+
+const ticketSchema = z.strictObject({
+  v: z.literal(1),
+  campaign: campaignField,
+  node: nodeField,
+  expires: z.number().int().nonnegative(),
+})
+
+/** The requester's statement that a node works for its campaign, and may therefore have the shared data. */
+export interface Ticket {
+  readonly campaign: CampaignId
+  readonly node: NodeId
+  readonly expires: Timestamp
+}
+
+export function signTicket(identity: Identity, ticket: Ticket): Uint8Array {
+  return signDocument(identity, DOMAIN, { v: 1, ...ticket })
+}
+
+/** The caller must check that `signer` is the campaign's requester. @throws AskeeError `codec/*`, `signature/*` */
+export function verifyTicket(bytes: Uint8Array): Ticket & { readonly signer: NodeId } {
+  const { value, signer } = verifyDocument(bytes, DOMAIN, ticketSchema, { maxBytes: MAX_TICKET_BYTES })
+  return { ...value, signer }
+}

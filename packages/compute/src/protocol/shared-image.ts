@@ -1,0 +1,109 @@
+import {
+  AskeeError,
+  type BlockStore,
+  type Digest,
+  digestBytes,
+  domainHash,
+  fromHex,
+  toHex,
+} from '@askee/core'
+import type { SharedData } from '@askee/sandbox'
+import type { Manifest } from './manifest.ts'
+
+/** An image is stored as blocks of this size; the last one may be shorter. */
+export const IMAGE_CHUNK_BYTES = 1024 * 1024
+/** The unit in which a reader decrypts and caches, and how many of them it caches. */
+const PIECE_BYTES = 256 * 1024
+const CACHED_PIECES = 128
+
+/** Identifies a campaign's shared data. */
+export interface ImageRef {
+  /** Digest of the chunk list: the block that holds the 32-byte digests of the chunks, in order. */
+  readonly digest: Digest
+  /** Size of the image. */
+  readonly bytes: number
+}
+
+export function sharedOf(manifest: Manifest): ImageRef | undefined {
+  return manifest.v === 3 ? manifest.shared : undefined
+}
+
+/** What claims and receipts name as their module. With shared data it covers the image too, because results depend on it. */
+export function programOf(manifest: Manifest): Digest {
+  const image = sharedOf(manifest)
+  if (image === undefined) return manifest.module
+  return domainHash('askee/program/1', digestBytes(manifest.module), digestBytes(image.digest))
+}
+
+export function chunkListBytes({ bytes }: Pick<ImageRef, 'bytes'>): number {
+  return 32 * Math.ceil(bytes / IMAGE_CHUNK_BYTES)
+}
+
+export function chunkBytes({ bytes }: ImageRef, index: number): number {
+  return Math.min(IMAGE_CHUNK_BYTES, bytes - index * IMAGE_CHUNK_BYTES)
+}
+
+export function encodeChunkList(chunks: readonly Digest[]): Uint8Array {
+  return fromHex(chunks.join(''))
+}
+
+/** @throws AskeeError `compute/shared` if the list does not have one digest for each chunk */
+export function decodeChunkList(image: ImageRef, list: Uint8Array): Digest[] {
+  if (list.byteLength !== chunkListBytes(image)) {
+    const text = `expected a chunk list of ${chunkListBytes(image)} bytes for ${image.bytes} bytes of shared data, received ${list.byteLength}`
+    throw new AskeeError('compute/shared', text)
+  }
+  return Array.from(
+    { length: list.byteLength / 32 },
+    (_, i) => toHex(list.subarray(32 * i, 32 * i + 32)) as Digest,
+  )
+}
+
+/** The chunks of an image in the local store. @throws AskeeError `compute/shared` */
+export async function storedChunks(blocks: BlockStore, image: ImageRef): Promise<Digest[]> {
+  const list = await blocks.get(image.digest)
+  if (list === undefined) throw notStored(image)
+  return decodeChunkList(image, list)
+}
+
+/** Opens an image in the local store. It and its reads reject with AskeeError `compute/shared` if a block is missing. */
+export async function openImage(blocks: BlockStore, image: ImageRef): Promise<SharedData> {
+  return imageReader(image, await storedChunks(blocks, image), (...range) => blocks.readRange(...range))
+}
+
+/** Reads an image from its chunks, and caches the most recently used pieces. */
+export function imageReader(
+  image: ImageRef,
+  chunks: readonly Digest[],
+  readRange: BlockStore['readRange'],
+): SharedData {
+  const cache = new Map<number, Uint8Array>()
+  const pieceAt = async (start: number): Promise<Uint8Array> => {
+    const chunk = chunks[Math.floor(start / IMAGE_CHUNK_BYTES)] as Digest
+    const length = Math.min(PIECE_BYTES, image.bytes - start)
+    const piece = cache.get(start) ?? (await readRange(chunk, start % IMAGE_CHUNK_BYTES, length))
+    if (piece?.byteLength !== length) throw notStored(image)
+    cache.delete(start)
+    cache.set(start, piece)
+    if (cache.size > CACHED_PIECES) cache.delete(cache.keys().next().value as number)
+    return piece
+  }
+  return {
+    size: image.bytes,
+    async read(offset, length) {
+      const end = Math.min(image.bytes, offset + length)
+      const parts: Promise<Uint8Array>[] = []
+      for (let start = offset - (offset % PIECE_BYTES); Math.max(start, offset) < end; start += PIECE_BYTES) {
+        parts.push(pieceAt(start).then((piece) => piece.subarray(Math.max(0, offset - start), end - start)))
+      }
+      return parts.length === 1 ? (parts[0] as Promise<Uint8Array>) : Buffer.concat(await Promise.all(parts))
+    },
+  }
+}
+
+export function notStored({ digest }: ImageRef): AskeeError {
+  return new AskeeError(
+    'compute/shared',
+    `the shared data ${digest} is not completely stored here. Send it again; if the agent's storage is too small for it and the inputs together, raise --storage-gb.`,
+  )
+}

@@ -1,0 +1,161 @@
+import {
+  AskeeError,
+  type BlockStore,
+  type CampaignId,
+  type Clock,
+  type Digest,
+  decode,
+  encode,
+  type Mesh,
+  type Milliseconds,
+  type NodeId,
+} from '@askee/core'
+import type { z } from 'zod'
+import {
+  chunksAnswerSchema,
+  chunksQuestionSchema,
+  sourcesAnswerSchema,
+  verifyTicket,
+} from '../protocol/image-sources.ts'
+import { isPast } from '../protocol/manifest.ts'
+import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import type { ConsentBandwidth } from './consent-bandwidth.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
+
+export interface ImageSwarmComponents {
+  readonly mesh: Mesh
+  readonly clock: Clock
+  readonly blocks: BlockStore
+  readonly gated: GatedWork
+  readonly bandwidth: ConsentBandwidth
+  /** Whether the governor admits no new work. */
+  readonly isPaused: () => boolean
+}
+
+/** The requester's answer: other volunteers, and the ticket to show them. */
+export type Sources = z.output<typeof sourcesAnswerSchema>
+
+interface SeededImage {
+  readonly permit: Permit
+  readonly chunks: readonly Digest[]
+  readonly digests: ReadonlySet<Digest>
+  /** Until when each peer may fetch, on the monotonic clock. */
+  readonly peers: Map<NodeId, Milliseconds>
+}
+
+/** Only the latest campaigns are served, each to a few peers at a time. */
+const MAX_CAMPAIGNS = 8
+const MAX_PEERS = 16
+/** A peer that is still downloading asks again every few seconds. */
+const ACCESS_LIFETIME: Milliseconds = 60_000
+const REQUEST_TIMEOUT: Milliseconds = 10_000
+/** Approximate size of a request and its response, without a bitmap. */
+const MESSAGE_BYTES = 1024
+
+/** Finds other volunteers that have a campaign's shared data, and serves it to them within the consent's bandwidth. */
+export class ImageSwarm {
+  readonly #components: ImageSwarmComponents
+  readonly #seeded = new Map<CampaignId, SeededImage>()
+
+  constructor(components: ImageSwarmComponents) {
+    this.#components = components
+  }
+
+  /** Answers other volunteers until the returned function is called. */
+  open(): () => void {
+    const close = this.#components.mesh.handle(PROTOCOLS.chunks, PROTOCOL_LIMITS.chunks, ({ from, body }) =>
+      this.#answer(from, body),
+    )
+    return () => {
+      close()
+      this.#seeded.clear()
+    }
+  }
+
+  /** From now on, other volunteers of the campaign may fetch those of these chunks that are stored here. */
+  seed(permit: Permit, chunks: readonly Digest[]): void {
+    const peers = this.#seeded.get(permit.campaign)?.peers ?? new Map()
+    this.#seeded.delete(permit.campaign)
+    this.#seeded.set(permit.campaign, { permit, chunks, digests: new Set(chunks), peers })
+    if (this.#seeded.size > MAX_CAMPAIGNS) this.#seeded.delete(this.#seeded.keys().next().value as CampaignId)
+  }
+
+  /** The consent under which the peer may fetch this block now, if any. */
+  consentOf(peer: NodeId, digest: Digest): string | undefined {
+    const now = this.#components.clock.monotonic()
+    for (const image of this.#seeded.values()) {
+      const isGranted = image.digests.has(digest) && now < (image.peers.get(peer) ?? now)
+      if (isGranted && this.#isServed(image)) return image.permit.consent
+    }
+    return undefined
+  }
+
+  /** Registers with the requester as a source, and asks it for others. @throws AskeeError `mesh/*`, `consent/*` */
+  async sources(permit: Permit, missing: number, signal: AbortSignal): Promise<Sources> {
+    const question = { campaign: permit.campaign, missing }
+    const answer = await this.#ask(permit, permit.manifest.requester, 'sources', question, signal)
+    return decode(answer, sourcesAnswerSchema, PROTOCOL_LIMITS.sources.maxResponseBytes)
+  }
+
+  /** Asks a volunteer which chunks it offers, by their index. @throws AskeeError `mesh/*`, `consent/*`, `codec/*` */
+  async offered(
+    permit: Permit,
+    peer: NodeId,
+    ticket: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<(index: number) => boolean> {
+    const answer = await this.#ask(permit, peer, 'chunks', { ticket }, signal)
+    const { chunks } = decode(answer, chunksAnswerSchema, PROTOCOL_LIMITS.chunks.maxResponseBytes)
+    return (index) => ((chunks[index >> 3] ?? 0) & (1 << (index & 7))) !== 0
+  }
+
+  async #ask(
+    permit: Permit,
+    to: NodeId,
+    protocol: 'sources' | 'chunks',
+    question: object,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const { mesh, gated, bandwidth } = this.#components
+    await bandwidth.take(permit.consent, MESSAGE_BYTES, 'message', { signal })
+    gated.check(permit)
+    const { maxResponseBytes } = PROTOCOL_LIMITS[protocol]
+    const options = { signal, timeout: REQUEST_TIMEOUT, maxResponseBytes }
+    const answer = await mesh.request(to, PROTOCOLS[protocol], encode({ v: 1, ...question }), options)
+    bandwidth.correct(permit.consent, MESSAGE_BYTES, MESSAGE_BYTES + answer.byteLength)
+    return answer
+  }
+
+  async #answer(from: NodeId, body: Uint8Array): Promise<Uint8Array> {
+    const { clock, blocks, bandwidth } = this.#components
+    const question = decode(body, chunksQuestionSchema, PROTOCOL_LIMITS.chunks.maxRequestBytes)
+    const { campaign, node, expires, signer } = verifyTicket(question.ticket)
+    const image = this.#seeded.get(campaign)
+    const isValid = signer === image?.permit.manifest.requester && node === from && clock.now() < expires
+    if (image === undefined || !isValid || !this.#isServed(image)) {
+      throw new AskeeError('compute/not-offered', 'no shared data is offered for this ticket')
+    }
+    const { permit, chunks, peers } = image
+    const now = clock.monotonic()
+    for (const [peer, until] of peers) if (until <= now) peers.delete(peer)
+    // A node whose bandwidth is used up offers nothing: serving would delay its own download, or another peer's.
+    const isOffering = !bandwidth.isBusy(permit.consent) && (peers.has(from) || peers.size < MAX_PEERS)
+    if (isOffering || peers.has(from)) peers.set(from, now + ACCESS_LIFETIME)
+    const bits = new Uint8Array(isOffering ? Math.ceil(chunks.length / 8) : 0)
+    for (const [i, chunk] of isOffering ? chunks.entries() : []) {
+      if (await blocks.has(chunk)) bits[i >> 3] = (bits[i >> 3] as number) | (1 << (i & 7))
+    }
+    bandwidth.received(permit.manifest.requester, permit.consent, MESSAGE_BYTES + bits.byteLength)
+    return encode({ chunks: bits })
+  }
+
+  #isServed({ permit }: SeededImage): boolean {
+    const { gated, clock, isPaused } = this.#components
+    try {
+      gated.check(permit)
+      return !isPaused() && !isPast(permit.manifest, clock.now())
+    } catch {
+      return false
+    }
+  }
+}

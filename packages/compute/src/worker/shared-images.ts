@@ -1,0 +1,142 @@
+import { AskeeError, type Digest, type Milliseconds, type NodeId } from '@askee/core'
+import type { SharedData } from '@askee/sandbox'
+import {
+  chunkBytes,
+  chunkListBytes,
+  decodeChunkList,
+  IMAGE_CHUNK_BYTES,
+  type ImageRef,
+  imageReader,
+  sharedOf,
+} from '../protocol/shared-image.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
+import { ImageDownload, type ImageDownloadComponents } from './image-download.ts'
+import type { ImageSwarm } from './image-swarm.ts'
+
+export interface SharedImagesComponents extends ImageDownloadComponents {
+  readonly gated: GatedWork
+  readonly swarm: ImageSwarm
+  /** Whether the governor admits no new work. */
+  readonly isPaused: () => boolean
+}
+
+interface OpenImage {
+  readonly consent: string
+  readonly data: Promise<SharedData>
+  /** Ends the download and releases the chunks. */
+  readonly closing: AbortController
+  users: number
+  cancelClose: () => void
+}
+
+/** How long an image stays open after its last task, because opening it takes time for every chunk. */
+const LINGER: Milliseconds = 5000
+
+/**
+ * Downloads the shared data of campaigns, and protects it from eviction while tasks need it. Afterwards its chunks stay in the
+ * consent's cache, where a later campaign or an interrupted download finds them.
+ */
+export class SharedImages {
+  readonly #components: SharedImagesComponents
+  readonly #open = new Map<string, OpenImage>()
+  readonly #loads = new Set<Promise<unknown>>()
+
+  constructor(components: SharedImagesComponents) {
+    this.#components = components
+  }
+
+  /**
+   * Runs `work` once the campaign's shared data, if it has any, is completely stored. Concurrent tasks share one download.
+   * @throws AskeeError `consent/*`, `mesh/*`, `blocks/full`, `compute/shared`, the signal's reason, or what `work` throws
+   */
+  async use<T>(
+    permit: Permit,
+    signal: AbortSignal,
+    work: (shared: SharedData | undefined) => Promise<T>,
+  ): Promise<T> {
+    const ref = sharedOf(permit.manifest)
+    if (ref === undefined) return work(undefined)
+    signal.throwIfAborted()
+    const key = `${permit.consent}/${permit.campaign}`
+    const image = this.#open.get(key) ?? this.#start(key, permit, ref)
+    image.cancelClose()
+    image.users++
+    const aborted = Promise.withResolvers<never>()
+    const onAbort = (): void => aborted.reject(signal.reason)
+    signal.addEventListener('abort', onAbort, { once: true })
+    try {
+      return await work(await Promise.race([image.data, aborted.promise]))
+    } finally {
+      signal.removeEventListener('abort', onAbort)
+      const { timers, isPaused } = this.#components
+      if (--image.users === 0 && !image.closing.signal.aborted) {
+        image.cancelClose = timers.after(isPaused() ? 0 : LINGER, () => this.#close(key, image))
+      }
+    }
+  }
+
+  /** Unpins the images of these consents, or all, before it returns: a pinned block would survive the erasure. */
+  close(consents?: readonly string[]): void {
+    for (const [key, image] of this.#open)
+      if (consents?.includes(image.consent) ?? true) this.#close(key, image)
+  }
+
+  /** Resolves when no download writes any more. Call `close` first. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#loads)
+  }
+
+  #close(key: string, image: OpenImage): void {
+    if (this.#open.get(key) === image) this.#open.delete(key)
+    image.cancelClose()
+    image.closing.abort(new AskeeError('compute/dropped', 'the shared data is no longer needed'))
+  }
+
+  #start(key: string, permit: Permit, ref: ImageRef): OpenImage {
+    // The new image may need their disk space.
+    for (const [other, idle] of this.#open) if (idle.users === 0) this.#close(other, idle)
+    const closing = new AbortController()
+    const data = this.#load(permit, ref, closing.signal)
+    const image = { consent: permit.consent, data, closing, users: 0, cancelClose: (): void => {} }
+    this.#open.set(key, image)
+    const load = data.catch(() => this.#close(key, image)).finally(() => this.#loads.delete(load))
+    this.#loads.add(load)
+    return image
+  }
+
+  async #load(permit: Permit, ref: ImageRef, signal: AbortSignal): Promise<SharedData> {
+    const { gated, swarm } = this.#components
+    const releases: (() => void)[] = []
+    const releaseAll = (): void => {
+      for (const release of releases.splice(0)) release()
+    }
+    signal.addEventListener('abort', releaseAll, { once: true })
+    const pin = async (digest: Digest, bytes: number, from?: NodeId, until = signal): Promise<boolean> => {
+      const release = await gated.pin(permit, digest, bytes, from && { from, signal: until })
+      if (release !== undefined) releases.push(release)
+      if (signal.aborted) releaseAll()
+      signal.throwIfAborted()
+      return release !== undefined
+    }
+    const list = await gated.fetch(permit, ref.digest, { maxBytes: chunkListBytes(ref), signal })
+    await pin(ref.digest, list.byteLength)
+    const chunks = decodeChunkList(ref, list)
+    // Cached chunks are pinned first, so that no download evicts one.
+    const missing: number[] = []
+    for (const [digest, index] of new Map(chunks.map((digest, index) => [digest, index]))) {
+      if (!(await pin(digest, chunkBytes(ref, index)))) missing.push(index)
+    }
+    swarm.seed(permit, chunks)
+    const fetch = async (index: number, from: NodeId, until: AbortSignal): Promise<void> => {
+      await pin(chunks[index] as Digest, chunkBytes(ref, index), from, until)
+    }
+    await new ImageDownload(this.#components, { permit, missing, fetch }).run(signal)
+    return imageReader(ref, chunks, async (digest, offset, length) => {
+      const stored = await gated.keptRange(permit, digest, offset, length)
+      if (stored !== undefined) return stored
+      // The file was damaged or deleted.
+      const chunk = await gated.fetch(permit, digest, { maxBytes: IMAGE_CHUNK_BYTES, signal })
+      return chunk.slice(offset, offset + length)
+    })
+  }
+}
