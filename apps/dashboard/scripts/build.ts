@@ -1,4 +1,4 @@
-/** Builds the page into `build/`: one script, one style sheet and one icon. */
+/** Builds the window into `build/`, and the assets of the static invitation page into `build/invitation/`. */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Plugin } from 'rolldown'
@@ -17,28 +17,43 @@ const dropRouteSummaries: Plugin = {
   },
 }
 
-await makeWhenChanged(`${root}build`, async () => {
+/** The static invitation page and its poster share the window's look. */
+const PAGE_STYLES = ['tokens', 'text', 'controls', 'lists', 'invitation-page']
+
+async function bundle(input: string, format: 'esm' | 'iife'): Promise<{ code: string; sources: string[] }> {
   const { rolldown } = await import('rolldown')
   const build = await rolldown({
-    input: `${root}src/main.tsx`,
+    input: `${root}src/${input}`,
     platform: 'browser',
     // The oldest supported browser, the Chromium of Electron 9.
     transform: { target: 'chrome83' },
     logLevel: 'warn',
     plugins: [dropRouteSummaries],
   })
-  const { output } = await build.generate({ format: 'esm', minify: true })
+  const { output } = await build.generate({ format, minify: true })
   const sources = await build.watchFiles
   await build.close()
-  const [script] = output
+  return { code: output[0].code, sources }
+}
+
+function styles(names: readonly string[]): string {
+  return names.map((name) => readFileSync(`${root}style/${name}.css`, 'utf8')).join('\n')
+}
+
+await makeWhenChanged(`${root}build`, async () => {
+  const app = await bundle('main.tsx', 'esm')
+  // Not a module, so that the page can be previewed from a disk.
+  const invitation = await bundle('invitation-page/main.tsx', 'iife')
 
   rmSync(`${root}build`, { recursive: true, force: true })
-  mkdirSync(`${root}build`)
+  mkdirSync(`${root}build/invitation`, { recursive: true })
   cpSync(`${root}page`, `${root}build`, { recursive: true })
-  writeFileSync(`${root}build/app.js`, script.code)
-  writeFileSync(
-    `${root}build/style.css`,
-    STYLES.map((name) => readFileSync(`${root}style/${name}.css`, 'utf8')).join('\n'),
-  )
-  return [...sources, ...['page', 'scripts', 'style'].flatMap((folder) => allBelow(`${root}${folder}`))]
+  writeFileSync(`${root}build/app.js`, app.code)
+  writeFileSync(`${root}build/style.css`, styles(STYLES))
+  cpSync(`${root}page/icon.svg`, `${root}build/invitation/askee.svg`)
+  writeFileSync(`${root}build/invitation/invitation.js`, invitation.code)
+  writeFileSync(`${root}build/invitation/invitation.css`, styles(PAGE_STYLES))
+  writeFileSync(`${root}build/invitation/poster.css`, styles(['poster']))
+  const folders = ['page', 'scripts', 'style'].flatMap((folder) => allBelow(`${root}${folder}`))
+  return [...app.sources, ...invitation.sources, ...folders]
 })

@@ -1,4 +1,4 @@
-import { mayBePrivate } from '@askee/network'
+import { isNamedWebSocket, mayBePrivate } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 
 /** Where an address is reachable from. */
@@ -12,8 +12,9 @@ export function reachOf(address: string): Reach {
   return LOOPBACK.test(address) ? 'machine' : 'network'
 }
 
-/** Sorts addresses by widest reach, then by shortest text. */
+/** Sorts addresses by widest reach, then by shortest text. A secure WebSocket comes first, because it passes firewalls. */
 export function sortByReach(addresses: readonly string[]): string[] {
-  const rank = (address: string): number => ORDER.indexOf(reachOf(address))
+  const rank = (address: string): number =>
+    isNamedWebSocket(address) && !address.includes('/webrtc') ? -1 : ORDER.indexOf(reachOf(address))
   return addresses.toSorted((a, b) => rank(a) - rank(b) || a.length - b.length)
 }

@@ -21,6 +21,7 @@ import { type Reach, reachOf, sortByReach } from './addresses.ts'
 import { refuse } from './errors.ts'
 import { findLink } from './find-link.ts'
 import { DIGEST_BYTES, fullLink, MAX_PEERS, readLink, shortLink } from './link.ts'
+import { downloadPage, findPage } from './page.ts'
 
 /** The request is a prefix of a manifest's digest; the response is the manifest. */
 const INVITATION_PROTOCOL: ProtocolName = '/askee/discovery/invitation/1'
@@ -37,6 +38,7 @@ const MAX_OWN = 256
 /** Maximum number of bootstrap addresses from other nodes' invitations that are still to be dialed. */
 const MAX_PENDING_PEERS = 64
 const REDIAL_PERIOD_MS = 60_000
+const PAGE_TIMEOUT_MS = 10_000
 
 const ownSchema = z.strictObject({
   id: z.string().max(64),
@@ -51,6 +53,8 @@ const pendingPeerSchema = z.strictObject({
   invitation: z.string().max(64),
 })
 const sha256 = (bytes: Uint8Array): Uint8Array => digestBytes(digestOf(bytes))
+const hasDigest = (bytes: Uint8Array, prefix: Uint8Array): boolean =>
+  bytesEqual(sha256(bytes).subarray(0, DIGEST_BYTES), prefix)
 
 /** The persistent state of `Invitations`. */
 export const invitationsStateSchema = z.strictObject({
@@ -67,6 +71,14 @@ export interface InvitationsComponents {
   readonly memory: { read(): InvitationsState | undefined; write(all: InvitationsState): void }
   /** The user's decision on an invitation. Its bootstrap peers are dialed only while the decision is `yes`. */
   readonly answerTo: (invitation: string) => 'none' | 'yes' | 'no'
+  /** Downloads an invitation page. Tests replace it. */
+  readonly download?: typeof downloadPage
+}
+
+/** A manifest, not yet verified, and the bootstrap peers that came with it. */
+interface Opened {
+  readonly manifest: string
+  readonly peers: readonly string[]
 }
 
 /** An invitation issued by this node, with links for its current addresses. */
@@ -95,13 +107,10 @@ export interface Invitations extends Startable {
   /** This node's unexpired invitations, newest first. */
   own(): readonly OwnInvitation[]
   /**
-   * Resolves a pasted or scanned link to its manifest. The caller must verify the manifest's signature and author.
+   * Resolves a pasted or scanned link, or the address of a page that ends in `#askee`, to its manifest. The caller must verify the manifest's signature and author.
    * @throws AskeeError with an InvitationErrorCode
    */
-  open(
-    link: string,
-    signal?: AbortSignal,
-  ): Promise<{ readonly manifest: string; readonly peers: readonly string[] }>
+  open(link: string, signal?: AbortSignal): Promise<Opened>
   /** Stores the bootstrap peers of an invitation, to be dialed once the user has accepted it. */
   remember(invitation: string, peers: readonly string[], until: Timestamp): void
   /** Dials the bootstrap peers of accepted invitations. Unreachable peers are retried every minute. */
@@ -152,9 +161,45 @@ class NodeInvitations implements Invitations {
       .map((one) => this.#withLinks(one))
   }
 
-  async open(text: string, signal?: AbortSignal): Promise<{ manifest: string; peers: readonly string[] }> {
-    const link = readLink(findLink(text) ?? text)
+  async open(text: string, signal?: AbortSignal): Promise<Opened> {
+    const [page, found] = [findPage(text), findLink(text)]
+    if (page !== undefined && found === undefined) return this.#readPage(page, signal)
+    const link = readLink(found ?? text)
     if (link.form === 'whole') return link
+    try {
+      return await this.#request(link, signal)
+    } catch (error) {
+      if (page === undefined || errorCode(error) !== 'invitation/unreachable') throw error
+      // The page has the whole invitation, so it can be read while the requester's computer is off.
+      const opened = await this.#readPage(page, signal).catch(() => Promise.reject(error))
+      if (hasDigest(utf8(opened.manifest), link.digest)) return opened
+      throw refuse(
+        'invitation/forged',
+        'The page shows another invitation than this code was made for. It was replaced or forged. Ask whoever gave you the code for the current one.',
+      )
+    }
+  }
+
+  async #readPage(page: string, signal: AbortSignal | undefined): Promise<Opened> {
+    const { timers, download = downloadPage } = this.#components
+    const timeout = new AbortController()
+    const cancel = timers.after(PAGE_TIMEOUT_MS, () => timeout.abort())
+    const html = await download(
+      page,
+      AbortSignal.any([timeout.signal, signal ?? this.#abort.signal]),
+    ).finally(cancel)
+    const found = findLink(html)
+    const link = found === undefined ? undefined : readLink(found)
+    if (link === undefined)
+      throw refuse('invitation/not-askee', `The page ${page} has no invitation to Askee.`)
+    return link.form === 'whole' ? link : this.#request(link, signal)
+  }
+
+  /** Fetches the manifest of a short link from the node that it names. */
+  async #request(
+    link: { peer: string; digest: Uint8Array },
+    signal: AbortSignal | undefined,
+  ): Promise<Opened> {
     const { mesh } = this.#components
     const { peer, digest } = link
     const request = async (): Promise<Uint8Array> => {
@@ -168,7 +213,7 @@ class NodeInvitations implements Invitations {
       signal?.throwIfAborted()
       throw notFetched(error)
     })
-    if (!bytesEqual(sha256(answer).subarray(0, DIGEST_BYTES), digest)) {
+    if (!hasDigest(answer, digest)) {
       throw refuse(
         'invitation/forged',
         'The computer that answered sent an invitation that does not match this code. Do not use it, and tell whoever gave you the code.',
@@ -219,9 +264,7 @@ class NodeInvitations implements Invitations {
   }
 
   #answer(digest: Uint8Array): Uint8Array {
-    const found = this.#unexpired().find(({ manifest }) =>
-      bytesEqual(sha256(utf8(manifest)).subarray(0, DIGEST_BYTES), digest),
-    )
+    const found = this.#unexpired().find(({ manifest }) => hasDigest(utf8(manifest), digest))
     if (found === undefined)
       throw new AskeeError('invitation/unknown', 'this node has no such open invitation')
     return utf8(found.manifest)
@@ -254,7 +297,11 @@ class NodeInvitations implements Invitations {
 
 function notFetched(error: unknown): Error {
   const code = errorCode(error)
-  const { code: inner } = ((error as AskeeError).details ?? {}) as { code?: string }
+  const {
+    code: inner,
+    error: why = code,
+    remedy = 'It may be switched off.',
+  } = ((error as AskeeError).details ?? {}) as { code?: string; error?: string; remedy?: string }
   if (inner === 'invitation/unknown') {
     return refuse(
       'invitation/unknown',
@@ -264,7 +311,7 @@ function notFetched(error: unknown): Error {
   }
   return refuse(
     'invitation/unreachable',
-    `The computer that this invitation leads to does not answer${code === undefined ? '' : ` (${code})`}. It may be switched off. Try again later, or ask for the invitation as a link.`,
+    `The computer that this invitation leads to does not answer${why === undefined ? '' : ` (${why})`}. ${remedy} Try again later, or ask for the invitation as a link.`,
     error,
   )
 }

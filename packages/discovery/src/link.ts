@@ -1,4 +1,5 @@
 import { bytesEqual, concat } from '@askee/core'
+import { isNamedWebSocket } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 import { base32upper } from 'multiformats/bases/base32'
 import { refuse } from './errors.ts'
@@ -9,13 +10,17 @@ import { refuse } from './errors.ts'
  * peers;
  * - short, for a QR code: `ASKEE://JOIN/1/CODE`, the base32 of the first 16 bytes of the manifest's SHA-256 and one
  * address to fetch it from. QR's alphanumeric mode makes the code a quarter smaller, so it scans from farther away.
+ *
+ * The code of an invitation page is the page's https address with the short link as its fragment.
  */
 
 const VERSION = '1'
 const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
 export const DIGEST_BYTES = 16
 /** Maximum length of a short link. A larger QR code is hard to scan from a photograph. */
-export const MAX_CODE_LENGTH = 200
+const USUAL_CODE_LENGTH = 200
+/** The same for a relay on port 443. Its name makes the code longer, but no other address passes a firewall. */
+export const MAX_CODE_LENGTH = 320
 /** Maximum length of the text that `readLink` parses. */
 export const MAX_LINK_LENGTH = 16_384
 /** Maximum number of bootstrap peers that are written to or read from a link. */
@@ -44,7 +49,7 @@ export function fullLink(manifest: string, peers: readonly string[]): string {
 export function shortLink(digest: Uint8Array, peer: string): string | undefined {
   const bytes = concat(digest.subarray(0, DIGEST_BYTES), multiaddr(peer).bytes)
   const link = `ASKEE://JOIN/${VERSION}/${base32upper.baseEncode(bytes)}`
-  return link.length > MAX_CODE_LENGTH ? undefined : link
+  return link.length > (isNamedWebSocket(peer) ? MAX_CODE_LENGTH : USUAL_CODE_LENGTH) ? undefined : link
 }
 
 /**
@@ -62,7 +67,7 @@ export function readLink(text: string): InvitationLink {
   if (found === null) {
     throw refuse(
       'invitation/not-askee',
-      'This code or link is not an invitation to Askee. An invitation begins with askee://join/. Ask whoever invited you for it.',
+      'This code or link is not an invitation to Askee. An invitation begins with askee://join/, or is the https address of an invitation page. Ask whoever invited you for it.',
     )
   }
   const [, version = '', body = '', query = ''] = found

@@ -1,18 +1,21 @@
 import { writeFile } from 'node:fs/promises'
-import type { OwnInvitationView } from '@askee/client'
+import { createInterface } from 'node:readline/promises'
+import type { OwnInvitationView, StatusView } from '@askee/client'
 import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import { fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
-import { asTyped } from '../terminal/hints.ts'
+import { asStarted, asTyped } from '../terminal/hints.ts'
 import { isFancy, printable, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { choicesOf, type LimitOptions, withLimits } from './consent/limits.ts'
 import { type AgentOptions, agentOptions } from './consent/options.ts'
 import { tightLimits } from './consent/tight.ts'
-import { controlClient, decimal } from './options.ts'
+import { firstPeerLines } from './first-peers.ts'
+import { type PageOptions, pageUrl, preparePage, writePage } from './invitation-page/index.ts'
+import { controlClient, decimal, repeated } from './options.ts'
 
-interface CreateOptions extends AgentOptions, LimitOptions {
+interface CreateOptions extends AgentOptions, LimitOptions, PageOptions {
   purpose: string
   name?: string
   domain?: string
@@ -38,19 +41,31 @@ function createCommand(): Command {
   return withLimits(agentOptions(new Command('create')))
     .description('sign what you ask for, and print a link and a QR code for volunteers')
     .requiredOption('--purpose <text>', 'the purpose, in one sentence that everybody understands')
-    .option('--name <text>', 'the name that volunteers see')
+    .option('--name <text>', 'the name that volunteers see; a terminal asks for it')
     .option('--domain <domain>', 'your domain')
     .option('--valid-hours <hours>', 'how long volunteers may accept it', decimal(0.01, 8784), 720)
     .option('--png <file>', 'write the code as a picture for screens and messages')
     .option('--svg <file>', 'write the code as a picture for print')
+    .option('--page <directory>', 'write a web page, a poster and a code that open without Askee')
+    .option('--url <address>', 'with --page: the https address at which you publish that folder', pageUrl)
+    .option(
+      '--installer <place>',
+      'with --page: file or https address of an installer that it offers; repeatable',
+      repeated,
+    )
     .addHelpText('after', DEFAULTS)
     .action(create)
 }
 
 async function create(options: CreateOptions): Promise<void> {
-  const { purpose, name, domain, png, svg } = options
+  const { purpose, domain, png, svg, page, url } = options
   const { resourceMonitoring: _, purposes: __, kinds, ...limits } = choicesOf(options)
-  const invitation = await controlClient(options).createInvitation({
+  const client = controlClient(options)
+  // Fail before asking for a name if no agent runs.
+  const status = await client.status()
+  await preparePage(options)
+  const name = options.name ?? (await askForName(options))
+  const invitation = await client.createInvitation({
     ...limits,
     purpose: printable(purpose),
     kinds: kinds ?? ['scientific-compute'],
@@ -60,27 +75,71 @@ async function create(options: CreateOptions): Promise<void> {
   })
   for (const note of tightLimits(limits)) printNote(note)
   const { codePng, codeSvg, codeText } = await import('@askee/discovery/pictures')
-  if (png !== undefined) await write(png, codePng(invitation.code))
-  if (svg !== undefined) await write(svg, codeSvg(invitation.code))
+  const site =
+    page === undefined || url === undefined
+      ? undefined
+      : await writePage(invitation, { ...options, page, url })
+  const code = site?.url ?? invitation.code
+  if (png !== undefined) await write(png, codePng(code))
+  if (svg !== undefined) await write(svg, codeSvg(code))
   const files = { ...(png === undefined ? {} : { png }), ...(svg === undefined ? {} : { svg }) }
+  const warnings = [...reachWarning(invitation.reach, status), ...(name === undefined ? [NO_NAME] : [])]
   if (options.json === true) {
-    printJson({ link: invitation.link, expires: invitation.expires, ...files })
+    for (const warning of warnings) printNote(warning)
+    printJson({ link: invitation.link, expires: invitation.expires, ...files, ...site })
     return
   }
-  printNote(codeText(invitation.code, isFancy(process.stderr) ? 'colours' : 'plain'))
+  printNote(codeText(code, isFancy(process.stderr) ? 'colours' : 'plain'))
   printNote(`Volunteers scan this code, or open the link below, until ${day(invitation.expires)}.`)
-  const warning = REACH_NOTES[invitation.reach]
-  if (warning !== null) printNote(warning)
   for (const file of Object.values(files)) printNote(`The code is in ${file}.`)
+  if (site !== undefined) printNote(`Publish the folder ${page} at ${url}, and print ${site.poster}.`)
+  for (const warning of warnings) printNote(warning)
   const next = 'Keep this agent running: the code leads to it. Send work for it with: askee submit'
   printNote(`${asTyped(next)}\n`)
-  printData(invitation.link)
+  printData(site?.url ?? invitation.link)
 }
 
-const REACH_NOTES: Readonly<Record<OwnInvitationView['reach'], string | null>> = {
-  internet: null,
+const NO_NAME = 'Without --name, volunteers read "Somebody who gives no name asks for your idle computer".'
+const MAX_NAME_LENGTH = 100
+
+/** Asks only a person at a terminal, so that scripts never wait. An empty answer means no name. */
+async function askForName({ json }: CreateOptions): Promise<string | undefined> {
+  if (json === true || !process.stdin.isTTY || !process.stdout.isTTY || !process.stderr.isTTY)
+    return undefined
+  const terminal = createInterface({ input: process.stdin, output: process.stderr })
+  try {
+    for (;;) {
+      const name = (
+        await terminal.question('Who asks? A name that volunteers know, or Enter for none: ')
+      ).trim()
+      if (name.length <= MAX_NAME_LENGTH) return name === '' ? undefined : name
+      printNote(`A name has at most ${MAX_NAME_LENGTH} characters.`)
+    }
+  } catch {
+    // Ctrl-C or Ctrl-D.
+    throw usageError('no invitation was created')
+  } finally {
+    terminal.close()
+  }
+}
+
+const REACH_NOTES = {
   network: 'Only computers in your own network can reach this one. Volunteers elsewhere cannot use the code.',
   machine: 'Only this computer can reach the address in the code. Volunteers elsewhere cannot use it.',
+}
+
+/** Explains how to become reachable from the internet, if this node is not. */
+function reachWarning(reach: OwnInvitationView['reach'], { firstPeers = [], peers }: StatusView): string[] {
+  if (reach === 'internet') return []
+  const failed = firstPeers.filter(({ state }) => state === 'failed')
+  return [
+    `warning: ${REACH_NOTES[reach]}`,
+    ...(failed.length === 0 ? [] : firstPeerLines(failed, peers.length, 9)),
+    '  To be reached from anywhere you need a relay. Ask a colleague for the address of theirs, or run one on any',
+    asStarted('  machine with a public address: askee agent --relay --listen /ip4/0.0.0.0/tcp/4001'),
+    '  Restart this agent with --bootstrap and the address that the relay prints, then create the invitation again.',
+    '  For firewalls, port 443 and forwarded ports, see docs/operators/reaching-each-other.md.',
+  ]
 }
 
 function listCommand(): Command {

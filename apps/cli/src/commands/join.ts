@@ -24,7 +24,7 @@ export function joinCommand(): Command {
     )
     .argument(
       '<invitation>',
-      'its link (askee://join/…), a picture of its code (PNG or JPEG), a domain that publishes it, or the id of an open one',
+      'its link (askee://join/… or https://…), a picture of its code (PNG or JPEG), a domain that publishes it, or the id of an open one',
     )
     .option('--accept-terms <hash>', 'agree without being asked: SHA-256 of the terms as printed')
     .action(join)
@@ -55,6 +55,8 @@ const FILE = /\.(png|jpe?g|svg|txt)$/i
 
 /** A link or the name of a domain as it is, or the link in the picture that is named. */
 async function linkOf(invitation: string): Promise<string> {
+  // The fragment asks the agent to read the page, whose bare address is printed on its poster.
+  if (/^https:\/\/[^\s?#]+$/i.test(invitation)) return `${invitation}#askee`
   if (/^\s*[a-z][a-z0-9+.-]+:\/\//i.test(invitation)) return invitation
   const file = await stat(invitation).catch(() => undefined)
   if (file === undefined) {

@@ -8,6 +8,11 @@ export function domainOrText(text: string): string {
   return /^\s*https?:\/\/([^/?#\s]+)\/?\s*$/i.exec(text)?.[1] ?? text
 }
 
+/** The address of an invitation page, as its poster prints it, marked so that the agent reads it. Only for typed text. */
+export function pageOrText(text: string): string {
+  return /^\s*https:\/\/[^\s?#]+\s*$/i.test(text) ? `${text.trim()}#askee` : text
+}
+
 /** Cuts a long message to the part around its link. The agent unfolds and unquotes the link itself. */
 export function aroundLink(text: string): string {
   const start = text.length > MAX_LENGTH ? Math.max(0, text.search(/askee:/i) - CONTEXT) : 0

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { openInvitation } from '../invitation/opened.ts'
-import { domainOrText } from '../invitation/pasted.ts'
+import { domainOrText, pageOrText } from '../invitation/pasted.ts'
 import { readPicture } from '../invitation/read-code.ts'
 import { Headline, Icon } from '../parts/basics.tsx'
 import { Camera } from '../parts/camera.tsx'
@@ -17,11 +17,11 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
   const [fault, setFault] = useState<readonly [what: string, next: string]>()
   const [link, setLink] = useState(id)
 
-  const read = (text: () => Promise<string>): void => {
+  const read = (text: () => Promise<string>, open = openInvitation): void => {
     setDoing('reading')
     setFault(undefined)
     text()
-      .then(openInvitation)
+      .then(open)
       .then(
         (consent) => go('consent', consent),
         (error: unknown) => {
@@ -91,7 +91,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
         class="part"
         onSubmit={(event) => {
           event.preventDefault()
-          if (link.trim() !== '') read(async () => domainOrText(link))
+          if (link.trim() !== '') read(async () => link, openTyped)
         }}
       >
         <label for="link">
@@ -119,6 +119,15 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
         </div>
       </form>
     </>
+  )
+}
+
+/** A bare web address may name a domain that publishes an invitation, or an invitation page. */
+async function openTyped(text: string): Promise<string> {
+  const [domain, page] = [domainOrText(text), pageOrText(text)]
+  if (domain === text) return openInvitation(page)
+  return openInvitation(domain).catch((error: unknown) =>
+    page === text ? Promise.reject(error) : openInvitation(page).catch(() => Promise.reject(error)),
   )
 }
 

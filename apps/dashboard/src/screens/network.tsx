@@ -1,4 +1,4 @@
-import type { TrustedNodeView } from '@askee/client'
+import type { StatusView, TrustedNodeView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useLoaded } from '../agent/connection.ts'
 import { Headline, Loading, Row, Section } from '../parts/basics.tsx'
@@ -9,16 +9,45 @@ export function NetworkScreen(): JSX.Element {
   const { value, error } = useLoaded((agent) => agent.status())
   const known = useLoaded((agent) => agent.trust())
   if (value === undefined) return <Loading error={error} />
-  const { peers, node, addresses } = value
+  const { peers, node, addresses, firstPeers = [] } = value
   const text = words.network
   return (
     <>
       <Headline say={text.say(peers.length)} because={peers.length === 0 ? text.alone : text.because} />
+      {firstPeers.length > 0 && <FirstPeers peers={firstPeers} />}
       {known.value !== undefined && known.value.length > 0 && <Volunteers known={known.value} />}
       <Texts title={text.id} texts={[node]} />
       <Texts title={text.addresses} texts={addresses} />
       {peers.length > 0 && <Texts title={text.peers} texts={peers} />}
     </>
+  )
+}
+
+/** The peers from invitations and `--bootstrap`. A failure shows its remedy, then the agent's own error text. */
+function FirstPeers({ peers }: { peers: NonNullable<StatusView['firstPeers']> }): JSX.Element {
+  const text = words.network.first
+  return (
+    <Section title={text.title} note={text.note}>
+      <ul class="rows">
+        {peers.map(({ address, state, cause = '', error, remedy }) => (
+          <li key={address}>
+            <div>
+              <p>
+                <b>{text.states[state]}</b> {text.remedies[cause] ?? remedy}
+              </p>
+              {error !== undefined && (
+                <p>
+                  <code>{error}</code>
+                </p>
+              )}
+              <p class="quiet">
+                <code>{address}</code>
+              </p>
+            </div>
+          </li>
+        ))}
+      </ul>
+    </Section>
   )
 }
 

@@ -115,7 +115,8 @@ export const asking: typeof english = {
     standing: 'Einladungen zum Verteilen',
     until: (at: number) => `Sie gilt bis ${day(at)}.`,
     reach: {
-      network: 'Nur Computer in Ihrem eigenen Netz können sie nutzen.',
+      network:
+        'Nur Computer in Ihrem eigenen Netz können sie nutzen. Für andere starten Sie Askee mit --bootstrap und der Adresse eines Relays.',
       machine: 'Nur dieser Computer kann sie nutzen.',
     } as Record<string, string>,
     copy: 'Link kopieren',

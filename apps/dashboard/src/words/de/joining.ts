@@ -37,7 +37,7 @@ export const joining: typeof english = {
       ],
       'invitation/not-askee': [
         'Das ist keine Einladung von Askee.',
-        'Eine beginnt mit askee://join/. Bitten Sie die Einladenden darum.',
+        'Eine beginnt mit askee://join/ oder ist die Adresse einer Einladungsseite. Bitten Sie die Einladenden darum.',
       ],
       'invitation/damaged': [
         'Diese Einladung ist beschädigt.',

@@ -11,6 +11,43 @@ export const machine: typeof english = {
     id: 'Kennung dieses Computers',
     addresses: 'Adressen',
     peers: 'Verbunden',
+    first: {
+      title: 'Erste Gegenstellen',
+      note: 'Aus Einladungen und vom Start von Askee',
+      states: { connected: 'Verbunden.', connecting: 'Verbindet.', failed: 'Nicht erreichbar.' },
+      remedies: {
+        'name-not-found':
+          'Prüfen Sie den Namen und Ihre Verbindung. Verlangt das Netz einen Proxy, setzen Sie HTTPS_PROXY.',
+        'no-route':
+          'Prüfen Sie die Adresse und Ihre Verbindung. Verlangt das Netz einen Proxy, setzen Sie HTTPS_PROXY.',
+        refused:
+          'Prüfen Sie, ob Askee dort auf diesem Port läuft. Hinter einer Firewall brauchen Sie ein Relay auf Port 443.',
+        timeout:
+          'Der Computer ist aus, oder eine Firewall sperrt den Port. Dann brauchen Sie ein Relay auf Port 443, vielleicht auch HTTPS_PROXY.',
+        'private-address': 'Wenn Sie dieser Adresse vertrauen, geben Sie sie mit --bootstrap an.',
+        'unsupported-address':
+          'Nehmen Sie eine Adresse wie /ip4/HOST/tcp/PORT/p2p/ID oder /dns4/NAME/tcp/443/tls/ws/p2p/ID.',
+        certificate:
+          'Prüfen Sie die Uhr dieses Computers, und sagen Sie es dem Betreiber des Relays. Prüft Ihr Netz TLS, nennen Sie sein Zertifikat in NODE_EXTRA_CA_CERTS.',
+        'not-websocket':
+          'Sagen Sie dem Betreiber des Relays: Askee läuft dort nicht, oder der Webserver leitet keine WebSockets weiter.',
+        'not-askee': 'Prüfen Sie den Port, und ob danach /ws oder /tls/ws stehen muss.',
+        'wrong-peer':
+          'Dort antwortet jemand anderes. Bitten Sie um die aktuelle Adresse oder eine neue Einladung.',
+        'not-at-relay':
+          'Der Computer ist aus oder nutzt dieses Relay nicht mehr. Bitten Sie darum, Askee dort zu starten.',
+        'proxy-setting':
+          'Setzen Sie die Variable so: HTTPS_PROXY=http://proxy.example.org:3128. SOCKS geht nicht.',
+        'proxy-unreachable': 'Berichtigen oder entfernen Sie HTTPS_PROXY, und starten Sie Askee neu.',
+        'proxy-login':
+          'Schreiben Sie die Anmeldung in die Variable: HTTPS_PROXY=http://NAME:PASSWORT@HOST:PORT.',
+        'proxy-refused':
+          'Die meisten Proxys erlauben nur Port 443. Bitten Sie um die Adresse eines Relays auf diesem Port.',
+        'proxy-failed':
+          'Prüfen Sie die Adresse, und ob Askee dort läuft. Liegt sie in Ihrem Netz, tragen Sie sie in NO_PROXY ein.',
+        other: 'Prüfen Sie die Adresse, und ob Askee dort läuft.',
+      },
+    },
   },
   audit: {
     say: {

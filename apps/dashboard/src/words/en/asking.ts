@@ -98,7 +98,8 @@ export const asking = {
     standing: 'Invitations to hand out',
     until: (at: number) => `It is valid until ${day(at)}.`,
     reach: {
-      network: 'Only computers in your own network can use it.',
+      network:
+        'Only computers in your own network can use it. For others, start Askee with --bootstrap and the address of a relay.',
       machine: 'Only this computer can use it.',
     } as Record<string, string>,
     copy: 'Copy link',

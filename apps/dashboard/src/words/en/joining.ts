@@ -33,7 +33,7 @@ export const joining = {
       'camera-absent': ['Askee found no working camera.', 'Drop a picture here, or paste the link.'],
       'invitation/not-askee': [
         'This is not an Askee invitation.',
-        'An invitation begins with askee://join/. Ask the sender for it.',
+        'An invitation begins with askee://join/, or is the address of an invitation page. Ask the sender for it.',
       ],
       'invitation/damaged': [
         'This invitation is damaged.',

@@ -10,6 +10,13 @@ export const machine = {
     id: 'Id of this computer',
     addresses: 'Addresses',
     peers: 'Connected',
+    first: {
+      title: 'First peers',
+      note: 'From invitations and from how Askee was started',
+      states: { connected: 'Connected.', connecting: 'Connecting.', failed: 'Cannot be reached.' },
+      /** By cause. The agent sends them in English. */
+      remedies: {} as Record<string, string>,
+    },
   },
   audit: {
     say: {

@@ -1,0 +1,94 @@
+import { existsSync } from 'node:fs'
+import { mkdir, readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { OwnInvitationView } from '@askee/client'
+import { AskeeError, fileErrorReason } from '@askee/core'
+import { InvalidArgumentError } from 'commander'
+import { usageError } from '../../exit.ts'
+import { printNote } from '../../terminal/output.ts'
+import { writeNamedFile } from '../files.ts'
+import { GENERATOR, pageHtml, posterHtml } from './html.ts'
+import { assertInstaller, collectInstallers } from './installers.ts'
+
+/** The page's script, styles and icon, which are built with the window. */
+const ASSETS = join(fileURLToPath(new URL('../../../../dashboard/build/', import.meta.url)), 'invitation')
+/** A longer address makes the QR code hard to scan. */
+const MAX_URL_LENGTH = 200
+
+export interface PageOptions {
+  page?: string
+  url?: string
+  installer?: string[]
+}
+
+/** An argument parser for the public address of the page. That of a folder gets its trailing slash. */
+export function pageUrl(text: string): string {
+  const url = URL.parse(text)
+  if (
+    url?.protocol !== 'https:' ||
+    url.username !== '' ||
+    /[?#]/.test(text) ||
+    url.href.length > MAX_URL_LENGTH
+  ) {
+    throw new InvalidArgumentError(
+      `expected an address like https://example.org/help/, without ? or #, of at most ${MAX_URL_LENGTH} characters`,
+    )
+  }
+  return /(\/|\.html?)$/.test(url.pathname) ? url.href : `${url.href}/`
+}
+
+/**
+ * Checks the options and creates the folder, so that a mistake is found before an invitation is signed.
+ * @throws AskeeError `cli/usage`, `cli/not-built`
+ */
+export async function preparePage({ page, url, installer = [] }: PageOptions): Promise<void> {
+  if (page === undefined && url === undefined && installer.length === 0) return
+  if (page === undefined || url === undefined)
+    throw usageError(
+      'a page needs both --page, the folder to write, and --url, the https address it will have',
+    )
+  if (!existsSync(ASSETS)) throw new AskeeError('cli/not-built', 'the page is not built yet: npm run build')
+  installer.forEach(assertInstaller)
+  await mkdir(page, { recursive: true }).catch((error: unknown) => {
+    throw usageError(`cannot create ${page}: ${fileErrorReason(error)}`)
+  })
+  const existing = ['index.html', 'poster.html'].map((name) => join(page, name)).filter(existsSync)
+  for (const file of existing) {
+    if (!(await readFile(file, 'utf8')).includes(GENERATOR))
+      throw usageError(`${file} exists and is not from Askee. Name a folder of its own with --page`)
+  }
+  if (existing.length > 0)
+    printNote(
+      `warning: this replaces the invitation in ${page}. The new page refuses the codes of older posters.`,
+    )
+}
+
+/**
+ * Writes the page, the poster and the code. The code is the page's address with the short link as its fragment, which
+ * a browser does not send to the server. So Askee can open it without the page, and the page can check that it shows
+ * the invitation that the code was made for.
+ */
+export async function writePage(
+  invitation: OwnInvitationView,
+  { page, url, installer }: PageOptions & { page: string; url: string },
+): Promise<{ url: string; page: string; poster: string }> {
+  const { codePng, codeSvg } = await import('@askee/discovery/pictures')
+  const code = `${url}#${invitation.code.toLowerCase()}`
+  const installers = await collectInstallers(page, installer)
+  const files = {
+    'index.html': pageHtml(invitation.link, installers),
+    'poster.html': posterHtml(invitation, url, codeSvg(code)),
+    'code.svg': codeSvg(code),
+    'code.png': codePng(code),
+  }
+  for (const name of await readdir(ASSETS))
+    await writeNamedFile(join(page, name), await readFile(join(ASSETS, name)))
+  for (const [name, content] of Object.entries(files)) await writeNamedFile(join(page, name), content)
+  if (installers.length === 0) {
+    printNote(
+      'warning: the page has no installer to offer, so visitors must ask you for one. Add one for each system with --installer FILE or --installer URL.',
+    )
+  }
+  return { url: code, page: join(page, 'index.html'), poster: join(page, 'poster.html') }
+}

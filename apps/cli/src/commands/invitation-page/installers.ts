@@ -1,0 +1,71 @@
+import { existsSync, realpathSync } from 'node:fs'
+import { copyFile, mkdir, readdir } from 'node:fs/promises'
+import { basename, extname, join, resolve } from 'node:path'
+import { VERSION } from '@askee/agent/version'
+import { usageError } from '../../exit.ts'
+
+/** An installer as the page's script expects it. `node` is the npm package, which runs on every system. */
+export interface Installer {
+  readonly system: 'windows' | 'mac' | 'linux' | 'node'
+  readonly name: string
+  readonly href: string
+}
+
+const FOLDER = 'installers'
+const SYSTEMS: Readonly<Record<string, Installer['system']>> = {
+  '.exe': 'windows',
+  '.msi': 'windows',
+  '.dmg': 'mac',
+  '.pkg': 'mac',
+  '.deb': 'linux',
+  '.rpm': 'linux',
+  '.appimage': 'linux',
+  '.tgz': 'node',
+}
+
+const isUrl = (source: string): boolean => /^https:\/\//i.test(source)
+const nameOf = (source: string): string =>
+  basename(isUrl(source) ? (URL.parse(source)?.pathname ?? '') : source)
+const systemOf = (name: string): Installer['system'] | undefined => SYSTEMS[extname(name).toLowerCase()]
+
+/** @throws AskeeError `cli/usage` unless `source` is a file or an https address with the extension of an installer */
+export function assertInstaller(source: string): void {
+  if (systemOf(nameOf(source)) === undefined)
+    throw usageError(`--installer ${source}: expected a name that ends in ${Object.keys(SYSTEMS).join(', ')}`)
+  if (!isUrl(source) && !existsSync(source))
+    throw usageError(`--installer ${source}: expected a file or an https address`)
+}
+
+/**
+ * Copies installer files into the page's folder, and lists all that are there, followed by the linked ones.
+ * @param sources files and https addresses. Default: the installers of this version that were built in this checkout
+ */
+export async function collectInstallers(page: string, sources?: readonly string[]): Promise<Installer[]> {
+  const all = sources ?? (await builtInstallers())
+  for (const file of all.filter((source) => !isUrl(source))) {
+    await mkdir(join(page, FOLDER), { recursive: true })
+    await copyFile(file, join(page, FOLDER, basename(file)))
+  }
+  const stored = await namesIn(join(page, FOLDER))
+  return [
+    ...stored.map((name) => ({ name, href: `${FOLDER}/${encodeURIComponent(name)}` })),
+    ...all.filter(isUrl).map((href) => ({ name: nameOf(href), href })),
+  ].flatMap((installer) => {
+    const system = systemOf(installer.name)
+    return system === undefined ? [] : [{ system, ...installer }]
+  })
+}
+
+async function builtInstallers(): Promise<string[]> {
+  // The program is apps/cli/bin/askee.js.
+  const dist = resolve(realpathSync(process.argv[1] ?? '.'), '../../../../dist')
+  const folders = [dist, join(dist, 'desktop')]
+  const files = await Promise.all(
+    folders.map(async (at) => (await namesIn(at)).map((name) => join(at, name))),
+  )
+  return files.flat().filter((file) => basename(file).includes(VERSION) && systemOf(file) !== undefined)
+}
+
+async function namesIn(folder: string): Promise<string[]> {
+  return existsSync(folder) ? (await readdir(folder)).sort() : []
+}

@@ -1,0 +1,110 @@
+/** The script of the static page that `askee invite create --page` writes. It talks to no agent, so it cannot grant. */
+import '../polyfills.ts'
+import { errorCode } from '@askee/core'
+import { type JSX, render } from 'preact'
+import { showLimit, shownLimits } from '../invitation/choices.ts'
+import { type Manifest, requestedLimits } from '../invitation/manifest.ts'
+import { day, span } from '../words/format.ts'
+import { words } from '../words/index.ts'
+import { language } from '../words/language.ts'
+import { type Installer, NextSteps } from './next-steps.tsx'
+import { verifyInvitation } from './verify.ts'
+import { pageWords } from './words.ts'
+
+interface PageData {
+  readonly link: string
+  readonly installers: readonly Installer[]
+}
+
+function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }): JSX.Element {
+  const text = words.review
+  const limits = requestedLimits(manifest)
+  const rows = [
+    ...shownLimits(limits).map((name) => ({ ...words.limits[name], value: showLimit(name, limits[name]) })),
+    { name: pageWords.duration, note: pageWords.durationNote, value: span(manifest.lifetime_s * 1000) },
+  ]
+  return (
+    <>
+      <div class="three say">
+        <h1>{manifest.name === undefined ? text.asksUnnamed : text.asks(words.quoted(manifest.name))}</h1>
+        <p>
+          {text.purpose} {manifest.purpose.map(words.quoted).join(' ')}
+        </p>
+        <p>{text.nothing}</p>
+      </div>
+      <p class="quiet">
+        {pageWords.about} {pageWords.validUntil(day(manifest.exp * 1000))}
+      </p>
+      <NextSteps {...data} />
+      <section class="part">
+        <div class="head">
+          <h2>{text.atMost}</h2>
+          <span class="quiet small">{text.less}</span>
+        </div>
+        <ul class="rows">
+          {rows.map(({ name, note, value }) => (
+            <li key={name}>
+              <span>
+                {name} <span class="quiet small note">{note}</span>
+              </span>
+              <span class="number">{value}</span>
+            </li>
+          ))}
+        </ul>
+      </section>
+      <Paragraphs title={text.work} texts={manifest.tasks.kinds.map((kind) => words.kinds[kind])} />
+      <Paragraphs
+        title={text.learn}
+        texts={[...manifest.data.map((kind) => text.data[kind]), text.address]}
+      />
+      <section class="part">
+        <h2>{text.who}</h2>
+        <p>{pageWords.signed}</p>
+        <p>
+          {text.key}: <code>{manifest.iss}</code>
+        </p>
+        <p>{text.unverified}</p>
+        {manifest.domain !== undefined && <p>{text.domain(words.quoted(manifest.domain))}</p>}
+      </section>
+    </>
+  )
+}
+
+function Paragraphs({ title, texts }: { title: string; texts: readonly string[] }): JSX.Element {
+  return (
+    <section class="part">
+      <h2>{title}</h2>
+      {texts.map((text) => (
+        <p key={text}>{text}</p>
+      ))}
+    </section>
+  )
+}
+
+/** Shows nothing of a refused invitation: neither its words, nor its link, nor its installers. */
+function Refusal({ code }: { code: string }): JSX.Element {
+  const { faults } = words.join
+  const [what, next] = code === 'invitation/replaced' ? pageWords.replaced : (faults[code] ?? [])
+  return (
+    <div class="say" role="alert">
+      <h1>{what}</h1> <p>{next}</p>
+    </div>
+  )
+}
+
+function content(): JSX.Element {
+  try {
+    const data = JSON.parse(document.getElementById('invitation')?.textContent ?? '') as PageData
+    return <Invitation manifest={verifyInvitation(data.link, location.hash, Date.now())} data={data} />
+  } catch (error) {
+    const code = errorCode(error)
+    return <Refusal code={code?.startsWith('invitation/') ? code : 'invitation/damaged'} />
+  }
+}
+
+const main = document.querySelector('main') as HTMLElement
+document.documentElement.lang = language
+document.title = pageWords.title
+main.textContent = ''
+render(content(), main)
+addEventListener('hashchange', () => render(content(), main))

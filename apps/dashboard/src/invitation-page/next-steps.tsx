@@ -1,0 +1,116 @@
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { systemOf } from './system.ts'
+import { pageWords as text } from './words.ts'
+
+const SYSTEM_NAMES = { windows: 'Windows', mac: 'macOS', linux: 'Linux', node: 'Node.js' }
+
+/** An installer as `askee invite create` lists it. `node` is the npm package, which runs on every system. */
+export interface Installer {
+  readonly system: keyof typeof SYSTEM_NAMES
+  readonly name: string
+  readonly href: string
+}
+
+/** How to get from this page to Askee on the visitor's system. */
+export function NextSteps({
+  link,
+  installers,
+}: {
+  link: string
+  installers: readonly Installer[]
+}): JSX.Element {
+  const system = systemOf(navigator)
+  if (system === 'mobile') return <OnPhone />
+  const native = installers.filter((installer) => installer.system === system)
+  const offered = native.length > 0 ? native : installers.filter((installer) => installer.system === 'node')
+  const others = installers.filter((installer) => !offered.includes(installer))
+  return (
+    <div class="steps">
+      <section class="part">
+        <h2>{text.have}</h2>
+        <div class="acts">
+          <a class="button" href={link}>
+            {text.open}
+          </a>
+          <CopyButton value={link} />
+        </div>
+        <p class="quiet small">{text.paste}</p>
+      </section>
+      <section class="part">
+        <h2>{text.get}</h2>
+        {offered.map(({ name, href }) => (
+          <p class="acts" key={href}>
+            <a class="plain" href={href} download>
+              {text.download(SYSTEM_NAMES[system])}
+            </a>
+            <code>{name}</code>
+          </p>
+        ))}
+        {offered.length === 0 && <p>{text.missing(SYSTEM_NAMES[system])}</p>}
+        {native.length > 0 && <p class="quiet small">{text.afterwards}</p>}
+        {offered[0]?.system === 'node' && (
+          <p class="quiet small">
+            {text.npm} <code>npm install -g ./{offered[0].name}</code>
+          </p>
+        )}
+        {others.length > 0 && (
+          <details>
+            <summary>{text.others}</summary>
+            {others.map(({ system, name, href }) => (
+              <p key={href}>
+                {SYSTEM_NAMES[system]}: <a href={href}>{name}</a>
+              </p>
+            ))}
+          </details>
+        )}
+      </section>
+    </div>
+  )
+}
+
+function OnPhone(): JSX.Element {
+  const canShare = typeof navigator.share === 'function'
+  // The promise rejects when the user closes the share sheet.
+  const share = (): void => void navigator.share({ title: text.title, url: location.href }).catch(() => {})
+  return (
+    <section class="part">
+      <h2>{text.computer}</h2>
+      <p>{text.mobile}</p>
+      <div class="acts">
+        {canShare ? (
+          <button type="button" class="button" onClick={share}>
+            {text.share}
+          </button>
+        ) : (
+          <a
+            class="button"
+            href={`mailto:?subject=${encodeURIComponent(text.title)}&body=${encodeURIComponent(location.href)}`}
+          >
+            {text.share}
+          </a>
+        )}
+        <CopyButton value={location.href} />
+      </div>
+    </section>
+  )
+}
+
+/** Shows the text itself if the browser does not allow the clipboard. */
+function CopyButton({ value }: { value: string }): JSX.Element {
+  const [state, setState] = useState<'ready' | 'copied' | 'denied'>('ready')
+  const copy = async (): Promise<void> => {
+    try {
+      await navigator.clipboard.writeText(value)
+      setState('copied')
+    } catch {
+      setState('denied')
+    }
+  }
+  if (state === 'denied') return <code>{value}</code>
+  return (
+    <button type="button" class="plain" aria-live="polite" onClick={() => void copy()}>
+      {state === 'copied' ? text.copied : text.copy}
+    </button>
+  )
+}

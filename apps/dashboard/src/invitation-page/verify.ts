@@ -1,0 +1,30 @@
+import { AskeeError, utf8 } from '@askee/core'
+import { sha256 } from '@noble/hashes/sha2.js'
+import { base32 } from 'multiformats/bases/base32'
+import { type Manifest, openManifest } from '../invitation/manifest.ts'
+
+const LINK = /^askee:\/\/join\/1\/([\w.-]+)(?:\?[\w%&=/.:-]*)?$/
+/** The first 24 characters of a short link hold 15 bytes of the manifest's SHA-256. */
+const CODE = /^#askee:\/\/join\/1\/([a-z2-7]{24})/i
+
+/**
+ * Verifies the page's invitation. A signature alone proves little, because anybody can sign with a new key. So if the
+ * visitor came by a code, the invitation must also be the one whose digest the code contains.
+ * @param fragment the fragment of the page's address, with its `#`
+ * @throws AskeeError `invitation/damaged`, `invitation/version`, `invitation/forged`, `invitation/replaced`,
+ * `invitation/expired`
+ */
+export function verifyInvitation(link: string, fragment: string, now: number): Manifest {
+  const signed = LINK.exec(link)?.[1] ?? ''
+  const manifest = openManifest(signed)
+  // Some scanners and messengers percent-encode the fragment.
+  const code = fragment.replace(/%3A/gi, ':').replace(/%2F/gi, '/')
+  if (/^#askee:/i.test(code)) {
+    const expected = CODE.exec(code)?.[1]?.toLowerCase()
+    if (expected === undefined) throw new AskeeError('invitation/damaged', 'the code is incomplete')
+    if (!base32.baseEncode(sha256(utf8(signed))).startsWith(expected))
+      throw new AskeeError('invitation/replaced', 'the code was made for another invitation')
+  }
+  if (now >= manifest.exp * 1000) throw new AskeeError('invitation/expired', 'it has expired')
+  return manifest
+}

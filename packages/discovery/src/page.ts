@@ -1,0 +1,59 @@
+import { once } from 'node:events'
+import { type IncomingMessage, request } from 'node:http'
+import { connectTls, explainDialFailure, proxyFromEnvironment } from '@askee/network'
+import { refuse } from './errors.ts'
+
+/** An invitation page has a few kilobytes, but its owner may embed it in a larger one. */
+const MAX_PAGE_BYTES = 1024 * 1024
+const MAX_REDIRECTS = 3
+/** The fragment marks a web address as an invitation. Without it, a scanned code never causes a request. */
+const PAGE_ADDRESS = /https:\/\/[^\s#<>"]{1,2048}(?=#askee)/i
+
+/** The address of the invitation page in a text that contains `https://…#askee…`. */
+export function findPage(text: string): string | undefined {
+  return PAGE_ADDRESS.exec(text)?.[0]
+}
+
+/**
+ * Downloads an invitation page. It requires a valid certificate and follows redirects only to https.
+ * @throws AskeeError `invitation/unreachable`
+ */
+export async function downloadPage(address: string, signal: AbortSignal): Promise<string> {
+  const unreachable = (why: string, cause?: unknown): Error =>
+    refuse('invitation/unreachable', `The page ${address} cannot be read: ${why}.`, cause)
+  let url = URL.parse(address)
+  for (let redirects = 0; url?.protocol === 'https:' && redirects <= MAX_REDIRECTS; redirects++) {
+    const { status, location, text } = await get(url, signal).catch((error: unknown) => {
+      const { cause, error: why } = explainDialFailure(error)
+      throw unreachable(cause === 'not-askee' ? 'what answers is not an https server' : why, error)
+    })
+    if (status === 200) return text
+    if (location === undefined) throw unreachable(`the server answers with HTTP ${status}`)
+    url = URL.parse(location, url.href)
+  }
+  throw unreachable('it redirects too often, or to an address without https')
+}
+
+async function get(url: URL, signal: AbortSignal) {
+  const socket = await connectTls({
+    host: url.hostname.replace(/^\[|\]$/g, ''),
+    port: Number(url.port || 443),
+    // The user opened this address, as in a browser, and a university may host the page on its intranet.
+    allowPrivate: true,
+    proxy: proxyFromEnvironment(),
+    signal,
+  })
+  try {
+    const headers = { host: url.host, accept: 'text/html', 'user-agent': 'askee' }
+    const sent = request({ createConnection: () => socket, path: url.pathname + url.search, headers, signal })
+    const [response] = (await once(sent.on('error', () => {}).end(), 'response')) as [IncomingMessage]
+    let text = ''
+    for await (const chunk of response.setEncoding('latin1')) {
+      text += chunk
+      if (text.length > MAX_PAGE_BYTES) break
+    }
+    return { status: response.statusCode, location: response.headers.location, text }
+  } finally {
+    socket.destroy()
+  }
+}
