@@ -13,6 +13,9 @@ const RELAY_PORT = 4001
 /** The message that an agent logs after upgrading a relayed connection to a direct one. */
 const DIRECT = 'connected directly'
 
+/** A proxy of the machine that runs the tests does not exist in the simulated internet. */
+const NO_PROXIES = { HTTPS_PROXY: '', https_proxy: '', NO_PROXY: '', no_proxy: '' }
+
 /** Runs real agents in a simulated internet. Their control sockets are files, so they are reachable from outside it. */
 export class InternetOfAgents {
   readonly net: Internet
@@ -34,18 +37,18 @@ export class InternetOfAgents {
   /** Starts a relay on a public host. After `stop` it restarts with the same identity. */
   relay(host = 'public1'): Promise<RunningAgent> {
     const listen = ['/ip4/0.0.0.0', '/ip6/::'].flatMap((at) => ['--listen', `${at}/tcp/${RELAY_PORT}`])
-    return this.#start(host, ['--relay', ...listen])
+    return this.start(host, ['--relay', ...listen])
   }
 
   /** Starts an agent on a home host, with one relay as its bootstrap peer. */
   home(host: string, relay: RunningAgent, at = '/ip4/20.0.0.1'): Promise<RunningAgent> {
-    return this.#start(host, ['--bootstrap', `${at}/tcp/${RELAY_PORT}/p2p/${relay.node}`])
+    return this.start(host, ['--bootstrap', `${at}/tcp/${RELAY_PORT}/p2p/${relay.node}`])
   }
 
   /** Starts an agent on a home host, with the relays on the first two public hosts as bootstrap peers. */
   homeWithTwoRelays(host: string, relays: readonly RunningAgent[]): Promise<RunningAgent> {
     const addresses = relays.map(({ node }, i) => `/ip4/20.0.0.${i + 1}/tcp/${RELAY_PORT}/p2p/${node}`)
-    return this.#start(
+    return this.start(
       host,
       addresses.flatMap((address) => ['--bootstrap', address]),
     )
@@ -67,13 +70,18 @@ export class InternetOfAgents {
     rmSync(this.#directory, { recursive: true, force: true })
   }
 
-  async #start(host: string, more: readonly string[]): Promise<RunningAgent> {
+  /** Starts an agent on a host, with more options and environment variables. */
+  async start(
+    host: string,
+    more: readonly string[],
+    environment: NodeJS.ProcessEnv = {},
+  ): Promise<RunningAgent> {
     const [program = '', ...before] = this.net.on(host)
     const agent = ['agent', '--data', this.dataOf(host), '--no-mdns', '--lifeline', '--json']
     const args = [...before, process.execPath, ASKEE, ...agent, ...more]
     const child = spawn(program, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
-      env: { ...process.env, ...this.#environment },
+      env: { ...process.env, ...NO_PROXIES, ...this.#environment, ...environment },
     })
     createInterface({ input: child.stderr }).on('line', (line) => {
       if (line.includes(DIRECT)) this.#direct.resolve()

@@ -22,6 +22,7 @@ export class Internet {
   readonly #prefix = `${prefixOf(process.pid)}${Internet.#made++}-`
   readonly #homes: number
   readonly #names: string | undefined
+  readonly #hostsFiles: Readonly<Record<string, string>>
 
   /** Returns why network namespaces are unavailable here, or undefined if they work. */
   static skipReason(): string | undefined {
@@ -38,13 +39,18 @@ export class Internet {
     }
   }
 
-  /** @param init.names a file to mount as /etc/resolv.conf on every host */
+  /**
+   * @param init.names a file to mount as /etc/resolv.conf on every host
+   * @param init.hostsFiles by host, a file to mount as /etc/hosts
+   */
   constructor({
     hosts = 1,
     homes = 2,
     routers = 'port-preserving' as NatType,
     names = undefined as string | undefined,
+    hostsFiles = {} as Readonly<Record<string, string>>,
   } = {}) {
+    this.#hostsFiles = hostsFiles
     this.#homes = homes
     this.#names = names
     removeAbandoned()
@@ -66,10 +72,17 @@ export class Internet {
 
   /** Returns the command prefix that runs a program on a host, such as `public1` or `home1`. */
   on(host: string): readonly string[] {
-    const inside = ['ip', 'netns', 'exec', this.#prefix + host]
-    if (this.#names === undefined) return inside
     // `ip netns exec` gives each program its own mount namespace.
-    return [...inside, 'sh', '-c', 'mount --bind "$0" /etc/resolv.conf && exec "$@"', this.#names]
+    const mount = (file: string | undefined, at: string): string[] =>
+      file === undefined ? [] : ['sh', '-c', `mount --bind "$0" ${at} && exec "$@"`, file]
+    const mounts = [...mount(this.#names, '/etc/resolv.conf'), ...mount(this.#hostsFiles[host], '/etc/hosts')]
+    return ['ip', 'netns', 'exec', this.#prefix + host, ...mounts]
+  }
+
+  /** Makes a home's router silently drop all outbound packets, except those that match an nftables expression. */
+  allowOnly(home: number, match: string): void {
+    const chain = `type filter hook forward priority -1; iifname "in" ${match} accept; iifname "in" drop;`
+    this.#in(`router${home}`, 'nft', `table inet egress {\n chain out { ${chain} }\n}`)
   }
 
   /** Silently drops all traffic to and from the host. */

@@ -5,6 +5,7 @@ import { announceCommand } from './commands/announce.ts'
 import { auditCommand } from './commands/audit/index.ts'
 import { authorityCommand } from './commands/authority/index.ts'
 import { campaignsCommand } from './commands/campaigns.ts'
+import { completionCommand } from './commands/completion/index.ts'
 import { consentCommand } from './commands/consent/index.ts'
 import { dataCommand } from './commands/data/index.ts'
 import { discoverCommand } from './commands/discover.ts'
@@ -38,44 +39,54 @@ import { asStarted } from './terminal/hints.ts'
 /** The `askee` command. Heavy packages are loaded by the command that needs them. */
 export function createProgram(): Command {
   const program = new Command('askee').description('volunteer computing that asks first').version(VERSION)
-  for (const command of [
-    agentCommand(),
-    joinCommand(),
-    whyCommand(),
-    pauseCommand(),
-    resumeCommand(),
-    finishCommand(),
-    rulesCommand(),
-    profileCommand(),
-    interferenceCommand(),
-    discoverCommand(),
-    inviteCommand(),
-    announceCommand(),
-    newCommand(),
-    runCommand(),
-    submitCommand(),
-    campaignsCommand(),
-    resultsCommand(),
-    simulateCommand(),
-    statusCommand(),
-    trustCommand(),
-    personalityCommand(),
-    monitorCommand(),
-    uiCommand(),
-    doctorCommand(),
-    updateCommand(),
-    consentCommand(),
-    dataCommand(),
-    recoveryCommand(),
-    keysCommand(),
-    authorityCommand(),
-    fleetCommand(),
-    auditCommand(),
-    wasmCommand(),
-    leaveCommand(),
-  ]) {
-    program.addCommand(command)
+  const groups = {
+    'For everybody:': [
+      agentCommand(),
+      uiCommand(),
+      statusCommand(),
+      doctorCommand(),
+      updateCommand(),
+      completionCommand(program),
+    ],
+    'For volunteers, who lend a computer:': [
+      joinCommand(),
+      discoverCommand(),
+      whyCommand(),
+      pauseCommand(),
+      resumeCommand(),
+      finishCommand(),
+      rulesCommand(),
+      consentCommand(),
+      profileCommand(),
+      leaveCommand(),
+    ],
+    'For researchers, who send work:': [
+      inviteCommand(),
+      announceCommand(),
+      newCommand(),
+      runCommand(),
+      submitCommand(),
+      campaignsCommand(),
+      resultsCommand(),
+      trustCommand(),
+      wasmCommand(),
+    ],
+    'For operators, who manage keys, backups and fleets:': [
+      fleetCommand(),
+      authorityCommand(),
+      keysCommand(),
+      recoveryCommand(),
+      dataCommand(),
+      auditCommand(),
+      personalityCommand(),
+      monitorCommand(),
+    ],
+    'For those who evaluate Askee:': [simulateCommand(), interferenceCommand()],
   }
+  for (const [heading, commands] of Object.entries(groups)) {
+    for (const command of commands) program.addCommand(command.helpGroup(heading))
+  }
+  program.commandsGroup('For everybody:').helpCommand('help [command]', 'show how a command is used')
   prepare(program, 'askee')
   program.hook('preAction', (_program, command) => normalizePathArguments(command))
   return program

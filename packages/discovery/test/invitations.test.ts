@@ -22,6 +22,7 @@ async function setUp() {
   const network = createMemoryMeshNetwork()
   const dialled: string[] = []
   const answers = new Map<string, 'yes' | 'no'>()
+  const pages = new Map<string, string>()
   const make = async (id: string) => {
     const mesh = network.node(id as Mesh['self'], { topics: new Map() })
     await mesh.start()
@@ -45,6 +46,7 @@ async function setUp() {
         timers: time,
         logger: silentLogger,
         answerTo: (id) => answers.get(id) ?? 'none',
+        download: async (address) => pages.get(address) ?? Promise.reject(new Error(`no page at ${address}`)),
         memory: { read: () => kept, write: (all) => (kept = all) },
       })
       await invitations.start()
@@ -57,6 +59,7 @@ async function setUp() {
     time,
     dialled,
     answers,
+    pages,
     requester: await make(IDS[0] as string),
     volunteer: await make(IDS[1] as string),
   }
@@ -85,6 +88,25 @@ describe('invitations', () => {
     expect(await codeOf(reader.open(code))).toBe('invitation/unknown')
     await requester.mesh.stop()
     expect(await codeOf(reader.open(code))).toBe('invitation/unreachable')
+  })
+
+  it('DIS-4 opens an https code from its node, or else from its page if that has the same invitation', async () => {
+    const { time, pages, requester, volunteer } = await setUp()
+    const [own, reader] = [await requester.open(), await volunteer.open()]
+    const add = (id: string) =>
+      own.add({ id, manifest: `head.${id}.${'s'.repeat(86)}`, until: time.now() + DAY })
+    const [{ code, link, manifest }, other] = [add('a'), add('b')]
+    const page = 'https://lab.example/help/'
+    const scanned = `${page}#${code.toLowerCase()}`
+    expect(await reader.open(scanned)).toMatchObject({ manifest })
+    await requester.mesh.stop()
+    expect(await codeOf(reader.open(scanned))).toBe('invitation/unreachable')
+    pages.set(page, `<script>{"link":"${link}"}</script>`)
+    for (const text of [scanned, `${page}#askee`]) expect(await reader.open(text)).toMatchObject({ manifest })
+    // Any QR code may contain a web address, and scanning it must not cause a request.
+    expect(await codeOf(reader.open(page))).toBe('invitation/not-askee')
+    pages.set(page, other.link)
+    expect(await codeOf(reader.open(scanned))).toBe('invitation/forged')
   })
 
   it('DIS-4 CON-1 dials bootstrap peers only after the user agrees, and retries until they are online', async () => {

@@ -19,6 +19,7 @@ import { asTyped } from '../terminal/hints.ts'
 import { printData, printJson } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { remedyFor } from './doctor/remedies.ts'
+import { firstPeerLines } from './first-peers.ts'
 import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
 
 interface DoctorOptions {
@@ -39,7 +40,11 @@ interface Diagnosis {
   /** Missing containment layers, each with a remedy. */
   readonly missing: readonly { readonly name: string; readonly detail: string; readonly remedy: string }[]
   readonly dataDirectory: { readonly path: string; readonly state: string }
-  readonly agent: { readonly node: string; readonly peers: number } | null
+  readonly agent: {
+    readonly node: string
+    readonly peers: number
+    readonly firstPeers: StatusView['firstPeers']
+  } | null
   /** Problems that keep an agent from starting or working here, each with a remedy. */
   readonly hindrances: readonly PreflightProblem[]
 }
@@ -100,7 +105,10 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
     problem: typeof probed === 'string' ? probed : null,
     missing: missing.map(({ name, detail }) => ({ name, detail, remedy: remedyFor(name) })),
     dataDirectory: { path: options.data, state: await stateOf(options.data) },
-    agent: status === null ? null : { node: status.node, peers: status.peers.length },
+    agent:
+      status === null
+        ? null
+        : { node: status.node, peers: status.peers.length, firstPeers: status.firstPeers },
     hindrances: refusal === undefined ? found : [refusal, ...found],
   }
 }
@@ -158,6 +166,7 @@ function printDiagnosis(diagnosis: Diagnosis): void {
   const { node, executor, missing, dataDirectory, agent } = diagnosis
   printData(`node        ${node.version} on ${node.platform} ${node.arch}`)
   printData(`agent       ${agent === null ? 'not running' : `${agent.node}, ${count(agent.peers, 'peer')}`}`)
+  if (agent !== null) for (const line of firstPeerLines(agent.firstPeers, agent.peers, 12)) printData(line)
   printData(`data        ${dataDirectory.path} (${dataDirectory.state})`)
   for (const { text } of diagnosis.hindrances) {
     printData(`IN THE WAY  ${asTyped(text)}`)

@@ -1,0 +1,29 @@
+import { Argument, Command, Option } from 'commander'
+import { printData } from '../../terminal/output.ts'
+import { repeated } from '../options.ts'
+import { SCRIPTS } from './scripts.ts'
+import { suggest } from './suggest.ts'
+
+const SETUP = `
+To load it in every new shell:
+  bash        echo 'eval "$(askee completion bash)"' >> ~/.bashrc
+  zsh         echo 'source <(askee completion zsh)' >> ~/.zshrc
+  fish        askee completion fish > ~/.config/fish/completions/askee.fish
+  PowerShell  askee completion powershell | Out-String | Add-Content $PROFILE`
+
+/** `askee completion`: prints a shell's completion script, and answers that script's queries. */
+export function completionCommand(program: Command): Command {
+  return new Command('completion')
+    .description('print the script that completes commands and options in your shell')
+    .addArgument(new Argument('<shell>', 'your shell').choices(Object.keys(SCRIPTS)))
+    .addOption(new Option('--word <text>', 'print the candidates for this word instead').hideHelp())
+    .addOption(new Option('--before <text>', 'a word before it; repeatable').argParser(repeated).hideHelp())
+    .addHelpText('after', SETUP)
+    .action((shell: keyof typeof SCRIPTS, { word, before = [] }: { word?: string; before?: string[] }) => {
+      if (word === undefined) return printData(SCRIPTS[shell])
+      const { fallback, candidates } = suggest(program, before, word)
+      printData(
+        [fallback, ...candidates.map(({ value, description }) => `${value}\t${description}`)].join('\n'),
+      )
+    })
+}

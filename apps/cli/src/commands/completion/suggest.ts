@@ -1,0 +1,89 @@
+import type { Argument, Command, Option } from 'commander'
+import { pathKindOf, placeholderOf } from '../../paths.ts'
+
+export interface Suggestions {
+  /** What the shell completes if there are no candidates. */
+  readonly fallback: 'nothing' | 'files' | 'directories'
+  readonly candidates: readonly { readonly value: string; readonly description: string }[]
+}
+
+/** Where a command line ends: in which command, after how many arguments, and whether an option awaits its value. */
+interface Position {
+  command: Command
+  arguments: number
+  option: Option | undefined
+  hasValue: boolean
+  isLiteral: boolean
+}
+
+/**
+ * Completes a command line from the definitions of the commands.
+ * @param before the words between the program's name and the current word
+ * @param word the current word, up to the cursor
+ */
+export function suggest(program: Command, before: readonly string[], word: string): Suggestions {
+  const isHelp = before[0] === 'help'
+  const { command, option, ...position } = locate(program, isHelp ? before.slice(1) : before)
+  const help = command.createHelp()
+  const matching = (all: Suggestions): Suggestions => ({
+    ...all,
+    candidates: all.candidates.filter(({ value }) => value.startsWith(word)),
+  })
+  if (position.isLiteral) return { fallback: 'files', candidates: [] }
+  const assigned = /^(--[\w-]+)=/.exec(word)?.[1]
+  if (assigned !== undefined) return matching(valuesOf(findOption(command, assigned), `${assigned}=`))
+  if (option !== undefined && !(position.hasValue && word.startsWith('-'))) return matching(valuesOf(option))
+  if (command.commands.length > 0 && !word.startsWith('-')) {
+    const candidates = help
+      .visibleCommands(command)
+      .map((inner) => ({ value: inner.name(), description: inner.description() }))
+    return matching({ fallback: 'nothing', candidates })
+  }
+  const last = command.registeredArguments.at(-1)
+  const argument = command.registeredArguments[position.arguments] ?? (last?.variadic ? last : undefined)
+  if (argument !== undefined && !isHelp && !word.startsWith('-')) return matching(valuesOf(argument))
+  const options = isHelp ? [] : help.visibleOptions(command)
+  const candidates = options.map(({ long, flags, description }) => ({ value: long ?? flags, description }))
+  return matching({ fallback: 'nothing', candidates })
+}
+
+function locate(program: Command, words: readonly string[]): Position {
+  const at: Position = {
+    command: program,
+    arguments: 0,
+    option: undefined,
+    hasValue: false,
+    isLiteral: false,
+  }
+  for (const word of words) {
+    // Bash splits `--option=value` into three words.
+    if (word === '=') continue
+    if (at.option !== undefined && !(at.hasValue && word.startsWith('-'))) {
+      at.hasValue = true
+      if (!at.option.variadic) at.option = undefined
+    } else if (word === '--') return { ...at, isLiteral: true }
+    else if (word.startsWith('-')) {
+      const option = findOption(at.command, word)
+      at.option = option?.required || option?.optional ? option : undefined
+      at.hasValue = option?.optional === true
+    } else {
+      const inner = at.command.commands.find((one) => [one.name(), ...one.aliases()].includes(word))
+      if (inner === undefined) at.arguments++
+      else at.command = inner
+    }
+  }
+  return at
+}
+
+function findOption(command: Command, flag: string): Option | undefined {
+  return command.options.find(({ long, short }) => flag === long || flag === short)
+}
+
+function valuesOf(target: Option | Argument | undefined, prefix = ''): Suggestions {
+  if (target === undefined) return { fallback: 'nothing', candidates: [] }
+  const kind = pathKindOf('flags' in target ? placeholderOf(target.flags) : target.name())
+  return {
+    fallback: kind === undefined ? 'nothing' : kind === 'directory' ? 'directories' : 'files',
+    candidates: (target.argChoices ?? []).map((choice) => ({ value: prefix + choice, description: '' })),
+  }
+}

@@ -1,0 +1,212 @@
+import { once } from 'node:events'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { extname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { readPicture } from '@askee/discovery/pictures'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { askeeAgain } from './askee.ts'
+import { complaintsOf, hindrances, isChromiumHere, openChromium } from './browser/chromium.ts'
+import { PICTURES, windowOf } from './browser/window.ts'
+import { type HostedAgent, TestMesh } from './mesh.ts'
+
+const SITE = 'https://lab.example/help/'
+const NAME = 'Reef Atlas <img src=x onerror=alert(1)>'
+const PURPOSE = 'Map coral bleaching </script><script>alert(2)</script> & <b>more</b>'
+const TYPES: Record<string, string> = {
+  '.html': 'text/html',
+  '.js': 'text/javascript',
+  '.css': 'text/css',
+  '.svg': 'image/svg+xml',
+}
+const DESKTOP = {
+  viewport: { width: 1100, height: 800 },
+  userAgent: 'Mozilla/5.0 (Windows NT 10.0; Win64; x64)',
+}
+const PHONE = {
+  viewport: { width: 360, height: 740 },
+  userAgent: 'Mozilla/5.0 (Linux; Android 15) Mobile',
+  isMobile: true,
+  colorScheme: 'dark',
+} as const
+
+const mesh = new TestMesh()
+const path = (...names: string[]): string => join(mesh.directory, ...names)
+const create = (...args: string[]) =>
+  askeeAgain(['invite', 'create', '--data', path('requester'), '--purpose', PURPOSE, '--json', ...args])
+let volunteer: HostedAgent
+let created: { link: string; url: string; page: string; poster: string }
+let notes: string
+
+beforeAll(async () => {
+  await mesh.host('requester')
+  volunteer = await mesh.host('volunteer')
+  writeFileSync(path('Askee Setup.exe'), 'installer')
+  const installers = [
+    '--installer',
+    path('Askee Setup.exe'),
+    '--installer',
+    'https://files.example/Askee.dmg',
+  ]
+  const { stdout, stderr } = await create(
+    '--name',
+    NAME,
+    '--page',
+    path('site'),
+    '--url',
+    SITE.slice(0, -1),
+    ...installers,
+  )
+  created = JSON.parse(stdout)
+  notes = stderr
+})
+afterAll(() => mesh.stop())
+
+describe('askee invite create --page', () => {
+  it('DIS-4 writes a code with the https address, which askee join opens without granting', async () => {
+    expect(created.url).toMatch(/^https:\/\/lab\.example\/help\/#askee:\/\/join\/1\/[a-z2-7]+$/)
+    expect(readPicture(readFileSync(path('site', 'code.png')))).toBe(created.url)
+    for (const invitation of [created.url, path('site', 'code.png'), created.page]) {
+      const { code, stderr } = await askeeAgain(['join', invitation, '--data', path('volunteer')])
+      expect([code, stderr]).toEqual([5, expect.stringContaining('Map coral bleaching')])
+    }
+    expect((await volunteer.client.status()).consents.live).toEqual([])
+  })
+
+  it('NET-1 warns that nobody outside could reach this agent, and explains how to get a relay', () => {
+    expect(notes).toMatch(/warning: Only this computer can reach.*askee agent --relay.*--bootstrap/s)
+  })
+
+  it('DIS-4 refuses a wrong address and a foreign index.html', async () => {
+    mkdirSync(path('www'))
+    writeFileSync(path('www', 'index.html'), 'my home page')
+    for (const [text, ...args] of [
+      ['needs both', '--page', path('new')],
+      ['expected an address like https', '--page', path('new'), '--url', 'http://lab.example/'],
+      ['is not from Askee', '--page', path('www'), '--url', SITE],
+      ['expected a file', '--page', path('new'), '--url', SITE, '--installer', path('none.exe')],
+    ] as [string, ...string[]][]) {
+      expect(await create(...args)).toMatchObject({ code: 2, stderr: expect.stringContaining(text) })
+    }
+    expect(readFileSync(path('www', 'index.html'), 'utf8')).toBe('my home page')
+  })
+})
+
+describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
+  let browser: Browser
+  beforeAll(async () => {
+    browser = await openChromium()
+  })
+  afterAll(() => browser.close())
+
+  /** Opens an address. The browser reaches no network: the folder is served as the site, after `edit` changed its page. */
+  async function visit(url: string, device: object, edit = (html: string) => html) {
+    const page = await browser.newPage({ locale: 'en', ...device })
+    onTestFinished(() => page.context().close())
+    const problems = complaintsOf(page)
+    page.on('dialog', (dialog) => problems.push(`dialog: ${dialog.message()}`))
+    await page.route(/^http/, (route) => {
+      const address = route.request().url()
+      if (!address.startsWith(SITE)) {
+        problems.push(`request: ${address}`)
+        return route.abort()
+      }
+      const name = decodeURIComponent(address.slice(SITE.length)) || 'index.html'
+      const body = readFileSync(path('site', name), 'utf8')
+      return route.fulfill({
+        contentType: TYPES[extname(name)] ?? '',
+        body: name === 'index.html' ? edit(body) : body,
+      })
+    })
+    await page.goto(url)
+    return { page, problems }
+  }
+
+  async function expectAccessible(page: Page, picture: string): Promise<void> {
+    if (PICTURES !== undefined)
+      await page.screenshot({ path: join(PICTURES, `${picture}.png`), fullPage: true })
+    expect(await hindrances(page)).toEqual([])
+    expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0)
+  }
+
+  it('DIS-4 opens on a phone from a photograph of the poster, and shows hostile words as text', async () => {
+    const { page: poster, problems } = await visit(pathToFileURL(created.poster).href, {
+      viewport: { width: 900, height: 1100 },
+    })
+    expect(await poster.textContent('h1')).toContain(NAME)
+    await expectAccessible(poster, 'poster')
+    expect(String(await poster.pdf({ format: 'Letter' })).match(/\/Type \/Page\b/g)).toHaveLength(1)
+    // Tilted, out of focus, badly lit and compressed.
+    await poster.evaluate(`Object.assign(document.body.style, {
+      transform: 'perspective(1800px) rotateY(14deg) rotateX(9deg) rotate(-6deg) scale(0.85)',
+      filter: 'blur(0.8px) contrast(0.6) brightness(0.9)', background: 'linear-gradient(120deg, #fff, #bba)' })`)
+    const photo = await poster.screenshot({
+      type: 'jpeg',
+      quality: 45,
+      path: join(PICTURES ?? mesh.directory, 'photo.jpg'),
+    })
+
+    const { page, problems: more } = await visit(readPicture(photo), PHONE)
+    expect(await page.textContent('h1')).toBe(
+      `Somebody who calls themselves “${NAME}” asks for your idle computer.`,
+    )
+    expect(await page.textContent('main')).toContain(PURPOSE)
+    expect(await page.locator('main :is(img, script, b)').count()).toBe(0)
+    expect(await page.textContent('main')).toContain('Continue on your computer')
+    await expectAccessible(page, 'page-phone')
+    expect([...problems, ...more]).toEqual([])
+  })
+
+  it("DIS-4 offers the installer of the visitor's system and the app, and refuses forged invitations", async () => {
+    let link = created.link
+    const { page, problems } = await visit(created.url, DESKTOP, (html) => html.replace(created.link, link))
+    const hrefOf = (name: string) => page.getByRole('link', { name }).getAttribute('href')
+    expect(await hrefOf('Download for Windows')).toBe('installers/Askee%20Setup.exe')
+    expect(readFileSync(path('site', 'installers', 'Askee Setup.exe'), 'utf8')).toBe('installer')
+    expect(await hrefOf('Open in Askee')).toBe(created.link)
+    await expectAccessible(page, 'page-desktop')
+
+    const payload = created.link.split('.')[1] as string
+    const altered = Buffer.from(payload, 'base64url').toString().replace('Map coral', 'Mine coin')
+    const ofAnother = await volunteer.client.createInvitation({
+      purpose: PURPOSE,
+      name: NAME,
+      kinds: ['data-processing'],
+    })
+    for (const [forged, refusal] of [
+      [
+        created.link.replace(payload, Buffer.from(altered).toString('base64url')),
+        'Somebody changed this invitation.',
+      ],
+      ['javascript:alert(3)', 'This invitation is damaged.'],
+      [ofAnother.link, 'This is not the invitation that your code was made for.'],
+    ] as const) {
+      link = forged
+      await page.reload()
+      expect(await page.textContent('h1')).toBe(refusal)
+      expect(await page.locator('a, button').count()).toBe(0)
+    }
+    await expectAccessible(page, 'page-forged')
+    expect(problems).toEqual([])
+  })
+
+  it('DIS-4 NET-4 the window opens the https code, and names a first peer that cannot be reached', async () => {
+    const web = createServer((_request, response) => response.writeHead(502).end())
+    onTestFinished(() => void web.close())
+    await once(web.listen(0, '127.0.0.1'), 'listening')
+    const address = `/ip4/127.0.0.1/tcp/${(web.address() as AddressInfo).port}/ws/p2p/12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN`
+    await expect(volunteer.client.dial(address)).rejects.toThrow('HTTP 502')
+    const page = await windowOf(volunteer, browser, `join/${encodeURIComponent(created.url)}`)
+    await page.getByRole('button', { name: 'Decline' }).waitFor()
+    await page.evaluate("location.hash = 'network'")
+    const row = page.getByRole('listitem').filter({ hasText: address })
+    expect(await row.textContent()).toMatch(/Cannot be reached\. Tell the relay's operator.*HTTP 502/)
+    await expectAccessible(page, 'first-peers')
+    const { stdout } = await askeeAgain(['status', '--data', path('volunteer')])
+    expect(stdout).toMatch(
+      /^NETWORK +first peer \/ip4.*\n +cannot be reached: .*HTTP 502.*\n +Tell the relay's operator/m,
+    )
+  })
+})
