@@ -136,6 +136,7 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
       viewport: { width: 900, height: 1100 },
     })
     expect(await poster.textContent('h1')).toContain(NAME)
+    expect(problems).toEqual([])
     await expectAccessible(poster, 'poster')
     expect(String(await poster.pdf({ format: 'Letter' })).match(/\/Type \/Page\b/g)).toHaveLength(1)
     // Tilted, out of focus, badly lit and compressed.
@@ -156,7 +157,7 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
     expect(await page.locator('main :is(img, script, b)').count()).toBe(0)
     expect(await page.textContent('main')).toContain('Continue on your computer')
     await expectAccessible(page, 'page-phone')
-    expect([...problems, ...more]).toEqual([])
+    expect(more).toEqual([])
   })
 
   it("DIS-4 offers the installer of the visitor's system and the app, and refuses forged invitations", async () => {

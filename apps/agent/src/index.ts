@@ -10,7 +10,7 @@ export {
   readSecretFile,
   unlockWithPassphraseFile,
 } from '@askee/data-directory'
-export { hasPublicAddress, isPrivateHost } from '@askee/network'
+export { applyProxyToFetch, hasPublicAddress, isPrivateHost } from '@askee/network'
 export {
   type AcceptedState,
   acceptRestored,

@@ -1,4 +1,11 @@
-import type { Clock, NodeId, ProtocolLimits } from '@askee/core'
+import {
+  BoundedMap,
+  type Clock,
+  type NodeId,
+  type ProtocolLimits,
+  type TakeTokens,
+  tokenBucket,
+} from '@askee/core'
 
 /** Maximum peers tracked per limiter. An evicted peer starts again with a full bucket. */
 const MAX_TRACKED_PEERS = 4096
@@ -14,7 +21,7 @@ export interface BucketSize {
 export class TokenBuckets {
   readonly #size: BucketSize
   readonly #clock: Clock
-  readonly #buckets = new Map<NodeId, { tokens: number; at: number }>()
+  readonly #buckets = new BoundedMap<NodeId, TakeTokens>(MAX_TRACKED_PEERS)
 
   constructor(size: BucketSize, clock: Clock) {
     this.#size = size
@@ -23,26 +30,15 @@ export class TokenBuckets {
 
   /** Takes `tokens` and returns true, or takes none and returns false if too few are left. */
   take(peer: NodeId, tokens = 1): boolean {
-    const now = this.#clock.monotonic()
-    const { perSecond, burst } = this.#size
-    const bucket = this.#buckets.get(peer) ?? { tokens: burst, at: now }
-    bucket.tokens = Math.min(burst, bucket.tokens + ((now - bucket.at) / 1000) * perSecond)
-    bucket.at = now
-    // Evict the least recently used bucket, which has had the most time to refill.
-    this.#buckets.delete(peer)
-    this.#buckets.set(peer, bucket)
-    if (this.#buckets.size > MAX_TRACKED_PEERS) {
-      this.#buckets.delete(this.#buckets.keys().next().value as NodeId)
-    }
-    if (bucket.tokens < tokens) return false
-    bucket.tokens -= tokens
-    return true
+    const take = this.#buckets.get(peer) ?? tokenBucket(this.#clock, this.#size)
+    // The least recently used bucket is evicted, which has had the most time to refill.
+    this.#buckets.set(peer, take)
+    return take(tokens)
   }
 }
 
 interface Usage {
-  tokens: number
-  at: number
+  readonly take: TakeTokens
   running: number
 }
 
@@ -59,20 +55,15 @@ export class ProtocolLimiter {
 
   /** Admits a request and returns a function that releases its slot. Returns undefined if the peer is over a limit. */
   enter(peer: NodeId): (() => void) | undefined {
-    const now = this.#clock.monotonic()
-    const usage = this.#usages.get(peer) ?? this.#add(peer, now)
-    const { burst, ratePerSecond, concurrency } = this.#limits
-    usage.tokens = Math.min(burst, usage.tokens + ((now - usage.at) / 1000) * ratePerSecond)
-    usage.at = now
-    if (usage.tokens < 1 || usage.running >= concurrency) return undefined
-    usage.tokens--
+    const usage = this.#usages.get(peer) ?? this.#add(peer)
+    if (usage.running >= this.#limits.concurrency || !usage.take()) return undefined
     usage.running++
     return () => {
       usage.running--
     }
   }
 
-  #add(peer: NodeId, now: number): Usage {
+  #add(peer: NodeId): Usage {
     if (this.#usages.size >= MAX_TRACKED_PEERS) {
       for (const [old, usage] of this.#usages) {
         if (usage.running > 0) continue
@@ -80,7 +71,8 @@ export class ProtocolLimiter {
         break
       }
     }
-    const usage: Usage = { tokens: this.#limits.burst, at: now, running: 0 }
+    const { burst, ratePerSecond: perSecond } = this.#limits
+    const usage: Usage = { take: tokenBucket(this.#clock, { burst, perSecond }), running: 0 }
     this.#usages.set(peer, usage)
     return usage
   }

@@ -1,4 +1,4 @@
-import type { Clock, Logger, NodeId } from '@askee/core'
+import { BoundedMap, type Clock, type Logger, type NodeId } from '@askee/core'
 import { MAX_BLOCKED_PEERS, OFFENCE_DECAY_PER_SECOND, OFFENCE_LIMIT, PEER_BAN_MS } from './defaults.ts'
 
 /**
@@ -8,8 +8,8 @@ import { MAX_BLOCKED_PEERS, OFFENCE_DECAY_PER_SECOND, OFFENCE_LIMIT, PEER_BAN_MS
 export class Offences {
   readonly #clock: Clock
   readonly #logger: Logger
-  readonly #points = new Map<NodeId, { points: number; at: number }>()
-  readonly #blockedUntil = new Map<NodeId, number>()
+  readonly #points = new BoundedMap<NodeId, { points: number; at: number }>(MAX_BLOCKED_PEERS)
+  readonly #blockedUntil = new BoundedMap<NodeId, number>(MAX_BLOCKED_PEERS)
   #disconnect: (peer: NodeId) => void = () => {}
 
   constructor(clock: Clock, logger: Logger) {
@@ -28,10 +28,10 @@ export class Offences {
     const held = this.#points.get(peer) ?? { points: 0, at: now }
     held.points = Math.max(0, held.points - ((now - held.at) / 1000) * OFFENCE_DECAY_PER_SECOND) + points
     held.at = now
-    keepNewest(this.#points, peer, held)
+    this.#points.set(peer, held)
     if (held.points < OFFENCE_LIMIT || this.isBlocked(peer)) return
     this.#points.delete(peer)
-    keepNewest(this.#blockedUntil, peer, now + PEER_BAN_MS)
+    this.#blockedUntil.set(peer, now + PEER_BAN_MS)
     this.#logger.warn({ peer, reason }, 'peer blocked for its offences')
     this.#disconnect(peer)
   }
@@ -43,11 +43,4 @@ export class Offences {
     this.#blockedUntil.delete(peer)
     return false
   }
-}
-
-/** Sets an entry as the newest, dropping the oldest above the cap. */
-function keepNewest<V>(map: Map<NodeId, V>, peer: NodeId, value: V): void {
-  map.delete(peer)
-  map.set(peer, value)
-  if (map.size > MAX_BLOCKED_PEERS) map.delete(map.keys().next().value as NodeId)
 }

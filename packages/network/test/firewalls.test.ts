@@ -1,3 +1,4 @@
+import { execFile } from 'node:child_process'
 import dns from 'node:dns'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -8,6 +9,7 @@ import {
   type LookupFunction,
   type Server,
 } from 'node:net'
+import { promisify } from 'node:util'
 import type { ProtocolName } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { type Libp2pMesh, type Libp2pMeshInit, mayBePrivate, proxyFromEnvironment } from '@askee/network'
@@ -177,6 +179,16 @@ describe('an HTTP proxy', () => {
     expect(others.filter((host) => isProxied(host))).toEqual(others)
     expect(isProxied('port.example', 8443)).toBe(false)
     expect(usesProxy({ url: 'proxy', noProxy: '*' }, 'relay.example', 443)).toBe(false)
+  })
+
+  it('NET-1 carries the https requests of fetch', async () => {
+    const proxy = await startProxy(403)
+    const script = `import { applyProxyToFetch } from '@askee/network'
+      applyProxyToFetch()
+      await fetch('https://127.0.0.2:1/').catch(() => {})`
+    const options = { cwd: import.meta.dirname, env: { HTTPS_PROXY: proxy.at } }
+    await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], options)
+    expect(proxy.requests).toMatchObject([{ target: '127.0.0.2:1' }])
   })
 
   it('NET-1 is read from the variables in either case', () => {

@@ -1,12 +1,20 @@
 import type { StatusView, TrustedNodeView } from '@askee/client'
 import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
 import { useLoaded } from '../agent/connection.ts'
 import { Headline, Loading, Row, Section } from '../parts/basics.tsx'
 import { count } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
+/** The agent emits no event when a peer connects or a dial fails. */
+const POLL_MS = 3000
+
 export function NetworkScreen(): JSX.Element {
-  const { value, error } = useLoaded((agent) => agent.status())
+  const { value, error, reload } = useLoaded((agent) => agent.status())
+  useEffect(() => {
+    const timer = setInterval(reload, POLL_MS)
+    return () => clearInterval(timer)
+  }, [])
   const known = useLoaded((agent) => agent.trust())
   if (value === undefined) return <Loading error={error} />
   const { peers, node, addresses, firstPeers = [] } = value
@@ -31,7 +39,7 @@ function FirstPeers({ peers }: { peers: NonNullable<StatusView['firstPeers']> })
       <ul class="rows">
         {peers.map(({ address, state, cause = '', error, remedy }) => (
           <li key={address}>
-            <div>
+            <div class="lines">
               <p>
                 <b>{text.states[state]}</b> {text.remedies[cause] ?? remedy}
               </p>

@@ -2,7 +2,7 @@ import { type LookupAddress, type LookupAllOptions, lookup } from 'node:dns'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import type { LookupFunction } from 'node:net'
-import { isPrivateHost } from '@askee/network'
+import { connectTls, isPrivateHost, proxyFromEnvironment } from '@askee/network'
 import { refuse } from './errors.ts'
 
 export const WELL_KNOWN_PATH = '/.well-known/askee-participation'
@@ -38,7 +38,9 @@ export async function readWebsite(domain: string, signal: AbortSignal): Promise<
   }
 }
 
-function get(domain: string, signal: AbortSignal): Promise<IncomingMessage> {
+async function get(domain: string, signal: AbortSignal): Promise<IncomingMessage> {
+  const proxy = proxyFromEnvironment()
+  const tunnel = proxy && (await connectTls({ host: domain, port: 443, allowPrivate: false, proxy, signal }))
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
   const headers = { accept: 'text/plain', 'user-agent': 'askee' }
   const options = {
@@ -46,8 +48,9 @@ function get(domain: string, signal: AbortSignal): Promise<IncomingMessage> {
     path: WELL_KNOWN_PATH,
     headers,
     signal,
-    lookup: publicAddresses,
-    agent: false,
+    ...(tunnel === undefined
+      ? { lookup: publicAddresses, agent: false }
+      : { createConnection: () => tunnel, defaultPort: 443 }),
   }
   request(options, resolve).once('error', reject).end()
   return promise
@@ -93,7 +96,7 @@ async function textOf(response: IncomingMessage, domain: string): Promise<string
 const CERTIFICATE = /^(ERR_TLS_CERT|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO_(GET|VERIFY))/
 
 function toDomainError(error: unknown, domain: string): Error {
-  const { code = 'no answer' } = error as NodeJS.ErrnoException
+  const { message, code = message } = error as NodeJS.ErrnoException
   if (code.startsWith('domain/')) return error as Error
   if (CERTIFICATE.test(code)) {
     return refuse(

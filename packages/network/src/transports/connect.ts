@@ -8,7 +8,7 @@ import tls from 'node:tls'
 import { systemTimers } from '@askee/core'
 import { isLocalHost, isPrivateHost } from '../special-addresses.ts'
 import { ConnectError } from './connect-error.ts'
-import { type ProxySettings, proxyUrl, usesProxy } from './proxy-settings.ts'
+import { type ProxySettings, parseProxyUrl, usesProxy } from './proxy-settings.ts'
 
 /** How long the local resolver may take before the proxy gets the name. Behind a proxy it often does not answer. */
 const LOCAL_LOOKUP_MS = 500
@@ -34,7 +34,7 @@ export async function connectTcp(options: ConnectOptions): Promise<Socket> {
       // Only the proxy knows where this name leads, so a peer must not use it to probe ports.
       if (resolved.length === 0 && !allowPrivate && port !== HTTPS_PORT)
         throw new ConnectError('name-not-found', `the name ${host} was not found`)
-      return openTunnel(proxyUrl(proxy), `${isIPv6(host) ? `[${host}]` : host}:${port}`, signal)
+      return openTunnel(proxy, `${isIPv6(host) ? `[${host}]` : host}:${port}`, signal)
     }
   }
   const socket = connect({ host, port, family, ...(allowPrivate ? {} : { lookup: lookupPublic }) })
@@ -96,7 +96,10 @@ const lookupPublic: LookupFunction = (host, options, done) => {
 }
 
 /** Asks the proxy for a tunnel to `target` with CONNECT (RFC 9110, section 9.3.6). */
-async function openTunnel(proxy: URL, target: string, signal: AbortSignal): Promise<Socket> {
+async function openTunnel(settings: ProxySettings, target: string, signal: AbortSignal): Promise<Socket> {
+  const proxy = parseProxyUrl(settings)
+  if (proxy === undefined)
+    throw new ConnectError('proxy-setting', 'HTTPS_PROXY is not the URL of an HTTP proxy')
   const login = Buffer.from(`${percentDecode(proxy.username)}:${percentDecode(proxy.password)}`)
   const request = (proxy.protocol === 'https:' ? httpsRequest : httpRequest)(proxy.origin, {
     method: 'CONNECT',

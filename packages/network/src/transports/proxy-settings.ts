@@ -1,6 +1,6 @@
+import http from 'node:http'
 import { BlockList, isIP } from 'node:net'
 import { isLocalHost } from '../special-addresses.ts'
-import { ConnectError } from './connect-error.ts'
 
 /** The values of `HTTPS_PROXY` and `NO_PROXY`. The URL may contain a password, so it must not be logged. */
 export interface ProxySettings {
@@ -17,14 +17,21 @@ export function proxyFromEnvironment(
   return url === '' ? undefined : { url, noProxy: read('NO_PROXY') }
 }
 
-/**
- * Parses the proxy's URL. A bare `host:port` means HTTP.
- * @throws ConnectError `proxy-setting`
- */
-export function proxyUrl({ url }: ProxySettings): URL {
+/** Parses the proxy's URL. A bare `host:port` means HTTP. Returns undefined for other schemes, such as SOCKS. */
+export function parseProxyUrl({ url }: ProxySettings): URL | undefined {
   const parsed = URL.parse(url.includes('://') ? url : `http://${url}`)
-  if (parsed?.protocol === 'http:' || parsed?.protocol === 'https:') return parsed
-  throw new ConnectError('proxy-setting', 'HTTPS_PROXY is not the URL of an HTTP proxy')
+  return parsed?.protocol === 'http:' || parsed?.protocol === 'https:' ? parsed : undefined
+}
+
+/**
+ * Sends this process's `fetch` requests for https addresses through the proxy of the environment, if that is an HTTP proxy.
+ */
+export function applyProxyToFetch(): void {
+  const proxy = proxyFromEnvironment()
+  const url = proxy && parseProxyUrl(proxy)
+  if (proxy === undefined || url === undefined) return
+  const noProxy = proxy.noProxy === '*' ? '*' : `${proxy.noProxy},localhost,127.0.0.1,[::1]`
+  http.setGlobalProxyFromEnv({ https_proxy: url.href, no_proxy: noProxy })
 }
 
 /** Whether a connection uses the proxy. Those to this machine, the local network and hosts in `NO_PROXY` do not. */

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
-import { isIP, type Server } from 'node:net'
+import { isIP, type Server, type Socket } from 'node:net'
+import { systemTimers } from '@askee/core'
 import type { Listener, Transport } from '@libp2p/interface'
 import { type WebSocketsComponents, webSockets } from '@libp2p/websockets'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -12,8 +13,8 @@ import { connectOptionsFor, type DialPolicy } from './dial-options.ts'
 
 /** Maximum size of a WebSocket message. Noise frames have at most 64 KiB; the library's default is 100 MiB. */
 const MAX_MESSAGE_BYTES = 1024 * 1024
-/** Idle time after which an inbound socket is closed, as in libp2p's TCP listener. Live connections are pinged. */
-const IDLE_TIMEOUT_MS = 120_000
+/** An inbound socket that receives nothing for a whole interval is closed. Live connections are pinged far more often. */
+const IDLE_INTERVAL_MS = 120_000
 const ABNORMAL_CLOSURE = 1006
 const LOOPBACK = /^(127\.|::1$)/
 
@@ -84,7 +85,7 @@ function prepare(websocket: WebSocket): void {
 /** Adds the limits that a public listener needs. */
 function harden(listener: Listener & ListenerInternals): Listener {
   listener.wsServer.options.maxPayload = MAX_MESSAGE_BYTES
-  listener.server.on('connection', (socket) => socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy()))
+  listener.server.on('connection', closeWhenIdle)
   const accept = listener.onWsServerConnection.bind(listener)
   listener.onWsServerConnection = (websocket, request) => {
     prepare(websocket)
@@ -92,6 +93,15 @@ function harden(listener: Listener & ListenerInternals): Listener {
     accept(websocket, Object.create(request, { socket: { value: socket } }))
   }
   return listener
+}
+
+function closeWhenIdle(socket: Socket): void {
+  let received = 0
+  const stop = systemTimers.every(IDLE_INTERVAL_MS, () => {
+    if (socket.bytesRead === received) socket.destroy()
+    received = socket.bytesRead
+  })
+  socket.once('close', stop)
 }
 
 /**

@@ -1,5 +1,6 @@
 import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import { errorText } from '@askee/core'
+import { stateFile } from '@askee/data-directory'
 import {
   createDomainWatch,
   type Domains,
@@ -8,7 +9,6 @@ import {
   watchedDomainsSchema,
 } from '@askee/discovery'
 import type { AgentContext } from '../../runtime/context.ts'
-import { stateFile } from '../../runtime/state-file.ts'
 
 /** Polls the watched domains and adds their new invitations to the pending ones. */
 export function openDomainWatch(

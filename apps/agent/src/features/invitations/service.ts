@@ -1,8 +1,8 @@
 import type { ConsentRegistry } from '@askee/consent'
 import type { Mesh } from '@askee/core'
+import { stateFile } from '@askee/data-directory'
 import { createInvitations, type Invitations, invitationsStateSchema } from '@askee/discovery'
 import type { AgentContext } from '../../runtime/context.ts'
-import { stateFile } from '../../runtime/state-file.ts'
 
 /** Opens this node's own invitations, and the bootstrap peers of the invitations that it received. */
 export function openInvitations(

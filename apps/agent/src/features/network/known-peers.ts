@@ -1,6 +1,6 @@
 import type { Requester } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
-import type { NodeId } from '@askee/core'
+import { BoundedMap, type NodeId } from '@askee/core'
 
 /** The maximum number of remembered workers. The one that was assigned a task least recently is evicted. */
 const MAX_WORKERS = 4096
@@ -19,7 +19,7 @@ export interface KnownPeers {
 }
 
 export function createKnownPeers(consents: Pick<ConsentRegistry, 'hasLiveConsent'>): KnownPeers {
-  const workers = new Set<NodeId>()
+  const workers = new BoundedMap<NodeId, true>(MAX_WORKERS)
   const isAdmitted = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
   return {
     isAdmitted,
@@ -27,9 +27,7 @@ export function createKnownPeers(consents: Pick<ConsentRegistry, 'hasLiveConsent
     observe(requester) {
       requester.onEvent((event) => {
         if (event.type !== 'assigned') return
-        workers.delete(event.node)
-        workers.add(event.node)
-        if (workers.size > MAX_WORKERS) workers.delete(workers.values().next().value as NodeId)
+        workers.set(event.node, true)
       })
     },
   }

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { copyFile, mkdir, readdir } from 'node:fs/promises'
-import { basename, extname, join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { VERSION } from '@askee/agent/version'
 import { usageError } from '../../exit.ts'
 
@@ -17,16 +17,17 @@ const SYSTEMS: Readonly<Record<string, Installer['system']>> = {
   '.msi': 'windows',
   '.dmg': 'mac',
   '.pkg': 'mac',
+  '.app.tar.gz': 'mac',
   '.deb': 'linux',
   '.rpm': 'linux',
-  '.appimage': 'linux',
   '.tgz': 'node',
 }
 
 const isUrl = (source: string): boolean => /^https:\/\//i.test(source)
 const nameOf = (source: string): string =>
   basename(isUrl(source) ? (URL.parse(source)?.pathname ?? '') : source)
-const systemOf = (name: string): Installer['system'] | undefined => SYSTEMS[extname(name).toLowerCase()]
+const systemOf = (name: string): Installer['system'] | undefined =>
+  Object.entries(SYSTEMS).find(([ending]) => name.toLowerCase().endsWith(ending))?.[1]
 
 /** @throws AskeeError `cli/usage` unless `source` is a file or an https address with the extension of an installer */
 export function assertInstaller(source: string): void {
@@ -59,11 +60,8 @@ export async function collectInstallers(page: string, sources?: readonly string[
 async function builtInstallers(): Promise<string[]> {
   // The program is apps/cli/bin/askee.js.
   const dist = resolve(realpathSync(process.argv[1] ?? '.'), '../../../../dist')
-  const folders = [dist, join(dist, 'desktop')]
-  const files = await Promise.all(
-    folders.map(async (at) => (await namesIn(at)).map((name) => join(at, name))),
-  )
-  return files.flat().filter((file) => basename(file).includes(VERSION) && systemOf(file) !== undefined)
+  const names = (await namesIn(dist)).filter((name) => name.includes(VERSION) && systemOf(name) !== undefined)
+  return names.map((name) => join(dist, name))
 }
 
 async function namesIn(folder: string): Promise<string[]> {
