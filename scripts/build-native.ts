@@ -19,8 +19,8 @@ const flags = new Set(process.argv.slice(2))
 const SUFFIX = process.platform === 'win32' ? '.exe' : ''
 const isFirstBuild = !existsSync(join(WORKSPACE, `target/release/askee-runner${SUFFIX}`))
 const withRunner = !flags.has('--warden') || !isFirstBuild
-/** The runner is linked statically, because it starts in an empty root without libraries. */
-const STATIC = process.platform === 'linux' ? ['--', '-C', 'target-feature=+crt-static'] : []
+/** Static linking: on Linux the runner starts in an empty root, and Windows does not include vcruntime140.dll. */
+const STATIC = process.platform === 'darwin' ? [] : ['--', '-C', 'target-feature=+crt-static']
 
 /**
  * A warden-only build is unoptimized: a user is waiting for it, and the warden spends its time in the kernel anyway.

@@ -91,7 +91,7 @@ function apart(): Plugin {
       filter: { id: APART.map((name) => new RegExp(`^${name}$`)) },
       async handler(source, importer) {
         const resolved = await this.resolve(source, importer, { skipSelf: true })
-        return resolved === null ? null : { id: resolved.id, external: 'absolute' }
+        return resolved === null ? null : { id: pathToFileURL(resolved.id).href, external: true }
       },
     },
   }

@@ -6,13 +6,13 @@
  * - `--from DIRECTORY`: where the executables are. Default: the output of `node scripts/build-native.ts`.
  * - `--out DIRECTORY`: where to write the tarball. Default: dist/native.
  */
-import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
+import { npm } from './npm.ts'
 import { findIncompatibility } from './program-format.ts'
 
 const ROOT = fileURLToPath(new URL('../', import.meta.url))
@@ -64,14 +64,7 @@ function manifestOf(platform: string): { readonly version: string } {
 
 /** Runs `npm pack` and returns the tarball's file name. */
 function npmPack(out: string): string {
-  const args = ['pack', '--json', '--offline', '--ignore-scripts', '--pack-destination', out]
-  const isWindows = process.platform === 'win32'
-  const { status, stdout, stderr } = spawnSync('npm', args, {
-    cwd: stage,
-    encoding: 'utf8',
-    shell: isWindows,
-  })
-  if (status !== 0) fail(`npm pack: ${stderr}`)
+  const stdout = npm(stage, 'pack', '--json', '--offline', '--ignore-scripts', '--pack-destination', out)
   const packed: unknown = JSON.parse(stdout)
   // npm prints an array before version 12, and an object keyed by package name since.
   const [first] = Object.values(packed as Record<string, { readonly filename: string }>)

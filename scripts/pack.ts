@@ -3,10 +3,10 @@
  * dist. `ASKEE_RELEASE_ROOT` names the root of trust for updates (docs/operators/updates.md). Without it, `askee update` asks
  * for one.
  */
-import { spawnSync } from 'node:child_process'
 import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from './bundling.ts'
+import { npm } from './npm.ts'
 import { CHOSEN_BY_NPM, createShrinkwrap } from './third-party.ts'
 
 const { STAGE } = await import('./package.ts')
@@ -33,13 +33,7 @@ if (root !== undefined) cpSync(root, join(FOLDER, 'lib/apps/cli/release-root.jso
 for (const file of ['README.md', 'LICENSE-APACHE', 'LICENSE-MIT'])
   cpSync(join(ROOT, file), join(FOLDER, file))
 
-const { status, stdout } = spawnSync('npm', ['pack', FOLDER, '--silent', '--pack-destination', STAGE], {
-  encoding: 'utf8',
-  stdio: ['ignore', 'pipe', 'inherit'],
-  shell: process.platform === 'win32',
-})
-if (status !== 0) process.exit(1)
-const name = stdout.trim()
+const name = npm(ROOT, 'pack', FOLDER, '--silent', '--pack-destination', STAGE).trim()
 const [path = join(ROOT, 'dist', name)] = process.argv.slice(2)
 renameSync(join(STAGE, name), path)
 process.stdout.write(`${path}\n`)

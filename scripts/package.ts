@@ -4,7 +4,7 @@
  * built of native-sandbox, for this system.
  */
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, isAbsolute, join, relative } from 'node:path'
+import { dirname, isAbsolute, join, relative, sep } from 'node:path'
 import type { Plugin } from 'rolldown'
 import { bundled } from '../apps/cli/bin/bundle.js'
 import { APART, bundleWith, programPaths, ROOT } from './bundling.ts'
@@ -16,7 +16,7 @@ const OUT = join(STAGE, 'package/lib')
 const BESIDE = /new URL\(\s*(['"`])(.+?)\1,\s*import\.meta\.url,?\s*\)/g
 const IN_WORKSPACE = /^(?:apps|packages)\/[^/]+\/./
 /** Of what was compiled at its installation. */
-const NATIVE_SOURCES = /\/(?:deps|src|includes|obj\.target)$/
+const NATIVE_SOURCES = /[\\/](?:deps|src|includes|obj\.target)$/
 
 const assets = new Set(['apps/cli/bin'])
 rmSync(STAGE, { recursive: true, force: true })
@@ -45,11 +45,11 @@ function relocatable(): Plugin {
     name: 'relocatable',
     transform(code, id) {
       if (!isAbsolute(id) || !code.includes('import.meta.url')) return null
-      const path = relative(ROOT, id)
+      const path = inCheckout(id)
       // Some read their own version.
       for (const folder of packagesOf([id])) copy(`${relative(ROOT, folder)}/package.json`)
       const withAssets = code.replace(BESIDE, (whole, _quote, named: string) => {
-        const beside = relative(ROOT, join(dirname(id), named))
+        const beside = inCheckout(join(dirname(id), named))
         if (!IN_WORKSPACE.test(beside)) return whole
         // A worker: Node runs no TypeScript of installed packages.
         if (beside.endsWith('.ts')) {
@@ -63,6 +63,11 @@ function relocatable(): Plugin {
       return withAssets.replaceAll('import.meta.url', () => place)
     },
   }
+}
+
+/** A path relative to the checkout, with forward slashes on every system. */
+function inCheckout(path: string): string {
+  return relative(ROOT, path).replaceAll(sep, '/')
 }
 
 function copyDependency(folder: string): void {

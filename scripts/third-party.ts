@@ -2,9 +2,13 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 
-/** Versions of the platform-specific dependencies, which npm selects at install time: Node, the keychain and WebRTC. */
+/**
+ * Versions of the platform-specific dependencies, which npm selects at install time: Node, the keychain, WebRTC and
+ * system calls.
+ */
 export const CHOSEN_BY_NPM: Readonly<Record<string, string>> = {
   ...manifestOf('apps/cli').optionalDependencies,
+  ...manifestOf('packages/profile').optionalDependencies,
   ...manifestOf('node_modules/node-datachannel').optionalDependencies,
   '@napi-rs/keyring': manifestOf('packages/keys').dependencies?.['@napi-rs/keyring'] ?? '',
 }

@@ -32,7 +32,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     const env = { ...process.env, ASKEE_ELECTRON: electronForTests() }
     const made = execFileSync(
       process.execPath,
-      [join(ROOT, 'installers/linux/deb/pack.ts'), '--uncompressed'],
+      [join(ROOT, 'scripts/installer/main.ts'), 'linux', '--uncompressed'],
       {
         env,
         encoding: 'utf8',

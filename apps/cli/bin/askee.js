@@ -1,7 +1,8 @@
-#!/usr/bin/env -S ASKEE=1\_sh\c node
+#!/usr/bin/env -S `ASKEE=1\_sh\_-c\_'shift;exec${IFS}sh${IFS}"$@"'\_` node
 ':' /*
-# The first line has two readings. On Linux and macOS `env` runs sh, which execs the installed Node, so that one process
-# receives every signal. On Windows npm's shim skips the variable assignment and runs node, for which this is a comment.
+# On Linux and macOS the first line runs this file with sh, which execs the installed Node, so that one process receives
+# every signal. The quoted word has no spaces, because macOS splits the line at them. On Windows npm's shims take that word
+# for a variable assignment (Git Bash: for an empty command substitution) and run node, for which this is a comment.
 file=$(readlink -f "$0")
 folder=${file%/*}
 while [ -n "$folder" ]; do
@@ -18,7 +19,9 @@ const { npm_lifecycle_event: npm, ASKEE_ENDS_WITH_STARTER: older } = process.env
 if (npm !== undefined || older !== undefined) {
   const parent = process.ppid
   setInterval(() => {
-    if (process.ppid !== parent || !isRunning(parent)) process.kill(process.pid, 'SIGTERM')
+    if (process.ppid === parent && isRunning(parent)) return
+    // On Windows a signal kills the process without running its handlers.
+    if (process.platform !== 'win32' || !process.emit('SIGTERM')) process.kill(process.pid, 'SIGTERM')
   }, 1000).unref()
 }
 

@@ -3,14 +3,16 @@
 import { spawn } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
+import { nodePackage } from './node-package.js'
 
 /** @param {string[]} args the script and its arguments */
 export function runOnInstalledNode(args) {
   const env = { ...process.env, ASKEE_ENDS_WITH_STARTER: '1' }
   const child = spawn(installedNode(), args, { stdio: 'inherit', env })
-  // The terminal sends Ctrl-C to both processes, and a second SIGINT would kill the child.
+  // The terminal sends Ctrl-C to both processes, and a second SIGINT would kill the child. On Windows any signal would.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => {
+      if (process.platform === 'win32') return
       if (signal !== 'SIGINT' || !process.stdin.isTTY) child.kill(signal)
     })
   }
@@ -23,10 +25,9 @@ export function runOnInstalledNode(args) {
 
 /** The path of the Node executable in the optional dependency for this platform. */
 function installedNode() {
-  const [system, program] = process.platform === 'win32' ? ['win', 'node.exe'] : [process.platform, 'node']
-  const name = `node-${system}-${process.arch}`
+  const { name, program } = nodePackage(process.platform, process.arch)
   try {
-    return join(dirname(createRequire(import.meta.url).resolve(`${name}/package.json`)), 'bin', program)
+    return join(dirname(createRequire(import.meta.url).resolve(`${name}/package.json`)), program)
   } catch {
     process.stderr.write(
       `askee needs Node 24.15 or newer (this is ${process.version}), and the package ${name} is not installed\n`,

@@ -7,6 +7,7 @@ import { DEFAULT_INIT, startAgent } from '@askee/agent'
 import { createControlClient } from '@askee/client'
 import { systemClock } from '@askee/core'
 import { proposeRelease, proposeRoot, sign } from '@askee/updates/maintain'
+import { create } from 'tar'
 import { afterAll, describe, expect, it } from 'vitest'
 import { newKeys, publicKeys } from '../../../packages/updates/test/published.ts'
 import { canInstall, restartOutdatedAgent } from '../src/update/install.ts'
@@ -107,7 +108,7 @@ describe('askee update', () => {
     mkdirSync(join(home, 'package'))
     writeFileSync(join(home, 'package/package.json'), '{}')
     const file = join(home, 'empty.tgz')
-    spawnSync('tar', ['-czf', file, '-C', home, 'package'])
+    await create({ file, cwd: home, gzip: true }, ['package'])
     await expect(prepareNext(places, file, '1.2.3')).rejects.toMatchObject({ code: 'update/not-fetched' })
     expect(readdirSync(join(home, 'prefix'))).toEqual(['askee'])
   })
@@ -116,6 +117,11 @@ describe('askee update', () => {
     ['lib/node_modules/askee/lib/apps/cli', 'askee-1.2.3.tgz', `${SUDO}npm install -g FILE`],
     [
       'resources/askee/node_modules/askee/lib/apps/cli',
+      undefined,
+      'install the new app as you installed this one',
+    ],
+    [
+      'Askee.app/Contents/Resources/askee/node_modules/askee/lib/apps/cli',
       undefined,
       'install the new app as you installed this one',
     ],

@@ -1,5 +1,6 @@
-/** Bundles the app into `build/`: one script for Electron 9 and later, and the tray icons. Electron itself stays external. */
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+/** Bundles the app into `build/`: one script for Electron 9 and later, the launcher, and the tray icons. Electron itself stays external. */
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Plugin } from 'rolldown'
 import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
@@ -7,9 +8,33 @@ import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
 const root = fileURLToPath(new URL('../', import.meta.url))
 
 await makeWhenChanged(`${root}build`, async () => {
+  rmSync(`${root}build`, { recursive: true, force: true })
+  mkdirSync(`${root}build`)
+  cpSync(`${root}assets/pictures`, `${root}build/pictures`, { recursive: true })
+  const { version } = JSON.parse(readFileSync(`${root}package.json`, 'utf8'))
+  // Linux desktops match windows and notifications to the installed entry by `desktopName`.
+  const manifest = {
+    name: 'askee',
+    productName: 'Askee',
+    desktopName: 'askee-desktop.desktop',
+    version,
+    main: 'main.js',
+  }
+  writeFileSync(`${root}build/package.json`, `${JSON.stringify(manifest, null, 2)}\n`)
+  const sources = await Promise.all(['main', 'launcher'].map(bundle))
+  return [
+    ...sources.flat(),
+    `${root}package.json`,
+    ...allBelow(`${root}scripts`),
+    ...allBelow(`${root}assets/pictures`),
+  ]
+})
+
+/** Bundles `src/NAME.ts` into `build/NAME.js`, and returns the files that it read. */
+async function bundle(name: string): Promise<string[]> {
   const { rolldown } = await import('rolldown')
   const build = await rolldown({
-    input: `${root}src/main.ts`,
+    input: join(root, `src/${name}.ts`),
     platform: 'node',
     external: ['electron'],
     plugins: [forOldNode()],
@@ -19,17 +44,9 @@ await makeWhenChanged(`${root}build`, async () => {
   const { output } = await build.generate({ format: 'cjs', codeSplitting: false })
   const sources = await build.watchFiles
   await build.close()
-
-  rmSync(`${root}build`, { recursive: true, force: true })
-  mkdirSync(`${root}build`)
-  cpSync(`${root}assets/pictures`, `${root}build/pictures`, { recursive: true })
-  writeFileSync(`${root}build/main.js`, output[0].code)
-  writeFileSync(
-    `${root}build/package.json`,
-    `${JSON.stringify({ name: 'askee', productName: 'Askee', version: '0.1.0', main: 'main.js' }, null, 2)}\n`,
-  )
-  return [...sources, ...allBelow(`${root}scripts`), ...allBelow(`${root}assets/pictures`)]
-})
+  writeFileSync(`${root}build/${name}.js`, output[0].code)
+  return sources
+}
 
 /** Shims the modules that Node 12 lacks, and strips the `node:` prefix, which it does not support. */
 function forOldNode(): Plugin {
@@ -40,12 +57,12 @@ function forOldNode(): Plugin {
     'node:stream/promises': 'stream-promises.ts',
     'node:timers/promises': 'timers-promises.ts',
   }
+  const shims = join(root, 'scripts/old-node')
   return {
     name: 'for old Node',
     resolveId(source, importer) {
       const file = replaced[source]
-      if (file !== undefined && !importer?.startsWith(`${root}scripts/old-node/`))
-        return `${root}scripts/old-node/${file}`
+      if (file !== undefined && !importer?.startsWith(shims)) return join(shims, file)
       return source.startsWith('node:') ? { id: source.slice('node:'.length), external: true } : null
     },
   }

@@ -1,13 +1,55 @@
-import { existsSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join, resolve } from 'node:path'
+import { errorText } from '@askee/core'
+import { cache } from '../../cli/bin/bundle.js'
 
-const FILE = process.platform === 'win32' ? 'electron.exe' : 'electron'
+/** An operating system and CPU, named as by Node. */
+export interface Target {
+  readonly platform: string
+  readonly arch: string
+}
 
-/** Finds Electron in the folder that `ASKEE_ELECTRON` names, or on the PATH. */
-export function findElectron(): string | undefined {
-  const folders = [process.env.ASKEE_ELECTRON ?? '', ...(process.env.PATH ?? '').split(delimiter)]
-  return folders
-    .filter((folder) => folder !== '')
-    .map((folder) => join(folder, FILE))
-    .find((file) => existsSync(file))
+/** An unpacked Electron. */
+export interface ElectronBuild {
+  readonly folder: string
+  readonly program: string
+}
+
+const PROGRAMS: Readonly<Record<string, string>> = {
+  win32: 'electron.exe',
+  darwin: 'Electron.app/Contents/MacOS/Electron',
+}
+
+/**
+ * Returns the Electron in the folder that `ASKEE_ELECTRON` names, or else the pinned version, which is downloaded once. Prints
+ * the reason and returns undefined if the download fails.
+ * @throws Error if the named folder has no Electron for the target
+ */
+export async function getElectron({ platform, arch }: Target): Promise<ElectronBuild | undefined> {
+  const require = createRequire(import.meta.url)
+  const { version } = require('electron/package.json')
+  const named = process.env.ASKEE_ELECTRON || undefined
+  const folder = resolve(named ?? join(cache, `electron-${version}-${platform}-${arch}`))
+  const program = join(folder, PROGRAMS[platform] ?? 'electron')
+  if (existsSync(program)) return { folder, program }
+  if (named !== undefined) throw new Error(`ASKEE_ELECTRON is ${named}, but ${program} does not exist`)
+  const draft = `${folder}.${process.pid}`
+  try {
+    process.stderr.write(`downloading Electron ${version}\n`)
+    const { downloadArtifact } = await import('@electron/get')
+    const checksums = require('electron/checksums.json')
+    const zip = await downloadArtifact({ version, artifactName: 'electron', platform, arch, checksums })
+    const { extract } = await import('@electron-internal/extract-zip')
+    mkdirSync(draft, { recursive: true })
+    await extract(zip, { dir: draft })
+    renameSync(draft, folder)
+    return { folder, program }
+  } catch (error) {
+    rmSync(draft, { recursive: true, force: true })
+    process.stderr.write(
+      `Electron could not be downloaded (${errorText(error)}). ASKEE_ELECTRON can name a folder with it, and ELECTRON_MIRROR another server.\n`,
+    )
+    return undefined
+  }
 }

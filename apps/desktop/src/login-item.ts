@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import type { App } from './electron.ts'
+import type { App } from 'electron'
 
 /** The opt-in setting that starts this app at login. */
 export interface LoginItem {
@@ -9,12 +9,17 @@ export interface LoginItem {
   set(isWanted: boolean): void
 }
 
+/** The option that starts the app without its window. */
+export const HIDDEN = '--hidden'
+
 /** @param command the command line that starts this app */
-export function loginItem(app: App, command: readonly string[]): LoginItem {
-  if (process.platform !== 'linux') {
+export function loginItem(app: App, command: readonly string[], platform = process.platform): LoginItem {
+  if (platform !== 'linux') {
+    // Windows finds the entry by its arguments. macOS ignores them, and reports `wasOpenedAtLogin` instead.
+    const args = [HIDDEN]
     return {
-      isSet: () => app.getLoginItemSettings().openAtLogin,
-      set: (isWanted) => app.setLoginItemSettings({ openAtLogin: isWanted }),
+      isSet: () => app.getLoginItemSettings({ args }).openAtLogin,
+      set: (isWanted) => app.setLoginItemSettings({ openAtLogin: isWanted, args }),
     }
   }
   const folder = join(process.env.XDG_CONFIG_HOME || join(homedir(), '.config'), 'autostart')
@@ -28,18 +33,9 @@ export function loginItem(app: App, command: readonly string[]): LoginItem {
       }
       mkdirSync(folder, { recursive: true })
       // Start hidden: the window opens only when the user asks for it.
-      writeFileSync(file, desktopEntry([...command, '--hidden']))
+      writeFileSync(file, desktopEntry([...command, HIDDEN]))
     },
   }
-}
-
-/**
- * A stable path that starts this app. An AppImage runs from a temporary mount, so its own file is used instead, unless `APPIMAGE` was
- * merely inherited from another program.
- * @param path the running executable
- */
-export function programOf(path: string, { APPIMAGE, APPDIR }: Readonly<NodeJS.ProcessEnv>): string {
-  return APPIMAGE && APPDIR && path.startsWith(`${APPDIR}/`) ? APPIMAGE : path
 }
 
 /** Desktop Entry Specification, "The Exec key": arguments in quotes, with four characters escaped. */

@@ -1,12 +1,14 @@
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { errorText } from '@askee/core'
+import type { MenuItemConstructorOptions } from 'electron'
 import { monitorAgent } from './agent/monitor.ts'
 import type { AgentProgram } from './agent/process.ts'
 import type { AgentStatus } from './agent/status.ts'
 import { findLinkArgument, isLink } from './deep-link.ts'
-import type { Electron, MenuItem, Tray } from './electron.ts'
-import { loginItem } from './login-item.ts'
+import type { Electron } from './electron.ts'
+import { APP_ID } from './identity.ts'
+import { HIDDEN, loginItem } from './login-item.ts'
 import { type TrayAction, type TrayItem, trayModel } from './tray/model.ts'
 import { describeStatus } from './tray/sentence.ts'
 import { loadMessages } from './tray/words.ts'
@@ -14,6 +16,8 @@ import { agentWindow, PARTITION } from './window.ts'
 
 /** Duration of "run anyway". It must match the menu's label. */
 const ANYWAY_MS = 30 * 60_000
+/** The option that ends a running app, which the Windows installer uses. The agent keeps running. */
+const QUIT = '--quit'
 
 export interface ShellInit {
   readonly program: AgentProgram
@@ -30,17 +34,19 @@ export interface ShellInit {
 /** Runs the app: the tray icon, its menu and the window. A second instance passes its link to the first. */
 export async function runShell(electron: Electron, init: ShellInit): Promise<void> {
   const { app, Tray, Menu, Notification, nativeImage } = electron
-  if (!app.requestSingleInstanceLock()) {
+  if (!app.requestSingleInstanceLock() || init.args.includes(QUIT)) {
     app.quit()
     return
   }
+  // Windows shows notifications only for an id that a shortcut in the Start menu has.
+  if (process.platform === 'win32') app.setAppUserModelId(APP_ID)
   const client = createControlClient(init.socket)
   // The agent starts more slowly than Electron, so start both in parallel.
   const agent = monitorAgent(client, init.program)
   const window = agentWindow(electron, client, () => words)
   let link = findLinkArgument(init.args)
   /** Whether to show the window once the agent is ready, as after a manual start or a link. */
-  let shouldShow = link !== null || !init.args.includes('--hidden')
+  let shouldShow = link !== null || !init.args.includes(HIDDEN)
 
   const show = (): void => {
     const screen = link === null ? 'now' : `join/${encodeURIComponent(link)}`
@@ -60,11 +66,15 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
     event.preventDefault()
     if (isLink(url)) openApp(url)
   })
-  app.on('second-instance', (_event, argv) => openApp(findLinkArgument(argv)))
+  app.on('second-instance', (_event, argv) => {
+    if (argv.includes(QUIT)) void perform({ type: 'quit' })
+    else if (!argv.includes(HIDDEN)) openApp(findLinkArgument(argv))
+  })
   app.on('activate', () => openApp(null))
   // The icon stays when the window is closed.
   app.on('window-all-closed', () => undefined)
   await app.whenReady()
+  if (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin) shouldShow = link !== null
   const [file = '', ...first] = init.self
   // On Linux the package's desktop entry registers the scheme, and this call would block on shell scripts.
   if (process.platform !== 'linux') app.setAsDefaultProtocolClient('askee', file, first)
@@ -82,7 +92,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
     image.setTemplateImage(true)
     return image
   }
-  const icon: Tray = new Tray(picture('stopped'))
+  const icon = new Tray(picture('stopped'))
   icon.on('click', () => openApp(null))
   let drawn = ''
   const draw = (status: AgentStatus): void => {
@@ -150,7 +160,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   }
 }
 
-function menuItem(item: TrayItem, perform: (act: TrayAction) => unknown): MenuItem {
+function menuItem(item: TrayItem, perform: (act: TrayAction) => unknown): MenuItemConstructorOptions {
   if (item.type === 'line') return { type: 'separator' }
   // Electron treats a single & as a mnemonic marker.
   const label = item.label.replace(/&/g, '&&')

@@ -1,7 +1,8 @@
 import type { ControlClient } from '@askee/client'
 import type { Sentence, Words } from '@askee/dashboard/words'
+import type { BrowserWindow as Window } from 'electron'
 import { editMenu } from './edit-menu.ts'
-import type { Electron, Window } from './electron.ts'
+import type { Electron } from './electron.ts'
 import { noticePage } from './notice-page.ts'
 import { mayNavigate, mayUse } from './window-policy.ts'
 
@@ -70,17 +71,20 @@ export function agentWindow(
   }
 }
 
-/** Load errors that only mean that the page navigated elsewhere or was replaced. */
-const IGNORED_LOAD_ERRORS: readonly unknown[] = ['ERR_FAILED', 'ERR_ABORTED']
+/** Load errors, by name and by number, that only mean that the page navigated elsewhere or was replaced. */
+const IGNORED_LOAD_ERRORS: readonly unknown[] = ['ERR_FAILED', -2, 'ERR_ABORTED', -3]
+/** Electron 9, which the tests use, has unsafe defaults for these options. Current versions have removed them. */
+const OLD_PREFERENCES: object = { enableRemoteModule: false, worldSafeExecuteJavaScript: true }
 
 /** @throws Error without the URL, which contains a login code */
 async function load(window: Window, url: string): Promise<void> {
   try {
     await window.loadURL(url)
   } catch (error) {
-    const { code } = error as { code?: unknown }
-    if (IGNORED_LOAD_ERRORS.includes(code)) return
-    throw new Error(`The window cannot open the page of the agent: ${code}`)
+    // The code can be empty.
+    const { code, errno } = error as { code?: string; errno?: number }
+    if (IGNORED_LOAD_ERRORS.includes(code || errno)) return
+    throw new Error(`The window cannot open the page of the agent: ${code || errno}`)
   }
 }
 
@@ -97,22 +101,24 @@ function guarded(BrowserWindow: Electron['BrowserWindow'], page: () => string): 
       contextIsolation: true,
       nodeIntegration: false,
       webSecurity: true,
-      enableRemoteModule: false,
-      worldSafeExecuteJavaScript: true,
+      ...OLD_PREFERENCES,
       partition: PARTITION,
     },
   })
   const { webContents } = window
-  webContents.session.setPermissionRequestHandler((contents, permission, answer, { mediaTypes }) =>
-    answer(mayUse(mediaTypes?.includes('audio') ? 'audio' : permission, contents.getURL(), page())),
-  )
+  webContents.session.setPermissionRequestHandler((contents, permission, answer, details) => {
+    const wantsAudio = 'mediaTypes' in details && details.mediaTypes?.includes('audio')
+    answer(mayUse(wantsAudio ? 'audio' : permission, contents.getURL(), page()))
+  })
   const stay = (event: { preventDefault(): void }, url: string): void => {
     if (!mayNavigate(url, page())) event.preventDefault()
   }
   webContents.on('will-navigate', stay)
   webContents.on('will-redirect', stay)
-  webContents.on('new-window', (event) => event.preventDefault())
   webContents.on('will-attach-webview', (event) => event.preventDefault())
+  // Electron 9 has the event instead of the handler.
+  const emitter: NodeJS.EventEmitter = webContents
+  emitter.on('new-window', (event) => event.preventDefault())
   webContents.setWindowOpenHandler?.(() => ({ action: 'deny' }))
   return window
 }

@@ -1,11 +1,11 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { App } from 'electron'
 import { describe, expect, it, vi } from 'vitest'
 import { askeeCommand } from '../src/agent/command.ts'
 import { findLinkArgument } from '../src/deep-link.ts'
-import type { App } from '../src/electron.ts'
-import { desktopEntry, loginItem, programOf } from '../src/login-item.ts'
+import { desktopEntry, loginItem } from '../src/login-item.ts'
 import { mayNavigate, mayUse } from '../src/window-policy.ts'
 
 const PAGE = 'http://127.0.0.1:4711/#login=x'
@@ -51,13 +51,13 @@ describe('links, permissions and startup', () => {
     )
   })
 
-  it('DSK-1 restarts an AppImage through its own file, and ignores an inherited APPIMAGE', () => {
-    const env = { APPIMAGE: '/home/ada/Askee.AppImage', APPDIR: '/tmp/.mount_Askee1' }
-    expect(programOf('/tmp/.mount_Askee1/askee', env)).toBe('/home/ada/Askee.AppImage')
-    expect(programOf('/usr/lib/askee-desktop/askee-desktop', env)).toBe(
-      '/usr/lib/askee-desktop/askee-desktop',
-    )
-    expect(programOf('/usr/bin/askee-desktop', {})).toBe('/usr/bin/askee-desktop')
+  it('DSK-1 starts at login without a window on Windows', () => {
+    const app = { setLoginItemSettings: vi.fn(), getLoginItemSettings: vi.fn(() => ({ openAtLogin: true })) }
+    const item = loginItem(app as unknown as App, ['Askee.exe'], 'win32')
+    item.set(true)
+    expect(app.setLoginItemSettings).toHaveBeenCalledWith({ openAtLogin: true, args: ['--hidden'] })
+    expect(item.isSet()).toBe(true)
+    expect(app.getLoginItemSettings).toHaveBeenCalledWith({ args: ['--hidden'] })
   })
 
   it.runIf(process.platform === 'linux')('DSK-1 starts at login without a window', () => {
@@ -84,7 +84,10 @@ describe('links, permissions and startup', () => {
       const bin = join(resources, 'askee/node_modules/askee/lib/apps/cli/bin')
       mkdirSync(bin, { recursive: true })
       writeFileSync(join(bin, 'askee.js'), '')
-      expect(askeeCommand(resources, undefined)).toEqual(['node', join(bin, 'askee.js')])
+      expect(askeeCommand(resources, undefined)).toEqual([
+        expect.stringContaining(resources),
+        join(bin, 'askee.js'),
+      ])
     } finally {
       rmSync(resources, { recursive: true })
     }

@@ -44,9 +44,9 @@ function labels(items: readonly TrayItem[]): string[] {
 describe('the tray', () => {
   it("DSK-1 uses the language chosen in the window, or else the system's", async () => {
     const speaks = async (value: string | undefined, locale: string): Promise<string> => {
-      const get = async ({ name }: { name: string }) =>
-        value !== undefined && name === 'askee.language' ? [{ value }] : []
-      return (await loadMessages({ get, on: () => undefined }, locale)).now.open
+      const get = async ({ name }: { name?: string }) =>
+        value !== undefined && name === 'askee.language' ? [{ name, value, sameSite: 'strict' as const }] : []
+      return (await loadMessages({ get }, locale)).now.open
     }
     expect(await speaks('de', 'en-GB')).toBe(wordsIn('de').now.open)
     expect(await speaks('en', 'de-AT')).toBe(wordsIn('en').now.open)

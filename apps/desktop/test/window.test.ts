@@ -1,8 +1,9 @@
 import type { ControlClient } from '@askee/client'
 import { wordsIn } from '@askee/dashboard/words'
+import type { BrowserWindowConstructorOptions } from 'electron'
 import { expect, it, vi } from 'vitest'
 import { editMenu } from '../src/edit-menu.ts'
-import type { Electron, WindowOptions } from '../src/electron.ts'
+import type { Electron } from '../src/electron.ts'
 import { agentWindow } from '../src/window.ts'
 
 const failure = (code: string, url: string) => Object.assign(new Error(`${code} loading '${url}'`), { code })
@@ -11,9 +12,9 @@ it('DSK-1 focuses an open window for a link, and keeps the login code out of err
   let shown = ''
   const focus = vi.fn()
   class BrowserWindow {
-    constructor({ webPreferences }: WindowOptions) {
+    constructor({ webPreferences }: BrowserWindowConstructorOptions) {
       // Other partitions live in memory, and would lose the language and theme at each start.
-      expect(webPreferences.partition).toMatch(/^persist:/)
+      expect(webPreferences?.partition).toMatch(/^persist:/)
     }
     readonly webContents = {
       on: vi.fn(),
@@ -28,6 +29,7 @@ it('DSK-1 focuses an open window for a link, and keeps the login code out of err
     async loadURL(url: string) {
       const wasThere = shown !== ''
       if (url.includes('broken')) throw failure('ERR_CONNECTION_REFUSED', url)
+      if (url.includes('replaced')) throw Object.assign(failure('', url), { errno: -3 })
       shown = url
       if (wasThere) throw failure('ERR_FAILED', url)
     }
@@ -41,6 +43,7 @@ it('DSK-1 focuses an open window for a link, and keeps the login code out of err
   await window.open('now')
   await window.open('join/askee')
   expect([shown, focus.mock.calls.length]).toEqual(['http://127.0.0.1:4711/#login=secret&to=join/askee', 2])
+  await expect(window.open('replaced')).resolves.toBeUndefined()
   shown = ''
   const refused = await make().open('broken').catch(String)
   expect(refused).toMatch(/cannot open the page.*ERR_CONNECTION_REFUSED/)

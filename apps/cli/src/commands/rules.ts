@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises'
+import { buffer } from 'node:stream/consumers'
 import type { RulesView } from '@askee/client'
 import { Command } from 'commander'
 import { asTyped } from '../terminal/hints.ts'
@@ -46,7 +47,7 @@ export function rulesCommand(): Command {
 export async function textIn(file: string): Promise<string> {
   const { decodeRulesFile } = await import('@askee/governor/rules')
   try {
-    return decodeRulesFile(new Uint8Array(await readFile(file === '-' ? '/dev/stdin' : file)))
+    return decodeRulesFile(new Uint8Array(await (file === '-' ? buffer(process.stdin) : readFile(file))))
   } catch (error) {
     throw cannotRead(file, error)
   }

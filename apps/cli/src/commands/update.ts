@@ -74,7 +74,7 @@ async function update(options: UpdateOptions): Promise<void> {
     throw new AskeeError('update/no-file', `Version ${version} has no ${wanted}. Ask its maintainers for it.`)
   }
   if (options.json !== true) printData(newVersion(found))
-  // Absolute: apt and npm read a relative path as a package name, and tar reads one with a colon as a host.
+  // Absolute: apt and npm read a relative path as a package name.
   const path = resolve(updates, file?.name ?? '')
   if (file !== undefined) writeDurably(path, await releases.read(file))
   if (canInstall(installation, options.data)) {

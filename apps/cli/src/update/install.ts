@@ -1,5 +1,4 @@
-import { accessSync, constants, existsSync, rmSync, statSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { existsSync, mkdtempSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import type { ControlClient } from '@askee/client'
 import { AskeeError, errorCode, systemClock, systemTimers } from '@askee/core'
 import { count } from '../terminal/count.ts'
@@ -18,9 +17,10 @@ export function isRootForOtherUser(data: string): boolean {
 
 /** Whether this user can install without npm and without being root. */
 export function canInstall({ kind, command }: Installation, data: string): boolean {
-  if (kind !== 'npm' || process.execve === undefined || isRootForOtherUser(data)) return false
+  if (kind !== 'npm' || isRootForOtherUser(data)) return false
   try {
-    accessSync(dirname(versionFoldersOf(command).installed), constants.W_OK)
+    // On Windows `access` ignores permissions, so try to write.
+    rmdirSync(mkdtempSync(`${versionFoldersOf(command).next}-probe-`))
     return true
   } catch {
     return false
@@ -77,7 +77,7 @@ export async function restartOutdatedAgent(
     const status = await agent.client.status()
     if (compareVersions(status.version, version) >= 0) return false
     // The agent may belong to another installation, such as the desktop app, so ask which version it would restart in.
-    if (status.upgradedTo !== version || process.execve === undefined) throw olderAgent()
+    if (status.upgradedTo !== version) throw olderAgent()
     // A version staged by an interrupted update is older than the one that npm has installed since.
     rmSync(versionFoldersOf(command).next, { recursive: true, force: true })
     updateFailure.forget(agent.data)

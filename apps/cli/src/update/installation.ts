@@ -21,7 +21,8 @@ export function installationOf(program: string): Installation {
   const path = command.split(sep).join('/')
   if (!path.endsWith('/node_modules/askee/lib/apps/cli')) return { kind: 'checkout', command }
   if (path.startsWith('/usr/lib/askee/')) return { kind: 'debian', command }
-  return { kind: path.includes('/resources/askee/') ? 'app' : 'npm', command }
+  // The folder is `Resources` in a macOS bundle.
+  return { kind: /\/[Rr]esources\/askee\//.test(path) ? 'app' : 'npm', command }
 }
 
 /** The name of the release file for this kind of installation; undefined if none is published. */
@@ -33,7 +34,7 @@ export function releaseFileFor({ kind }: Installation, version: string): string 
 
 /** The command that installs a release manually. @param file the verified download, if {@link releaseFileFor} names one */
 export function installCommand({ kind }: Installation, file = ''): string {
-  // Except on Windows, a manual installation is needed only if the folder belongs to another user.
+  // A manual installation is needed only if the folder belongs to another user.
   if (kind === 'npm')
     return `${process.platform === 'win32' ? '' : 'sudo '}npm install -g ${shellQuote(file)}`
   if (kind === 'debian') return `sudo apt install ${shellQuote(file)}`

@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process'
+import { exec, execFile } from 'node:child_process'
 import {
   constants,
   cpSync,
@@ -11,10 +11,12 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 import { promisify } from 'node:util'
 import { AskeeError, parse } from '@askee/core'
 import { z } from 'zod'
+import { nodePackage } from '../../bin/node-package.js'
+import { replaceFolder } from './replace-folder.ts'
 
 const run = promisify(execFile)
 
@@ -63,7 +65,8 @@ export async function prepareNext(
   for (const old of [draft, next]) rmSync(old, { recursive: true, force: true })
   mkdirSync(draft)
   try {
-    await run('tar', ['-xzf', file, '-C', draft, '--strip-components=1'])
+    const { extract } = await import('tar')
+    await extract({ file, cwd: draft, strip: 1, strict: true, preserveOwner: false })
     // The dependencies (Node, keychain, WebRTC) are copied if unchanged, and otherwise fetched by their digests.
     const dependencies = join(installed, 'node_modules')
     if (pins(draft) === pins(installed) && existsSync(dependencies))
@@ -79,9 +82,11 @@ export async function prepareNext(
 }
 
 async function fetchDependencies(draft: string, version: string): Promise<void> {
-  const quiet = ['--no-audit', '--no-fund', '--no-update-notifier']
+  const command =
+    'npm ci --omit=dev --ignore-scripts --prefer-offline --no-audit --no-fund --no-update-notifier'
   try {
-    await run('npm', ['ci', '--omit=dev', '--ignore-scripts', '--prefer-offline', ...quiet], { cwd: draft })
+    // Through a shell, because on Windows npm is a batch file.
+    await promisify(exec)(command, { cwd: draft, windowsHide: true })
   } catch (cause) {
     const { stderr = '', message } = cause as { stderr?: string; message: string }
     const why = /^npm error (?!code|errno|syscall)(.+)/m.exec(stderr)?.[1] ?? message
@@ -113,7 +118,11 @@ export async function activateNext(
       // Entry by entry, because Node refuses to copy a folder into itself.
       for (const name of readdirSync(data).filter((entry) => existsSync(join(data, entry)))) {
         // Through a copied symbolic link, the trial would upgrade the real data.
-        copy(realpathSync(join(data, name)), join(trial, name), (path) => !NOT_COPIED.test(join(name, path)))
+        copy(
+          realpathSync(join(data, name)),
+          join(trial, name),
+          (path) => !NOT_COPIED.test(join(name, path).replaceAll(sep, '/')),
+        )
       }
       await runNext(next, ['agent', ...args, '--try', trial])
     } catch (error) {
@@ -123,15 +132,7 @@ export async function activateNext(
       rmSync(trial, { recursive: true, force: true })
     }
   }
-  rmSync(before, { recursive: true, force: true })
-  renameSync(installed, before)
-  try {
-    renameSync(next, installed)
-  } catch (error) {
-    renameSync(before, installed)
-    throw error
-  }
-  rmSync(before, { recursive: true, force: true })
+  replaceFolder(installed, next, before)
 }
 
 function copy(from: string, to: string, isWanted: (path: string) => boolean = () => true): void {
@@ -145,13 +146,23 @@ function copy(from: string, to: string, isWanted: (path: string) => boolean = ()
 
 async function runNext(next: string, args: readonly string[]): Promise<string> {
   try {
-    const { stdout } = await run(join(next, 'lib/apps/cli/bin/askee.js'), args, { timeout: TRIAL_MS })
+    const [file = '', ...first] = commandOf(next)
+    const { stdout } = await run(file, [...first, ...args], { timeout: TRIAL_MS, windowsHide: true })
     return stdout
   } catch (error) {
     const { stderr = '', message } = error as { stderr?: string; message: string }
     const lines = stderr.split('\n')
     throw doesNotRun(lines.find((line) => /^askee: |Error: /.test(line)) ?? message)
   }
+}
+
+/** The command line that starts the package in `folder` on its own Node. */
+function commandOf(folder: string): readonly string[] {
+  const script = join(folder, 'lib/apps/cli/bin/askee.js')
+  if (process.platform !== 'win32') return [script]
+  const { name, program } = nodePackage(process.platform, process.arch)
+  const node = join(folder, 'node_modules', name, program)
+  return [existsSync(node) ? node : process.execPath, script]
 }
 
 function doesNotRun(why: string): AskeeError {

@@ -3,6 +3,7 @@ import { errorText } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 import { installationOf } from './installation.ts'
 import { activateNext, updateFailure, versionFoldersOf } from './next.ts'
+import { supervise } from './supervise.ts'
 
 /**
  * Restarts the agent in this process, keeping its pid. A staged new version is activated first if it passes the trial run.
@@ -27,9 +28,8 @@ export async function restartAgent(data: string): Promise<void> {
 /** Replaces this process with another `askee` command. */
 export function becomeCommand(args: readonly string[]): never {
   const program = process.argv[1] ?? ''
+  if (process.platform === 'win32' || process.execve === undefined) return supervise([program, ...args])
   // Run the script instead of this Node executable, because the new version may include another Node.
-  if (process.execve === undefined)
-    throw new Error('this system cannot start the agent again: start it by hand')
   return process.execve(program, [program, ...args], process.env)
 }
 

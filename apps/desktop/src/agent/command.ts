@@ -1,16 +1,23 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { nodePackage } from '../../../cli/bin/node-package.js'
 
 /**
- * Locates the `askee` command: `ASKEE_COMMAND` (as JSON), the bundled one (AppImage, NSIS, dmg), or the installed one (Debian).
+ * The agent that the installers for Windows and macOS put into the app, with its own Node: an app does not have the shell's PATH.
  * @param resources the app's resources folder
  */
+export function bundledCommand(
+  resources: string,
+  { platform, arch }: { readonly platform: string; readonly arch: string } = process,
+): readonly [node: string, script: string] {
+  const askee = join(resources, 'askee/node_modules/askee')
+  const { name, program } = nodePackage(platform, arch)
+  return [join(askee, 'node_modules', name, program), join(askee, 'lib/apps/cli/bin/askee.js')]
+}
+
+/** Locates the `askee` command: `ASKEE_COMMAND` (as JSON), the bundled one, or the installed one (Debian). */
 export function askeeCommand(resources: string, named = process.env.ASKEE_COMMAND): readonly string[] {
   if (named !== undefined) return JSON.parse(named)
-  const modules = join(resources, 'askee/node_modules')
-  const program = join(modules, 'askee/lib/apps/cli/bin/askee.js')
-  if (!existsSync(program)) return ['askee']
-  const system = process.platform === 'win32' ? 'win' : process.platform
-  const node = join(modules, `node-${system}-${process.arch}/bin/node${system === 'win' ? '.exe' : ''}`)
-  return [existsSync(node) ? node : 'node', program]
+  const bundled = bundledCommand(resources)
+  return existsSync(bundled[1]) ? bundled : ['askee']
 }

@@ -39,7 +39,10 @@ export function simulationHandlers({
       current = run
       raw.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
       raw.flushHeaders()
-      const child = spawn(program, [...first, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
+      const child = spawn(program, [...first, ...args], {
+        stdio: ['ignore', 'pipe', 'pipe'],
+        windowsHide: true,
+      })
       let stderr = ''
       child.stderr.setEncoding('utf8').on('data', (text: string) => {
         stderr = `${stderr}${text}`.slice(-MAX_STDERR_LENGTH)

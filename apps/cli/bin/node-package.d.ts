@@ -1,0 +1,1 @@
+export declare function nodePackage(platform: string, arch: string): { name: string; program: string }

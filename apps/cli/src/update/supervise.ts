@@ -1,0 +1,22 @@
+import { spawnSync } from 'node:child_process'
+
+/** Environment variable with the pid of the process that restarts this one. */
+const SUPERVISOR = 'ASKEE_SUPERVISOR'
+/** The exit code that asks the supervisor for a restart. Users never see it. */
+const RESTART_EXIT_CODE = 75
+
+/**
+ * Emulates `execve`, which Windows lacks. This process blocks until the command ends and exits with its code, so a terminal
+ * or service manager sees one continuous program. A supervised command restarts by exiting, so processes do not accumulate.
+ */
+export function supervise(args: readonly string[]): never {
+  if (process.env[SUPERVISOR] === String(process.ppid)) process.exit(RESTART_EXIT_CODE)
+  // The console sends Ctrl-C to both processes, and only the command should handle it.
+  process.on('SIGINT', () => undefined)
+  const env = { ...process.env, [SUPERVISOR]: String(process.pid) }
+  for (;;) {
+    const { status, error } = spawnSync(process.execPath, args, { stdio: 'inherit', env, windowsHide: true })
+    if (error !== undefined) throw error
+    if (status !== RESTART_EXIT_CODE) process.exit(status ?? 1)
+  }
+}

@@ -1,0 +1,37 @@
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { replaceFolder } from '../src/update/replace-folder.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'askee-restart-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+it('UPD-1 restarts without execve under one supervisor, which returns the last exit code', () => {
+  const script = join(folder, 'restarts.mjs')
+  const log = JSON.stringify(join(folder, 'parents'))
+  writeFileSync(
+    script,
+    `import { appendFileSync, readFileSync } from 'node:fs'
+    import { supervise } from ${JSON.stringify(new URL('../src/update/supervise.ts', import.meta.url))}
+    appendFileSync(${log}, process.ppid + ' ')
+    const parents = readFileSync(${log}, 'utf8').trim().split(' ')
+    if (parents.length < 4) supervise([process.argv[1]])
+    console.log(parents.join(' '))
+    process.exit(7)`,
+  )
+  const { pid, status, stdout } = spawnSync(process.execPath, [script], { encoding: 'utf8' })
+  expect([status, stdout.trim()]).toEqual([7, `${process.pid} ${pid} ${pid} ${pid}`])
+})
+
+it('UPD-1 keeps the installed version if the next one cannot be moved, and removes old versions later', () => {
+  const modules = join(folder, 'modules')
+  const replace = () => replaceFolder(join(modules, 'askee'), join(modules, 'next'), join(modules, '.before'))
+  mkdirSync(join(modules, 'askee/old'), { recursive: true })
+  expect(replace).toThrow(/ENOENT/)
+  expect(readdirSync(join(modules, 'askee'))).toEqual(['old'])
+  mkdirSync(join(modules, 'next/new'), { recursive: true })
+  replace()
+  expect(readdirSync(modules, { recursive: true })).toEqual(['askee', join('askee', 'new')])
+})

@@ -1,0 +1,54 @@
+/**
+ * The app without Electron, run by Node: starts the agent if necessary and opens its window in the browser, at an invitation
+ * link if one is among the arguments. With `--stop-agent` it only stops the agent, which the Windows installer needs.
+ */
+import { spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import { createControlClient } from '@askee/client'
+import { errorText, systemTimers } from '@askee/core'
+import { startAgentProcess } from './agent/process.ts'
+import { agentProgram } from './agent/program.ts'
+import { findLinkArgument } from './deep-link.ts'
+
+const POLL_INTERVAL_MS = 200
+const [, script = '', ...args] = process.argv
+const program = agentProgram(join(script, '../..'), args)
+const client = createControlClient(join(program.dataDirectory, 'control.sock'))
+
+void (args.includes('--stop-agent') ? stopAgent() : openInBrowser()).catch((error: unknown) => {
+  process.stderr.write(`${errorText(error)}\n`)
+  process.exitCode = 1
+})
+
+async function openInBrowser(): Promise<void> {
+  if (!(await isRunning())) await startAgent()
+  const link = findLinkArgument(args)
+  const [file = '', ...first] = program.command
+  const ui = [...first, 'ui', ...(link === null ? [] : [link]), '--data', program.dataDirectory]
+  process.exitCode = spawnSync(file, ui, { stdio: 'inherit', windowsHide: true }).status ?? 1
+}
+
+async function startAgent(): Promise<void> {
+  let end: string | null | undefined
+  startAgentProcess(program, (why) => {
+    end = why
+  })
+  while (!(await isRunning())) {
+    if (end !== undefined) throw new Error(`Askee did not start: ${end ?? 'it ended at once'}`)
+    await systemTimers.sleep(POLL_INTERVAL_MS)
+  }
+  process.stderr.write(
+    'Askee is running, and keeps running when this window is closed. To stop it: Settings, Stop the agent.\n',
+  )
+}
+
+async function stopAgent(): Promise<void> {
+  if (await isRunning()) await client.stop()
+}
+
+function isRunning(): Promise<boolean> {
+  return client.state().then(
+    () => true,
+    () => false,
+  )
+}

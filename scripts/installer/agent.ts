@@ -1,0 +1,72 @@
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { extractSync } from 'tar'
+import { nodePackage } from '../../apps/cli/bin/node-package.js'
+import type { Target } from '../../apps/desktop/scripts/electron.ts'
+import { npm } from '../npm.ts'
+import { findIncompatibility } from '../program-format.ts'
+import { ROOT } from './build.ts'
+import { nativePrograms } from './native.ts'
+
+/**
+ * Installs the package `askee` for the target in `folder/node_modules/askee`, with its Node, native libraries and warden. npm
+ * verifies every download against the digests of the lock file.
+ */
+export function stageAgent(folder: string, target: Target): void {
+  const { platform, arch } = target
+  const system = `${platform}-${arch}`
+  const programs = nativePrograms(target)
+  const askee = join(folder, 'node_modules/askee')
+  const tarball = join(folder, 'askee.tgz')
+  mkdirSync(askee, { recursive: true })
+  npm(ROOT, 'run', '--silent', 'pack', '--', tarball)
+  extractSync({ file: tarball, cwd: askee, strip: 1, preserveOwner: false })
+  rmSync(tarball)
+  const selection = [`--os=${platform}`, `--cpu=${arch}`, ...(platform === 'linux' ? ['--libc=glibc'] : [])]
+  const quiet = ['--no-audit', '--no-fund', '--loglevel=error']
+  npm(
+    askee,
+    'ci',
+    '--prefix',
+    askee,
+    ...selection,
+    '--ignore-scripts',
+    '--no-bin-links',
+    '--prefer-offline',
+    ...quiet,
+  )
+  assertComplete(askee, target)
+
+  // The tarball has the native code of the packing machine.
+  remove(askee, 'lib/native')
+  if (system !== `${process.platform}-${process.arch}`) remove(askee, 'lib/node_modules/pkcs11js')
+  const sqlite = join(askee, 'lib/node_modules/better-sqlite3-multiple-ciphers/prebuilds')
+  for (const name of readdirSync(sqlite)) if (name !== `${system}.node`) remove(sqlite, name)
+  // Node's headers and manuals.
+  for (const name of ['include', 'share'])
+    remove(askee, 'node_modules', nodePackage(platform, arch).name, name)
+  for (const [name, path] of programs) {
+    const problem = findIncompatibility(readFileSync(path), system)
+    if (problem !== null) throw new Error(`${path} is not for ${system}: ${problem}`)
+    cpSync(path, join(askee, 'lib/native', system, name))
+  }
+}
+
+/** npm ignores an optional package that it cannot download, but the agent needs these. */
+function assertComplete(askee: string, { platform, arch }: Target): void {
+  const lock: { packages: Record<string, Record<'os' | 'cpu', string | string[] | undefined>> } = JSON.parse(
+    readFileSync(join(askee, 'npm-shrinkwrap.json'), 'utf8'),
+  )
+  const missing = Object.entries(lock.packages)
+    .filter(
+      ([path, { os, cpu }]) =>
+        [os].flat().includes(platform) && [cpu].flat().includes(arch) && !path.includes('musl'),
+    )
+    .map(([path]) => path)
+    .filter((path) => !existsSync(join(askee, path)))
+  if (missing.length > 0) throw new Error(`npm could not download ${missing.join(', ')}`)
+}
+
+function remove(...path: readonly string[]): void {
+  rmSync(join(...path), { recursive: true, force: true })
+}

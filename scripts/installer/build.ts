@@ -1,0 +1,74 @@
+/** What the installers of all systems share. */
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { FuseV1Options, FuseVersion, flipFuses } from '@electron/fuses'
+import type { ElectronBuild, Target } from '../../apps/desktop/scripts/electron.ts'
+
+export const ROOT = fileURLToPath(new URL('../../', import.meta.url))
+export const DIST = join(ROOT, 'dist')
+export const VERSION: string = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).version
+/** The app's icon, a PNG of 256 by 256 pixels. */
+export const ICON = join(ROOT, 'installers/icon.png')
+/** The first version of Electron that has fuses. The one for tests is older. */
+const FUSES_SINCE = 12
+
+export interface Build {
+  readonly target: Target
+  /** A temporary directory. */
+  readonly stage: string
+  /** The agent as `stageAgent` installed it. The packer moves this directory. */
+  readonly agent: string
+  /** Undefined if Electron is not available. */
+  readonly electron: ElectronBuild | undefined
+  readonly compress: boolean
+}
+
+export interface System {
+  readonly platform: NodeJS.Platform
+  /** The supported CPUs, the most common one first. */
+  readonly architectures: readonly [string, ...string[]]
+  /** @throws Error that says how to install a missing tool */
+  checkTools(): void
+  /** Returns the paths of the installer's files. */
+  pack(build: Build): Promise<readonly string[]>
+}
+
+/** The installer's path without its extension. An installer without Electron is named differently, so that it is not released. */
+export function installerName({ target, electron }: Build): string {
+  const name = join(DIST, `Askee-${VERSION}-${target.arch}`)
+  if (electron !== undefined) return name
+  process.stderr.write(
+    'Without Electron, this installer has no tray icon and opens the window in the browser.\n',
+  )
+  return `${name}-browser`
+}
+
+/** Puts the desktop app into Electron's resources folder, with the agent if one is given. */
+export function addApp(resources: string, agent?: string): void {
+  mkdirSync(resources, { recursive: true })
+  rmSync(join(resources, 'default_app.asar'), { force: true })
+  cpSync(join(ROOT, 'apps/desktop/build'), join(resources, 'app'), { recursive: true })
+  if (agent !== undefined) renameSync(agent, join(resources, 'askee'))
+}
+
+/** Copies Electron, and prevents other programs from using the copy as Node with the app's permissions. */
+export async function copyElectron({ folder, program }: ElectronBuild, to: string): Promise<string> {
+  cpSync(folder, to, { recursive: true, verbatimSymlinks: true })
+  const copy = join(to, program.slice(folder.length))
+  if (Number.parseInt(readFileSync(join(folder, 'version'), 'utf8').replace(/^v/, ''), 10) >= FUSES_SINCE) {
+    await flipFuses(copy, {
+      version: FuseVersion.V1,
+      [FuseV1Options.RunAsNode]: false,
+      [FuseV1Options.EnableNodeOptionsEnvironmentVariable]: false,
+      [FuseV1Options.EnableNodeCliInspectArguments]: false,
+    })
+  }
+  return copy
+}
+
+/** Runs a tool. Its output goes to stderr, because stdout lists the installer's files. */
+export function run(command: string, ...args: readonly string[]): void {
+  execFileSync(command, args, { cwd: ROOT, stdio: ['ignore', 2, 2] })
+}

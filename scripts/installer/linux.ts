@@ -1,0 +1,108 @@
+/** The Debian packages: `askee`, the command with its systemd user service, and `askee-desktop`, the app. */
+import { spawnSync } from 'node:child_process'
+import { chmodSync, cpSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import type { ElectronBuild } from '../../apps/desktop/scripts/electron.ts'
+import { addApp, type Build, copyElectron, DIST, ROOT, run, type System, VERSION } from './build.ts'
+
+const DEB = join(ROOT, 'installers/linux/deb')
+
+export const linux: System = {
+  platform: 'linux',
+  architectures: ['x64', 'arm64'],
+  checkTools() {
+    if (spawnSync('dpkg-deb', ['--version']).status !== 0)
+      throw new Error('dpkg-deb is missing: install dpkg')
+  },
+  async pack(build) {
+    const command = packCommand(build)
+    if (build.electron !== undefined) return [command, await packDesktop(build, build.electron)]
+    process.stderr.write(
+      'Without Electron, askee-desktop is left out. askee ui opens the window in the browser.\n',
+    )
+    return [command]
+  },
+}
+
+function packCommand(build: Build): string {
+  const root = join(build.stage, 'askee')
+  for (const folder of ['usr/bin', 'usr/lib']) mkdirSync(join(root, folder), { recursive: true })
+  renameSync(build.agent, join(root, 'usr/lib/askee'))
+  symlinkSync('../lib/askee/node_modules/askee/lib/apps/cli/bin/askee.js', join(root, 'usr/bin/askee'))
+  install('askee.service', join(root, 'usr/lib/systemd/user/askee.service'))
+  install('askee.templates', join(root, 'DEBIAN/templates'))
+  install('askee.prerm', join(root, 'DEBIAN/prerm'), 0o755)
+  addProfile(root, 'askee-userns', readFileSync(join(DEB, 'askee.postinst'), 'utf8'))
+  return packFolder(build, 'askee', {
+    Depends: 'libc6 (>= 2.28), libstdc++6, debconf (>= 0.5) | debconf-2.0',
+    Description:
+      'Volunteer computing that asks first\n Runs sandboxed tasks for those whom you agreed to help, and nothing for anybody else.',
+  })
+}
+
+async function packDesktop(build: Build, electron: ElectronBuild): Promise<string> {
+  const root = join(build.stage, 'askee-desktop')
+  const folder = join(root, 'usr/lib/askee-desktop')
+  renameSync(await copyElectron(electron, folder), join(folder, 'askee-desktop'))
+  addApp(join(folder, 'resources'))
+  // Chromium's sandbox helper must be setuid on kernels without unprivileged user namespaces.
+  chmodSync(join(folder, 'chrome-sandbox'), 0o4755)
+  mkdirSync(join(root, 'usr/bin'))
+  symlinkSync('../lib/askee-desktop/askee-desktop', join(root, 'usr/bin/askee-desktop'))
+  install('askee-desktop.desktop', join(root, 'usr/share/applications/askee-desktop.desktop'))
+  cpSync(
+    join(ROOT, 'apps/dashboard/page/icon.svg'),
+    join(root, 'usr/share/icons/hicolor/scalable/apps/askee.svg'),
+  )
+  addProfile(root, 'askee-desktop', '#!/bin/sh\nset -e\n#APPARMOR#\n')
+  return packFolder(build, 'askee-desktop', {
+    Depends: `askee (= ${VERSION}), libgtk-3-0 | libgtk-3-0t64, libnss3, libasound2 | libasound2t64, libgbm1, libxss1, xdg-utils`,
+    Description:
+      'Volunteer computing that asks first: the app\n A tray icon and a window for the askee command.',
+  })
+}
+
+/** Adds an AppArmor profile and the maintainer scripts that load and unload it. @param postinst has a line `#APPARMOR#` */
+function addProfile(root: string, name: string, postinst: string): void {
+  const fragment = (file: string): string =>
+    readFileSync(join(DEB, file), 'utf8').replaceAll('#PROFILE#', name)
+  install(`${name}.apparmor`, join(root, 'usr/share/askee/apparmor', name))
+  mkdirSync(join(root, 'DEBIAN'), { recursive: true })
+  const script = postinst.replace('#APPARMOR#\n', () => fragment('apparmor.postinst'))
+  writeFileSync(join(root, 'DEBIAN/postinst'), script, { mode: 0o755 })
+  writeFileSync(join(root, 'DEBIAN/postrm'), fragment('apparmor.postrm'), { mode: 0o755 })
+}
+
+function install(name: string, path: string, mode = 0o644): void {
+  mkdirSync(dirname(path), { recursive: true })
+  cpSync(join(DEB, name), path)
+  chmodSync(path, mode)
+}
+
+function packFolder(
+  { stage, target, compress }: Build,
+  name: string,
+  fields: Readonly<Record<string, string>>,
+): string {
+  const root = join(stage, name)
+  const architecture = target.arch === 'arm64' ? 'arm64' : 'amd64'
+  const control = {
+    Package: name,
+    Version: VERSION,
+    Architecture: architecture,
+    Maintainer: 'The Askee maintainers <maintainers@askee.invalid>',
+    Section: 'science',
+    ...fields,
+  }
+  const lines = Object.entries(control).map(([field, value]) => `${field}: ${value}\n`)
+  writeFileSync(join(root, 'DEBIAN/control'), lines.join(''))
+  const documents = join(root, 'usr/share/doc', name)
+  mkdirSync(documents, { recursive: true })
+  const licences = ['LICENSE-APACHE', 'LICENSE-MIT'].map((file) => readFileSync(join(ROOT, file), 'utf8'))
+  writeFileSync(join(documents, 'copyright'), licences.join('\n'))
+  // Set permissions regardless of the umask: root runs these files, so only root may change them.
+  run('chmod', '-R', 'u+rwX,go+rX,go-w', root)
+  const file = join(DIST, `${name}_${VERSION}_${architecture}.deb`)
+  run('dpkg-deb', '--root-owner-group', compress ? '-Zxz' : '-Znone', '--build', root, file)
+  return file
+}

@@ -1,0 +1,131 @@
+/** The macOS app: a signed disk image when built on a Mac, and an unsigned archive elsewhere. */
+import { cpSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import { create } from 'tar'
+import { bundledCommand } from '../../apps/desktop/src/agent/command.ts'
+import { APP_ID } from '../../apps/desktop/src/identity.ts'
+import {
+  addApp,
+  type Build,
+  copyElectron,
+  ICON,
+  installerName,
+  ROOT,
+  run,
+  type System,
+  VERSION,
+} from './build.ts'
+
+type PlistValue = string | boolean | readonly PlistValue[] | { readonly [key: string]: PlistValue }
+
+const INFO = {
+  CFBundleIdentifier: APP_ID,
+  CFBundleName: 'Askee',
+  CFBundleDisplayName: 'Askee',
+  CFBundleExecutable: 'Askee',
+  CFBundleIconFile: 'askee.icns',
+  CFBundlePackageType: 'APPL',
+  CFBundleInfoDictionaryVersion: '6.0',
+  CFBundleShortVersionString: VERSION,
+  CFBundleVersion: VERSION,
+  LSApplicationCategoryType: 'public.app-category.education',
+  // The oldest system that Node 24 supports.
+  LSMinimumSystemVersion: '13.5',
+  NSLocalNetworkUsageDescription: 'Askee finds other computers with Askee on your network.',
+}
+const ELECTRON_INFO = {
+  CFBundleURLTypes: [{ CFBundleURLName: 'Askee invitation', CFBundleURLSchemes: ['askee'] }],
+  LSEnvironment: { MallocNanoZone: '0' },
+  NSCameraUsageDescription: 'Askee reads the code of an invitation.',
+  NSHighResolutionCapable: true,
+  NSMainNibFile: 'MainMenu',
+  NSPrincipalClass: 'AtomApplication',
+  NSSupportsAutomaticGraphicsSwitching: true,
+}
+
+export const macos: System = {
+  platform: 'darwin',
+  architectures: ['arm64', 'x64'],
+  checkTools() {
+    if (process.platform === 'win32')
+      throw new Error('Windows cannot store the links and modes of a macOS app')
+  },
+  pack,
+}
+
+async function pack(build: Build): Promise<string[]> {
+  const app = await assembleBundle(build)
+  const name = installerName(build)
+  if (process.platform !== 'darwin') {
+    process.stderr.write(
+      'Only a Mac can sign the app. Before its first start: codesign --force --deep --sign - Askee.app\n',
+    )
+    const gzip = { level: build.compress ? 6 : 0 }
+    await create({ file: `${name}.app.tar.gz`, cwd: dirname(app), gzip, portable: true }, ['Askee.app'])
+    return [`${name}.app.tar.gz`]
+  }
+  // Changing the fuses and Info.plist broke Electron's signature, and Apple silicon runs no code without one.
+  const entitlements = join(ROOT, 'installers/macos/entitlements.plist')
+  run('codesign', '--force', '--deep', '--sign', '-', '--entitlements', entitlements, app)
+  symlinkSync('/Applications', join(dirname(app), 'Applications'))
+  const format = build.compress ? 'UDZO' : 'UDRO'
+  run(
+    'hdiutil',
+    'create',
+    '-ov',
+    '-volname',
+    'Askee',
+    '-format',
+    format,
+    '-srcfolder',
+    dirname(app),
+    `${name}.dmg`,
+  )
+  return [`${name}.dmg`]
+}
+
+/** Builds `Askee.app` in a directory of its own, and returns its path. */
+export async function assembleBundle({ stage, agent, electron, target }: Build): Promise<string> {
+  const app = join(stage, 'image/Askee.app')
+  const program = join(app, 'Contents/MacOS/Askee')
+  const resources = join(app, 'Contents/Resources')
+  mkdirSync(dirname(app))
+  if (electron === undefined) {
+    const node = relative(resources, bundledCommand(resources, target)[0])
+    const script = `#!/bin/sh\nresources=\${0%/*}/../Resources\nexec "$resources/${node}" "$resources/app/launcher.js" "$@"\n`
+    mkdirSync(dirname(program), { recursive: true })
+    writeFileSync(program, script, { mode: 0o755 })
+  } else {
+    const copy = join(stage, 'electron')
+    renameSync(await copyElectron(electron, copy), join(copy, 'Electron.app/Contents/MacOS/Askee'))
+    renameSync(join(copy, 'Electron.app'), app)
+    for (const name of ['LICENSE', 'LICENSES.chromium.html']) cpSync(join(copy, name), join(resources, name))
+  }
+  addApp(resources, agent)
+  writeFileSync(join(resources, 'askee.icns'), icns(readFileSync(ICON)))
+  const info = plist({ ...INFO, ...(electron === undefined ? { LSUIElement: true } : ELECTRON_INFO) })
+  writeFileSync(
+    join(app, 'Contents/Info.plist'),
+    `<?xml version="1.0" encoding="UTF-8"?>\n<plist version="1.0">\n${info}\n</plist>\n`,
+  )
+  return app
+}
+
+/** Encodes a value as XML. No string here needs escaping. */
+function plist(value: PlistValue): string {
+  if (typeof value === 'string') return `<string>${value}</string>`
+  if (typeof value === 'boolean') return `<${value}/>`
+  if (Array.isArray(value)) return `<array>${value.map(plist).join('')}</array>`
+  const entries = Object.entries(value).map(([key, entry]) => `<key>${key}</key>${plist(entry)}\n`)
+  return `<dict>\n${entries.join('')}</dict>`
+}
+
+/** Wraps a PNG of 256 by 256 pixels in Apple's icon format. */
+function icns(png: Buffer): Buffer {
+  const chunk = (type: string, data: Buffer): Buffer => {
+    const header = Buffer.alloc(8, type)
+    header.writeUInt32BE(header.length + data.length, 4)
+    return Buffer.concat([header, data])
+  }
+  return chunk('icns', chunk('ic08', png))
+}

@@ -1,0 +1,53 @@
+/**
+ * `npm run installer -- windows|macos|linux`: builds that system's installer in `dist` and prints its path.
+ * - `--arch x64|arm64`: the target CPU. Default: this machine's for its own system, else arm64 for macOS and x64 for Windows.
+ * - `--uncompressed`: faster, for tests.
+ *
+ * installers/README.md lists the tools that each system needs.
+ */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { getElectron } from '../../apps/desktop/scripts/electron.ts'
+import { stageAgent } from './agent.ts'
+import { DIST, type System } from './build.ts'
+import { linux } from './linux.ts'
+import { macos } from './macos.ts'
+import { windows } from './windows.ts'
+
+const SYSTEMS = new Map<string, System>(Object.entries({ windows, macos, linux }))
+
+try {
+  await main()
+} catch (error) {
+  process.stderr.write(`No installer was built: ${error instanceof Error ? error.message : error}\n`)
+  process.exitCode = 1
+}
+
+async function main(): Promise<void> {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { arch: { type: 'string' }, uncompressed: { type: 'boolean', default: false } },
+  })
+  const system = SYSTEMS.get(positionals.join(' '))
+  if (system === undefined) throw new Error('name one system: npm run installer -- windows|macos|linux')
+  const { platform, architectures } = system
+  const isHost = platform === process.platform && architectures.includes(process.arch)
+  const arch = values.arch ?? (isHost ? process.arch : architectures[0])
+  if (!architectures.includes(arch))
+    throw new Error(`--arch must be ${architectures.join(' or ')}, not ${arch}`)
+  system.checkTools()
+
+  const target = { platform, arch }
+  const electron = await getElectron(target)
+  mkdirSync(DIST, { recursive: true })
+  const stage = mkdtempSync(join(DIST, 'installer-'))
+  try {
+    const agent = join(stage, 'agent')
+    stageAgent(agent, target)
+    const files = await system.pack({ target, stage, agent, electron, compress: !values.uncompressed })
+    process.stdout.write(`${files.join('\n')}\n`)
+  } finally {
+    rmSync(stage, { recursive: true, force: true })
+  }
+}

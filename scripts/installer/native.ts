@@ -1,0 +1,52 @@
+import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { cache } from '../../apps/cli/bin/bundle.js'
+import type { Target } from '../../apps/desktop/scripts/electron.ts'
+import { ROOT, run } from './build.ts'
+
+const WORKSPACE = join(ROOT, 'native-sandbox')
+
+/**
+ * Returns the target's native programs by file name: those in `ASKEE_NATIVE_DIR`, or else a fresh build. Prints a warning if
+ * the warden or the runner is missing; tasks then run on the portable executor.
+ */
+export function nativePrograms(target: Target): ReadonlyMap<string, string> {
+  const folder = process.env.ASKEE_NATIVE_DIR || build(target)
+  const suffix = target.platform === 'win32' ? '.exe' : ''
+  const programs = new Map<string, string>()
+  const seal = target.platform === 'linux' ? ['libaskee_seal.so'] : []
+  const names = [`askee-warden${suffix}`, `askee-runner${suffix}`, ...seal]
+  for (const name of names)
+    if (folder !== undefined && existsSync(join(folder, name))) programs.set(name, join(folder, name))
+  const missing = names.filter((name) => !programs.has(name))
+  if (missing.length > 0) {
+    process.stderr.write(
+      `This installer lacks ${missing.join(' and ')}, so only the JavaScript engine isolates its tasks. ` +
+        'For native containment, build it on its own system with Rust, or name a folder of built programs in ASKEE_NATIVE_DIR.\n',
+    )
+  }
+  return programs
+}
+
+/** Returns the output directory, or undefined if the programs cannot be built here. */
+function build({ platform, arch }: Target): string | undefined {
+  if (platform !== process.platform || arch !== process.arch)
+    return platform === 'win32' ? crossBuildWarden('x86_64-pc-windows-gnu') : undefined
+  if (process.env.ASKEE_NATIVE !== 'skip')
+    run(process.execPath, 'scripts/build-native.ts', '--optional', '--quiet')
+  return join(WORKSPACE, 'target/release')
+}
+
+function crossBuildWarden(triple: string): string | undefined {
+  const output = join(cache, 'cross')
+  spawnSync('rustup', ['target', 'add', triple], { cwd: WORKSPACE, stdio: 'ignore' })
+  const args = ['--release', '--locked', '--quiet', '--package', 'askee-warden', '--target', triple]
+  const { status } = spawnSync('cargo', ['build', ...args, '--target-dir', output], {
+    cwd: WORKSPACE,
+    stdio: ['ignore', 2, 2],
+  })
+  if (status === 0) return join(output, triple, 'release')
+  process.stderr.write('The warden for Windows needs rustup and MinGW (Debian: gcc-mingw-w64-x86-64).\n')
+  return undefined
+}
