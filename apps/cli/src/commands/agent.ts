@@ -10,9 +10,10 @@ import { makeStdoutOptional, printData, printJson, printNote } from '../terminal
 import { builtInRoot, installationOf } from '../update/installation.ts'
 import { restartAgent } from '../update/restart.ts'
 import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from './device-key.ts'
+import { type NetworkOptions, networkInit, networkOptions } from './network-options.ts'
 import { addresses, decimal, defaultDataDirectory, executorOption, integer } from './options.ts'
 
-export interface RunOptions extends DeviceKeyOptions {
+export interface RunOptions extends DeviceKeyOptions, NetworkOptions {
   data: string
   listen?: string[]
   bootstrap?: string[]
@@ -35,7 +36,7 @@ export interface RunOptions extends DeviceKeyOptions {
 
 /** `askee agent`: runs a node in the foreground until a signal or a client stops it. */
 export function agentCommand(): Command {
-  return deviceKeyOptions(new Command('agent'))
+  return networkOptions(deviceKeyOptions(new Command('agent')))
     .description('run a node; it computes for nobody until you grant a consent')
     .option('--data <directory>', 'keys, consents, journal and blocks', defaultDataDirectory())
     .option(
@@ -133,6 +134,7 @@ async function runAgent(options: RunOptions): Promise<void> {
     ...DEFAULT_INIT,
     dataDirectory: options.data,
     listen: options.listen ?? DEFAULT_INIT.listen,
+    ...(await networkInit(options)),
     bootstrap: options.bootstrap ?? [],
     ...(options.control === undefined ? {} : { controlSocket: options.control }),
     network: options.network,
